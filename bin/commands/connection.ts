@@ -5,6 +5,7 @@ import type { Admin, Connectivity, Kafka, KafkaOptions } from '../../src/index.t
 import { UsageError } from './failure.ts'
 import { DEFAULT_DIRECTORY, runningBootstrap } from './local/cluster-file.ts'
 import { localSecurity } from './local/local-tls.ts'
+import { warn } from './output.ts'
 import { credentials, isOnThisMachine, isRefusedLogin, loginsOf } from './typed/credentials.ts'
 
 export interface ClientOptions {
@@ -102,7 +103,7 @@ function withPorts(servers: string): string {
 }
 
 function tell(connectivity: Connectivity): void {
-  process.stderr.write(connectivity.connected ? 'connected again\n' : `no broker answers: ${connectivity.reason}; waiting for one\n`)
+  warn(connectivity.connected ? 'connected again' : `no broker answers: ${connectivity.reason}; waiting for one`)
 }
 
 /** Turns errors about the given addresses into usage errors. */

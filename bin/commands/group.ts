@@ -2,7 +2,7 @@
 import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { UsageError } from './failure.ts'
-import { print, printJson, table } from './output.ts'
+import { print, printJson, table, visible } from './output.ts'
 import { parseTopicPartitions, rangesOf } from './topic-partitions.ts'
 
 const STATES: readonly GroupState[] = [
@@ -72,7 +72,7 @@ export async function describe(groupId: string, options: ClientOptions): Promise
       `coordinated by broker ${coordinatorId}`,
       lag === null ? '' : `lag ${lag}`,
     ]
-    await print(`${groupId}  ${facts.filter(fact => fact !== '').join(', ')}\n`)
+    await print(`${visible(`${groupId}  ${facts.filter(fact => fact !== '').join(', ')}`)}\n`)
     if (partitions.length > 0) {
       const rows = partitions.map(({ topic, partition, committedOffset, endOffset, lag: own, memberId }) => [
         topic,
@@ -140,7 +140,7 @@ export async function remove(groupIds: readonly string[], options: ClientOptions
         deleted = false
       }
       if (options.json) await printJson({ groupId, deleted })
-      else await print(deleted ? `Deleted ${groupId} and its offsets.\n` : `${groupId} does not exist.\n`)
+      else await print(deleted ? `Deleted ${visible(groupId)} and its offsets.\n` : `${visible(groupId)} does not exist.\n`)
     }
   })
 }

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
 import { explain, OK, USAGE } from './failure.ts'
-import { finish } from './output.ts'
+import { finish, warn } from './output.ts'
 import { version } from './version.ts'
 
 const EXIT_CODES = `
@@ -534,7 +534,7 @@ const MISTYPED = new Set(['commander.unknownOption', 'commander.missingArgument'
 async function advise(ottla: Command, error: CommanderError): Promise<void> {
   if (!MISTYPED.has(error.code)) return
   const advice = (await import('./typed/habits.ts')).adviceFor(ottla, process.argv.slice(2))
-  if (advice !== undefined) process.stderr.write(`${advice}\n`)
+  if (advice !== undefined) warn(advice)
 }
 
 function unknownHelp(error: CommanderError): number {
@@ -554,6 +554,7 @@ async function main(forked: readonly ChildProcess[]): Promise<number> {
   const ottla = program(forked)
   const strict = (command: Command): void => {
     command.exitOverride().showHelpAfterError('(--help shows the usage)')
+    command.configureOutput({ outputError: text => warn(text.trimEnd()) })
     for (const sub of command.commands) strict(sub)
   }
   strict(ottla)
@@ -566,7 +567,7 @@ async function main(forked: readonly ChildProcess[]): Promise<number> {
       return unknownHelp(error)
     }
     const { message, exitCode } = explain(error)
-    process.stderr.write(`ottla: ${message}\n`)
+    warn(`ottla: ${message}`)
     return exitCode
   }
 }

@@ -1,4 +1,9 @@
-// Writes to standard output. Waits for a slow reader, ends quietly when the reader is gone, and prints remarks only on a terminal.
+// All output of the command line. Waits for a slow reader, ends quietly when the reader is gone, and prints remarks only on a terminal.
+// Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
+// through `visible` before it becomes part of a line. `table` does that for its cells.
+import { visible, visibleBytes, visibleLines } from '../../src/index/command-line/quote.ts'
+
+export { visible }
 
 let readerGone = false
 let endsWithReader = true
@@ -7,7 +12,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (!endsWithOutput) return
   // The reader has ended, for example in `ottla consume … | head -1`.
   if (error.code !== 'EPIPE') {
-    process.stderr.write(`ottla: standard output: ${error.message}\n`)
+    warn(`ottla: standard output: ${error.message}`)
     process.exit(1)
   }
   readerGone = true
@@ -31,10 +36,19 @@ export async function readerHasGone(): Promise<boolean> {
   return readerGone
 }
 
-/** Prints text. Resolves when more can be written, or when the reader is gone. */
+/** A key, value or header of a record as it is printed: a terminal gets text, and pipes and files get the exact bytes. */
+export function recordPart(part: Uint8Array | string): Uint8Array {
+  const bytes = typeof part === 'string' ? Buffer.from(part) : part
+  return process.stdout.isTTY ? Buffer.from(visibleBytes(bytes)) : bytes
+}
+
+/**
+ * Prints text. Resolves when more can be written, or when the reader is gone.
+ * @param text  bytes are printed unchanged; see `recordPart`
+ */
 export async function print(text: string | Uint8Array): Promise<void> {
   const { stdout } = process
-  if (readerGone || stdout.write(text)) return
+  if (readerGone || stdout.write(typeof text === 'string' ? visibleLines(text) : text)) return
   await new Promise<void>(resolve => {
     const settle = () => {
       stdout.off('drain', settle).off('error', settle)
@@ -50,24 +64,30 @@ export function printJson(value: unknown): Promise<void> {
 
 /** Prints progress and remarks on standard error, but only if that is a terminal. */
 export function remark(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(text)
+  if (process.stderr.isTTY) process.stderr.write(visibleLines(text))
 }
 
-/** Prints advice on standard error, which never ends the command. */
+/** As `remark`, but replaces the line that the last remark left open. */
+export function remarkInPlace(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r${visibleLines(text)}`)
+}
+
+/** Prints a line on standard error: advice, or the reason of a failure. */
 export function warn(text: string): void {
-  process.stderr.write(`${text}\n`)
+  process.stderr.write(`${visibleLines(text)}\n`)
 }
 
 /** Matches cells with numbers: 12, -1, 1,234, 1.2 MB, 12 s ago. */
 const NUMBER = /^(-?[\d.,]+( ?([kMGTP]?B|ms|s|min|h))?( ago)?)?$/
 
 /** Formats a table. Columns of numbers are aligned to the right. */
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(head: readonly string[], cells: readonly (readonly string[])[]): string {
+  const rows = cells.map(row => row.map(visible))
   const widths = head.map((title, column) => Math.max(title.length, ...rows.map(row => (row[column] ?? '').length)))
   const right = head.map((_, column) => rows.length > 0 && rows.every(row => NUMBER.test(row[column] ?? '')))
-  const line = (cells: readonly string[]) =>
+  const line = (row: readonly string[]) =>
     head
-      .map((_, column) => (right[column] ? (cells[column] ?? '').padStart(widths[column]!) : (cells[column] ?? '').padEnd(widths[column]!)))
+      .map((_, column) => (right[column] ? (row[column] ?? '').padStart(widths[column]!) : (row[column] ?? '').padEnd(widths[column]!)))
       .join('  ')
       .trimEnd()
   return `${[head, ...rows].map(line).join('\n')}\n`

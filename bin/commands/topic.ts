@@ -2,7 +2,7 @@
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { whole } from './failure.ts'
-import { print, printJson, table } from './output.ts'
+import { print, printJson, table, visible } from './output.ts'
 import { settingsWithUnits } from './typed/quantity.ts'
 
 export interface CreateOptions extends ClientOptions {
@@ -74,7 +74,7 @@ export async function describe(name: string, options: ClientOptions): Promise<vo
         return
       }
       await print(`${name}  id ${topic!.topicId}\n`)
-      if (made.length > 0) await print(`${made.map(entry => `${entry.name}=${entry.value}`).join('  ')}\n`)
+      if (made.length > 0) await print(`${made.map(entry => visible(`${entry.name}=${entry.value}`)).join('  ')}\n`)
       const rows = partitions.map(({ partition, leader, replicas, isr, startOffset, endOffset }) => [
         String(partition),
         leader < 0 ? 'none' : String(leader),

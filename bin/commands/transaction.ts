@@ -2,7 +2,7 @@
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { UsageError, whole } from './failure.ts'
-import { print, printJson, table } from './output.ts'
+import { print, printJson, table, visible } from './output.ts'
 import { parseTopicPartitions } from './topic-partitions.ts'
 
 type Transactions = Admin['transactions']
@@ -74,7 +74,9 @@ export async function describe(transactionalId: string, options: ClientOptions):
     const [transaction] = await admin.transactions.describe([transactionalId])
     if (options.json) return printJson(transaction)
     const { state, producerId, producerEpoch, coordinatorId, timeoutMs, startedAt, partitions } = transaction!
-    await print(`${transactionalId}  ${state}, producer ${producerId} epoch ${producerEpoch}, coordinated by broker ${coordinatorId}\n`)
+    await print(
+      `${visible(transactionalId)}  ${state}, producer ${producerId} epoch ${producerEpoch}, coordinated by broker ${coordinatorId}\n`,
+    )
     if (startedAt !== null)
       await print(`The last transaction began at ${new Date(startedAt).toISOString()}. Its timeout is ${timeoutMs / 1000} s.\n`)
     if (partitions.length === 0) return
@@ -100,7 +102,7 @@ export async function abort(
   await withAdmin(options, async admin => {
     await admin.transactions.abort([transactionalId])
     if (options.json) await printJson({ transactionalId, aborted: true })
-    else await print(`Aborted the transaction of ${transactionalId}, if one was open. Its producer has to start again.\n`)
+    else await print(`Aborted the transaction of ${visible(transactionalId)}, if one was open. Its producer has to start again.\n`)
   })
 }
 

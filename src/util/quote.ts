@@ -1,4 +1,5 @@
 // Prints values from users in messages: always as text on one line, whatever characters they contain.
+import { isUtf8 } from 'node:buffer'
 
 /** Longer texts are cut. The longest topic name that Kafka allows, 249 characters, is not. */
 const MOST_CHARACTERS = 250
@@ -6,10 +7,35 @@ const MOST_KEYS = 5
 /** Characters that would move the cursor, break the line, or change the direction of the text around them. */
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]|\p{Cs}/gu
 
+/** Returns one line in which control characters are escaped as in JSON, such as `\n` and `\u001b`. So JSON keeps its meaning. */
+export function visible(text: string): string {
+  return text.replace(UNPRINTABLE, escaped)
+}
+
+/** As `visible`, for text that is already laid out: line ends and tabs stay. */
+export function visibleLines(text: string): string {
+  return text.replace(UNPRINTABLE, character => (character === '\n' || character === '\t' ? character : escaped(character)))
+}
+
+/** As `visible`, for bytes. A byte that is not part of valid UTF-8 is shown as `\x9b`. */
+export function visibleBytes(bytes: Uint8Array): string {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (isUtf8(buffer)) return visible(buffer.toString())
+  let text = ''
+  for (let at = 0; at < buffer.length; ) {
+    const first = buffer[at]!
+    const character = buffer.subarray(at, at + (first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4))
+    const isValid = isUtf8(character)
+    text += isValid ? character.toString() : `\\x${first.toString(16)}`
+    at += isValid ? character.length : 1
+  }
+  return visible(text)
+}
+
 /** Escapes control characters and cuts a long text. */
 export function plainText(text: string): string {
   const cut = text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}… (${text.length} characters)` : text
-  return cut.replace(UNPRINTABLE, escaped)
+  return visible(cut)
 }
 
 /** Characters. A longer message loses its middle, because its beginning names the place and its end the reason. */
@@ -22,7 +48,7 @@ const MOST_OF_MESSAGE = 2000
 export function plainMessage(message: string): string {
   const half = MOST_OF_MESSAGE / 2
   const cut = message.length > MOST_OF_MESSAGE ? `${message.slice(0, half)} … ${message.slice(-half)}` : message
-  return cut.replace(UNPRINTABLE, escaped)
+  return visible(cut)
 }
 
 /** A short description of any value. Strings are quoted. Objects are shown by their field names only, because the values may be secrets. */

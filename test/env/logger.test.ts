@@ -38,3 +38,10 @@ test('lines below the level are not written', () => {
   silent.log('error', 'failed')
   expect(lines.length).toBe(2)
 })
+
+test.each(['text', 'json'] as const)('a log line as %s has no control character, wherever a name from a client stands', format => {
+  const name = '\u001b[2J\n\u009b\u202e'
+  const lines: string[] = []
+  realLogger({ format, write: line => lines.push(line) }).log('warn', `group ${name} left`, { name, all: [name], error: new Error(name) })
+  expect(lines.join('')).toMatch(/^[ -~]+\n$/)
+})

@@ -2,7 +2,7 @@
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError } from '../failure.ts'
-import { print, printJson, table } from '../output.ts'
+import { print, printJson, table, visible } from '../output.ts'
 import { sizeOption } from '../typed/quantity.ts'
 
 export interface QuotaOptions extends ClientOptions {
@@ -47,7 +47,7 @@ export async function set(options: QuotaOptions): Promise<void> {
   await withAdmin(loginOf(options), async admin => {
     await admin.quotas.alter([{ ...target, quotas }])
     if (options.json) await printJson({ ...target, quotas })
-    else await print(`${nameOf(target)}: ${shown({ quotas })}\n`)
+    else await print(`${visible(nameOf(target))}: ${shown({ quotas })}\n`)
   })
 }
 
@@ -56,11 +56,11 @@ export async function remove(options: QuotaOptions): Promise<void> {
   const target = targetOf(options)
   await withAdmin(loginOf(options), async admin => {
     const found = (await admin.quotas.list()).find(quota => nameOf(quota) === nameOf(target))
-    if (found === undefined) throw new Error(`${nameOf(target)} has no quotas. To list all: ottla quota list`)
+    if (found === undefined) throw new Error(`${visible(nameOf(target))} has no quotas. To list all: ottla quota list`)
     const quotas = Object.fromEntries(Object.keys(found.quotas).map(key => [key, null]))
     await admin.quotas.alter([{ ...target, quotas }])
     if (options.json) await printJson(found)
-    else await print(`${nameOf(target)} has no quotas any more.\n`)
+    else await print(`${visible(nameOf(target))} has no quotas any more.\n`)
   })
 }
 

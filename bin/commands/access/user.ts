@@ -1,6 +1,6 @@
 // `ottla user …`: users that are stored in the cluster. Those in the settings of brokers are not among them.
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, table } from '../output.ts'
+import { print, printJson, table, visible } from '../output.ts'
 import { credentials } from '../typed/credentials.ts'
 
 export async function list(options: ClientOptions): Promise<void> {
@@ -22,7 +22,7 @@ export async function add(text: string, options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
     await admin.users.add({ name, password })
     if (options.json) await printJson({ user: name })
-    else await print(`User ${name} can log in by SCRAM.\n`)
+    else await print(`User ${visible(name)} can log in by SCRAM.\n`)
   })
 }
 
@@ -30,6 +30,6 @@ export async function remove(name: string, options: ClientOptions): Promise<void
   await withAdmin(options, async admin => {
     await admin.users.remove(name)
     if (options.json) await printJson({ user: name })
-    else await print(`User ${name} can no longer log in. Open connections stay open.\n`)
+    else await print(`User ${visible(name)} can no longer log in. Open connections stay open.\n`)
   })
 }

@@ -3,7 +3,7 @@ import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { counted } from '../group.ts'
-import { print, printJson, table } from '../output.ts'
+import { print, printJson, table, visible } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
 import { findPartitions, parseTopicPartitions, rangesOf, type TopicPartition } from '../topic-partitions.ts'
 import { durationOption } from '../typed/quantity.ts'
@@ -169,11 +169,11 @@ async function show(
   const head = ['TOPIC', 'PARTITION', 'FROM', 'TO', 'BY', ...(hasNotes ? ['NOTE'] : [])]
   await print(table(head, rows))
   if (o.executed) {
-    await print(`\n${groupId} continues from these offsets.\n`)
+    await print(`\n${visible(groupId)} continues from these offsets.\n`)
     return
   }
-  if (o.memberCount === undefined) await print(`\nGroup ${groupId} does not exist yet and will be created.`)
+  if (o.memberCount === undefined) await print(`\nGroup ${visible(groupId)} does not exist yet and will be created.`)
   if (o.memberCount !== undefined && o.memberCount > 0)
-    await print(`\n${groupId} has ${counted(o.memberCount, 'member')}: they must stop first.`)
+    await print(`\n${visible(groupId)} has ${counted(o.memberCount, 'member')}: they must stop first.`)
   await print('\nNothing was changed. To do it, add --execute.\n')
 }

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises'
 import type { Acl, AclFilter, Admin } from '../../../src/index.ts'
 import { OPERATIONS_OF, operationNamed } from '../access/acl-words.ts'
 import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
+import { print, visible } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 
@@ -62,7 +62,7 @@ async function list(admin: Admin, given: Given, pattern: Pattern): Promise<void>
   const found = (await Promise.all(filters.map(filter => admin.acls.list(filter)))).flat()
   if (!given.has('principal')) return show(found)
   for (const principal of given.all('principal')) {
-    await print(`ACLs for principal \`${principal}\`\n`)
+    await print(`ACLs for principal \`${visible(principal)}\`\n`)
     await show(found.filter(acl => acl.principal === principal))
   }
 }
@@ -70,11 +70,11 @@ async function list(admin: Admin, given: Given, pattern: Pattern): Promise<void>
 async function show(found: readonly Acl[]): Promise<void> {
   const byResource = new Map<string, Set<string>>()
   for (const acl of found) {
-    const resource = `ResourcePattern(resourceType=${acl.resourceType}, name=${acl.resourceName}, patternType=${acl.patternType})`
+    const resource = patternText(acl, acl.patternType)
     byResource.set(resource, (byResource.get(resource) ?? new Set()).add(entryText(acl)))
   }
   for (const [resource, entries] of byResource)
-    await print(`Current ACLs for resource \`${resource}\`:\n${[...entries].map(entry => `\t${entry}`).join('\n')}\n\n`)
+    await print(`Current ACLs for resource \`${resource}\`:\n${[...entries].map(entry => `\t${visible(entry)}`).join('\n')}\n\n`)
 }
 
 async function add(admin: Admin, given: Given, pattern: Pattern): Promise<void> {
@@ -83,14 +83,14 @@ async function add(admin: Admin, given: Given, pattern: Pattern): Promise<void> 
   for (const { resource, entries } of rulesOf(given, pattern)) {
     if (entries.length === 0) throw new ToolError('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.')
     const patternType = resource === CLUSTER ? 'LITERAL' : pattern
-    const shown = `ResourcePattern(resourceType=${resource.resourceType}, name=${resource.resourceName}, patternType=${patternType})`
+    const shown = patternText(resource, patternType)
     const existing = new Set((await admin.acls.list({ ...resource, patternType })).map(entryText))
     const isNew = (entry: Entry) => !existing.has(entryText(entry))
     for (const entry of entries.filter(each => !isNew(each)))
-      await print(`Acl (pattern=${shown}, entry=${entryText(entry)}) already exists.\n`)
+      await print(`Acl (pattern=${shown}, entry=${visible(entryText(entry))}) already exists.\n`)
     const created = entries.filter(isNew)
     if (created.length === 0) continue
-    await print(`Adding ACLs for resource \`${shown}\`: \n ${created.map(entry => `\t${entryText(entry)}`).join('\n')}\n\n`)
+    await print(`Adding ACLs for resource \`${shown}\`: \n ${created.map(entry => `\t${visible(entryText(entry))}`).join('\n')}\n\n`)
     await admin.acls.create(created.map(entry => ({ ...resource, patternType, ...entry })))
   }
 }
@@ -98,11 +98,11 @@ async function add(admin: Admin, given: Given, pattern: Pattern): Promise<void> 
 async function remove(admin: Admin, given: Given, pattern: Pattern): Promise<void> {
   for (const { resource, entries } of rulesOf(given, pattern)) {
     const filter = filterOf(resource, pattern)
-    const shown = `ResourcePattern(resourceType=${resource.resourceType}, name=${resource.resourceName}, patternType=${pattern})`
+    const shown = patternText(resource, pattern)
     const question =
       entries.length === 0
         ? `Are you sure you want to delete all ACLs for resource filter \`${shown}\`? (y/n)`
-        : `Are you sure you want to remove ACLs: \n ${entries.map(entry => `\t${entryText(entry)}`).join('\n')}\n from resource filter \`${shown}\`? (y/n)`
+        : `Are you sure you want to remove ACLs: \n ${entries.map(entry => `\t${visible(entryText(entry))}`).join('\n')}\n from resource filter \`${shown}\`? (y/n)`
     if (!given.has('force') && !(await confirmed(question))) continue
     for (const entry of entries.length === 0 ? [{}] : entries) await admin.acls.delete({ ...filter, ...entry })
   }
@@ -121,6 +121,10 @@ async function confirmed(question: string): Promise<boolean> {
 
 function filterOf(resource: Resource, pattern: Pattern): AclFilter {
   return { ...resource, patternType: pattern === 'ANY' ? undefined : pattern }
+}
+
+function patternText({ resourceType, resourceName }: Resource, patternType: string): string {
+  return `ResourcePattern(resourceType=${resourceType}, name=${visible(resourceName)}, patternType=${patternType})`
 }
 
 function entryText({ principal, host, operation, permission }: Entry): string {

@@ -1,7 +1,7 @@
 // `ottla kafka-configs`: shows and changes settings of topics, brokers and groups.
 import type { Admin, ConfigEntry } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
+import { print, visible } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 
@@ -97,7 +97,7 @@ async function describe(admin: Admin, { type, name }: Entity, all: boolean): Pro
       .map(lineOf)
     const head =
       each === '' ? `Default configs for ${type} in the cluster are:` : `${all ? 'All' : 'Dynamic'} configs for ${TYPES[type]} ${each} are:`
-    await print(`${head}\n${entries.join('')}`)
+    await print(`${visible(head)}\n${entries.join('')}`)
   }
 }
 
@@ -115,5 +115,5 @@ function isOwn({ source }: ConfigEntry, { type, name }: Entity): boolean {
 
 function lineOf({ name, value, isSensitive, synonyms }: ConfigEntry): string {
   const others = synonyms.map(synonym => `${SOURCES[synonym.source] ?? 'UNKNOWN'}:${synonym.name}=${synonym.value}`)
-  return `  ${name}=${value} sensitive=${isSensitive} synonyms={${others.join(', ')}}\n`
+  return `  ${visible(`${name}=${value} sensitive=${isSensitive} synonyms={${others.join(', ')}}`)}\n`
 }

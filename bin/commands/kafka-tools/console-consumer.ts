@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto'
 import type { ConsumedRecord, Consumer } from '../../../src/index.ts'
 import { withKafka } from '../connection.ts'
-import { print } from '../output.ts'
+import { print, recordPart, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { deserializer } from './deserializers.ts'
 import { clientProperties, refuseOthers, unescaped } from './properties.ts'
@@ -87,10 +87,10 @@ export async function consoleConsumer(args: readonly string[]): Promise<void> {
       }
     } catch (error) {
       // Kafka's tool ends with 0 here too, and scripts rely on it.
-      if (!stopped) process.stderr.write(`ERROR Error processing message, terminating consumer process: ${(error as Error).message}\n`)
+      if (!stopped) warn(`ERROR Error processing message, terminating consumer process: ${(error as Error).message}`)
     } finally {
       await consumer.close()
-      process.stderr.write(`Processed a total of ${count} messages\n`)
+      warn(`Processed a total of ${count} messages`)
     }
   })
 }
@@ -133,8 +133,10 @@ function formatter(form: Readonly<Record<string, string>>): (record: ConsumedRec
   const textOf = (record: ConsumedRecord, part: (typeof PRINTED)[number]): string | Uint8Array => {
     if (part === 'timestamp') return `CreateTime:${record.timestamp}`
     if (part === 'partition' || part === 'offset') return `${part === 'partition' ? 'Partition' : 'Offset'}:${record[part]}`
-    if (part !== 'headers') return record[part] === null ? absent : read[part](record[part])
-    const headers = record.headers.map(({ key, value }) => `${key}:${value === null ? absent : Buffer.from(value)}`)
+    if (part !== 'headers') return record[part] === null ? absent : recordPart(read[part](record[part]))
+    const headers = record.headers.map(
+      ({ key, value }) => `${Buffer.from(recordPart(key))}:${value === null ? absent : Buffer.from(recordPart(value))}`,
+    )
     return headers.length === 0 ? 'NO_HEADERS' : headers.join(unescaped(form['headers.separator'] ?? ','))
   }
   return record => {

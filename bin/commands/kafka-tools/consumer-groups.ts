@@ -3,7 +3,7 @@
 import { formatAddress } from '../../../src/index/address.ts'
 import type { Admin, GroupDescription, KafkaError } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
+import { print, visible, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 import { resetOffsets } from './reset-offsets.ts'
@@ -56,7 +56,7 @@ async function list(admin: Admin, given: GroupArguments): Promise<void> {
     ?.toLowerCase()
     .split(/\s*,\s*/)
   const groups = (await admin.listGroups()).filter(({ state }) => wanted === undefined || wanted.includes(state.toLowerCase()))
-  if (!given.has('state')) return print(groups.map(({ groupId }) => `${groupId}\n`).join(''))
+  if (!given.has('state')) return print(groups.map(({ groupId }) => `${visible(groupId)}\n`).join(''))
   await print(columns([25, 20], [['GROUP', 'STATE'], ...groups.map(({ groupId, state }) => [groupId, state])]))
 }
 
@@ -69,9 +69,9 @@ async function describe(admin: Admin, given: GroupArguments): Promise<void> {
   for (const groupId of await chosenGroups(admin, given)) {
     const [group] = await admin.describeGroups([groupId]).catch(error => {
       if (error.codeName !== 'GROUP_ID_NOT_FOUND') throw error
-      throw new Error(`Executing consumer group command failed due to Group ${groupId} not found.`, { cause: error })
+      throw new Error(`Executing consumer group command failed due to Group ${visible(groupId)} not found.`, { cause: error })
     })
-    if (group!.members.length === 0 && !given.has('state')) process.stderr.write(`\nConsumer group '${groupId}' has no active members.\n`)
+    if (group!.members.length === 0 && !given.has('state')) warn(`\nConsumer group '${visible(groupId)}' has no active members.`)
     await print(
       given.has('members')
         ? membersOf(group!, given.has('verbose'))
@@ -130,11 +130,11 @@ async function remove(admin: Admin, given: GroupArguments): Promise<void> {
   for (const groupId of groupIds) {
     await admin.deleteGroups([groupId]).catch((error: KafkaError) => {
       const reason = error.codeName === 'GROUP_ID_NOT_FOUND' ? 'The group id does not exist.' : error.message
-      failures.push(`* Group '${groupId}' could not be deleted due to: ${reason}`)
+      failures.push(`* Group '${visible(groupId)}' could not be deleted due to: ${reason}`)
     })
   }
   if (failures.length > 0) throw new Error(`Deletion of some consumer groups failed:\n${failures.join('\n')}`)
-  await print(`Deletion of requested consumer groups (${groupIds.map(groupId => `'${groupId}'`).join(', ')}) was successful.\n`)
+  await print(`Deletion of requested consumer groups (${groupIds.map(groupId => `'${visible(groupId)}'`).join(', ')}) was successful.\n`)
 }
 
 async function removeOffsets(admin: Admin, given: GroupArguments): Promise<void> {
@@ -144,7 +144,7 @@ async function removeOffsets(admin: Admin, given: GroupArguments): Promise<void>
   await admin.deleteGroupOffsets(groupId, partitions)
   const rows = partitions.map(({ topic, partition }) => [topic, String(partition), 'Successful'])
   await print(
-    `Request succeeded for deleting offsets from group ${groupId}.\n\n${columns([15, 10, 15], [['TOPIC', 'PARTITION', 'STATUS'], ...rows])}`,
+    `Request succeeded for deleting offsets from group ${visible(groupId)}.\n\n${columns([15, 10, 15], [['TOPIC', 'PARTITION', 'STATUS'], ...rows])}`,
   )
 }
 
@@ -168,7 +168,8 @@ export async function chosenPartitions(
 }
 
 /** Aligns cells to the left. A column is at least as wide as `widths` says; the last one has no width. */
-export function columns(widths: readonly number[], rows: readonly (readonly string[])[]): string {
+export function columns(widths: readonly number[], cells: readonly (readonly string[])[]): string {
+  const rows = cells.map(row => row.map(visible))
   const wide = widths.map((width, column) => Math.max(width, ...rows.map(row => (row[column] ?? '').length)))
   return rows.map(row => `${row.map((cell, column) => cell.padEnd(wide[column] ?? 0)).join(' ')}\n`).join('')
 }

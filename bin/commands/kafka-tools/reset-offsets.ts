@@ -1,6 +1,6 @@
 // `ottla kafka-consumer-groups --reset-offsets`
 import type { Admin } from '../../../src/index.ts'
-import { print } from '../output.ts'
+import { print, visible, warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
 import { chosenGroups, chosenPartitions, columns, type GroupArguments } from './consumer-groups.ts'
 
@@ -15,19 +15,19 @@ export async function resetOffsets(admin: Admin, given: GroupArguments): Promise
   given.one(...TARGETS)
   if (given.has('execute') && given.has('dry-run')) throw new ToolError('Option --execute and --dry-run cannot be used together')
   if (!given.has('execute') && !given.has('dry-run') && !given.has('export'))
-    process.stderr.write('WARN: No action will be performed as the --execute option is missing.\n')
+    warn('WARN: No action will be performed as the --execute option is missing.')
   const rows: string[][] = []
   for (const groupId of await chosenGroups(admin, given)) {
     const state = await stateOf(admin, groupId)
     if (state !== undefined && state !== 'Empty' && state !== 'Dead')
-      throw new Error(`Assignments can only be reset if the group '${groupId}' is inactive, but the current state is ${state}.`)
+      throw new Error(`Assignments can only be reset if the group '${visible(groupId)}' is inactive, but the current state is ${state}.`)
     const partitions = await chosenPartitions(admin, given, groupId)
     const offsets = await newOffsets(admin, given, groupId, partitions)
     const moves = partitions.map((target, i) => ({ ...target, offset: offsets[i]! }))
     if (given.has('execute')) await admin.alterGroupOffsets(groupId, moves)
     rows.push(...moves.map(({ topic, partition, offset }) => [groupId, topic, String(partition), String(offset)]))
   }
-  const csv = rows.map(([groupId, ...rest]) => (given.all('group').length === 1 ? rest : [groupId, ...rest]).join())
+  const csv = rows.map(([groupId, ...rest]) => (given.all('group').length === 1 ? rest : [visible(groupId!), ...rest]).join())
   await print(
     given.has('export') ? `${csv.join('\n')}\n` : `\n${columns([15, 15, 10], [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows])}`,
   )

@@ -2,7 +2,7 @@
 // They print what Kafka 4.3 prints where scripts read it, and have its exit codes: 0, or 1 for everything that goes wrong.
 // They are commands of `ottla` and not of their own, so that an installation never replaces the tools of a real Kafka.
 import { explain, UNREACHABLE } from '../failure.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { version } from '../version.ts'
 import { HelpWanted, ToolError } from './arguments.ts'
 
@@ -52,14 +52,14 @@ async function run(name: string, { load, failure, failed }: Tool, args: readonly
       return 0
     }
     if (error instanceof ToolError) {
-      process.stderr.write(`${name}: ${error.message}\n`)
+      warn(`${name}: ${error.message}`)
       return 1
     }
     const { message: explained, exitCode } = explain(error)
     // The first line says what happened. The rest is advice about commands of `ottla`.
     const message = exitCode === UNREACHABLE ? explained.split('\n')[0]! : (error as Error).message
     if (failure !== undefined) await print(`${failure}${message}\n`)
-    process.stderr.write(`ERROR ${message}\n`)
+    warn(`ERROR ${message}`)
     return failed ?? 1
   }
 }

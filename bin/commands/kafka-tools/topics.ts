@@ -1,7 +1,7 @@
 // `ottla kafka-topics`
 import type { Admin, PartitionDescription, TopicDescription } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
+import { print, visible } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 
@@ -75,7 +75,7 @@ async function describe(admin: Admin, given: TopicArguments): Promise<void> {
   const text = found.map(({ name, topicId, partitions }, i) => {
     const own = configs[i]!.entries.filter(({ source }) => source === 'topic').map(entry => `${entry.name}=${entry.value}`)
     if (given.has('topics-with-overrides') && own.length === 0) return ''
-    const head = `Topic: ${name}\tTopicId: ${topicId}\tPartitionCount: ${partitions.length}\tReplicationFactor: ${partitions[0]?.replicas.length ?? 0}\tConfigs: ${own.join()}\n`
+    const head = `Topic: ${name}\tTopicId: ${topicId}\tPartitionCount: ${partitions.length}\tReplicationFactor: ${partitions[0]?.replicas.length ?? 0}\tConfigs: ${visible(own.join())}\n`
     const lines = partitions.filter(shown).map(({ partition, leaderId, replicas, isr }) => {
       const leader = leaderId < 0 ? 'none' : leaderId
       // The client library does not ask for eligible leader replicas. N/A is how Kafka prints that they are not known.

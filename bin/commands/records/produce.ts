@@ -2,7 +2,7 @@
 import type { DeliveredRecord, Producer, ProducerRecord } from '../../../src/index.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { whole } from '../failure.ts'
-import { printJson, remark, warn } from '../output.ts'
+import { printJson, remark, remarkInPlace, warn } from '../output.ts'
 import { checkedInput, type InputFormat, type InputOptions, inputFormat, openFile, recordsOf } from './record-input.ts'
 
 export interface ProduceOptions extends ClientOptions, InputOptions {
@@ -103,7 +103,7 @@ class Sender {
   }
 
   conclude(seconds: number): void {
-    remark(`\r${this.acknowledged.toLocaleString('en')} records acknowledged in ${seconds.toFixed(1)} s\n`)
+    remarkInPlace(`${this.acknowledged.toLocaleString('en')} records acknowledged in ${seconds.toFixed(1)} s\n`)
   }
 
   #send(records: readonly ProducerRecord[]): void {
@@ -122,6 +122,6 @@ class Sender {
   #progress(): void {
     if (performance.now() - this.#saidAtMs < 200 || process.stdin.isTTY) return
     this.#saidAtMs = performance.now()
-    remark(`\r${this.acknowledged.toLocaleString('en')} records acknowledged`)
+    remarkInPlace(`${this.acknowledged.toLocaleString('en')} records acknowledged`)
   }
 }

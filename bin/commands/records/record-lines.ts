@@ -1,7 +1,7 @@
 // Formats consumed records for output: as JSON, as plain keys and values, or by a template.
 import type { ConsumedRecord } from '../../../src/index.ts'
 import { UsageError } from '../failure.ts'
-import { print } from '../output.ts'
+import { print, recordPart, visible } from '../output.ts'
 import { toJsonBytes } from './json-record.ts'
 import { separatorBytes } from './separator.ts'
 import { templateOf } from './template.ts'
@@ -39,12 +39,14 @@ export async function printAll(records: readonly ConsumedRecord[], format: Forma
 function jsonLine(record: ConsumedRecord): string {
   const { topic, partition, offset, timestamp, key, value, headers } = record
   const list = headers.map(header => [header.key, toJsonBytes(header.value)])
-  return `${JSON.stringify({ topic, partition, offset, timestamp, key: toJsonBytes(key), value: toJsonBytes(value), headers: list })}\n`
+  const json = JSON.stringify({ topic, partition, offset, timestamp, key: toJsonBytes(key), value: toJsonBytes(value), headers: list })
+  return `${process.stdout.isTTY ? visible(json) : json}\n`
 }
 
 function plainLine({ keySeparator, null: nullText }: FormatOptions): Format {
   const separator = keySeparator === undefined ? undefined : separatorBytes(keySeparator)
   const absent = Buffer.from(nullText)
   const lineEnd = Buffer.from('\n')
-  return ({ key, value }) => (separator === undefined ? [value ?? absent, lineEnd] : [key ?? absent, separator, value ?? absent, lineEnd])
+  const shown = (part: Uint8Array | null) => (part === null ? absent : recordPart(part))
+  return ({ key, value }) => (separator === undefined ? [shown(value), lineEnd] : [shown(key), separator, shown(value), lineEnd])
 }

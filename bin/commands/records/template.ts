@@ -1,6 +1,7 @@
 // `ottla consume -f`: formats records by a template with the tokens of kcat.
 import type { ConsumedRecord } from '../../../src/index.ts'
 import { UsageError } from '../failure.ts'
+import { recordPart } from '../output.ts'
 import { separatorBytes } from './separator.ts'
 
 type Token = (record: ConsumedRecord) => Uint8Array | string
@@ -30,7 +31,8 @@ const TOKENS: Readonly<Record<string, Token>> = {
  * @throws UsageError for a token that does not exist
  */
 export function templateOf(template: string, nullText: string): (record: ConsumedRecord) => Uint8Array[] {
-  const parts = template.split(/(%.?)/s).map((part, i): Token => {
+  const absent = Buffer.from(nullText)
+  const parts = template.split(/(%.?)/s).map((part, i): ((record: ConsumedRecord) => Uint8Array) => {
     if (i % 2 === 0) {
       const literal = separatorBytes(part)
       return () => literal
@@ -43,12 +45,8 @@ export function templateOf(template: string, nullText: string): (record: Consume
           .map(each => `%${each}`)
           .join(' ')}`,
       )
-    if (name !== 's' && name !== 'k') return token
-    return record => ((name === 's' ? record.value : record.key) === null ? nullText : token(record))
+    if (name !== 's' && name !== 'k') return record => recordPart(token(record))
+    return record => ((name === 's' ? record.value : record.key) === null ? absent : recordPart(token(record)))
   })
-  return record =>
-    parts.map(part => {
-      const bytes = part(record)
-      return typeof bytes === 'string' ? Buffer.from(bytes) : bytes
-    })
+  return record => parts.map(part => part(record))
 }

@@ -4,6 +4,7 @@ import { hostname } from 'node:os'
 import type { Property } from '../../../src/index/settings.ts'
 import { UsageError } from '../failure.ts'
 import { DEFAULT_DIRECTORY } from '../local/cluster-file.ts'
+import { warn } from '../output.ts'
 import { usersSetting } from '../typed/credentials.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
 import { environmentSettings } from './environment.ts'
@@ -48,8 +49,7 @@ export async function givenSettings(options: {
   readonly tls?: true
   readonly clusterSecretFile?: string
 }): Promise<GivenSettings> {
-  const remark = (text: string) =>
-    void process.stderr.write(options.json ? `${JSON.stringify({ event: 'said', text })}\n` : `ottla: ${text}\n`)
+  const remark = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
   const keys = await import('../../../src/index/settings.ts')
   const file = options.config === undefined ? new Map<string, Property>() : await readConfig(options.config)
   const fromEnvironment = environmentSettings(process.env, keys)

@@ -23,7 +23,7 @@ import { LocalCluster, majorityOf, splitByNode } from '../local/local-cluster.ts
 import { authorityFile } from '../local/local-tls.ts'
 import type { MemberSettings } from '../local/messages.ts'
 import { choosePorts, type NodePorts } from '../local/ports.ts'
-import { outliveReader, print, printJson, remark } from '../output.ts'
+import { outliveReader, print, printJson, remark, warn } from '../output.ts'
 import { counted } from '../status/status.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
 import { dataDirectory, givenSettings, withEnvironment } from './node-settings.ts'
@@ -70,8 +70,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   const found = openDirectory(directory, nodeCount)
   await refuseRunning(directory, found)
 
-  const say = (text: string) =>
-    void process.stderr.write(options.json ? `${JSON.stringify({ event: 'said', text })}\n` : `ottla: ${text}\n`)
+  const say = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
   const signal = signalled()
   const breakable = options.breakable === true
   if (breakable) endWithOwner()

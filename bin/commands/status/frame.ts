@@ -1,4 +1,5 @@
 // The screen of `cluster watch`: shows as much as fits into the terminal, with problems first. Does no I/O.
+import { visible } from '../output.ts'
 import { type Change, changeText } from './changes.ts'
 import type { ClusterStatus } from './status.ts'
 import { type Rates, statusText } from './text.ts'
@@ -42,7 +43,7 @@ export function frameLines(frame: Frame): string[] {
   const top = Math.max(0, height - 2 - heading - events.length)
   const body = [...lines.slice(0, top), ...(events.length === 0 ? [] : ['', 'LATELY']), ...events]
   const all = [...body, ...Array.from({ length: Math.max(0, height - 1 - body.length) }, () => ''), frame.note ?? FOOTER]
-  return all.slice(-height).map(line => painted(line.slice(0, frame.width), frame.colours))
+  return all.slice(-height).map(line => painted(visible(line).slice(0, frame.width), frame.colours))
 }
 
 /** Formats a time as local time, such as 12:03:04.5. */

@@ -1,7 +1,7 @@
 // `ottla cluster watch`: a live screen on a terminal; otherwise one line for each event.
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { whole } from '../failure.ts'
-import { print, printJson } from '../output.ts'
+import { print, printJson, visible } from '../output.ts'
 import { changeText } from './changes.ts'
 import { frameLines, type Seen, timeText } from './frame.ts'
 import { Observer } from './observer.ts'
@@ -134,7 +134,7 @@ class Screen implements Shown {
 
   #draw({ status, rates, failure }: Observer): void {
     const { columns: width = 80, rows: height = 24 } = process.stdout
-    const note = failure === undefined ? undefined : `no broker answers: ${failure.message}`
+    const note = failure === undefined ? undefined : `no broker answers: ${visible(failure.message)}`
     const colours = process.env['NO_COLOR'] === undefined && process.stdout.hasColors()
     const lines =
       status === undefined ? [note ?? 'Looking …'] : frameLines({ status, rates, history: this.#history, note, width, height, colours })

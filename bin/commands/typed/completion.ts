@@ -3,15 +3,19 @@
 import type { Command, Option } from 'commander'
 import { withAdmin } from '../connection.ts'
 import { UsageError } from '../failure.ts'
-import { print } from '../output.ts'
+import { print, visible } from '../output.ts'
 
 const ANSWER_TIMEOUT_MS = 700
 
+/** Clients choose the names of groups, so they must be quoted. zsh and fish do that by themselves. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_ottla() {
-  local words=("\${COMP_WORDS[@]:1:COMP_CWORD}") cur="\${COMP_WORDS[COMP_CWORD]}"
+  local words=("\${COMP_WORDS[@]:1:COMP_CWORD}") cur="\${COMP_WORDS[COMP_CWORD]}" line
   COMPREPLY=()
-  while IFS= read -r line; do [[ "$line" == "$cur"* ]] && COMPREPLY+=("$line"); done < <(ottla complete -- "\${words[@]}" 2>/dev/null)
+  while IFS= read -r line; do
+    printf -v line %q "$line"
+    [[ "$line" == "$cur"* ]] && COMPREPLY+=("$line")
+  done < <(ottla complete -- "\${words[@]}" 2>/dev/null)
 }
 complete -o default -F _ottla ottla
 `,
@@ -105,5 +109,7 @@ export async function complete(ottla: Command, words: readonly string[]): Promis
       { answerTimeoutMs: ANSWER_TIMEOUT_MS },
     ).catch(() => undefined)
   }
-  await print(found.map(word => `${word}\n`).join(''))
+  // A name with control characters cannot be offered as it is, and its escaped form is another name.
+  const offered = found.filter(word => visible(word) === word)
+  await print(offered.map(word => `${word}\n`).join(''))
 }

@@ -1,5 +1,6 @@
 // Writes log lines to stderr: text for people, JSON for log collectors. Each event is one line, whatever its fields contain.
 
+import { visible } from '../../util/quote.ts'
 import type { Logger, LogLevel } from '../env.ts'
 import { writeToStderr } from './own-output.ts'
 import { wallTimeMs } from './time.ts'
@@ -34,7 +35,7 @@ type Fields = Readonly<Record<string, unknown>>
 export function textLine(timeMs: number, level: LogLevel, event: string, fields: Fields = {}): string {
   let line = `${new Date(timeMs).toISOString().slice(11, 23)} ${level.toUpperCase().padEnd(5)} ${event}`
   for (const key of Object.keys(fields)) if (fields[key] !== undefined) line += ` ${key}=${textValue(fields[key])}`
-  return `${line}\n`
+  return `${visible(line)}\n`
 }
 
 function textValue(value: unknown): string {
@@ -44,7 +45,7 @@ function textValue(value: unknown): string {
 }
 
 export function jsonLine(timeMs: number, level: LogLevel, event: string, fields: Fields = {}): string {
-  return `${JSON.stringify({ time: new Date(timeMs).toISOString(), level, event, ...fields }, replacer)}\n`
+  return `${visible(JSON.stringify({ time: new Date(timeMs).toISOString(), level, event, ...fields }, replacer))}\n`
 }
 
 function replacer(_key: string, value: unknown): unknown {
