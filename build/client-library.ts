@@ -5,6 +5,7 @@ import { join, relative } from 'node:path'
 import { type Plugin, rolldown } from 'rolldown'
 import { codecsSource } from './codecs.ts'
 import { CLIENT } from './faces.ts'
+import { versionOf, versionSource } from './version.ts'
 
 /** The names that each shared module exports, by its path. */
 type Exports = ReadonlyMap<string, readonly string[]>
@@ -26,16 +27,15 @@ const OPTIONS = { platform: 'node', transform: { target: 'node20.19' } } as cons
 /** @param root  the folder of the project */
 export async function bundleClient(root: string, onwarn: (warning: { readonly message: string }) => void): Promise<ClientLibrary> {
   const shared = await sharedModules(root)
-  const precompiled = join(root, 'src/protocol/precompiled.ts')
+  const generated = new Map([
+    [join(root, `${ENTRY}.js`), entrySource(root, shared)],
+    [join(root, 'src/protocol/precompiled.ts'), `export const PRECOMPILED = ${codecsSource('client')}`],
+    [join(root, 'src/env/version.ts'), versionSource(versionOf(root))],
+  ])
   const plugin: Plugin = {
     name: 'client-entry',
     resolveId: id => (id === ENTRY ? join(root, `${ENTRY}.js`) : null),
-    load: id =>
-      id.endsWith(`${ENTRY}.js`)
-        ? entrySource(root, shared)
-        : id === precompiled
-          ? `export const PRECOMPILED = ${codecsSource('client')}`
-          : null,
+    load: id => generated.get(id) ?? null,
   }
   const build = await rolldown({ ...OPTIONS, cwd: root, input: ENTRY, plugins: [plugin], onwarn })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })

@@ -1,6 +1,7 @@
 // The first exchange on every connection: the client learns which versions of each API the broker supports. Facts:
 // KIP-35, KIP-511. If a broker does not know the requested version, it answers in version 0 with UNSUPPORTED_VERSION;
 // since 2.4 this answer also contains its own version range for ApiVersions. The response header always has version 0.
+import { RELEASE } from '../../env/version.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errorName, KafkaError, NONE, ProtocolError, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { decodeResponse } from '../../protocol/message.ts'
@@ -9,7 +10,8 @@ import type { Api } from '../../protocol/schema.ts'
 /** The version of the first request, the newest one we support. Version 5 only adds a check of the node's identity. */
 export const FIRST_ASKED = 4
 
-export const CLIENT_SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.1.0' } as const
+/** Without the build, because brokers refuse a version with a plus sign. */
+export const CLIENT_SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: RELEASE } as const
 
 export interface VersionRange {
   readonly minVersion: number
