@@ -349,6 +349,14 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise(resolve => void clock.setTimer(delayMs, resolve))
 }
 
+/**
+ * Settles when timers and sockets have had their turn. A loop whose other awaits may settle at once needs it in each round: promises alone
+ * never let the event loop go on.
+ */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise(resolve => clock.turn(resolve))
+}
+
 /** Settles as the promise does, but resolves after `timeoutMs` at the latest. Later errors of the promise are ignored. */
 export function within(clock: Clock, timeoutMs: number, promise: Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -33,13 +33,14 @@ import {
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
-import { type FetchSource, type FetchWatch, ParkedFetch } from '../../replication/purgatory.ts'
+import type { FetchSource, FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import type { RoomShare } from '../fetch/answer-room.ts'
 import type { FetchContext, FetchTarget, FetchWish } from '../fetch/fetch-sessions.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
+import { park } from '../fetch/park.ts'
 import { readReplicaFor } from '../fetch/read-replica.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 import type { Slices } from '../slices.ts'
@@ -115,8 +116,8 @@ export const fetch = handler(Fetch, {
       if (request.maxWaitMs > 0 && pass.reads.length > 0 && !pass.urgent && pass.availableBytes < minBytes) {
         releaseAll(leasesOf(pass))
         room.giveBack()
-        if (!(await parked(broker, pass.watches(), { minBytes, maxWaitMs: request.maxWaitMs }, context)))
-          return new CloseConnection('client closed')
+        const after = await park(broker, { watches: pass.watches(), minBytes, maxWaitMs: request.maxWaitMs }, context)
+        if (after === 'gone') return new CloseConnection('client closed')
         pass = await read(broker, session, { maxBytes, reader }, room, context.slices)
       }
       context.answerLeases = leasesOf(pass)
@@ -147,34 +148,6 @@ async function beginSession(broker: Broker, request: Request, { version, slices 
   )
   const { sessionId, sessionEpoch } = request
   return broker.fetchSessions.begin({ sessionId, sessionEpoch, usesTopicIds, targets, forgotten }, broker.env.clock.now())
-}
-
-/** Settles when it is time to read again, or with false when the client is gone. No memory is held meanwhile. */
-function parked(
-  broker: Broker,
-  watches: readonly FetchWatch[],
-  { minBytes, maxWaitMs }: { minBytes: number; maxWaitMs: number },
-  { connection }: RequestContext,
-): Promise<boolean> {
-  if (connection.closed) return Promise.resolve(false)
-  if (broker.closing || !broker.answerRoom.watch(watches.length)) return Promise.resolve(true)
-  return new Promise(resolve => {
-    let gone = false
-    const waiting = new ParkedFetch({
-      watches,
-      minBytes,
-      answer: () => {
-        broker.answerRoom.unwatch(watches.length)
-        stopListening()
-        resolve(!gone)
-      },
-    })
-    const stopListening = connection.onClose(() => {
-      gone = true
-      waiting.answer()
-    })
-    waiting.park(broker.env.clock, maxWaitMs)
-  })
 }
 
 // --------------------------------------------------------------------------------------------------------------------------------- read

@@ -17,6 +17,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
+import { park } from '../fetch/park.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 import { type Acknowledged, acknowledgeAll } from '../share/acknowledgements.ts'
 import { leadersElsewhere } from '../share/leaders.ts'
@@ -55,7 +56,8 @@ export const shareFetch = handler(ShareFetch, {
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
       // The client would ask again at once.
-      if (error.code === SHARE_SESSION_LIMIT_REACHED) await pause(broker, request.maxWaitMs)
+      if (error.code === SHARE_SESSION_LIMIT_REACHED)
+        await park(broker, { watches: [], minBytes: 1, maxWaitMs: request.maxWaitMs }, context)
       return refused(error.code, error.message)
     }
     const verdicts = await acknowledgeAll(broker, shares, { member, topics: acknowledged, isRenewAck: request.isRenewAck }, context)
@@ -83,10 +85,6 @@ function added({ topics }: Request): ShareTarget[] {
 
 function forgotten({ forgottenTopicsData }: Request): ShareTarget[] {
   return forgottenTopicsData.flatMap(({ topicId, partitions }) => partitions.map(partition => ({ topicId, partition })))
-}
-
-function pause({ env, closing }: Broker, ms: number): Promise<void> {
-  return new Promise(resolve => void env.clock.setTimer(closing ? 0 : Math.max(0, ms), resolve))
 }
 
 function read(

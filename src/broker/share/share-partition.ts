@@ -5,7 +5,7 @@ import type { ShareReading, ShareStart } from '../../config/config.ts'
 import type { ShareCoordinator } from '../../coordinators/share/coordinator.ts'
 import type { ShareKey, ShareState } from '../../coordinators/share/records.ts'
 import type { ShareRequest } from '../../coordinators/share/shard.ts'
-import { type Clock, sleep, type Timer } from '../../env/env.ts'
+import { type Clock, nextTurn, sleep, type Timer } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -57,8 +57,8 @@ export class SharePartition {
   #isClosed = false
   /** Set while no session reads the partition: called when its last record is given back and stored. */
   #retired: (() => void) | undefined
-  /** A fetch request reads the log. Others wait, because they would read the same. */
-  #isReading = false
+  /** Set while a fetch request reads the log: the members that have left since. Other requests wait, because they would read the same. */
+  #reading: { readonly leftIds: string[] } | undefined
   /** Fetch requests that wait for records to become available again. */
   readonly #waiting = new Set<() => void>()
   #lockTimer: Timer | undefined
@@ -99,7 +99,7 @@ export class SharePartition {
 
   /** Whether no records are locked or being written to the dead letter topic, and everything is stored. */
   get isIdle(): boolean {
-    const isBusy = this.#isWriting || this.#hasChanged || this.#isReading || this.#burial === 'writing'
+    const isBusy = this.#isWriting || this.#hasChanged || this.#reading !== undefined || this.#burial === 'writing'
     return !isBusy && this.#inFlight?.nextExpiry === Number.POSITIVE_INFINITY
   }
 
@@ -125,7 +125,7 @@ export class SharePartition {
     for (let attempt = 1; ; attempt++) {
       const [answer] = await this.#states.ask([{ key: this.key, what }])
       if (!MOVING.has(answer!.errorCode) || attempt === ATTEMPTS || !this.isValid) return answer!
-      await new Promise<void>(resolve => void this.#clock.setTimer(RETRY_MS, resolve))
+      await sleep(this.#clock, RETRY_MS)
     }
   }
 
@@ -140,6 +140,7 @@ export class SharePartition {
     this.#isClosed = true
     this.#lockTimer?.cancel()
     this.#wake()
+    this.#retired?.()
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- fetches
@@ -149,21 +150,24 @@ export class SharePartition {
    * @returns undefined when there is nothing to read now
    */
   begin(): number | undefined {
-    if (this.#isReading || this.#inFlight === undefined || !this.isValid) return undefined
+    if (this.#reading !== undefined || this.#inFlight === undefined || !this.isValid) return undefined
     this.#inFlight.startAt(this.replica.log.logStartOffset)
     const offset = this.#inFlight.fetchOffset(this.#settings())
-    this.#isReading = offset !== undefined
+    if (offset !== undefined) this.#reading = { leftIds: [] }
     return offset
   }
 
-  /** Ends what `begin` began. @param o  undefined: the request takes no records */
+  /** Ends what `begin` began. A member that has left since gets no records. @param o  undefined: the request takes none */
   read(o: Omit<Acquisition, 'lockedUntil'> | undefined): AcquiredRange[] {
-    this.#isReading = false
+    const leftIds = this.#reading?.leftIds ?? []
+    this.#reading = undefined
     const settings = this.#settings()
-    const acquired =
-      o === undefined || !this.isValid ? [] : this.#inFlight!.acquire({ ...o, lockedUntil: this.#clock.now() + settings.lockMs }, settings)
+    const mayTake = o !== undefined && this.isValid && !leftIds.includes(o.memberId)
+    const acquired = mayTake ? this.#inFlight!.acquire({ ...o, lockedUntil: this.#clock.now() + settings.lockMs }, settings) : []
     if (acquired.length > 0) this.#watchLocks()
-    if (o !== undefined) this.#wake()
+    // A request that found too few bytes wakes no other one, or two of them would wake each other without end.
+    if (o !== undefined || leftIds.length > 0) this.#wake()
+    this.#closeIfUnused()
     return acquired
   }
 
@@ -211,12 +215,13 @@ export class SharePartition {
 
   #closeIfUnused(): void {
     if (this.#retired === undefined || (this.isValid && !(this.isIdle && this.#burial === 'none'))) return
-    this.close()
-    this.#retired()
+    if (this.#isClosed) this.#retired()
+    else this.close()
   }
 
   /** Gives back all records that the member has locked. */
   release(memberId: string): void {
+    this.#reading?.leftIds.push(memberId)
     if (this.#inFlight?.release({ memberId }, this.#settings()) === true) this.#store()
   }
 
@@ -270,7 +275,7 @@ export class SharePartition {
       const { failed } = this.#inFlight!
       if (failed === undefined) break
       this.#burial = 'writing'
-      const lastOffset = await this.#deadLetters.write(this, failed)
+      const [lastOffset] = await Promise.all([this.#deadLetters.write(this, failed), nextTurn(this.#clock)])
       if (!this.isValid) break
       if (lastOffset === undefined) {
         this.#burial = 'waiting'

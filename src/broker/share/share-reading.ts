@@ -14,10 +14,11 @@ import {
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
-import { ParkedFetch } from '../../replication/purgatory.ts'
+import type { FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { RoomShare } from '../fetch/answer-room.ts'
+import { type AfterParking, park } from '../fetch/park.ts'
 import type { RequestContext } from '../handler.ts'
 import type { AcquiredRange, OffsetRange } from './in-flight.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -54,13 +55,33 @@ interface StoredBatch extends OffsetRange {
   readonly bytes: Buffer
 }
 
-interface Pass {
-  readonly failed: readonly ShareRead[]
-  readonly slices: readonly Slice[]
-  /** All partitions that can be read, with and without new records. */
-  readonly partitions: readonly SharePartition[]
-  readonly visibleBytes: readonly number[]
+/** A partition that can be read, with or without new records. */
+interface Awaited {
+  readonly partition: SharePartition
+  readonly watch: FetchWatch
 }
+
+/** One look at all partitions of a request. Each slice must be locked or given up. */
+interface Pass {
+  readonly failed: ShareRead[]
+  readonly slices: Slice[]
+  readonly awaited: Awaited[]
+  /** Size of all slices. */
+  sizeBytes: number
+}
+
+/** A request as it is read. */
+interface Reading {
+  readonly broker: Broker
+  readonly shares: ShareSessions
+  readonly query: ShareQuery
+  readonly context: RequestContext
+  readonly isCommitted: boolean
+  readonly room: RoomShare
+}
+
+/** Number of partitions between two chances for other requests. */
+const PART = 128
 
 /** @returns undefined when the client has gone */
 export async function readShares(
@@ -71,21 +92,26 @@ export async function readShares(
 ): Promise<readonly ShareRead[] | undefined> {
   const { isCommitted } = shares.settingsOf(query.groupId)
   const { clock } = broker.env
-  const deadline = clock.now() + query.maxWaitMs
+  const { minBytes, maxWaitMs } = query
+  const deadline = clock.now() + maxWaitMs
   const room = broker.answerRoom.share()
   try {
-    for (;;) {
-      const pass = await look(broker, shares, { query, isCommitted, room }, context)
-      const bytes = pass.slices.reduce((sum, { log }) => sum + log.sizeBytes, 0)
-      const isLast = clock.now() >= deadline || broker.closing
-      if (pass.failed.length > 0 || bytes >= Math.max(1, query.minBytes) || isLast || query.minBytes <= 0) {
-        const found = [...pass.failed, ...lock(pass, query, context)]
-        if (found.length > 0 || isLast || query.minBytes <= 0) return found
+    let next: AfterParking = maxWaitMs > 0 && minBytes > 0 ? 'look again' : 'answer now'
+    while (next !== 'gone') {
+      const pass = await look({ broker, shares, query, context, isCommitted, room })
+      // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
+      const isLeaving = context.connection.isEnding === true
+      const isLast = isLeaving || next === 'answer now'
+      if (isLast || pass.failed.length > 0 || pass.sizeBytes >= minBytes) {
+        const found = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
+        if (found.length > 0 || isLast) return found
       } else giveUp(pass)
       room.giveBack()
-      if (!(await parked(broker, pass, { isCommitted, minBytes: query.minBytes, maxWaitMs: deadline - clock.now() }, context)))
-        return undefined
+      const watches = pass.awaited.map(({ watch }) => watch)
+      const events = pass.awaited.map(({ partition }) => partition)
+      next = await park(broker, { watches, events, minBytes, maxWaitMs: deadline - clock.now() }, context)
     }
+    return undefined
   } finally {
     room.giveBack()
   }
@@ -93,72 +119,76 @@ export async function readShares(
 
 // --------------------------------------------------------------------------------------------------------------------------------- read
 
-async function look(
-  broker: Broker,
-  shares: ShareSessions,
-  o: { readonly query: ShareQuery; readonly isCommitted: boolean; readonly room: RoomShare },
-  context: RequestContext,
-): Promise<Pass> {
-  const { query, isCommitted, room } = o
-  const failed: ShareRead[] = []
-  const slices: Slice[] = []
-  const partitions: SharePartition[] = []
-  const visibleBytes: number[] = []
-  let leftBytes = query.maxBytes
-  for (const target of query.targets) {
-    const partition = open(broker, shares, { groupId: query.groupId, target }, context)
-    if (typeof partition === 'number') {
-      failed.push(refused(target, partition))
-      continue
+async function look(reading: Reading): Promise<Pass> {
+  const { query, context } = reading
+  const pass: Pass = { failed: [], slices: [], awaited: [], sizeBytes: 0 }
+  try {
+    for (const [i, target] of query.targets.entries()) {
+      if (i > 0 && i % PART === 0 && context.slices.isOver(PART)) await context.slices.next()
+      const partition = open(reading, target)
+      if (partition === undefined) continue
+      if (typeof partition === 'number') pass.failed.push(refused(target, partition))
+      else if (partition.failure !== undefined) pass.failed.push({ ...refused(target, partition.failure.errorCode), ...partition.failure })
+      else {
+        const source = reading.isCommitted ? partition.replica.committed : partition.replica
+        const visibleBytesAtRead = source.visibleBytes
+        const readBytes = await readSlice(reading, pass, { target, partition })
+        pass.sizeBytes += readBytes
+        pass.awaited.push({ partition, watch: { source, visibleBytesAtRead, readBytes, maxBytes: Number.MAX_SAFE_INTEGER } })
+      }
     }
-    if (partition.failure !== undefined) {
-      failed.push({ ...refused(target, partition.failure.errorCode), ...partition.failure })
-      continue
-    }
-    const { replica } = partition
-    partitions.push(partition)
-    visibleBytes.push((isCommitted ? replica.committed : replica).visibleBytes)
-    const fetchOffset = partition.begin()
-    if (fetchOffset === undefined) continue
-    const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
-    const isFirst = slices.length === 0
-    const maxBytes = Math.min(leftBytes, room.leftBytes)
-    if (fetchOffset >= endOffset || (maxBytes <= 0 && !isFirst)) {
-      partition.read(undefined)
-      continue
-    }
-    const brought = room.reserve(maxBytes)
-    const minOneBatch = isFirst && broker.answerRoom.hasRoomForBatch
-    try {
-      const log = await replica.log.read({ offset: fetchOffset, endOffset, maxBytes, minOneBatch, memory: broker.readMemory })
-      brought(log.sizeBytes)
-      const aborted = isCommitted ? await replica.log.abortedWithin({ startOffset: fetchOffset, endOffset: log.nextOffset }) : []
-      const batches = log.chunks.flatMap(batchesOf)
-      slices.push({ target, partition, fetchOffset, log, batches, aborted: batches.filter(each => isAborted(each, aborted)) })
-      leftBytes -= log.sizeBytes
-    } catch (error) {
-      brought(0)
-      partition.read(undefined)
-      if (!(error instanceof KafkaError)) throw error
-      // Retention has deleted the records. The next try begins at the new start of the log.
-      if (error.code !== OFFSET_OUT_OF_RANGE) failed.push(refused(target, error.code))
-    }
+    return pass
+  } catch (error) {
+    giveUp(pass)
+    throw error
   }
-  return { failed, slices, partitions, visibleBytes }
 }
 
-function open(
-  { image, replicas }: Broker,
-  shares: ShareSessions,
-  { groupId, target }: { readonly groupId: string; readonly target: ShareTarget },
-  context: RequestContext,
-): SharePartition | number {
+/** Adds the available records of a partition to the pass, or its error. @returns the number of bytes that were read */
+async function readSlice(
+  { broker, query, isCommitted, room }: Reading,
+  pass: Pass,
+  { target, partition }: Pick<Slice, 'target' | 'partition'>,
+): Promise<number> {
+  const { replica } = partition
+  const fetchOffset = partition.begin()
+  if (fetchOffset === undefined) return 0
+  const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
+  const isFirst = pass.slices.length === 0
+  const maxBytes = Math.min(query.maxBytes - pass.sizeBytes, room.leftBytes)
+  if (fetchOffset >= endOffset || (maxBytes <= 0 && !isFirst)) {
+    partition.read(undefined)
+    return 0
+  }
+  const brought = room.reserve(maxBytes)
+  const minOneBatch = isFirst && broker.answerRoom.hasRoomForBatch
+  let log: LogSlice | undefined
+  try {
+    log = await replica.log.read({ offset: fetchOffset, endOffset, maxBytes, minOneBatch, memory: broker.readMemory })
+    const aborted = isCommitted ? await replica.log.abortedWithin({ startOffset: fetchOffset, endOffset: log.nextOffset }) : []
+    const batches = log.chunks.flatMap(batchesOf)
+    pass.slices.push({ target, partition, fetchOffset, log, batches, aborted: batches.filter(each => isAborted(each, aborted)) })
+    brought(log.sizeBytes)
+    return log.sizeBytes
+  } catch (error) {
+    brought(0)
+    releaseAll(log?.leases ?? [])
+    partition.read(undefined)
+    if (!(error instanceof KafkaError)) throw error
+    // Retention has deleted the records. The next try begins at the new start of the log.
+    if (error.code !== OFFSET_OUT_OF_RANGE) pass.failed.push(refused(target, error.code))
+    return 0
+  }
+}
+
+/** @returns undefined if the member has stopped reading the partition; a number is an error code */
+function open({ broker: { image, replicas }, shares, query, context }: Reading, target: ShareTarget): SharePartition | number | undefined {
   const topic = image.topicsById.get(target.topicId)
   if (topic === undefined) return UNKNOWN_TOPIC_ID
   if (!context.may('READ', 'TOPIC', topic.name)) return TOPIC_AUTHORIZATION_FAILED
   if (topic.partitions[target.partition] === undefined) return UNKNOWN_TOPIC_OR_PARTITION
   const replica = replicas.leaderOf(topic, target.partition)
-  return typeof replica === 'number' ? replica : shares.open(groupId, replica)
+  return typeof replica === 'number' ? replica : shares.open(query, replica)
 }
 
 function refused(target: ShareTarget, errorCode: number): ShareRead {
@@ -209,40 +239,4 @@ function giveUp({ slices }: Pass): void {
     partition.read(undefined)
     releaseAll(log.leases ?? [])
   }
-}
-
-/** Settles when it is time to look again, or with false when the client is gone. */
-function parked(
-  broker: Broker,
-  { partitions, slices, visibleBytes }: Pass,
-  o: { readonly isCommitted: boolean; readonly minBytes: number; readonly maxWaitMs: number },
-  { connection }: RequestContext,
-): Promise<boolean> {
-  if (connection.closed) return Promise.resolve(false)
-  if (o.maxWaitMs <= 0 || !broker.answerRoom.watch(partitions.length)) return Promise.resolve(true)
-  return new Promise(resolve => {
-    let isGone = false
-    const watches = partitions.map((partition, i) => ({
-      source: o.isCommitted ? partition.replica.committed : partition.replica,
-      visibleBytesAtRead: visibleBytes[i]!,
-      readBytes: slices.find(slice => slice.partition === partition)?.log.sizeBytes ?? 0,
-      maxBytes: Number.MAX_SAFE_INTEGER,
-    }))
-    const waiting = new ParkedFetch({
-      watches,
-      minBytes: o.minBytes,
-      answer: () => {
-        broker.answerRoom.unwatch(partitions.length)
-        stopListening()
-        for (const stop of ends) stop()
-        resolve(!isGone)
-      },
-    })
-    const ends = partitions.map(partition => partition.wait(() => waiting.answer()))
-    const stopListening = connection.onClose(() => {
-      isGone = true
-      waiting.answer()
-    })
-    waiting.park(broker.env.clock, o.maxWaitMs)
-  })
 }

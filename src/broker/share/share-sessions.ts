@@ -185,8 +185,10 @@ export class ShareSessions {
 
   // ---------------------------------------------------------------------------------------------------------------------------- partitions
 
-  /** The partition as the group reads it here. */
-  open(groupId: string, replica: LocalReplica): SharePartition {
+  /** The partition as the group reads it here. Undefined if it is not in the member's session any more: nothing would close it. */
+  open(member: ShareMemberId, replica: LocalReplica): SharePartition | undefined {
+    if (this.#sessions.get(nameOf(member))?.targets.has(keyOf(replica)) !== true) return undefined
+    const { groupId } = member
     const { topicId, partition } = replica
     const key = { groupId, topicId, partition }
     const known = this.#partitions.get(textOf(key))

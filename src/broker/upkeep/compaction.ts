@@ -3,7 +3,7 @@
 // We differ from Kafka: there is one cleaner, which runs on the event loop in slices of one or two milliseconds (Kafka:
 // log.cleaner.threads). It leaves log.dir.free.bytes.min of the disk free.
 import type { Config } from '../../config/config.ts'
-import type { Env, Timer } from '../../env/env.ts'
+import { type Env, nextTurn, type Timer } from '../../env/env.ts'
 import { isWorthCleaning } from '../../log/compaction/eligibility.ts'
 import { UnreadableError } from '../../log/compaction/scan.ts'
 import { DamagedLogError } from '../../log/recovery/walk.ts'
@@ -58,6 +58,7 @@ export class CompactionTask {
       this.#underWay = next
       await this.#clean(next)
       this.#underWay = undefined
+      await nextTurn(this.#env.clock)
     }
   }
 

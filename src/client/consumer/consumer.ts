@@ -345,6 +345,7 @@ export class Consumer {
         }
         const hasWork = hasPolled(reading.fetcher, accepts) || (this.#group !== undefined && hasTask(this.#group))
         if (!hasWork) await reading.cluster.occupancy.during(() => woken(reading, deadline.leftMs), signal)
+        else if (reading.turns.isDue()) await reading.turns.take()
       }
     } finally {
       reading.isPolling = false

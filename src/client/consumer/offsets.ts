@@ -85,7 +85,7 @@ async function lookUp(cluster: Cluster, queries: readonly OffsetQuery[], options
     open = open.filter(({ index }) => results[index] === undefined)
     if (open.length === 0) return results
     const failed = open.some(({ failure }) => failure !== undefined)
-    if (!failed && unled.length === 0) continue
+    if (!failed && unled.length === 0 && deadline.elapsedMs < deadline.timeoutMs) continue
     const waitMs = backoffMs(cluster.options.backoff, attempts, cluster.env.random.fraction())
     if (waitMs >= deadline.leftMs) break
     if (unled.length > 0) cluster.stale()

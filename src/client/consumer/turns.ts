@@ -1,6 +1,6 @@
 // Lets the event loop go on while a program reads records that are already there. Otherwise only promises would settle between two records,
 // and timers and sockets of the program would wait until all fetched records are read.
-import type { Clock } from '../../env/env.ts'
+import { type Clock, nextTurn } from '../../env/env.ts'
 
 /** Time after which the rest of the program gets a turn. */
 const TURN_EVERY_MS = 5
@@ -39,7 +39,7 @@ export class Turns {
 
   /** Settles when timers, sockets and other work had their turn. */
   async take(): Promise<void> {
-    await new Promise<void>(resolve => this.#clock.turn(resolve))
+    await nextTurn(this.#clock)
     this.#turnAtMs = this.#clock.now()
   }
 }

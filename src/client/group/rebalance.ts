@@ -22,7 +22,11 @@ import { type GroupSession, isLost } from './session.ts'
 export async function attend(group: GroupSession): Promise<void> {
   const { member } = group
   member.polled()
-  for (let { task } = member; task !== undefined; task = member.task) await perform(group, task)
+  for (let { task } = member; task !== undefined; task = member.task) {
+    await perform(group, task)
+    // A listener can cause the next task.
+    if (member.task !== undefined) await group.reading.turns.take()
+  }
   const { failure } = member
   if (failure !== undefined) {
     await giveUp(group, assignedPartitions(group.reading), 'lost')

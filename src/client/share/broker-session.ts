@@ -3,7 +3,7 @@
 // - Each request of a session has the next epoch. Epoch 0 opens a session, and -1 ends it.
 // - The session ends with its connection. Then the broker gives its records to others, and takes no acknowledgement of them any more.
 // - A broker answers in order, so an acknowledgement waits while a fetch is held back.
-import { sleep } from '../../env/env.ts'
+import { nextTurn, sleep } from '../../env/env.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
@@ -172,7 +172,7 @@ export class BrokerSession {
     const isRenewal = this.#needsRenewal
     if (isRenewal) return this.#renew(connection)
     if (this.#wantsRecords) return this.#fetch(connection)
-    if (this.#epoch === OPENS) return true
+    if (this.#epoch === OPENS) return nextTurn(this.#ports.cluster.env.clock).then(() => true)
     const isLast = this.#isUseless
     await this.#acknowledge(connection, { epoch: isLast ? CLOSES : this.#epoch, outcomes: this.#takeOutcomes() })
     if (isLast) this.#forget()

@@ -3,7 +3,7 @@
 // appended at once. Only decisions that may share a batch are collected until the end of the current turn of the event loop. If the
 // leadership ends and begins again, a new object is made: nothing of the old one is used.
 
-import { type Clock, isFullDisk, type Logger, type Timer } from '../../env/env.ts'
+import { type Clock, isFullDisk, type Logger, nextTurn, type Timer } from '../../env/env.ts'
 import { OncePerTurn } from '../../env/once-per-turn.ts'
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -192,6 +192,9 @@ export class LedPartition<S extends Shard> {
       endOffset = Math.min(endOffset, log.logEndOffset)
       this.#shard.load(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks))
       offset = nextOffset
+      // The newest records are read from memory, without a wait.
+      if (offset < endOffset) await nextTurn(this.#world.clock)
+      if (this.#state !== 'loading') return
     }
     if (this.replica.leader !== undefined && this.replica.leader.highWatermark < endOffset) {
       const errorCode = await new Promise<number>(resolve => this.#wait(endOffset, resolve))

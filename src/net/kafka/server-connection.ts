@@ -157,6 +157,10 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     return this.#state === 'closed'
   }
 
+  get isEnding(): boolean {
+    return this.#state !== 'open'
+  }
+
   onClose(listener: () => void): () => void {
     if (this.#state === 'closed') listener()
     else this.#closeListeners.add(listener)
@@ -524,12 +528,8 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     this.#idle?.cancel()
     this.#throttled?.timer.cancel()
     this.#letBudgetGo()
-    this.#env.logger.log('debug', 'closed connection', {
-      listener: this.listenerName,
-      connection: this.id,
-      client: this.#address,
-      reason: this.#reason,
-    })
+    const fields = { listener: this.listenerName, connection: this.id, client: this.#address, reason: this.#reason }
+    this.#env.logger.log('debug', 'closed connection', fields)
     const listeners = [...this.#closeListeners]
     this.#closeListeners.clear()
     for (const listener of listeners) listener()

@@ -125,6 +125,8 @@ export interface ServerConnection {
   /** State that the broker keeps for the life of the connection. The server only holds it. */
   session: unknown
   readonly closed: boolean
+  /** No further request will be accepted: the connection is closed, or one side has begun to close it. */
+  readonly isEnding?: boolean
   /** The client has logged in: the limits for strangers no longer apply. */
   trust(): void
   /** Answers the accepted requests, accepts no more, then ends the connection. */
