@@ -13,6 +13,7 @@ import type { Departures } from './departures.ts'
 import type { AnswerRoom } from './fetch/answer-room.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
 import type { ProducerIds } from './producer-ids.ts'
+import type { DeadLetters } from './share/dead-letters.ts'
 import type { ShareSessions } from './share/share-sessions.ts'
 import type { Certificates } from './upkeep/certificate-settings.ts'
 import type { TopicCreation } from './upkeep/topic-creation.ts'
@@ -46,6 +47,7 @@ export interface Broker {
   readonly transactions: TransactionCoordinator | undefined
   /** Undefined while the cluster allows no share groups, because some nodes may not know them. */
   readonly shares: ShareSessions | undefined
+  readonly deadLetters: DeadLetters
   readonly answerRoom: AnswerRoom
   readonly readMemory: ReadMemory
   readonly diskRoom: DiskRoom

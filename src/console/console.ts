@@ -38,6 +38,8 @@ export class Console {
   serves(node: Node): void {
     const isr = new IsrCounters(node.nodeId)
     node.subscribe(isr)
+    if (node.brokerEpoch !== -1)
+      node.broker.deadLetters.onWritten((topic, batch) => this.requests.writtenByBroker(topic, batch, node.image))
     this.#node = { node, isr }
     node.failed.then(() => void (this.#hasFailed = true))
   }

@@ -7,6 +7,7 @@ import { firstErrorIn } from '../metrics/first-error.ts'
 import type { MetricsPage } from '../metrics/page.ts'
 import { Produce } from '../protocol/api/00-produce.ts'
 import { Fetch } from '../protocol/api/01-fetch.ts'
+import { ShareFetch } from '../protocol/api/78-share-fetch.ts'
 import { recordCount } from '../protocol/batch.ts'
 import { errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../protocol/errors.ts'
 import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
@@ -52,7 +53,7 @@ export class RequestCounters {
       const answered = (answer: Answer<Api>) => {
         this.#ended(counts, startedAt, errorIn(handler.api, answer))
         if (handler.api === (Produce as Api)) this.#produced(request as never, answer as never, broker.image)
-        else if (handler.api === (Fetch as Api)) this.#fetched(answer as never, broker.image)
+        else if (handler.api === (Fetch as Api) || handler.api === (ShareFetch as Api)) this.#fetched(answer as never, broker.image)
       }
       const failed = (error: unknown) => this.#ended(counts, startedAt, error instanceof KafkaError ? error.code : UNKNOWN_SERVER_ERROR)
       try {
@@ -65,6 +66,11 @@ export class RequestCounters {
         throw error
       }
     }
+  }
+
+  /** Counts a batch that reached its topic without a request of a client. */
+  writtenByBroker(topic: string, batch: Buffer, image: MetadataImage): void {
+    this.#written(this.#topic(topic, image), batch)
   }
 
   /** Topics that no longer exist are forgotten. */
@@ -109,14 +115,17 @@ export class RequestCounters {
       for (const [i, { records }] of partitionData.entries()) {
         count(this.#all, counts, 'produced', 1)
         if (records === null || (results?.[i]?.errorCode ?? NONE) !== NONE) count(this.#all, counts, 'produceFailed', 1)
-        else {
-          count(this.#all, counts, 'messagesIn', recordCount(records, 0))
-          count(this.#all, counts, 'bytesIn', records.length)
-        }
+        else this.#written(counts, records)
       }
     }
   }
 
+  #written(counts: TopicCounts | undefined, batch: Uint8Array): void {
+    count(this.#all, counts, 'messagesIn', recordCount(batch, 0))
+    count(this.#all, counts, 'bytesIn', batch.length)
+  }
+
+  /** The answer to a share fetch has the same fields, without the name of the topic. */
   #fetched(answer: Answer<typeof Fetch>, image: MetadataImage): void {
     if (!isMessage(answer)) return
     for (const { topic, topicId, partitions } of answer.responses) {

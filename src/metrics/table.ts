@@ -20,8 +20,8 @@ const summary = (help: string, ...labels: string[]): MetricDefinition => ({ type
 
 // biome-ignore format: a table reads best with one metric to a line
 export const METRICS = {
-  kafka_server_brokertopicmetrics_messagesin_total: counter('Records that clients have written', 'topic'),
-  kafka_server_brokertopicmetrics_bytesin_total: counter('Bytes of records that clients have written', 'topic'),
+  kafka_server_brokertopicmetrics_messagesin_total: counter('Records that clients have written, and dead letters of share groups', 'topic'),
+  kafka_server_brokertopicmetrics_bytesin_total: counter('Bytes of these records', 'topic'),
   kafka_server_brokertopicmetrics_bytesout_total: counter('Bytes of records that clients have read', 'topic'),
   kafka_server_brokertopicmetrics_totalproducerequests_total: counter('Batches in produce requests', 'topic'),
   kafka_server_brokertopicmetrics_failedproducerequests_total: counter('Batches that were refused', 'topic'),

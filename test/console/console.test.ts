@@ -70,6 +70,26 @@ test('records, requests and the lag of a group are counted', async () => {
     ).toBe(true)
 })
 
+test('dead letters count for their topic, and records that share groups read count as read', async () => {
+  const admin = kafka.admin()
+  await admin.createTopics([{ name: 'jobs' }, { name: 'dlq.jobs', configs: { 'errors.deadletterqueue.group.enable': 'true' } }])
+  const operations = [
+    { operation: 'set', name: 'share.auto.offset.reset', value: 'earliest' },
+    { operation: 'set', name: 'errors.deadletterqueue.topic.name', value: 'dlq.jobs' },
+  ] as const
+  await admin.incrementalAlterConfigs([{ type: 'group', name: 'workers', operations }])
+  for (const value of ['1', '2']) await kafka.producer().send({ topic: 'jobs', value })
+  const worker = kafka.shareConsumer({ groupId: 'workers' })
+  worker.subscribe(['jobs'])
+  const running = worker.run({ each: () => Promise.reject(new Error('bad')), onError: () => undefined })
+  await expect.poll(async () => (await metrics()).get('kafka_server_brokertopicmetrics_messagesin_total{topic="dlq.jobs"}')).toBe(2)
+  await worker.close()
+  await running
+  const found = await metrics()
+  expect(found.get('kafka_server_brokertopicmetrics_bytesin_total{topic="dlq.jobs"}')).toBeGreaterThan(0)
+  expect(found.get('kafka_server_brokertopicmetrics_bytesout_total{topic="jobs"}')).toBeGreaterThan(0)
+})
+
 test('refused records are counted as failures, and a deleted topic leaves only its part of the sums', async () => {
   await kafka.admin().createTopics([{ name: 'small', configs: { 'max.message.bytes': '100' } }])
   await expect(kafka.producer().send({ topic: 'small', value: 'x'.repeat(1000) })).rejects.toThrow()

@@ -49,6 +49,8 @@ export interface FailedIn {
   readonly replica: LocalReplica
 }
 
+type WrittenListener = (topic: string, batch: Buffer) => void
+
 interface Letters {
   readonly topicId: Uuid
   readonly partition: number
@@ -74,11 +76,22 @@ export class DeadLetters {
   readonly #send: SendLetters
   readonly #turnstile = new Turnstile(COUNTS.deadLetterWrites.size)
   readonly #log: LimitedLog
+  #written: WrittenListener = () => {}
 
   constructor(broker: Broker, send: SendLetters) {
     this.#broker = broker
     this.#send = send
     this.#log = new LimitedLog(broker.env, LOG_LIMITS)
+  }
+
+  /** The one listener is called for each batch of dead letters that this broker has appended as the leader. */
+  onWritten(listener: WrittenListener): void {
+    this.#written = listener
+  }
+
+  /** Answers another broker. @throws ProtocolError when the request is damaged */
+  async answer(request: Buffer): Promise<Buffer> {
+    return encodeVersioned(ANSWER, 0, { errorCode: await this.#appendHere(decodeVersioned(REQUEST, request).value) })
   }
 
   /** @returns the last offset for which nothing is left to do; undefined: try again later */
@@ -156,13 +169,24 @@ export class DeadLetters {
   async #append(letters: Letters): Promise<number> {
     const leader = this.#broker.image.topicsById.get(letters.topicId)?.partitions[letters.partition]?.leader ?? -1
     if (leader === -1) return LEADER_NOT_AVAILABLE
-    if (leader === this.#broker.nodeId) return appendLetters(this.#broker, letters)
+    if (leader === this.#broker.nodeId) return this.#appendHere(letters)
     try {
       return decodeVersioned(ANSWER, await this.#send(leader, encodeVersioned(REQUEST, 0, letters))).value.errorCode
     } catch {
       // Without an answer, nobody knows whether the letters are there.
       return REQUEST_TIMED_OUT
     }
+  }
+
+  async #appendHere({ topicId, partition, batch }: Letters): Promise<number> {
+    const topic = this.#broker.image.topicsById.get(topicId)
+    if (topic === undefined) return UNKNOWN_TOPIC_ID
+    const replica = this.#broker.replicas.leaderOf(topic, partition)
+    if (typeof replica === 'number') return replica
+    const result = replica.appendForAll(batch)
+    if (!result.ok) return result.errorCode
+    this.#written(topic.name, batch)
+    return replicated(this.#broker, replica, result.lastOffset + 1)
   }
 
   #postpone({ key, replica }: FailedIn, deadLetterTopic: string, cause: string): undefined {
@@ -186,18 +210,4 @@ export class DeadLetters {
     )
     return lastOffset
   }
-}
-
-async function appendLetters(broker: Broker, { topicId, partition, batch }: Letters): Promise<number> {
-  const topic = broker.image.topicsById.get(topicId)
-  if (topic === undefined) return UNKNOWN_TOPIC_ID
-  const replica = broker.replicas.leaderOf(topic, partition)
-  if (typeof replica === 'number') return replica
-  const result = replica.appendForAll(batch)
-  return result.ok ? replicated(broker, replica, result.lastOffset + 1) : result.errorCode
-}
-
-/** Answers another broker. @throws ProtocolError when the request is damaged */
-export async function answerLetters(broker: Broker, request: Buffer): Promise<Buffer> {
-  return encodeVersioned(ANSWER, 0, { errorCode: await appendLetters(broker, decodeVersioned(REQUEST, request).value) })
 }

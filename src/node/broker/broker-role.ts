@@ -10,7 +10,6 @@ import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
-import { answerLetters } from '../../broker/share/dead-letters.ts'
 import { answerLatest } from '../../broker/share/latest-offsets.ts'
 import { writeMarkers } from '../../broker/transactions/markers.ts'
 import { CompactionTask } from '../../broker/upkeep/compaction.ts'
@@ -292,7 +291,7 @@ function serveCoordinators(
   shareStates.serve(async (brokerId, questions) => decodeAnswers(await ask(brokerId, RPC_SHARE_STATES, [encodeQuestions(questions)])))
   others?.network.onRequest(RPC_SHARE_STATES, async payload => [encodeAnswers(await shareStates.answer(decodeQuestions(payload)))])
   others?.network.onRequest(RPC_LATEST_OFFSETS, async payload => [answerLatest(broker, payload)])
-  others?.network.onRequest(RPC_DEAD_LETTERS, async payload => [await answerLetters(broker, payload)])
+  others?.network.onRequest(RPC_DEAD_LETTERS, async payload => [await broker.deadLetters.answer(payload)])
   others?.network.onRequest(RPC_TRANSACTION_MARKERS, async payload =>
     MARKERS.encodeResponse(await writeMarkers(broker, MARKERS.decodeRequest(payload))),
   )

@@ -44,6 +44,7 @@ export class NodeBroker implements Broker {
   readonly producerIds: ProducerIds
   readonly fetchSessions: FetchSessions
   readonly groups: GroupCoordinator
+  readonly deadLetters: DeadLetters
   readonly answerRoom: AnswerRoom
   readonly readMemory: ReadMemory
   readonly diskRoom: DiskRoom
@@ -89,10 +90,11 @@ export class NodeBroker implements Broker {
     this.replicas = o.replicas
     this.groups = o.groups
     this.#transactions = o.transactions
+    this.deadLetters = new DeadLetters(this, o.sendLetters)
     this.#shares = new ShareSessions(env, {
       states: o.shareStates,
       askLatest: o.askLatest,
-      deadLetters: new DeadLetters(this, o.sendLetters),
+      deadLetters: this.deadLetters,
       config: () => this.config,
       image: () => this.image,
     })
@@ -167,7 +169,7 @@ export class NodeBroker implements Broker {
     this.replicas.apply(changes)
     this.groups.applied(changes)
     this.#shares.states.applied(changes)
-    this.departures.applied(this.image)
+    this.departures.applied(this.image, changes)
     this.topicCreation.applied(changes)
   }
 
