@@ -1,10 +1,14 @@
 // Brokers that have just gone. It takes some milliseconds until other brokers lead their partitions. An answer that names an old leader
 // costs the client its retry backoff (at least 100 ms in every client), so answers about leaders wait for the election.
+// A broker that was fenced without warning stays in Metadata for a while, as long as in Kafka. Consumers of librdkafka can hang for minutes
+// if their coordinator disappears from the list before they have found the next one (its issues 5456, 5511).
 import type { Env, Timer } from '../env/env.ts'
-import type { MetadataImage } from '../metadata/image/image.ts'
+import type { ImageChange, MetadataImage } from '../metadata/image/image.ts'
 
 /** Longest wait for an election. After it, requests are answered from the metadata as they are: there may be no controller. */
 const PATIENCE_MS = 250
+/** Time for which a fenced broker is still listed. Kafka fences a silent broker after 9 s. */
+const LISTED_MS = 10_000
 
 export class Departures {
   readonly #env: Env
@@ -14,6 +18,8 @@ export class Departures {
   /** Connections with a waiting request whose successors must wait behind it. */
   readonly #heldUp = new Set<object>()
   #waiting: (() => void)[] = []
+  /** The end of each fenced broker's time in the list. */
+  readonly #listedUntil = new Map<number, number>()
 
   /** @param rolesTaken  settles when this broker has become leader and follower of its partitions as the metadata say */
   constructor(env: Env, rolesTaken: () => Promise<void>) {
@@ -36,8 +42,21 @@ export class Departures {
   }
 
   /** Call it after each change of the metadata, when the image and the replicas have applied it. */
-  applied(image: MetadataImage): void {
+  applied(image: MetadataImage, changes: readonly ImageChange[] = []): void {
+    for (const change of changes) if (change.type === 'brokerChanged') this.#brokerChanged(change)
     for (const brokerId of this.#gone.keys()) if (!serves(brokerId, image)) void this.#rolesTaken().then(() => this.#forget(brokerId))
+  }
+
+  /** A broker that has handed its leaderships over in order to stop leaves the list at once. */
+  #brokerChanged({ brokerId, broker, previous }: Extract<ImageChange, { type: 'brokerChanged' }>): void {
+    if (broker?.fenced !== true) this.#listedUntil.delete(brokerId)
+    else if (previous?.fenced === false && !previous.shuttingDown) this.#listedUntil.set(brokerId, this.#env.clock.now() + LISTED_MS)
+  }
+
+  /** Ids of the fenced brokers that Metadata still lists. They lead nothing, and their replicas count as offline. */
+  justFenced(): number[] {
+    const now = this.#env.clock.now()
+    return [...this.#listedUntil].flatMap(([brokerId, until]) => (now < until ? [brokerId] : []))
   }
 
   /** Settles when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined when no broker is lost. */

@@ -2,7 +2,7 @@
 // - topics null: all (v0: an empty list means all; later: none). Topics that the client may not describe are left out
 // - topics by id: from v12 on. If a name stands beside an id, the id counts
 // - unknown topics: created if the client and auto.create.topics.enable allow it, otherwise UNKNOWN_TOPIC_OR_PARTITION
-// - brokers: with the endpoint of the listener that the client uses
+// - brokers: with the endpoint of the listener that the client uses. Those that were just fenced are among them (src/broker/departures.ts)
 // - controllerId: this broker, because every broker accepts requests for the controller
 // We differ from Kafka:
 // - a name that collides with another one (a_b, a.b) is answered INVALID_TOPIC_EXCEPTION, not UNKNOWN_TOPIC_OR_PARTITION for ever
@@ -12,6 +12,7 @@
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { topicNameError } from '../../metadata/decide/topic-names.ts'
 import type { TopicImage } from '../../metadata/image/image.ts'
+import { CLIENT_SOFTWARE } from '../../net/kafka/api-versions.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import {
   INVALID_REQUEST,
@@ -28,7 +29,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { authorizedClusterOperations, authorizedOperations, NOT_ASKED } from '../authorization.ts'
-import type { Broker } from '../broker.ts'
+import type { Broker, BrokerEndpoint } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { type PartitionView, viewOf } from '../partition-view.ts'
 
@@ -40,7 +41,7 @@ export const metadata = handler(Metadata, {
     await broker.departures.news()
     const topics = await topicsFor(broker, request, context)
     return {
-      brokers: broker.liveEndpoints(context.connection.listenerName),
+      brokers: brokersFor(broker, context),
       clusterId: broker.clusterId,
       controllerId: broker.nodeId,
       topics,
@@ -53,6 +54,14 @@ export const metadata = handler(Metadata, {
     topics: (request.topics ?? []).map(({ name, topicId }) => ({ errorCode, name: name ?? '', topicId, partitions: [] })),
   }),
 })
+
+/** Our own client, in all its releases, gives up a silent broker as soon as the others do not list it. So it gets live brokers only. */
+function brokersFor(broker: Broker, { session, connection: { listenerName } }: RequestContext): readonly BrokerEndpoint[] {
+  const live = broker.liveEndpoints(listenerName)
+  if (session.software?.name === CLIENT_SOFTWARE.clientSoftwareName) return live
+  // They come last, for clients that try the first broker of the list.
+  return [...live, ...broker.endpointsOf(broker.departures.justFenced(), listenerName)]
+}
 
 /** A topic that is created or deleted meanwhile may be in the answer or not. */
 async function topicsFor(broker: Broker, request: Request, context: RequestContext): Promise<TopicAnswer[]> {
