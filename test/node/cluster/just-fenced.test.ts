@@ -1,11 +1,11 @@
 // A broker that was just fenced stays in the metadata of other clients than ours.
 import { expect, test } from 'vitest'
-import { sleep } from '../../src/env/env.ts'
-import { Metadata } from '../../src/protocol/api/03-metadata.ts'
-import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
-import { DescribeCluster } from '../../src/protocol/api/60-describe-cluster.ts'
-import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
-import { RawClient } from '../node/test-node.ts'
+import { sleep } from '../../../src/env/env.ts'
+import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
+import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
+import { DescribeCluster } from '../../../src/protocol/api/60-describe-cluster.ts'
+import { RawClient } from '../test-node.ts'
+import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 async function connect({ clientEnv }: TestCluster, software?: string): Promise<RawClient> {
   const client = await RawClient.connect(clientEnv, CLIENT_PORT, hostOf(1))
