@@ -241,7 +241,9 @@ describe('state of the process', () => {
 
 describe('files', () => {
   test('no file grows beyond 600 lines', () => {
-    const long = everything.map(path => [path, text.get(path)!.split('\n').length] as const).filter(([, lines]) => lines > 600)
+    // The program of a release uses its whole API.
+    const ours = everything.filter(path => !path.startsWith('test/golden/releases/'))
+    const long = ours.map(path => [path, text.get(path)!.split('\n').length] as const).filter(([, lines]) => lines > 600)
     expect(long).toEqual([])
   })
 

@@ -6,13 +6,14 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { program } from '../../bin/commands/main.ts'
 import * as config from '../../src/config/config.ts'
-import { built, ROOT } from '../compat/root.ts'
+import { ROOT } from '../compat/root.ts'
 import { commandFacts, settingFacts } from './commands.ts'
 import { compareDeclarations, compile } from './comparison.ts'
 import { collectDeclarations } from './declarations.ts'
-import { RELEASES, releasedText } from './releases.ts'
+import { ENTRIES, entriesOf, RELEASES, releasedText } from './releases.ts'
 
-const ENTRIES = { ottla: 'src/index.d.ts', testing: 'src/index/testing.d.ts' } as const
+/** The program of a release uses all of these. `ottla/client` is a part of `ottla`; kafkajs and the runners have suites of their own. */
+const USED_BY_PROGRAM = ['ottla', 'testing']
 /** Long, because the compiler and a program with three nodes run beside other tests. */
 const TIMEOUT_MS = 120_000
 
@@ -20,11 +21,12 @@ describe.each(RELEASES)('release %s', release => {
   test(
     'today’s public types can replace the released ones',
     () => {
-      const pairs = Object.entries(ENTRIES).map(([name, entry]) => [
+      const pairs = entriesOf(release).map(name => [
         name,
-        { released: releasedText(release, `${name}.d.ts`), today: collectDeclarations(built(entry)) },
+        { released: releasedText(release, `${name}.d.ts`), today: collectDeclarations(ENTRIES[name]!) },
       ])
-      expect(compareDeclarations(Object.fromEntries(pairs))).toEqual({ ottla: [], testing: [] })
+      expect(entriesOf(release)).toEqual(expect.arrayContaining(USED_BY_PROGRAM))
+      expect(Object.values(compareDeclarations(Object.fromEntries(pairs))).flat()).toEqual([])
     },
     TIMEOUT_MS,
   )
@@ -59,10 +61,12 @@ describe.each(RELEASES)('release %s', release => {
 
   test('that program uses every export, method and option', () => {
     const text = releasedText(release, 'program.ts')
-    const declared = Object.keys(ENTRIES).flatMap(name => [
+    const declared = USED_BY_PROGRAM.flatMap(name => [
       ...releasedText(release, `${name}.d.ts`).matchAll(/(?<=[{;] readonly |^export (?:type )?\{ )(?!env\b|prototype\b)\w+/gim),
     ])
-    const missing = new Set(declared.map(([name]) => name).filter(name => !new RegExp(`\\b${name}\\b`).test(text)))
+    // Names in capitals are values of an option, such as the operations of ACLs.
+    const names = declared.map(([name]) => name).filter(name => name !== name.toUpperCase())
+    const missing = new Set(names.filter(name => !new RegExp(`\\b${name}\\b`).test(text)))
     expect([...missing]).toEqual([])
   })
 })

@@ -1,11 +1,14 @@
 // Asks the compiler whether today's public types can replace those of a release: everything that the release accepted must still be
 // accepted, and results must have the types that the release returned. New names, new optional options and wider parameters are allowed.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '../compat/root.ts'
 import { GROWING } from './declarations.ts'
+
+/** Jest is not installed here. The source has the part of its types that `ottla/jest` needs. */
+const JEST_TYPES = join(ROOT, 'src/index/runners/jest-globals.d.ts')
 
 /** Two texts that `collectDeclarations` returned. */
 export interface Pair {
@@ -20,7 +23,7 @@ export function compareDeclarations(pairs: Readonly<Record<string, Pair>>): Reco
     [`${name}.today.d.ts`, today],
     [`${name}.ts`, assertions(name, released)],
   ])
-  const output = compile(Object.fromEntries(files) as Record<string, string>)
+  const output = compile({ ...Object.fromEntries(files), 'jest-globals.d.ts': readFileSync(JEST_TYPES, 'utf8') })
   return Object.fromEntries(Object.keys(pairs).map(name => [name, output.filter(line => line.startsWith(`${name}.`))]))
 }
 
@@ -71,8 +74,9 @@ const STRICT = {
 function assertions(name: string, released: string): string {
   const exported = [...released.matchAll(/^export (type )?\{ (?:\w+ as )?(\w+) \}$/gm)]
   const lines = exported.flatMap(([, typeOnly, symbol]) => {
-    const old = `released.${symbol}`
-    const now = `today.${symbol}`
+    const filled = typeOnly === undefined ? '' : typeArguments(released, symbol!)
+    const old = `released.${symbol}${filled}`
+    const now = `today.${symbol}${filled}`
     if (GROWING.includes(symbol!)) return [`export const ${symbol}: ${now} = null! as ${old}`]
     if (typeOnly === undefined) {
       return [
@@ -83,6 +87,14 @@ function assertions(name: string, released: string): string {
     return [`export const ${symbol}: Related<${old}, ${now}> = true`, `export const ${symbol}_lost: never = null! as Lost<${old}, ${now}>`]
   })
   return `import type * as released from './${name}.released.d.ts'\nimport type * as today from './${name}.today.d.ts'\n${TOOLS}${lines.join('\n')}\n`
+}
+
+/** Returns `any` for each parameter of a generic type, such as `<any, any>`, and nothing for other types. */
+function typeArguments(declarations: string, name: string): string {
+  const [, parameters] = new RegExp(`^(?:interface|type) ${name}<(.*?)> (?:extends|[={])`, 'm').exec(declarations) ?? []
+  if (parameters === undefined) return ''
+  const outermost = parameters.replace(/<[^<>]*>|\{[^{}]*\}/g, '')
+  return `<${outermost.split(',').fill('any').join(', ')}>`
 }
 
 /**
@@ -99,7 +111,7 @@ type Lost<Old, Now, Depth extends 0[] = []> = 0 extends 1 & Old ? never : Depth[
   : Old extends Promise<infer O> ? Lost<O, Awaited<Now>, Depth>
   : Old extends readonly (infer O)[] ? Lost<O, Extract<Now, readonly any[]>[number], [...Depth, 0]>
   : Old extends Function ? LostOfFunction<Old, Extract<Now, Function>, [...Depth, 0]>
-  : { [K in keyof Old]-?: K extends Keys<Now> ? Lost<Old[K], At<Now, K>, [...Depth, 0]> : K }[keyof Old]
+  : { [K in keyof Old]-?: K extends Keys<Now> ? (K extends symbol ? never : Lost<Old[K], At<Now, K>, [...Depth, 0]>) : K }[keyof Old]
 type LostOfFunction<Old extends Function, Now extends Function, Depth extends 0[]> =
   Lost<Parameters<Old>[0], Parameters<Now>[0], Depth> | Lost<Parameters<Old>[1], Parameters<Now>[1], Depth>
   | Lost<Parameters<Old>[2], Parameters<Now>[2], Depth> | Lost<ReturnType<Old>, ReturnType<Now>, Depth>

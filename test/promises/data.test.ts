@@ -10,11 +10,14 @@ import { startCluster } from '../../src/testing/cluster.ts'
 import { unpackDirectory } from './archive.ts'
 import { type Contents, goOnProducing, readContents, type UnfinishedProducer } from './contents.ts'
 import { RELEASES, RELEASES_FOLDER } from './releases.ts'
+import { readServices, type Services, WITH_ACLS } from './services.ts'
 
 interface Facts {
   readonly writtenAtMs: number
   readonly contents: Contents
   readonly producer: UnfinishedProducer
+  /** From release 0.2.0 on. */
+  readonly services?: Services
 }
 
 /** Long, because three nodes on disk run beside other tests. */
@@ -60,10 +63,11 @@ describe.each(RELEASES)('release %s', release => {
         const logger: Logger = { log: (level, event) => void (/warn|error/.test(level) && complaints.push(event)) }
         const inFront = onTheDay(facts)
         for (const time of ['first', 'second']) {
-          const node = await startNodeBehind(inFront, { dataDirectory, port: 0, config: KEEP, logger })
+          const node = await startNodeBehind(inFront, { dataDirectory, port: 0, config: { ...KEEP, ...WITH_ACLS }, logger })
           try {
             expect(await readContents(node.bootstrapServers), `the ${time} time`).toEqual(facts.contents)
             if (time === 'first') continue
+            if (facts.services !== undefined) expect(await readServices(node.bootstrapServers)).toEqual(facts.services)
             const { endOffset } = facts.contents.topics.find(topic => topic.name === facts.producer.topic)!.partitions[0]!
             expect(await goOnProducing(node.bootstrapServers, facts.producer)).toEqual([facts.producer.lastOffset, endOffset])
           } finally {

@@ -26,11 +26,12 @@ interface Syntax {
 interface Module {
   readonly path: string
   readonly source: string
-  readonly declarations: ReadonlyMap<string, Syntax>
+  /** A value may share its name with a type and a namespace. The first declaration stands for all of them. */
+  readonly declarations: ReadonlyMap<string, readonly Syntax[]>
   /** Imported and re-exported names. */
   readonly links: ReadonlyMap<string, Link>
-  /** Names imported from Node, with the text that means the same without an import. */
-  readonly fromNode: ReadonlyMap<string, string>
+  /** Names imported from Node or from a test runner, with the text that means the same without an import. */
+  readonly foreign: ReadonlyMap<string, string>
   readonly exports: ReadonlyMap<string, Link>
   readonly stars: readonly { readonly path: string; readonly typeOnly: boolean }[]
 }
@@ -95,7 +96,10 @@ class Collector {
   /** Returns the declarations that the exports need. */
   finish(): string[] {
     const texts: string[] = []
-    for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) texts.push(this.#declare(next))
+    for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) {
+      const { module, name, node: first } = next
+      for (const node of module.declarations.get(name)!) texts.push(this.#declare({ module, name, node }, this.#names.get(first)!))
+    }
     return texts.sort()
   }
 
@@ -107,13 +111,12 @@ class Collector {
     this.#pending.push(declaration)
   }
 
-  #declare({ module, name, node }: Declaration): string {
-    const ownName = this.#names.get(node)!
+  #declare({ module, name, node }: Declaration, ownName: string): string {
     if (OPAQUE.includes(name)) return `type ${ownName} = any`
     if (node.type === 'ClassDeclaration') return this.#declareClass(module, node, ownName)
     const id = (node['id'] as Syntax | null) ?? undefined
     const text = this.#print(module, node, id === undefined ? [] : [{ start: id.start, end: id.start + name.length, text: ownName }])
-    return node.type === 'VariableDeclarator' ? `declare const ${text}` : text.replace(/^(?!declare)(?=function)/, 'declare ')
+    return node.type === 'VariableDeclarator' ? `declare const ${text}` : text.replace(/^(?!declare)(?=function|namespace)/, 'declare ')
   }
 
   #declareClass(module: Module, node: Syntax, name: string): string {
@@ -144,6 +147,11 @@ class Collector {
     const methods = new Map<string, string[]>()
     const fields: string[] = []
     for (const member of members) {
+      // Signatures of calls, constructors and indexes have no name.
+      if (member['key'] === undefined) {
+        fields.push(this.#print(module, member).replace(/[;,]$/, ''))
+        continue
+      }
       const key = this.#keyText(module, member)
       const value = (member['value'] as Syntax | null | undefined) ?? member
       const result = typeAnnotation(value['returnType'])
@@ -222,8 +230,8 @@ class Collector {
       const declaration = this.#find(module, reference['name'] as string)
       if (declaration !== undefined && GROWING.includes(declaration.name)) {
         edits.push({ start: reference.start, end: reference.end, text: 'any' })
-      } else if (module.fromNode.has(reference['name'] as string)) {
-        edits.push({ start: reference.start, end: reference.end, text: module.fromNode.get(reference['name'] as string)! })
+      } else if (module.foreign.has(reference['name'] as string)) {
+        edits.push({ start: reference.start, end: reference.end, text: module.foreign.get(reference['name'] as string)! })
       } else if (declaration !== undefined) {
         if (!this.#names.has(declaration.node)) this.#enlist(declaration, declaration.name)
         edits.push({ start: reference.start, end: reference.end, text: this.#names.get(declaration.node)! })
@@ -257,7 +265,7 @@ class Collector {
   }
 
   #find(module: Module, name: string): Declaration | undefined {
-    const own = module.declarations.get(name)
+    const own = module.declarations.get(name)?.[0]
     if (own !== undefined) return { module, name, node: own }
     const link = module.links.get(name)
     return link === undefined ? undefined : this.#resolve(link).declaration
@@ -265,11 +273,11 @@ class Collector {
 
   #resolve(link: Link): { declaration: Declaration; typeOnly: boolean } {
     const module = this.#module(link.path)
-    const node = module.declarations.get(link.name)
+    const node = module.declarations.get(link.name)?.[0]
     if (node !== undefined) return { declaration: { module, name: link.name, node }, typeOnly: link.typeOnly }
     const next = module.exports.get(link.name) ?? module.links.get(link.name)
-    if (next === undefined) throw new Error(`${link.path} exports no ${link.name}`)
-    const found = this.#resolve(next)
+    const found = next === undefined ? this.exportsOf(link.path).get(link.name) : this.#resolve(next)
+    if (found === undefined) throw new Error(`${link.path} exports no ${link.name}`)
     return { declaration: found.declaration, typeOnly: found.typeOnly || link.typeOnly }
   }
 
@@ -289,9 +297,9 @@ function readModule(path: string): Module {
   for (const { start, end, value } of comments) {
     source = source.slice(0, start) + (value.includes('@internal') ? INTERNAL : '').padEnd(end - start) + source.slice(end)
   }
-  const declarations = new Map<string, Syntax>()
+  const declarations = new Map<string, Syntax[]>()
   const links = new Map<string, Link>()
-  const fromNode = new Map<string, string>()
+  const foreign = new Map<string, string>()
   const exports = new Map<string, Link>()
   const stars: { path: string; typeOnly: boolean }[] = []
   const target = (node: Syntax) => join(dirname(path), (node['source'] as { value: string }).value.replace(/\.ts$/, '.d.ts'))
@@ -302,16 +310,16 @@ function readModule(path: string): Module {
       const source = (statement['source'] as { value: string }).value
       for (const specifier of statement['specifiers'] as Syntax[]) {
         if (specifier.type !== 'ImportSpecifier') continue
-        if (source.startsWith('node:')) fromNode.set(nameOf(specifier['local']), `import('${source}').${nameOf(specifier['imported'])}`)
-        else if (source.startsWith('.'))
-          links.set(nameOf(specifier['local']), { path: target(statement), name: nameOf(specifier['imported']), typeOnly: false })
+        const [local, name] = [nameOf(specifier['local']), nameOf(specifier['imported'])]
+        if (source.startsWith('.')) links.set(local, { path: target(statement), name, typeOnly: false })
+        else foreign.set(local, `import('${source}').${name}`)
       }
     } else if (statement.type === 'ExportAllDeclaration') stars.push({ path: target(statement), typeOnly })
     else {
       const declaration =
         (statement['declaration'] as Syntax | null | undefined) ?? (statement.type.startsWith('Export') ? null : statement)
       for (const node of declaration === null ? [] : ((declaration['declarations'] as Syntax[] | undefined) ?? [declaration])) {
-        declarations.set(nameOf(node['id']), node)
+        declarations.set(nameOf(node['id']), [...(declarations.get(nameOf(node['id'])) ?? []), node])
         if (declaration !== statement) exports.set(nameOf(node['id']), { path, name: nameOf(node['id']), typeOnly: false })
       }
       for (const specifier of (statement['specifiers'] as Syntax[] | undefined) ?? []) {
@@ -320,7 +328,7 @@ function readModule(path: string): Module {
       }
     }
   }
-  return { path, source, declarations, links, fromNode, exports, stars }
+  return { path, source, declarations, links, foreign, exports, stars }
 }
 
 const INTERNAL = '/*internal*/'

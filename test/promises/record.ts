@@ -1,6 +1,6 @@
 // Records the API and the data format of a release, so that tests can hold every later release to them:
-//   npm run build && node dist/test/promises/record.js 0.2.0
-// writes test/golden/releases/0.2.0 with the public types, the command line, and data directories with their contents,
+//   npm run build && node dist/test/promises/record.js 0.3.0
+// writes test/golden/releases/0.3.0 with the public types, the command line, and data directories with their contents,
 // using the build in dist/. After that, copy program.ts from the previous release, and add the new features to it.
 // Never change the folders of earlier releases.
 // `--data DIR` records only data directories, written by the build in another directory.
@@ -17,20 +17,24 @@ import * as config from '../../src/config/config.ts'
 import { Kafka } from '../../src/index/kafka.ts'
 import { InitProducerId } from '../../src/protocol/api/22-init-producer-id.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'
-import { built, ROOT } from '../compat/root.ts'
+import { ROOT } from '../compat/root.ts'
 import { produce, records } from '../node/test-node.ts'
 import { packDirectory } from './archive.ts'
 import { commandFacts, settingFacts } from './commands.ts'
 import { connect, readContents, type UnfinishedProducer } from './contents.ts'
 import { collectDeclarations } from './declarations.ts'
-import { RELEASES_FOLDER } from './releases.ts'
+import { ENTRIES, RELEASES_FOLDER } from './releases.ts'
+import { readServices, WITH_ACLS, writeServices } from './services.ts'
 
 /** Somewhat more entries of the metadata log than a node needs before it takes a snapshot. */
 const ENTRIES_FOR_SNAPSHOT = 20_500
+const FOLLOWERS_COMPACT_MS = 5000
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 const SMALL_SEGMENTS = { 'internal.segment.bytes': '2000', 'retention.ms': '-1' }
 /** Files without data. The reserve is created again when there is space. */
 const LEFT_OUT = ['reserve', 'LOCK', 'LOG', 'LOG.old', 'cluster.json']
+
+const SETTINGS = Object.entries(WITH_ACLS).flatMap(([key, value]) => ['--set', `${key}=${value}`])
 
 interface Running {
   readonly bootstrap: string
@@ -90,8 +94,10 @@ async function fill(bootstrap: string, replicationFactor: number): Promise<Unfin
     await producer.close()
   }
   await using producer = kafka.producer()
+  // Each replica writes its own time into a batch with a tombstone, and the next start may find another leader.
+  const tombstoneAt = replicationFactor === 1 ? 290 : -1
   for (let i = 0; i < 300; i++)
-    await producer.send({ topic: 'compacted', partition: 0, key: `key ${i % 5}`, value: i === 290 ? null : `value ${i}` })
+    await producer.send({ topic: 'compacted', partition: 0, key: `key ${i % 5}`, value: i === tombstoneAt ? null : `value ${i}` })
   for (const name of ['trimmed', 'deleted', 'made-anew']) {
     for (let i = 0; i < 50; i++) await producer.send({ topic: name, partition: 0, value: `${name} ${i}`.repeat(10) })
   }
@@ -173,10 +179,12 @@ async function recordData(build: string, folder: string): Promise<void> {
     ['one-node-killed', 'SIGKILL'],
   ] as const) {
     const directory = mkdtempSync(join(tmpdir(), 'ottla-record-'))
-    const node = await start(build, ['-d', directory, '-p', '0'])
+    const node = await start(build, ['-d', directory, '-p', '0', ...SETTINGS])
     const producer = await fill(node.bootstrap, 1)
+    await writeServices(node.bootstrap)
     if (signal === 'SIGTERM') await changeMetadata(node.bootstrap)
-    const facts = { writtenAtMs: Date.now(), producer, contents: await readContents(node.bootstrap) }
+    const services = await readServices(node.bootstrap)
+    const facts = { writtenAtMs: Date.now(), producer, services, contents: await readContents(node.bootstrap) }
     await end(node, signal)
     save(name, directory, facts)
     rmSync(directory, { recursive: true })
@@ -184,6 +192,7 @@ async function recordData(build: string, folder: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'ottla-record-'))
   const cluster = await start(build, ['-n', '3', '-d', directory, '-p', '33710'])
   await fill(cluster.bootstrap, 3)
+  await new Promise(resolve => setTimeout(resolve, FOLLOWERS_COMPACT_MS))
   execFileSync(process.execPath, [join(build, 'dist/bin/ottla.js'), 'node', 'kill', '3', '-d', directory])
   await using kafka = new Kafka({ bootstrapServers: cluster.bootstrap })
   await kafka.producer().send({ topic: 'orders', partition: 0, value: 'node 3 never saw this' })
@@ -196,12 +205,11 @@ async function recordData(build: string, folder: string): Promise<void> {
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { data: { type: 'string' } } })
 const [release] = positionals
-if (release === undefined) throw new Error('name the release: node dist/test/promises/record.js 0.2.0')
+if (release === undefined) throw new Error('name the release: node dist/test/promises/record.js 0.3.0')
 const folder = join(RELEASES_FOLDER, release)
 mkdirSync(folder, { recursive: true })
 if (values.data === undefined) {
-  writeFileSync(join(folder, 'ottla.d.ts'), collectDeclarations(built('src/index.d.ts')))
-  writeFileSync(join(folder, 'testing.d.ts'), collectDeclarations(built('src/index/testing.d.ts')))
+  for (const [name, entry] of Object.entries(ENTRIES)) writeFileSync(join(folder, `${name}.d.ts`), collectDeclarations(entry))
   writeFileSync(join(folder, 'commands.txt'), `${[...commandFacts(program()), ...settingFacts(config)].join('\n')}\n`)
 }
 await recordData(values.data ?? ROOT, folder)
