@@ -120,7 +120,7 @@ export const KEYS = {
   'connection.failed.authentication.delay.ms': int('broker', 100, 'How long the answer to a refused login is held back.', { min: 0 }),
   'sasl.oauthbearer.jwks.endpoint.url': text('broker', null, 'The keys by which tokens are checked (OAUTHBEARER): an http, https or file URL of a JSON Web Key Set.', { check: (url: string) => (/^(https?|file):\/\/./.test(url) ? undefined : 'Expected an http, https or file URL') }),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': long('broker', HOUR, 'How often the keys are fetched again. They are also fetched when a token names an unknown key.', { min: 1000 }),
-  'sasl.oauthbearer.expected.audience': list('broker', [], 'A token must name one of these audiences (aud). Empty: any.'),
+  'sasl.oauthbearer.expected.audience': list('broker', [], 'A token must name one of these audiences (aud). Empty: it must name none.'),
   'sasl.oauthbearer.expected.issuer': text('broker', null, 'A token must name this issuer (iss). Not set: any.'),
   'sasl.oauthbearer.clock.skew.seconds': int('broker', 30, 'How far the clock of the issuer may differ.', { min: 0 }),
   'sasl.oauthbearer.scope.claim.name': text('broker', 'scope', 'The claim with the scopes of a token.'),

@@ -219,7 +219,15 @@ function withListeners({ config: values = {}, users, port, memory }: StartNodeOp
 /** Loads the module for tokens only if a listener needs it. */
 function signedTokens(rules: SignedRules, logger: Logger) {
   const onKeysMissing = (cause: string) => logger.log('warn', 'the keys for tokens cannot be read', { url: rules.keysUrl, cause })
-  const loading = import('../env/real/tokens/signed-tokens.ts').then(({ signedTokenCheck }) => signedTokenCheck(rules, { onKeysMissing }))
+  let isTold = false
+  const onAudienceUnexpected = (audience: string) => {
+    const advice = 'if tokens with this audience are meant for this cluster, set sasl.oauthbearer.expected.audience'
+    if (!isTold) logger.log('warn', 'refused a token, because no audience is expected', { audience, advice })
+    isTold = true
+  }
+  const loading = import('../env/real/tokens/signed-tokens.ts').then(({ signedTokenCheck }) =>
+    signedTokenCheck(rules, { onKeysMissing, onAudienceUnexpected }),
+  )
   return async (token: string) => (await loading)(token)
 }
 

@@ -68,6 +68,15 @@ describe('a signed token', () => {
     for (const token of bad) expect(await check(await token)).toBeUndefined()
   })
 
+  test('must have no audience if none is expected', async () => {
+    const told: string[] = []
+    const onAudienceUnexpected = (audience: string) => void told.push(audience)
+    const check = signedTokenCheck({ ...rules, audiences: [], keysUrl }, { onKeysMissing: unexpected, onAudienceUnexpected })
+    expect(await check(await sign({ sub: 'carol' }))).toMatchObject({ user: 'carol' })
+    for (const aud of ['billing-api', ['billing-api', 'kafka']]) expect(await check(await sign({ sub: 'carol', aud }))).toBeUndefined()
+    expect(told).toEqual(['billing-api', 'billing-api,kafka'])
+  })
+
   test('is checked with the keys of a file', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'ottla-keys-'))
     const file = join(folder, 'keys.json')

@@ -6,7 +6,7 @@ import { createLocalJWKSet, createRemoteJWKSet, errors, type JWTVerifyGetKey, jw
 interface Rules {
   readonly keysUrl: string
   readonly refreshMs: number
-  /** One of them must be in the token; empty: any. */
+  /** One of them must be in the token; empty: the token must have none. */
   readonly audiences: readonly string[]
   readonly issuer: string | null
   readonly clockSkewSeconds: number
@@ -25,11 +25,12 @@ const LEAST_BETWEEN_FETCHES_MS = 30_000
 
 /**
  * @param o.onKeysMissing  called when the keys cannot be read, with the reason
+ * @param o.onAudienceUnexpected  called with the audience of a valid token that is refused because no audience is expected
  * @returns a function that returns undefined for a token that is not valid
  */
 export function signedTokenCheck(
   { keysUrl, refreshMs, audiences, issuer, clockSkewSeconds, userClaim }: Rules,
-  o: { readonly onKeysMissing: (reason: string) => void },
+  o: { readonly onKeysMissing: (reason: string) => void; readonly onAudienceUnexpected?: (audience: string) => void },
 ): (token: string) => Promise<CheckedToken | undefined> {
   const keys = keysAt(new URL(keysUrl), refreshMs)
   return async token => {
@@ -40,8 +41,13 @@ export function signedTokenCheck(
         ...(audiences.length === 0 ? {} : { audience: [...audiences] }),
         ...(issuer === null ? {} : { issuer }),
       })
+      // The provider signs the tokens of all its services with the same keys. Only the audience says which service a token is for.
+      if (audiences.length === 0 && payload.aud != null) {
+        o.onAudienceUnexpected?.(String(payload.aud))
+        return undefined
+      }
       const user = payload[userClaim]
-      return typeof user === 'string' && user !== '' ? { user, expiresAtMs: payload.exp! * 1000 } : undefined
+      return typeof user === 'string' && user.trim() !== '' ? { user, expiresAtMs: payload.exp! * 1000 } : undefined
     } catch (error) {
       // All other errors are about the token.
       if (!(error instanceof errors.JOSEError) || error instanceof errors.JWKSTimeout || error instanceof errors.JWKSInvalid)
