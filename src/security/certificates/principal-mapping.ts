@@ -3,17 +3,23 @@
 //   DEFAULT                           the subject as it is
 //   RULE:pattern/replacement/         $1 in the replacement is the first group of the pattern
 //   RULE:pattern/replacement/L or U   in lower or upper case
+// Differs from Kafka: the pattern is replaced once. There, RULE:.*/admin/ also fits the empty end, and names the user adminadmin.
 
 /** @returns undefined if no rule fits; the client is then refused */
 export type PrincipalMapping = (subject: string) => string | undefined
 
 interface Rule {
+  /** Matches the whole subject. */
+  readonly whole: RegExp
+  /** As in Kafka, only the text that the pattern finds is replaced. If it ends in `.*?`, the rest of the subject stays. */
   readonly pattern: RegExp
   readonly replacement: string
   readonly letters: string
 }
 
 const RULE = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/
+/** JavaScript would take these for plain characters, so the rule would silently fit other subjects. */
+const ONLY_IN_JAVA = /^(\\[AaEeGHhPpQRVXZz]|&&)$/
 
 /**
  * @param rules  separated by commas; a comma may also stand within a pattern
@@ -22,10 +28,11 @@ const RULE = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/
 export function principalMapping(rules: string): PrincipalMapping {
   const parsed = rules
     .trim()
+    .replace(/\s*,$/, '')
     .split(/\s*[,\n]\s*(?=RULE:|DEFAULT\b)/)
     .map(parseRule)
   return subject => {
-    const rule = parsed.find(({ pattern }) => pattern.test(subject))
+    const rule = parsed.find(({ whole }) => whole.test(subject))
     if (rule === undefined) return undefined
     const name = subject.replace(rule.pattern, rule.replacement)
     return rule.letters === 'L' ? name.toLowerCase() : rule.letters === 'U' ? name.toUpperCase() : name
@@ -33,8 +40,24 @@ export function principalMapping(rules: string): PrincipalMapping {
 }
 
 function parseRule(text: string): Rule {
-  if (text === 'DEFAULT') return { pattern: /^.*$/s, replacement: '$&', letters: '' }
+  if (text === 'DEFAULT') return { whole: /^/, pattern: /^/, replacement: '$&', letters: '' }
   const [, pattern, replacement, letters] = RULE.exec(text) ?? []
   if (pattern === undefined) throw new SyntaxError(`${text} is not a rule: expected DEFAULT or RULE:pattern/replacement/`)
-  return { pattern: new RegExp(`^(?:${pattern})$`), replacement: replacement!, letters: letters! }
+  const foreign = pattern.match(/\\.|&&/g)?.find(part => ONLY_IN_JAVA.test(part))
+  if (foreign !== undefined) throw new SyntaxError(`${text} has ${foreign}, which only Java's patterns know: write the rule without it`)
+  const source = pattern.replace(/^(\^?)\(\?i\)/, '$1')
+  const flags = source === pattern ? '' : 'i'
+  return {
+    whole: new RegExp(`^(?:${source})$`, flags),
+    pattern: new RegExp(source, flags),
+    replacement: replacementOf(replacement!),
+    letters: letters!,
+  }
+}
+
+/** In Java, a backslash escapes the next character, $0 is the whole match, and a named group stands in braces. */
+function replacementOf(java: string): string {
+  return java.replace(/\\(.)|\$0|\$\{(\w+)\}/gs, (_, escaped?: string, group?: string) =>
+    escaped === undefined ? (group === undefined ? '$&' : `$<${group}>`) : escaped === '$' ? '$$' : escaped,
+  )
 }
