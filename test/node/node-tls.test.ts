@@ -55,6 +55,25 @@ describe('a node with tls: true', () => {
   })
 })
 
+test.each([
+  ['signed with SHA-1', 'sha1.p12', '', /is signed with SHA-1 or MD5.* again with SHA-256.*--tls/],
+  ['without a known cipher suite', 'ec.p12', 'TLS_NONE_WITH_NONE', /Check the names in ssl.cipher.suites/],
+])('a certificate %s is refused with the way out, before anything is written', async (_, store, suites, reason) => {
+  const directory = await mkdtemp(join(tmpdir(), 'ottla-tls-'))
+  try {
+    const config = {
+      listeners: 'SSL://127.0.0.1:0',
+      'ssl.keystore.location': join(import.meta.dirname, '../security/certificates/stores', store),
+      'ssl.keystore.password': 'secret',
+      'ssl.cipher.suites': suites,
+    }
+    await expect(startNode({ dataDirectory: directory, config })).rejects.toThrow(reason)
+    expect(await readdir(directory)).toEqual([])
+  } finally {
+    await rm(directory, { recursive: true, force: true })
+  }
+})
+
 test('a directory with files of others gets no certificates', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'ottla-tls-'))
   try {

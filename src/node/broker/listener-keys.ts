@@ -128,9 +128,7 @@ export class ListenerKeys {
   /** Kafka refuses other names too (SslFactory.CertificateEntries). A wrong file is then noticed before clients are. */
   async #checkNames({ name }: ListenerConfig, { config }: Reading, keys: ServerTls): Promise<void> {
     const key = `listener.name.${name.toLowerCase()}.ssl.keystore.location`
-    const after = await this.#env.net.certificateOf(keys).catch((error: unknown) => {
-      throw error instanceof EnvError ? new ConfigError(key, `Listener ${name}: ${error.message}`) : error
-    })
+    const after = await this.#env.net.certificateOf(keys)
     const current = this.#keys.get(name)
     if (current === undefined) return
     const before = await this.#env.net.certificateOf(current)
@@ -211,14 +209,22 @@ export class ListenerKeys {
     })
   }
 
-  #read(listener: ListenerConfig, { config, files, known }: Reading): Promise<ServerTls> {
+  /** Also tries the keys, so that a node with unusable ones stops before it writes anything. */
+  async #read(listener: ListenerConfig, { config, files, known }: Reading): Promise<ServerTls> {
     const read = async (path: string) => {
       files.set(path, undefined)
       const bytes = await readUserFile(this.#env, path)
       files.set(path, bytes)
       return bytes
     }
-    return listenerTls(config, listener, { read, known })
+    const keys = await listenerTls(config, listener, { read, known })
+    await this.#env.net.certificateOf(keys).catch((error: unknown) => {
+      if (!(error instanceof EnvError)) throw error
+      const message = `Listener ${listener.name}: ${error.message}`
+      if (message.includes('ssl.cipher.suites')) throw new ConfigError('ssl.cipher.suites', message)
+      throw new ConfigError('ssl.keystore.location', `${message}. For tests, --tls without a key store makes a certificate`)
+    })
+    return keys
   }
 }
 

@@ -36,16 +36,20 @@ export class SslSettingError extends Error {
   }
 }
 
+/** Java lists it among the cipher suites, but it is only a signal. */
+const SIGNAL_OF_JAVA = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV'
+
 /** @throws SslSettingError */
 export async function tlsKeys(settings: SslSettings, read: ReadFile): Promise<TlsKeys> {
   const own = await keyStore(settings, read)
   const passphrase = settings('ssl.key.password') || settings('ssl.keystore.password') || undefined
+  const suites = listOf(settings('ssl.cipher.suites') ?? '').filter(name => name !== SIGNAL_OF_JAVA)
   return {
     ...(own === undefined ? {} : { cert: own.cert, key: own.key }),
     ...(passphrase !== undefined && own !== undefined && isEncrypted(own.key) ? { passphrase } : {}),
     ca: await trustStore(settings, read),
-    versions: versionsOf(settings('ssl.enabled.protocols') || 'TLSv1.2,TLSv1.3'),
-    ciphers: ciphersOf(settings('ssl.cipher.suites') ?? ''),
+    versions: withSuites(versionsOf(settings('ssl.enabled.protocols') || 'TLSv1.2,TLSv1.3'), suites),
+    ciphers: ciphersOf(suites),
   }
 }
 
@@ -118,12 +122,27 @@ function versionsOf(text: string): TlsVersion[] {
 }
 
 /**
+ * Returns the versions for which the list has a suite. In Java one list counts for all versions. OpenSSL has a list for each, and would
+ * use its default for a version that is not mentioned.
+ */
+function withSuites(versions: TlsVersion[], suites: readonly string[]): TlsVersion[] {
+  if (suites.length === 0) return versions
+  const listed = suites.flatMap(names => names.split(':')).map(name => (/^TLS_(?!\w+_WITH_)/.test(name) ? 'TLSv1.3' : 'TLSv1.2'))
+  const usable = versions.filter(version => listed.includes(version))
+  if (usable.length > 0) return usable
+  throw new SslSettingError(
+    'ssl.cipher.suites',
+    `ssl.cipher.suites has only suites of ${listed[0]}, and ssl.enabled.protocols allows only ${versions[0]}: change one of them`,
+  )
+}
+
+/**
  * Java has the names of the standards, and OpenSSL its own for TLS 1.2: TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 is
  * ECDHE-RSA-AES128-GCM-SHA256.
  */
-function ciphersOf(text: string): string | undefined {
-  const names = listOf(text).map(name => {
-    const [, exchange, cipher] = /^TLS_(\w+)_WITH_(\w+)$/.exec(name) ?? []
+function ciphersOf(suites: readonly string[]): string | undefined {
+  const names = suites.map(name => {
+    const [, exchange, cipher] = /^(?:TLS|SSL)_(\w+)_WITH_(\w+)$/.exec(name) ?? []
     if (exchange === undefined) return name
     const rest = cipher!
       .replace(/^AES_(\d+)/, 'AES$1')

@@ -67,6 +67,22 @@ test('PEM text may be saved as UTF-16', async () => {
   expect(await readKeyStore(Buffer.from(`\ufeff${key}${cert}`, 'utf16le'), undefined)).toMatchObject({ key, cert })
 })
 
+test.each([
+  ['', ['TLSv1.2', 'TLSv1.3']],
+  ['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_EMPTY_RENEGOTIATION_INFO_SCSV', ['TLSv1.2']],
+  ['ECDHE-RSA-AES128-GCM-SHA256', ['TLSv1.2']],
+  ['TLS_AES_256_GCM_SHA384', ['TLSv1.3']],
+  ['TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', ['TLSv1.2', 'TLSv1.3']],
+])('the cipher suites %j allow only the versions %j', async (suites, versions) => {
+  expect(await settings({ 'ssl.cipher.suites': suites })).toMatchObject({ versions })
+})
+
+test('cipher suites that no enabled version has are refused', async () => {
+  await expect(settings({ 'ssl.cipher.suites': 'TLS_AES_256_GCM_SHA384', 'ssl.enabled.protocols': 'TLSv1.2' })).rejects.toThrow(
+    'ssl.cipher.suites has only suites of TLSv1.3, and ssl.enabled.protocols allows only TLSv1.2',
+  )
+})
+
 test('cipher suites may have the names of Java', async () => {
   const java =
     'TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_128_CBC_SHA,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256'

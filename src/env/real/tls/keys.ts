@@ -2,7 +2,7 @@
 import { constants } from 'node:crypto'
 import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls'
 import { type ClientTls, EnvError, type TlsKeys } from '../../env.ts'
-import { messageOf } from '../errors.ts'
+import { codeOf, messageOf } from '../errors.ts'
 
 /** For connections with a shared key. It is one of the suites that all releases of Node support with such keys. */
 const SHARED_KEY_CIPHER = 'TLS_AES_128_GCM_SHA256'
@@ -10,6 +10,16 @@ const SHARED_KEY_CIPHER = 'TLS_AES_128_GCM_SHA256'
 const SHARED_KEY_CURVES = 'X25519:P-256'
 /** With a shared key, one end sends a name of the key. There is only one key, so the name says nothing. */
 const KEY_NAME = 'ottla'
+
+const LONGER_KEY = 'Make a new one with an RSA key of at least 2048 bits, or a key on the curve P-256'
+/** OpenSSL refuses these, though Java may still take them. */
+const UNUSABLE: Readonly<Record<string, string>> = {
+  ERR_SSL_CA_MD_TOO_WEAK:
+    'the certificate, or one in its chain, is signed with SHA-1 or MD5, which can be forged. Have it signed again with SHA-256 (openssl x509 -req -sha256, keytool -sigalg SHA256withRSA)',
+  ERR_SSL_EE_KEY_TOO_SMALL: `the key of the certificate is too short to be safe. ${LONGER_KEY}`,
+  ERR_SSL_CA_KEY_TOO_SMALL: `the key of the certificate's authority is too short to be safe. ${LONGER_KEY}`,
+  ERR_SSL_NO_CIPHER_MATCH: 'none of the cipher suites for a version of TLS is supported. Check the names in ssl.cipher.suites',
+}
 
 /** @throws EnvError EINVAL if a certificate or key cannot be used */
 export function secureOptions(keys: TlsKeys): SecureContextOptions {
@@ -35,7 +45,8 @@ export function secureOptions(keys: TlsKeys): SecureContextOptions {
   try {
     createSecureContext(options)
   } catch (error) {
-    throw new EnvError('EINVAL', `the certificate or its key cannot be used: ${reasonOf(error)}`, { cause: error })
+    const message = UNUSABLE[codeOf(error) ?? ''] ?? `the certificate or its key cannot be used: ${reasonOf(error)}`
+    throw new EnvError('EINVAL', message, { cause: error })
   }
   return options
 }
