@@ -29,6 +29,11 @@ export function keyOfEntity(entity: QuotaEntity): string {
   return JSON.stringify(ENTITY_TYPES.filter(type => type in entity).map(type => [type, entity[type]]))
 }
 
+/** Kafka's answers have the order of its hash maps, and the tests of clients rely on it. For the parts of an entity, it is the alphabet. */
+export function inKafkasOrder<Part extends { readonly entityType: string }>(parts: readonly Part[]): Part[] {
+  return parts.toSorted((a, b) => (a.entityType < b.entityType ? -1 : 1))
+}
+
 const WINDOW_SECONDS = 10
 /** Beyond this number, the accounts of clients that owe nothing are forgotten. */
 const MAX_IDLE_ACCOUNTS = 10_000

@@ -95,7 +95,9 @@ function nameOf({ user, clientId, ip }: Target): string {
 }
 
 function shown({ quotas }: Pick<Quota, 'quotas'>): string {
+  const place = (key: string) => NAMES.findIndex(each => QUOTAS[each].key === key)
   return Object.entries(quotas)
+    .sort(([a], [b]) => place(a) - place(b))
     .map(([key, value]) => {
       const name = NAMES.find(each => QUOTAS[each].key === key)
       return name === undefined ? `${key} ${value}` : `${name} ${value}${QUOTAS[name].unit}`

@@ -1,7 +1,7 @@
 // DescribeClientQuotas: the quotas of the users, client ids and addresses that match a filter. KIP-546. Facts:
 // org.apache.kafka.image.ClientQuotasImage.
 // - strict: only entities with exactly the types of the filter
-import { ENTITY_TYPES, type QuotaEntity } from '../../limits/client-quotas.ts'
+import { ENTITY_TYPES, inKafkasOrder, type QuotaEntity } from '../../limits/client-quotas.ts'
 import { DescribeClientQuotas } from '../../protocol/api/48-describe-client-quotas.ts'
 import { INVALID_REQUEST, KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
@@ -25,13 +25,20 @@ export const describeClientQuotas = handler(DescribeClientQuotas, {
       errorCode: NONE,
       errorMessage: null,
       entries: found.map(({ entity, values }) => ({
-        entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
-        values: [...values].map(([key, value]) => ({ key, value })),
+        entity: inKafkasOrder(Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName }))),
+        values: valuesOf(values),
       })),
     }
   },
   failed: (_request, error) => ({ ...error, entries: null }),
 })
+
+/** In the order of Kafka's hash map, which grows with the fourth key. */
+function valuesOf(values: ReadonlyMap<string, number>): { key: string; value: number }[] {
+  const order = ['consumer_byte_rate', 'controller_mutation_rate', 'request_percentage']
+  order.splice(values.size > 3 ? 0 : order.length, 0, 'producer_byte_rate')
+  return [...values].map(([key, value]) => ({ key, value })).sort((a, b) => order.indexOf(a.key) - order.indexOf(b.key))
+}
 
 /** @throws KafkaError INVALID_REQUEST | UNSUPPORTED_VERSION */
 function check(components: readonly Component[]): void {

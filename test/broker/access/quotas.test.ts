@@ -38,6 +38,22 @@ test('quotas survive a restart, and are gone when they are removed', async () =>
   })
 })
 
+test.each([
+  [['consumer_byte_rate', 'request_percentage', 'producer_byte_rate']],
+  [['controller_mutation_rate', 'producer_byte_rate']],
+  [['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'request_percentage']],
+])('quotas come back in the order of Kafka 4.3, whatever order the request had: %j', async keys => {
+  await withNode(async ({ connect }) => {
+    const client = await connect()
+    const entity = [{ entityType: 'client-id', entityName: 'app' }, ...user('ann')]
+    const ops = keys.toReversed().map(key => ({ key, value: 1000, remove: false }))
+    const altered = await client.ask(AlterClientQuotas, 1, { entries: [{ entity: entity.toReversed(), ops }], validateOnly: false })
+    expect(altered.entries).toMatchObject([{ entity }])
+    const { entries } = await client.ask(DescribeClientQuotas, 1, ofEverybody)
+    expect(entries).toMatchObject([{ entity, values: keys.map(key => ({ key })) }])
+  })
+})
+
 test.each<[string, number, { entityType: string; entityName: string | null }[]]>([
   ['no_such_rate', 1, user(null)],
   ['producer_byte_rate', 0, user(null)],

@@ -2,7 +2,14 @@
 // all.
 // Facts: KIP-546; org.apache.kafka.controller.ClientQuotaControlManager. Where we differ: an address must be an IP address, because a name
 // is resolved on no node.
-import { type ClientQuotaKey, CONNECTION_RATE, ENTITY_TYPES, keyOfEntity, type QuotaEntity } from '../../../limits/client-quotas.ts'
+import {
+  type ClientQuotaKey,
+  CONNECTION_RATE,
+  ENTITY_TYPES,
+  inKafkasOrder,
+  keyOfEntity,
+  type QuotaEntity,
+} from '../../../limits/client-quotas.ts'
 import type { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { INVALID_REQUEST, UNSUPPORTED_VERSION } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
@@ -51,7 +58,7 @@ export function decideAlterClientQuotas(
           ? apiError(INVALID_REQUEST, 'The request contains this entity more than once.')
           : refusalOf(entry)
     if (refusal === undefined) records.push(...changesOf(image, entity, entry))
-    return { ...(refusal ?? SUCCESS), entity: entry.entity }
+    return { ...(refusal ?? SUCCESS), entity: inKafkasOrder(entry.entity) }
   })
   return { records: validateOnly ? [] : records, response: { entries: answers } }
 }
