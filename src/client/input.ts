@@ -518,6 +518,8 @@ const aclFilter = objectOf<AclFilter>({
   host: nullable(text),
 })
 
+const mechanisms = nullable(listOf(oneOf('scram-sha-256', 'scram-sha-512')))
+
 export const USER_ADMIN_CALLS: Calls<UserAdmin> = {
   list: rejecting({ options }),
   add: rejecting({
@@ -525,14 +527,17 @@ export const USER_ADMIN_CALLS: Calls<UserAdmin> = {
       {
         name,
         password: secret,
-        mechanisms: nullable(listOf(oneOf('scram-sha-256', 'scram-sha-512'))),
+        mechanisms,
         iterations: nullable(whole(LEAST_ITERATIONS, MOST_ITERATIONS)),
       },
       { instead: { username: 'Use name.', secret: 'Use password.' } },
     ),
     options,
   }),
-  remove: rejecting({ name, options }),
+  remove: rejecting({
+    name,
+    options: optional(objectOf<AdminOptions & Pick<NewUser, 'mechanisms'>>({ ...adminOptions, mechanisms }, INSTEAD_OF_TIMEOUT)),
+  }),
 }
 
 export const ACL_ADMIN_CALLS: Calls<AclAdmin> = {

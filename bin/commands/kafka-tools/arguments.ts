@@ -11,7 +11,8 @@ export type Options = Readonly<Record<string, 'flag' | 'value' | 'perhaps' | 'va
 export class HelpWanted extends Error {}
 
 export class Arguments<O extends Options> {
-  readonly #given = new Map<string, string[]>()
+  /** In the order of the command line. */
+  readonly #given: { readonly name: string; readonly value?: string }[] = []
 
   constructor(args: readonly string[], options: O) {
     if (args.includes('--help')) {
@@ -27,27 +28,32 @@ export class Arguments<O extends Options> {
       const match = /^--?([a-z][a-z-]*)(?:=(.*))?$/s.exec(rest.shift()!)
       if (match === null) throw new ToolError(`${args[args.length - rest.length - 1]} is not an option`)
       const name = nameOf(match[1]!, options)
-      const values = this.#given.get(name) ?? []
-      this.#given.set(name, values)
-      if (options[name] === 'flag') continue
-      if (options[name] === 'perhaps' && match[2] === undefined && (rest[0] ?? '--').startsWith('--')) continue
+      if (options[name] === 'flag' || (options[name] === 'perhaps' && match[2] === undefined && (rest[0] ?? '--').startsWith('--'))) {
+        this.#given.push({ name })
+        continue
+      }
       const value = match[2] ?? rest.shift()
       if (value === undefined) throw new ToolError(`Option ${name} requires an argument`)
-      if (options[name] === 'value' && values.length > 0) throw new ToolError(`--${name} is given twice`)
-      values.push(value)
+      if (options[name] === 'value' && this.has(name)) throw new ToolError(`--${name} is given twice`)
+      this.#given.push({ name, value })
     }
   }
 
   has(name: keyof O & string): boolean {
-    return this.#given.has(name)
+    return this.#given.some(each => each.name === name)
   }
 
   get(name: keyof O & string): string | undefined {
-    return this.#given.get(name)?.[0]
+    return this.all(name)[0]
   }
 
   all(name: keyof O & string): readonly string[] {
-    return this.#given.get(name) ?? []
+    return this.#given.flatMap(each => (each.name === name && each.value !== undefined ? [each.value] : []))
+  }
+
+  /** Returns the values of several options in the order of the command line; '' for a flag. */
+  inOrder(...names: readonly (keyof O & string)[]): readonly string[] {
+    return this.#given.filter(({ name }) => names.includes(name)).map(({ value = '' }) => value)
   }
 
   /** @throws ToolError if the option is missing */

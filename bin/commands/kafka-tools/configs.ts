@@ -1,9 +1,10 @@
-// `ottla kafka-configs`: shows and changes settings of topics, brokers and groups.
+// `ottla kafka-configs`: shows and changes settings of topics, brokers and groups. client-configs.ts has users and clients.
 import type { Admin, ConfigEntry } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
 import { print, visible } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
-import { clientProperties } from './properties.ts'
+import { alterClients, type Changes, CLIENT_TYPES, type ClientEntity, describeClients } from './client-configs.ts'
+import { clientProperties, propertiesIn } from './properties.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',
@@ -11,17 +12,27 @@ const OPTIONS = {
   describe: 'flag',
   alter: 'flag',
   all: 'flag',
-  'entity-type': 'value',
-  'entity-name': 'value',
+  'entity-type': 'values',
+  'entity-name': 'values',
   'entity-default': 'flag',
   topic: 'value',
   broker: 'value',
   'broker-defaults': 'flag',
   group: 'value',
+  user: 'value',
+  'user-defaults': 'flag',
+  client: 'value',
+  'client-defaults': 'flag',
+  ip: 'value',
+  'ip-defaults': 'flag',
   'add-config': 'value',
+  'add-config-file': 'value',
   'delete-config': 'value',
 } as const
 
+/** Options that stand for an entity type with a name, and those that also have a form with -defaults. */
+const NAMED = ['topic', 'broker', 'group', 'user', 'client', 'ip'] as const
+const WITH_DEFAULTS = ['broker', 'user', 'client', 'ip'] as const
 const TYPES = { topics: 'topic', brokers: 'broker', groups: 'group' } as const
 const SOURCES: Readonly<Record<string, string>> = {
   topic: 'DYNAMIC_TOPIC_CONFIG',
@@ -40,47 +51,86 @@ interface Entity {
   readonly name: string | undefined
 }
 
+type ConfigArguments = Arguments<typeof OPTIONS>
+
 export async function configs(args: readonly string[]): Promise<void> {
   const given = new Arguments(args, OPTIONS)
   const bootstrapServer = given.need('bootstrap-server')
   const action = given.one('describe', 'alter')
-  const entity = entityOf(given)
+  const entities = entitiesOf(given)
+  if (action === 'alter' && entities.some(({ name }) => name === undefined))
+    throw new ToolError(`An entity-name or default entity must be specified with --alter of ${entities.map(({ type }) => type).join(', ')}`)
+  const changes = action === 'alter' ? await changesOf(given) : undefined
   const { security } = await clientProperties(given.get('command-config'), {}, [])
-  await withAdmin({ bootstrapServer, security }, admin =>
-    action === 'alter' ? alter(admin, entity, given) : describe(admin, entity, given.has('all')),
-  )
-}
-
-function entityOf(given: Arguments<typeof OPTIONS>): Entity {
-  for (const type of ['topic', 'broker', 'group'] as const) if (given.has(type)) return { type: `${type}s`, name: given.get(type) }
-  if (given.has('broker-defaults')) return { type: 'brokers', name: '' }
-  const type = given.need('entity-type')
-  if (!Object.hasOwn(TYPES, type))
-    throw new ToolError(`--entity-type ${type} is not supported here. These are: ${Object.keys(TYPES).join(', ')}`)
-  return { type: type as EntityType, name: given.has('entity-default') ? '' : given.get('entity-name') }
-}
-
-async function alter(admin: Admin, { type, name }: Entity, given: Arguments<typeof OPTIONS>): Promise<void> {
-  if (name === undefined) throw new ToolError('an entity name must be specified with --alter of topics')
-  const added = splitConfigs(given.get('add-config') ?? '').map(text => {
-    const at = text.indexOf('=')
-    if (at < 1) throw new ToolError(`--add-config is '${text}': expected key=value`)
-    return { operation: 'set', name: text.slice(0, at).trim(), value: text.slice(at + 1).replace(/^\[(.*)\]$/s, '$1') } as const
+  const first = entities[0]!
+  await withAdmin({ bootstrapServer, security }, async admin => {
+    const clients = entities.filter(isOfClients)
+    if (changes === undefined) return isOfClients(first) ? describeClients(admin, clients) : describe(admin, first, given.has('all'))
+    await (isOfClients(first) ? alterClients(admin, clients, changes) : alter(admin, first, changes))
+    await print(
+      first.name === ''
+        ? `Completed updating default config for ${first.type} in the cluster.\n`
+        : `Completed updating config for ${first.type.slice(0, -1)} ${visible(first.name!)}.\n`,
+    )
   })
-  const deleted = splitConfigs(given.get('delete-config') ?? '').map(key => ({ operation: 'delete', name: key.trim() }) as const)
-  if (added.length + deleted.length === 0)
-    throw new ToolError('At least one of --add-config, --delete-config must be specified with --alter')
+}
+
+function isOfClients(entity: Entity | ClientEntity): entity is ClientEntity {
+  return !Object.hasOwn(TYPES, entity.type)
+}
+
+/** Returns one entity, or a user and a client id. The first --entity-name or --entity-default belongs to the first --entity-type. */
+function entitiesOf(given: ConfigArguments): (Entity | ClientEntity)[] {
+  const names = given.inOrder('entity-name', 'entity-default')
+  const short = [
+    ...NAMED.flatMap(kind => (given.has(kind) ? [{ type: `${kind}s`, name: given.get(kind) }] : [])),
+    ...WITH_DEFAULTS.flatMap(kind => (given.has(`${kind}-defaults`) ? [{ type: `${kind}s`, name: '' }] : [])),
+  ]
+  const long = given.all('entity-type').map((type, i) => ({ type, name: names[i] }))
+  const entities = [...long.filter(({ type, name }) => name !== undefined || !short.some(each => each.type === type)), ...short]
+  if (entities.length === 0) throw new ToolError('--entity-type must be specified')
+  // A script whose variable is not set must not change the default of all users.
+  if (
+    [...given.all('entity-name'), ...NAMED.flatMap(kind => given.all(kind))].includes('') &&
+    entities.some(({ type }) => type !== 'brokers')
+  )
+    throw new ToolError('--entity-name cannot be empty. For the default, give --entity-default')
+  if (names.length > long.length) throw new ToolError('Each --entity-name or --entity-default needs an --entity-type')
+  const known = [...Object.keys(TYPES), ...CLIENT_TYPES]
+  const odd = entities.find(({ type }) => !known.includes(type))
+  if (odd !== undefined) throw new ToolError(`--entity-type ${odd.type} is not supported here. These are: ${known.join(', ')}`)
+  const types = entities.map(({ type }) => type).sort()
+  if (types.length > 1 && types.join() !== 'clients,users')
+    throw new ToolError("Only 'users' and 'clients' entity types may be specified together")
+  return entities as (Entity | ClientEntity)[]
+}
+
+async function changesOf(given: ConfigArguments): Promise<Changes> {
+  const file = given.get('add-config-file')
+  const added = new Map(file === undefined ? [] : Object.entries(await propertiesIn(file)))
+  for (const [i, text] of splitConfigs(given.get('add-config') ?? '').entries()) {
+    const at = text.indexOf('=')
+    // The text may be a part of a password.
+    if (at < 1) throw new ToolError(`--add-config: entry ${i + 1} is not key=value. A value with commas needs brackets: key=[a,b]`)
+    added.set(text.slice(0, at).trim(), text.slice(at + 1).replace(/^\s*\[(.*)\]\s*$/s, '$1'))
+  }
+  const deleted = splitConfigs(given.get('delete-config') ?? '').map(key => key.trim())
+  if (added.size + deleted.length === 0)
+    throw new ToolError('At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter')
+  return { added, deleted }
+}
+
+async function alter(admin: Admin, { type, name = '' }: Entity, { added, deleted }: Changes): Promise<void> {
   if (deleted.length > 0) {
     const [described] = await admin.describeConfigs([{ type: TYPES[type], name }])
-    const absent = deleted.filter(each => !described!.entries.some(entry => entry.name === each.name && isOwn(entry, { type, name })))
-    if (absent.length > 0) throw new Error(`Invalid config(s): ${absent.map(each => each.name).join(',')}`)
+    const absent = deleted.filter(key => !described!.entries.some(entry => entry.name === key && isOwn(entry, { type, name })))
+    if (absent.length > 0) throw new Error(`Invalid config(s): ${absent.join(',')}`)
   }
-  await admin.incrementalAlterConfigs([{ type: TYPES[type], name, operations: [...added, ...deleted] }])
-  await print(
-    name === ''
-      ? `Completed updating default config for ${type} in the cluster.\n`
-      : `Completed updating config for ${TYPES[type]} ${name}.\n`,
-  )
+  const operations = [
+    ...[...added].map(([key, value]) => ({ operation: 'set', name: key, value }) as const),
+    ...deleted.map(key => ({ operation: 'delete', name: key }) as const),
+  ]
+  await admin.incrementalAlterConfigs([{ type: TYPES[type], name, operations }])
 }
 
 /** Splits `a=1,b=[2,3]` at the commas outside of brackets. */

@@ -22,7 +22,7 @@ export async function clientProperties<K extends string>(
   given: Readonly<Record<string, string>>,
   known: readonly K[],
 ): Promise<ClientProperties<K>> {
-  const all = { ...(file === undefined ? {} : await read(file)), ...given }
+  const all = { ...(file === undefined ? {} : await propertiesIn(file)), ...given }
   if (Object.keys(all).length === 0) return { known: {}, security: {} }
   const { clientSecurity, isSecurityProperty } = await import('../../../src/index/command-line/client-security.ts')
   for (const [key, value] of Object.entries(all)) {
@@ -37,7 +37,8 @@ export async function clientProperties<K extends string>(
   }
 }
 
-async function read(file: string): Promise<Record<string, string>> {
+/** @throws ToolError */
+export async function propertiesIn(file: string): Promise<Record<string, string>> {
   const { parseProperties } = await import('../../../src/index.ts')
   try {
     return parseProperties(readFileSync(file))

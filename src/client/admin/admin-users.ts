@@ -64,7 +64,7 @@ export class UserAdmin {
    */
   async add({ name, password, mechanisms, iterations = LEAST_ITERATIONS }: NewUser, options: AdminOptions = {}): Promise<void> {
     // Kafka accepts one change of a user in a request.
-    for (const mechanism of mechanisms?.map(each => each.toUpperCase() as ScramMechanism) ?? SCRAM_MECHANISMS) {
+    for (const mechanism of scramNames(mechanisms)) {
       const salt = saltFrom(this.#random.bytes(24))
       const saltedPassword = stretched(SCRAM[mechanism].hash, password, { salt, iterations })
       const upsertions = [{ name, mechanism: SCRAM[mechanism].number, iterations, salt, saltedPassword }]
@@ -75,14 +75,16 @@ export class UserAdmin {
 
   /**
    * Removes a user. Connections that are open stay open.
+   * @param options.mechanisms  remove only the credentials for these. Default: both
    * @throws KafkaError RESOURCE_NOT_FOUND if the user was not added to the cluster
    */
-  async remove(name: string, options: AdminOptions = {}): Promise<void> {
+  async remove(name: string, options: AdminOptions & Pick<NewUser, 'mechanisms'> = {}): Promise<void> {
+    const mechanisms = scramNames(options.mechanisms)
     let missing = 0
-    for (const mechanism of SCRAM_MECHANISMS) {
+    for (const mechanism of mechanisms) {
       const result = await this.#alter({ deletions: [{ name, mechanism: SCRAM[mechanism].number }], upsertions: [] }, options)
       if (result === undefined || result.errorCode === NONE) continue
-      if (result.errorCode !== RESOURCE_NOT_FOUND || ++missing === SCRAM_MECHANISMS.length)
+      if (result.errorCode !== RESOURCE_NOT_FOUND || ++missing === mechanisms.length)
         throw refusal(result.errorCode, `user '${name}'`, result.errorMessage)
     }
   }
@@ -93,6 +95,10 @@ export class UserAdmin {
       return results[0]
     })
   }
+}
+
+function scramNames(mechanisms: NewUser['mechanisms']): readonly ScramMechanism[] {
+  return mechanisms?.map(each => each.toUpperCase() as ScramMechanism) ?? SCRAM_MECHANISMS
 }
 
 interface Change {
