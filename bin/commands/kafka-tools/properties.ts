@@ -1,6 +1,7 @@
 // The properties that people give to Kafka's tools: for the client (--command-config, --command-property) and for the form of records.
 import { readFileSync } from 'node:fs'
 import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
+import { warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
 
 /** Client properties of Kafka that change nothing which a tool shows. */
@@ -29,12 +30,23 @@ export async function clientProperties<K extends string>(
     if (known.includes(key as K) || key === 'bootstrap.servers' || WITHOUT_MEANING.test(key) || isSecurityProperty(key)) continue
     throw new ToolError(`the client property ${key}=${/password|jaas/.test(key) ? '…' : value} is not supported here`)
   }
+  await addJaasFile(all)
   const used = Object.fromEntries(known.filter(key => all[key] !== undefined).map(key => [key, all[key]!.trim()]))
   try {
     return { known: used as Partial<Record<K, string>>, security: await clientSecurity(all, async path => readFileSync(path)) }
   } catch (error) {
     throw new ToolError((error as Error).message)
   }
+}
+
+/** Without sasl.jaas.config, Java's clients take the section KafkaClient of the JAAS file that Java's options name. */
+async function addJaasFile(properties: Record<string, string>): Promise<void> {
+  if (!/^\s*SASL_/i.test(properties['security.protocol'] ?? '') || properties['sasl.jaas.config'] !== undefined) return
+  const file = (await import('../start/kafka-jaas.ts')).jaasFile(process.env)
+  if (file === undefined) return
+  if (typeof file.sections === 'string') return warn(`${file.place} has no effect: ${file.sections}`)
+  const entries = file.sections.get('KafkaClient')?.entries
+  if (entries) properties['sasl.jaas.config'] = entries
 }
 
 /** @throws ToolError */

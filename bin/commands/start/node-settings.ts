@@ -8,6 +8,7 @@ import { warn } from '../output.ts'
 import { usersSetting } from '../typed/credentials.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
 import { environmentSettings } from './environment.ts'
+import { jaasSettings } from './kafka-jaas.ts'
 import { kafkaVariables } from './kafka-variables.ts'
 
 export interface GivenSettings {
@@ -66,7 +67,8 @@ export async function givenSettings(options: {
     needsSecret: options.tls === true && options.clusterSecretFile === undefined && options.replaced?.includes('cluster.secret') !== true,
   })
   const ofImages = Object.fromEntries(Object.entries(forImages.config).filter(([key]) => options.replaced?.includes(key) !== true))
-  for (const text of [...fromEnvironment.remarks, ...forImages.remarks]) remark(text)
+  const jaas = jaasSettings(process.env, { ...inFile, ...ofImages })
+  for (const text of [...fromEnvironment.remarks, ...forImages.remarks, ...jaas.remarks]) remark(text)
   for (const [key, { line, isLatin1 }] of file) {
     if (isLatin1)
       remark(`${options.config} line ${line} (${key}) is not UTF-8: it is read as Latin-1, as Kafka does. Better save the file as UTF-8`)
@@ -78,7 +80,7 @@ export async function givenSettings(options: {
     return variable ?? (property === undefined ? undefined : `${options.config} line ${property.line}`)
   }
   return {
-    config: [ofImages, fromEnvironment.config, typed].reduce(keys.overriding, inFile),
+    config: [ofImages, jaas.config, fromEnvironment.config, typed].reduce(keys.overriding, inFile),
     createTopics: forImages.createTopics,
     remark,
     data: 'log.dirs' in typed || 'log.dir' in typed ? undefined : fromEnvironment.data,

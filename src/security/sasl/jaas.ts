@@ -19,42 +19,94 @@ const MODULES: Readonly<Record<string, readonly Mechanism[]>> = {
 const SIGN = '\0'
 const EQUALS = `${SIGN}=`
 const END = `${SIGN};`
+const OPEN = `${SIGN}{`
+const CLOSE = `${SIGN}}`
 const FLAGS = /^(required|requisite|sufficient|optional)$/i
-const TOKEN = /\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\/|([=;])|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|([\w$.\-\u00a0-\uffff]+)/y
+const TOKEN = /\s+|(?:\/\/|(?<!\S)#)[^\r\n]*|\/\*[\s\S]*?\*\/|([=;{}])|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|([\w$.\-\u00a0-\uffff]+)/gy
+const BAD_TOKEN = 'A quote is not closed, or a value with other characters than letters and digits has no quotes'
+
+/** An entry of any module. */
+interface Entry {
+  readonly module: string
+  readonly options: ReadonlyMap<string, string>
+}
+
+export interface JaasSection {
+  /** The entries of Kafka's own modules, as the setting sasl.jaas.config takes them; '' if there are none. */
+  readonly entries: string
+  readonly otherModules: readonly string[]
+}
 
 /** @returns the entries, or the reason why the text cannot be read */
 export function parseJaas(text: string): JaasEntry[] | string {
-  const tokens = tokensOf(text)
-  if (tokens === undefined) return 'A quote is not closed, or a value with other characters than letters and digits has no quotes'
-  const entries: JaasEntry[] = []
+  const { tokens, readLength } = tokensOf(text)
+  if (readLength < text.length) return BAD_TOKEN
+  const unknown = `Expected one of the modules ${Object.keys(MODULES).join(', ')}`
+  if (tokens.length === 0) return 'It names no login module'
+  if (!Object.hasOwn(MODULES, tokens[0]!)) return unknown
+  const entries = entriesOf(tokens)
+  if (typeof entries === 'string') return entries
+  return entries.every(isOfKafka) ? entries.map(({ module, options }) => ({ mechanisms: MODULES[module]!, options })) : unknown
+}
+
+/**
+ * Reads a file with sections: NAME { entries };
+ * @returns the sections by name, or the reason why the text cannot be read
+ */
+export function parseJaasFile(text: string): Map<string, JaasSection> | string {
+  const { tokens, readLength } = tokensOf(text)
+  if (readLength < text.length) return `line ${text.slice(0, readLength).split(/\r\n?|\n/).length}: ${BAD_TOKEN}`
+  const sections = new Map<string, JaasSection>()
+  while (tokens.length > 0) {
+    const [name, open] = tokens.splice(0, 2) as [string, string?]
+    const end = tokens.indexOf(CLOSE)
+    if (open !== OPEN || end === -1) return `section ${sections.size + 1} does not have the form NAME { … };`
+    if (sections.has(name)) return `it has the section ${name} twice`
+    const entries = entriesOf(tokens.splice(0, end))
+    if (typeof entries === 'string') return `section ${name}: ${entries}`
+    tokens.splice(0, tokens[1] === END ? 2 : 1)
+    const otherModules = entries.filter(entry => !isOfKafka(entry)).map(({ module }) => module)
+    sections.set(name, { entries: entries.filter(isOfKafka).map(entryText).join(' '), otherModules })
+  }
+  return sections
+}
+
+function entriesOf(tokens: string[]): Entry[] | string {
+  const entries: Entry[] = []
   while (tokens.length > 0) {
     const [module, flag] = tokens.splice(0, 2)
-    const mechanisms = MODULES[module!]
-    if (mechanisms === undefined) return `Expected one of the modules ${Object.keys(MODULES).join(', ')}`
     if (flag === undefined || !FLAGS.test(flag)) return 'Expected the word required after the module'
     const options = new Map<string, string>()
     while (tokens.length > 0 && tokens[0] !== END) {
       const [name, equals, value] = tokens.splice(0, 3)
-      if (equals !== EQUALS || value === undefined || value === END) return `The option ${options.size + 1} has no value`
+      if (equals !== EQUALS || value === undefined || value.startsWith(SIGN)) return `The option ${options.size + 1} has no value`
       options.set(name!, value)
     }
     if (tokens.shift() !== END) return 'The entry does not end with a semicolon'
-    entries.push({ mechanisms, options })
+    entries.push({ module: module!, options })
   }
-  return entries.length === 0 ? 'It names no login module' : entries
+  return entries
 }
 
-function tokensOf(text: string): string[] | undefined {
+function isOfKafka({ module }: Entry): boolean {
+  return Object.hasOwn(MODULES, module)
+}
+
+function entryText({ module, options }: Entry): string {
+  const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
+  return `${module} required${[...options].map(([name, value]) => ` ${quoted(name)}=${quoted(value)}`).join('')};`
+}
+
+/** Stops at the first character with which no token begins. */
+function tokensOf(text: string): { tokens: string[]; readLength: number } {
   const tokens: string[] = []
-  TOKEN.lastIndex = 0
-  while (TOKEN.lastIndex < text.length) {
-    const match = TOKEN.exec(text)
-    if (match === null) return undefined
-    const [, sign, quoted, word] = match
+  let readLength = 0
+  for (const [whole, sign, quoted, word] of text.matchAll(TOKEN)) {
     const token = (sign && SIGN + sign) ?? word ?? (quoted === undefined ? undefined : unescaped(quoted.slice(1, -1)))
     if (token !== undefined) tokens.push(token)
+    readLength += whole.length
   }
-  return tokens
+  return { tokens, readLength }
 }
 
 /** Java's escapes: letters for control characters, and up to three octal digits. */
