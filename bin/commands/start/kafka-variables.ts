@@ -63,14 +63,14 @@ export function kafkaVariables(
     readonly needsSecret?: boolean
   },
 ): KafkaVariables {
-  const given = givenKeys(env, keys)
+  const remarks: string[] = []
+  const given = givenKeys(env, keys, remarks)
   const settings = [...given].filter(([key]) => keys.isSetting(key) && key !== 'zookeeper.connect')
   const hasAddress = given.has('advertised.host.name')
   const createTopics = cleaned(env['KAFKA_CREATE_TOPICS'])
   // Programs that use Kafka have such variables too, for example KAFKA_PORT. They are no reason for a remark.
   if (settings.length === 0 && !hasAddress && !given.has('zookeeper.connect') && !(o.inImage && env['CLUSTER_ID']))
     return { config: {}, names: new Map(), createTopics, remarks: [] }
-  const remarks: string[] = []
   const config: Record<string, string> = {}
   const names = new Map<string, string>()
   for (const [key, { name, value }] of settings) {
@@ -100,21 +100,37 @@ export function kafkaVariables(
   return { config: listeners, names, createTopics, remarks: [...remarks, ...aboutIgnored(given, keys)] }
 }
 
-/** The values by key. KAFKA_CFG_X replaces KAFKA_X, and a variable replaces the file that X_FILE names. */
-function givenKeys(env: Readonly<Record<string, string | undefined>>, keys: KnownKeys): Map<string, Given> {
+/** The values by key. The prefix of the image replaces the other one, and a variable replaces the file that X_FILE names. */
+function givenKeys(env: Readonly<Record<string, string | undefined>>, keys: KnownKeys, remarks: string[]): Map<string, Given> {
   const given = new Map<string, Given>()
-  const rank = (name: string) => (name.startsWith('KAFKA_CFG_') ? 2 : 0) + (name.endsWith('_FILE') ? 0 : 1)
+  const hasCfg = (name: string) => name.startsWith('KAFKA_CFG_')
+  const isBitnami = isForBitnami(env)
+  const set = (key: string, { name, value }: Given) => {
+    const weaker = given.get(key)
+    if (weaker !== undefined && hasCfg(weaker.name) !== hasCfg(name) && weaker.value !== value)
+      remarks.push(`${weaker.name} has no effect: it disagrees with ${name}, which counts here. Remove one of them`)
+    given.set(key, { name, value })
+  }
+  const rank = (name: string) => (hasCfg(name) === isBitnami ? 2 : 0) + (name.endsWith('_FILE') ? 0 : 1)
   const names = Object.keys(env).filter(name => name.startsWith('KAFKA_') && !isOfKubernetes(name, env[name] ?? ''))
   for (const name of names.sort((a, b) => rank(a) - rank(b))) {
     const value = cleaned(env[name])
     if (value === undefined || OF_SCRIPTS.test(name)) continue
     const key = keyOf(name)
     const inFile = key.endsWith('.file') && !keys.isSetting(key) ? key.slice(0, -'.file'.length) : undefined
-    if (inFile !== undefined && (keys.isSetting(inFile) || USED_HERE.has(inFile)))
-      given.set(inFile, { name, value: contentOf(name, value) })
-    else given.set(key, { name, value })
+    if (inFile !== undefined && (keys.isSetting(inFile) || USED_HERE.has(inFile))) set(inFile, { name, value: contentOf(name, value) })
+    else set(key, { name, value })
   }
   return given
+}
+
+/** No broker runs without some of these, so their prefix shows for which image the variables were written. */
+const ESSENTIAL = ['PROCESS_ROLES', 'ZOOKEEPER_CONNECT', 'CONTROLLER_QUORUM_VOTERS', 'LISTENERS', 'ADVERTISED_LISTENERS']
+
+/** Only bitnami/kafka reads KAFKA_CFG_. Variables with all essential settings under both prefixes count as those of the other images. */
+function isForBitnami(env: Readonly<Record<string, string | undefined>>): boolean {
+  const count = (prefix: string) => ESSENTIAL.filter(name => cleaned(env[prefix + name]) !== undefined).length
+  return count('KAFKA_') === 0 || count('KAFKA_CFG_') > count('KAFKA_')
 }
 
 function keyOf(name: string): string {

@@ -206,3 +206,14 @@ describe('remarks', () => {
     expect(read({ ...env, KAFKA_NODE_ID: '1' }).config).toEqual({ 'node.id': '1' })
   })
 })
+
+test.each([
+  [{ KAFKA_PROCESS_ROLES: 'broker,controller' }, '1', 'KAFKA_CFG_NUM_PARTITIONS'],
+  [{ KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://a:9092' }, '1', 'KAFKA_CFG_NUM_PARTITIONS'],
+  [{ KAFKA_CFG_PROCESS_ROLES: 'broker,controller' }, '3', 'KAFKA_NUM_PARTITIONS'],
+])('beside %o, the prefix of that image wins, and the other variable is named', (others, count, loser) => {
+  const { config, remarks } = read({ ...others, KAFKA_NUM_PARTITIONS: '1', KAFKA_CFG_NUM_PARTITIONS: '3' })
+  expect(config['num.partitions']).toBe(count)
+  expect(remarks).toEqual([expect.stringContaining(`${loser} has no effect: it disagrees with KAFKA_`)])
+  expect(read({ ...others, KAFKA_NUM_PARTITIONS: '1', KAFKA_CFG_NUM_PARTITIONS: '1' }).remarks).toEqual([])
+})
