@@ -12,6 +12,10 @@ const title = process.argv.map((arg, i, all) => {
   return isUser ? arg.replace(/:.*/s, ':') : arg.replace(SECRET_SETTING, '$1').replace(SCRAM_CREDENTIAL, '$1')
 })
 if (title.join() !== process.argv.join()) process.title = title.join(' ')
+// Compose files and CI jobs replace a missing value by nothing, so an empty variable is not set.
+for (const name of ['OTTLA_BOOTSTRAP_SERVER', 'OTTLA_DATA', 'OTTLA_USER', 'OTTLA_PASSWORD', 'UV_THREADPOOL_SIZE', 'NO_COLOR']) {
+  if (process.env[name]?.trim() === '') delete process.env[name]
+}
 const isStart = process.argv[2] === 'start'
 if (isStart) process.env['UV_THREADPOOL_SIZE'] ??= '16'
 type Forked = import('node:child_process').ChildProcess[]

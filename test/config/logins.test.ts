@@ -16,6 +16,11 @@ function failureOf(act: () => unknown): string {
 }
 
 describe('users', () => {
+  test('blanks around a name or a secret count only in JSON', () => {
+    expect(parseUsersFile('alice: secret\nbob\t:\ttwo words \n')).toEqual(new Map(Object.entries({ alice: 'secret', bob: 'two words' })))
+    expect(parseUsers('{"alice": " secret"}')).toEqual(new Map([['alice', ' secret']]))
+  })
+
   test.each([
     ['alice:secret,bob:a:b', { alice: 'secret', bob: 'a:b' }],
     ['alice:a,b\nbob:c', { alice: 'a,b', bob: 'c' }],

@@ -1,6 +1,7 @@
 // Reads a node's settings from environment variables: OTTLA_LOG_RETENTION_MS sets log.retention.ms.
 // Variables that name no setting are ignored with a remark, not refused:
 // Kubernetes sets variables such as OTTLA_PORT=tcp://… in every container if there is a Service called `ottla`.
+// An empty variable is not set: compose files and CI jobs replace a missing value by nothing.
 
 export interface EnvironmentSettings {
   readonly config: Readonly<Record<string, string>>
@@ -24,6 +25,8 @@ interface Keys {
 
 /** Variables for other purposes than the node's settings. */
 const NOT_SETTINGS = /^OTTLA_(BOOTSTRAP_SERVER|USER|PASSWORD|COMPAT_.*|BENCH_.*|TEST_.*)$/
+/** Settings that keep strangers out. An empty one is probably a secret that did not arrive. */
+const GUARDS = /^(users|cluster\.secret)(\.file)?$|^authorizer\./
 /** Variables that Kubernetes sets for each Service and port. */
 const OF_KUBERNETES = /_SERVICE_(HOST|PORT)(_[A-Z0-9_]+)?$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/
 const ADDRESS_OF_KUBERNETES = /^(tcp|udp|sctp):\/\//
@@ -38,9 +41,11 @@ export function environmentSettings(env: Environment, keys: Keys): EnvironmentSe
   for (const [name, value] of Object.entries(env)) {
     if (!name.startsWith('OTTLA_') || value === undefined || NOT_SETTINGS.test(name)) continue
     const key = keyOf(name, 'OTTLA_')
-    if (isOfKubernetes(name, value)) ofKubernetes.push(name)
-    else if (name === 'OTTLA_DATA') data = value || undefined
-    else if (name === 'OTTLA_PORT' && /^\d*$/.test(value)) port = value || undefined
+    if (value.trim() === '') {
+      if (GUARDS.test(key)) remarks.push(`the environment variable ${name} is empty, so it counts as not set`)
+    } else if (isOfKubernetes(name, value)) ofKubernetes.push(name)
+    else if (name === 'OTTLA_DATA') data = value
+    else if (name === 'OTTLA_PORT' && /^\d+$/.test(value)) port = value
     else if (keys.isSetting(key)) {
       names.set(key, name)
       config[key] = value

@@ -10,7 +10,8 @@ export interface Credentials {
 /** @throws UsageError, which does not show the text, because it may be a secret */
 export function credentials(text: string): Credentials {
   const colon = text.indexOf(':')
-  if (colon < 1 || colon === text.length - 1) throw new UsageError('--user: expected NAME:SECRET, such as alice:secret')
+  const source = text === process.env['OTTLA_USER'] ? 'OTTLA_USER' : '--user'
+  if (colon < 1 || colon === text.length - 1) throw new UsageError(`${source}: expected NAME:SECRET, such as alice:secret`)
   return { username: text.slice(0, colon), password: text.slice(colon + 1) }
 }
 

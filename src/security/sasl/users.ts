@@ -1,5 +1,5 @@
 // Users with their secrets as text: `alice:secret,bob:geheim`, or a JSON object when a secret contains a comma. In a file, each line has
-// one user. Messages about mistakes never quote the text.
+// one user. Blanks around a name or a secret do not count, except in JSON. Messages about mistakes never quote the text.
 
 type Users = ReadonlyMap<string, string>
 
@@ -26,7 +26,7 @@ function usersIn(entries: readonly string[]): Users | string {
     if (entry === '') continue
     const colon = entry.indexOf(':')
     if (colon === -1) return `Entry ${i + 1} has no colon: expected NAME:SECRET`
-    users.push([entry.slice(0, colon), entry.slice(colon + 1)])
+    users.push([entry.slice(0, colon).trim(), entry.slice(colon + 1).trim()])
   }
   return checked(users)
 }

@@ -62,3 +62,9 @@ describe('in Kubernetes', () => {
     expect(read(service(name))).toMatchObject({ config: {}, data: undefined, port: undefined })
   })
 })
+
+test('an empty variable is not set, and one that should keep strangers out is named', () => {
+  const { config, remarks } = read({ OTTLA_NUM_PARTITIONS: '', OTTLA_LISTENERS: ' ', OTTLA_USERS: '' })
+  expect(config).toEqual({})
+  expect(remarks).toEqual(['the environment variable OTTLA_USERS is empty, so it counts as not set'])
+})
