@@ -554,7 +554,8 @@ async function main(forked: readonly ChildProcess[]): Promise<number> {
   const ottla = program(forked)
   const strict = (command: Command): void => {
     command.exitOverride().showHelpAfterError('(--help shows the usage)')
-    command.configureOutput({ outputError: text => warn(text.trimEnd()) })
+    // For a command, `advise` makes the suggestion: commander would answer `get` with `set`.
+    command.configureOutput({ outputError: text => warn(text.includes('unknown command') ? text.split('\n')[0]! : text.trimEnd()) })
     for (const sub of command.commands) strict(sub)
   }
   strict(ottla)

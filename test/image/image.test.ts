@@ -49,6 +49,7 @@ describe.skipIf(missing !== undefined)(`the image${missing === undefined ? '' : 
       '/opt/bitnami/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092',
       'kafka-broker-api-versions --bootstrap-server=localhost:9092 | grep -q "(id: 1 "',
       'cub kafka-ready -b localhost:9092 1 20',
+      'kafka-acls --help',
     ])
       expect(await container.run(check)).toMatchObject({ code: 0, stderr: '' })
     expect(await container.stop()).toBe(0)

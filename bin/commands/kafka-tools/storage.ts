@@ -20,6 +20,10 @@ export async function storage([command, ...args]: readonly string[]): Promise<vo
   if (command === 'random-uuid') return print(`${newClusterId()}\n`)
   if (command !== 'format' && command !== 'info')
     throw new ToolError(`${command ?? 'nothing'} is not a command: expected random-uuid, format or info`)
+  if (args.some(arg => /^(--add-scram(=|$)|-S$)/.test(arg)))
+    throw new ToolError(
+      '--add-scram is not supported here. Start the node with OTTLA_USERS=NAME:SECRET,…: these users log in by SCRAM. Add others later with kafka-configs',
+    )
   const given = new Arguments(
     args.map(arg => SHORT[arg] ?? arg),
     OPTIONS,

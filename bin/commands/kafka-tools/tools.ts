@@ -1,7 +1,7 @@
 // The tools of Apache Kafka that health checks and scripts call, by their names: `ottla kafka-topics --bootstrap-server … --list`.
 // They print what Kafka 4.3 prints where scripts read it, and have its exit codes: 0, or 1 for everything that goes wrong.
 // They are commands of `ottla` and not of their own, so that an installation never replaces the tools of a real Kafka.
-import { explain, UNREACHABLE } from '../failure.ts'
+import { explain, UNREACHABLE, USAGE } from '../failure.ts'
 import { print, warn } from '../output.ts'
 import { version } from '../version.ts'
 import { HelpWanted, ToolError } from './arguments.ts'
@@ -32,10 +32,36 @@ const TOOLS: Readonly<Record<string, Tool>> = {
 
 export const TOOL_NAMES: readonly string[] = Object.keys(TOOLS)
 
-/** @returns undefined if the command is not the name of a tool, with or without .sh */
+/** Kafka's other tools, and the commands that do their work here. */
+export const INSTEAD: Readonly<Record<string, string>> = {
+  'kafka-reassign-partitions': 'ottla partition reassign, which reads the same plan with --file, or ottla node drain',
+  'kafka-leader-election': 'ottla partition elect',
+  'kafka-preferred-replica-election': 'ottla partition elect',
+  'kafka-delete-records': 'ottla topic delete-records',
+  'kafka-metadata-quorum': 'ottla quorum describe, ottla quorum add or ottla quorum remove',
+  'kafka-cluster': 'ottla cluster describe for its id, or ottla node remove to unregister a broker',
+  'kafka-features': 'ottla cluster upgrade',
+  'kafka-transactions': 'ottla transaction list, ottla transaction describe or ottla transaction abort',
+  'kafka-groups': 'ottla group list',
+  'kafka-share-groups': 'ottla group list or ottla group describe',
+  'kafka-streams-groups': 'ottla group list',
+  'kafka-log-dirs': 'ottla cluster status for the data and the free space of each node',
+  'kafka-replica-verification': 'ottla cluster status for replicas that are not in sync',
+  'kafka-server-start': 'ottla start --config server.properties',
+  'kafka-server-stop': 'SIGTERM, or ottla node stop for a cluster on this machine',
+}
+
+/** @returns undefined if the command does not begin like the name of a tool. A name may end with .sh */
 export function kafkaTool(command: string | undefined): ((args: readonly string[]) => Promise<number>) | undefined {
   const name = command?.replace(/\.sh$/, '') ?? ''
-  return Object.hasOwn(TOOLS, name) ? args => run(name, TOOLS[name]!, args) : undefined
+  if (Object.hasOwn(TOOLS, name)) return args => run(name, TOOLS[name]!, args)
+  return name.startsWith('kafka-') ? async () => refuse(name) : undefined
+}
+
+function refuse(name: string): number {
+  const advice = Object.hasOwn(INSTEAD, name) ? `Use ${INSTEAD[name]}` : `It has these: ${TOOL_NAMES.join(', ')}`
+  warn(`ottla: ${name} is not among Ottla's tools. ${advice}.\nKafka's own tools work with Ottla's brokers, unless they read their files.`)
+  return USAGE
 }
 
 async function run(name: string, { load, failure, failed }: Tool, args: readonly string[]): Promise<number> {

@@ -1,6 +1,7 @@
 // Translates options of Kafka's own tools and of kcat into Ottla's. `ottla consume --topic orders` is refused with the command that was
 // meant: `ottla consume orders`.
 import type { Command, Option } from 'commander'
+import { aboutUnknownCommand, meantCommand } from './meant-command.ts'
 
 /** Translation of one foreign option. */
 type Translation =
@@ -25,7 +26,6 @@ const COMMON: Readonly<Record<string, Foreign>> = {
   '--broker-list': option('-b'),
   '--bootstrap-servers': option('-b'),
   '--zookeeper': refused('There is no ZooKeeper. Give the address of a broker: -b HOST:PORT'),
-  '--command-config': refused('Client settings are options here, and no file. To see them, add --help'),
 }
 
 const PROPERTY_OPTIONS = (value: string): readonly string[] => {
@@ -37,6 +37,15 @@ const PROPERTY_OPTIONS = (value: string): readonly string[] => {
 const SUBCOMMANDS = Object.fromEntries(
   ['create', 'list', 'describe', 'alter', 'delete', 'reset-offsets', 'delete-offsets'].map(name => [`--${name}`, subcommand(name)]),
 )
+
+/** Advice for options that cannot be translated. */
+const KAFKAS_TOOL: Readonly<Record<string, string>> = {
+  topic: "Kafka's options work with: ottla kafka-topics",
+  group: "Kafka's options work with: ottla kafka-consumer-groups",
+  config: "Kafka's options work with: ottla kafka-configs. For users and quotas there are also: ottla user, ottla quota",
+  consume: "Kafka's options work with: ottla kafka-console-consumer",
+  produce: "Kafka's options work with: ottla kafka-console-producer",
+}
 
 /** Foreign options by the command for which they were typed. */
 const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
@@ -56,7 +65,7 @@ const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
     '-J': options(() => ['--json']),
     '--property': options(PROPERTY_OPTIONS),
     '--formatter-property': options(PROPERTY_OPTIONS),
-    '--consumer.config': COMMON['--command-config']!,
+    '--consumer.config': option('--command-config'),
     '--consumer-property': refused('Client settings are options here. To see them, add --help'),
   },
   produce: {
@@ -70,7 +79,7 @@ const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
     '--compression-codec': option('--compression'),
     '--property': options(PROPERTY_OPTIONS),
     '--reader-property': options(PROPERTY_OPTIONS),
-    '--producer.config': COMMON['--command-config']!,
+    '--producer.config': option('--command-config'),
     '--producer-property': refused('Client settings are options here. To see them, add --help'),
   },
   topic: { ...SUBCOMMANDS, '--topic': argument, '--config': option('-X') },
@@ -78,17 +87,22 @@ const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
   config: {
     '--describe': subcommand('describe'),
     '--alter': subcommand('set'),
-    '--add-config': options(value => value.split(',')),
+    '--add-config': options(value => (value.match(/(?:\[[^\]]*\]|[^,[])+/g) ?? []).map(text => text.replace(/=\[(.*)\]$/s, '=$1'))),
     '--delete-config': options(value => value.split(',').map(key => `${key}=`)),
   },
 }
 
 /**
- * Returns advice for a command line that was refused and has an option of another tool.
+ * Returns advice for a command line that was refused and has an option of another tool, or a command that does not exist.
  * @param args  arguments without the names of the program and its script
- * @returns undefined if no option is known from another tool
+ * @returns undefined if there is nothing to say
  */
 export function adviceFor(ottla: Command, args: readonly string[]): string | undefined {
+  return translated(ottla, args) ?? aboutUnknownCommand(ottla, args)
+}
+
+/** @returns undefined if no option is known from another tool */
+function translated(ottla: Command, args: readonly string[]): string | undefined {
   const [name = '', ...rest] = args
   const table = { ...COMMON, ...FOREIGN[name] }
   let command = ottla.commands.find(each => each.name() === name)
@@ -96,15 +110,16 @@ export function adviceFor(ottla: Command, args: readonly string[]): string | und
   const path = ['ottla', name]
   const plain: string[] = []
   const given: string[] = []
-  let foreignCount = 0
+  let foreignCount = rest.includes('--entity-type') ? 1 : 0
   const enter = (sub: string) => {
-    const found = command!.commands.find(each => each.name() === sub)
+    const found = meantCommand(command!, sub)
     if (found === undefined) return false
     command = found
-    path.push(sub)
+    path.push(found.name())
     return true
   }
   const words = entityOption(name, rest)
+  if (words === undefined) return KAFKAS_TOOL[name]
   // Names of subcommands come first, because they decide which options are our own.
   for (const [flag, { translation }] of Object.entries(table)) {
     if (translation.type === 'subcommand' && words.includes(flag) && path.length === 2) enter(translation.name)
@@ -119,6 +134,8 @@ export function adviceFor(ottla: Command, args: readonly string[]): string | und
       const value = foreign.takesValue ? (inline ?? words[++i] ?? 'VALUE') : ''
       const { translation } = foreign
       if (translation.type === 'refused') return translation.why
+      if (translation.type === 'subcommand' && !isDoneBy(translation.name, command)) return KAFKAS_TOOL[name]
+      if (flag === '--dry-run' && command.name() !== 'reset-offsets') return undefined
       if (translation.type === 'argument') plain.push(value)
       if (translation.type === 'options') {
         const texts = translation.texts(value)
@@ -131,15 +148,23 @@ export function adviceFor(ottla: Command, args: readonly string[]): string | und
     } else if (plain.length > 0 || !enter(word)) plain.push(word)
   }
   if (foreignCount === 0) return undefined
+  if (command.commands.length > 0 || plain.some(word => word.startsWith('--'))) return KAFKAS_TOOL[name]
   return `Here it is: ${[...path, ...plain, ...withoutRepeats(given)].map(shellQuoted).join(' ')}`
 }
 
-/** `--entity-type topics --entity-name orders` is `--topic orders`. */
-function entityOption(name: string, words: readonly string[]): readonly string[] {
+/** `group lag` describes all groups. */
+function isDoneBy(wanted: string, command: Command): boolean {
+  return wanted === command.name() || (wanted === 'describe' && command.name() === 'lag')
+}
+
+/** `--entity-type topics --entity-name orders` is `--topic orders`. Returns undefined for a type that `ottla config` does not have. */
+function entityOption(name: string, words: readonly string[]): readonly string[] | undefined {
   const type = words[words.indexOf('--entity-type') + 1]
   if (name !== 'config' || !words.includes('--entity-type') || type === undefined) return words
-  const kept = words.filter((word, i) => word !== '--entity-type' && words[i - 1] !== '--entity-type' && word !== '--entity-default')
-  return kept.map(word => (word === '--entity-name' ? (type.startsWith('broker') ? '--broker' : '--topic') : word))
+  if (!/^(topic|broker)s?$/.test(type)) return undefined
+  const kept = words.filter((word, i) => word !== '--entity-type' && words[i - 1] !== '--entity-type')
+  const ours: Readonly<Record<string, string>> = { '--entity-name': `--${type.replace(/s$/, '')}`, '--entity-default': '--brokers' }
+  return kept.map(word => (Object.hasOwn(ours, word) ? ours[word]! : word))
 }
 
 function splitAtEqualSign(word: string): [flag: string, value?: string] {

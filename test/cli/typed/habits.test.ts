@@ -31,6 +31,10 @@ describe("options of Kafka's tools and of kcat get the command that was meant", 
       'ottla config set retention.ms=1 segment.ms=2 --topic orders',
     ],
     ['config --describe --entity-type brokers --entity-name 1', 'ottla config describe --broker 1'],
+    ['config --describe --entity-type brokers --entity-default', 'ottla config describe --brokers'],
+    ['config alter --topic t --add-config cleanup.policy=[compact,delete]', 'ottla config set cleanup.policy=compact,delete --topic t'],
+    ['config get --entity-type topics --entity-name t', 'ottla config describe --topic t'],
+    ['consume --topic t --consumer.config f', 'ottla consume t --command-config f'],
   ])('%s', (typed, meant) => {
     expect(adviceFor(program(), words(typed))).toBe(`Here it is: ${meant}`)
     const [, ...args] = words(meant)
@@ -42,7 +46,23 @@ describe("options of Kafka's tools and of kcat get the command that was meant", 
     expect(adviceFor(program(), words('topic --list --zookeeper localhost:2181'))).toMatch(/There is no ZooKeeper/)
   })
 
-  test.each(['consume orders --nonsense', 'nonsense', ''])('%j gets no advice', typed => {
+  test.each(['consume orders --nonsense', 'nonsense', '', 'group delete g --dry-run'])('%j gets no advice', typed => {
     expect(adviceFor(program(), words(typed))).toBeUndefined()
   })
+})
+
+test.each([
+  ['config get --topic t', '(Did you mean describe?)'],
+  ['config alter --topic t a=1', '(Did you mean set?)'],
+  ['quota get', '(Did you mean list?)'],
+  ['node status', '(Did you mean list?)'],
+  ['group reset g', '(Did you mean reset-offsets?)'],
+  ['tpoic list', '(Did you mean topic?)'],
+  ['status', '(Did you mean cluster status?)'],
+  ['node restart 1', 'The commands are: list, kill'],
+  ['config delete --topic t x', 'ottla config set --topic NAME KEY='],
+  ['config --alter --entity-type users --entity-name ann --add-config a=1', 'ottla kafka-configs'],
+  ['group --reset-offsets --all-groups --to-latest', 'ottla kafka-consumer-groups'],
+])('advice names only a command that exists and does what was meant: %s', (typed, advice) => {
+  expect(adviceFor(program(), words(typed))).toContain(advice)
 })
