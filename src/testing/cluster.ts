@@ -308,6 +308,11 @@ export class Cluster implements AsyncDisposable {
     return this.#requestFaults.requests(api, filter)
   }
 
+  /** @internal Empties the list of `requests`. */
+  forgetRequests(): void {
+    this.#requestFaults.forget()
+  }
+
   // ------------------------------------------------------------------------------------------------------------------------------ facts
 
   /**

@@ -68,6 +68,11 @@ export class TopicCreation {
     })
   }
 
+  /** From now on, topics that were just deleted count as never seen. For tests that reuse a cluster. */
+  forgetDeletions(): void {
+    this.#justDeleted.clear()
+  }
+
   #begin(topic: NewTopic): Promise<Created | undefined> | undefined {
     if (this.#underWay.size >= MAX_UNDER_WAY) return undefined
     const creation = this.#makeOne(topic).finally(() => this.#underWay.delete(topic.name))

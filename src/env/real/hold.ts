@@ -1,7 +1,7 @@
 // The timers of `Clock` never keep a process alive, so that a program with an embedded node can end.
 // This function is for programs that must stay alive until they have an answer.
 
-import { clearInterval, setInterval } from './time.ts'
+import { clearInterval, clearTimeout, setInterval, setTimeout } from './time.ts'
 
 const NEVER_MS = 2 ** 31 - 1
 
@@ -9,6 +9,12 @@ const NEVER_MS = 2 ** 31 - 1
 export function holdProcess(): () => void {
   const timer = setInterval(() => undefined, NEVER_MS)
   return () => clearInterval(timer)
+}
+
+/** As `holdProcess`, but at most for this time. */
+export function holdProcessFor(limitMs: number): () => void {
+  const timer = setTimeout(() => undefined, Math.min(limitMs, NEVER_MS))
+  return () => clearTimeout(timer)
 }
 
 /** Keeps the process alive until the result of `work` is there. */

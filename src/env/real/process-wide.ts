@@ -20,3 +20,14 @@ export function addEnvironmentOf(globals: { readonly process: { readonly env: No
 export function setVariable(name: string, value: string): void {
   for (const variables of environments) variables[name] = value
 }
+
+/** Returns a function that gives these variables of the process their present values again. Copies of test runners stay as they are. */
+export function rememberVariables(names: readonly string[]): () => void {
+  const values = names.map(name => [name, process.env[name]] as const)
+  return () => {
+    for (const [name, value] of values) {
+      if (value === undefined) delete process.env[name]
+      else process.env[name] = value
+    }
+  }
+}

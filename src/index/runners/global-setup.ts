@@ -3,17 +3,12 @@
  * in `KAFKA_BROKERS` before any module of the application is loaded.
  * @module ottla/global-setup
  */
-import { holdProcess } from '../../env/real/hold.ts'
 import { setVariable } from '../../env/real/process-wide.ts'
 import { WorkerCluster } from '../../testing/fixtures/worker-cluster.ts'
 
 /** Starts the broker. It ends with the process. */
 export default async function setup(): Promise<void> {
-  const release = holdProcess()
-  try {
-    const { cluster } = (await WorkerCluster.with({})).parts({})
-    setVariable('KAFKA_BROKERS', cluster.bootstrapServers)
-  } finally {
-    release()
-  }
+  // With `jest -i` the tests run in this process. Their fixtures must not share this broker, as they do not in other workers.
+  const { cluster } = (await WorkerCluster.start({})).parts({})
+  setVariable('KAFKA_BROKERS', cluster.bootstrapServers)
 }

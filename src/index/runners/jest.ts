@@ -6,14 +6,15 @@ import { test as base, expect as baseExpect, testGlobals } from '@jest/globals'
 import { addEnvironmentOf } from '../../env/real/process-wide.ts'
 import { type KafkaMatchers, matchers } from '../../testing/fixtures/matchers.ts'
 import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
-import { type KafkaFixtures, withKafka } from '../../testing/fixtures/with-kafka.ts'
+import { type KafkaFixtures, startKafkaOf } from '../../testing/fixtures/with-kafka.ts'
 import type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
+import { jestFile } from './jest-file.ts'
 
 export type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
 export type { TestRecord } from '../../testing/fixtures/record-reader.ts'
 export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../../testing/fixtures/test-kafka.ts'
 export type { TestValue } from '../../testing/fixtures/values.ts'
-export { type KafkaFixtures, startKafka } from '../../testing/fixtures/with-kafka.ts'
+export type { KafkaFixtures } from '../../testing/fixtures/with-kafka.ts'
 export type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
 
 /** Jest's `expect`, which also knows the matchers for `expect(kafka)`. Importing this module adds them to the global `expect`, too. */
@@ -24,6 +25,7 @@ export type KafkaExpect = (kafka: TestKafka) => KafkaMatchers<Promise<void>> & {
 
 baseExpect.extend(matchers)
 addEnvironmentOf(testGlobals)
+const file = jestFile()
 
 /** Defines a test. */
 export type DefineTest = (name: string, body: (fixtures: KafkaFixtures) => unknown, timeoutMs?: number) => void
@@ -43,8 +45,10 @@ export interface KafkaTest extends DefineTest {
 export function kafkaTest(options: KafkaTestOptions = {}): KafkaTest {
   const define =
     (own: (name: string, body: () => Promise<void>, timeoutMs?: number) => void): DefineTest =>
-    (name, body, timeoutMs) =>
-      own(name, async () => void (await withKafka(options, name, body)), timeoutMs)
+    (name, body, timeoutMs) => {
+      own(name, () => file.run(options, name, body), timeoutMs)
+      file.keepHooksLast()
+    }
   return Object.assign(define(base), {
     only: define(base.only),
     skip: define(base.skip),
@@ -55,3 +59,11 @@ export function kafkaTest(options: KafkaTestOptions = {}): KafkaTest {
 
 /** Jest's `test` with the fixtures `kafka` and `topic`. */
 export const test: KafkaTest = kafkaTest()
+
+/**
+ * Starts the Kafka of this worker, or returns the running one, for code outside of tests such as `beforeAll`.
+ * Topics and groups that it makes there stay until `reset`, or until the end of the test file.
+ */
+export function startKafka(options: KafkaTestOptions = {}): Promise<TestKafka> {
+  return startKafkaOf(file.id, options)
+}

@@ -3,6 +3,7 @@
  * @module ottla/node-test
  */
 import { test as base, type TestContext, type TestOptions } from 'node:test'
+import { holdProcessFor } from '../../env/real/hold.ts'
 import { beginTest, type KafkaFixtures } from '../../testing/fixtures/with-kafka.ts'
 import type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
 
@@ -12,6 +13,14 @@ export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../.
 export type { TestValue } from '../../testing/fixtures/values.ts'
 export { type KafkaFixtures, startKafka } from '../../testing/fixtures/with-kafka.ts'
 export type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
+
+/**
+ * node:test ends a file at once when nothing keeps its process alive, and neither the cluster nor the time limit of a test does.
+ * A test without a limit that has waited for this time, with no client at work, hangs.
+ */
+const IDLE_MS = 10_000
+/** Hooks of the file may still close clients after the last test, and kafkajs needs 5 s for that. */
+const REMINDER_MS = 8000
 
 /** The body of a test. The second argument is the context of node:test. */
 export type TestBody = (fixtures: KafkaFixtures, context: TestContext) => unknown
@@ -37,16 +46,7 @@ export function kafkaTest(options: KafkaTestOptions = {}): KafkaTest {
   const define = (more: TestOptions): DefineTest => {
     return (name: string, ...rest: [TestBody] | [TestOptions, TestBody]) => {
       const [own, body] = rest.length === 1 ? [{}, rest[0]] : rest
-      return base(name, { ...own, ...more }, async context => {
-        const { kafka, end } = await beginTest(options, name)
-        try {
-          await body({ kafka, topic: await kafka.createTopic() }, context)
-        } finally {
-          // The hooks of the body come first: they stop the application, which still commits to the topics then.
-          if (context.signal.aborted) await end()
-          else context.after(end)
-        }
-      })
+      return base(name, { ...own, ...more }, context => run({ options, name, timeoutMs: own.timeout }, body, context))
     }
   }
   return Object.assign(define({}), { only: define({ only: true }), skip: define({ skip: true }), todo: define({ todo: true }) })
@@ -54,3 +54,29 @@ export function kafkaTest(options: KafkaTestOptions = {}): KafkaTest {
 
 /** The `test` of node:test with the fixtures `kafka` and `topic`. */
 export const test: KafkaTest = kafkaTest()
+
+async function run(
+  {
+    options,
+    name,
+    timeoutMs = IDLE_MS,
+  }: { readonly options: KafkaTestOptions; readonly name: string; readonly timeoutMs: number | undefined },
+  body: TestBody,
+  context: TestContext,
+): Promise<void> {
+  const running = await beginTest(options, name)
+  const release = holdProcessFor(Number.isFinite(timeoutMs) ? Math.max(timeoutMs, IDLE_MS) : IDLE_MS)
+  const end = async () => {
+    await running.end().finally(release)
+    running.worker.remindAfter(REMINDER_MS)
+  }
+  if (context.signal.aborted) return end()
+  // The signal comes when the time is over, and after a hook that failed and kept the later ones from running. The test has failed then.
+  context.signal.addEventListener('abort', () => end().catch(error => context.diagnostic(`Kafka was not cleaned up: ${error}`)))
+  try {
+    await body({ kafka: running.kafka, topic: await running.kafka.createTopic() }, context)
+  } finally {
+    // The hooks of the body come first: they stop the application, which still commits to the topics then.
+    if (!context.signal.aborted) context.after(end)
+  }
+}

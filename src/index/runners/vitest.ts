@@ -5,14 +5,13 @@
 import { test as base, expect, type TestAPI } from 'vitest'
 import { type KafkaMatchers, matchers } from '../../testing/fixtures/matchers.ts'
 import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
-import { beginTest } from '../../testing/fixtures/with-kafka.ts'
+import { beginTest, startKafkaOf } from '../../testing/fixtures/with-kafka.ts'
 import type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
 
 export type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
 export type { TestRecord } from '../../testing/fixtures/record-reader.ts'
 export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../../testing/fixtures/test-kafka.ts'
 export type { TestValue } from '../../testing/fixtures/values.ts'
-export { startKafka } from '../../testing/fixtures/with-kafka.ts'
 export type { KafkaTestOptions } from '../../testing/fixtures/worker-cluster.ts'
 
 declare module 'vitest' {
@@ -37,7 +36,7 @@ export interface KafkaFixtures {
 export function kafkaTest(options: KafkaTestOptions = {}): TestAPI<KafkaFixtures> {
   return base.extend<KafkaFixtures>({
     kafka: async ({ task }, use) => {
-      const { kafka, end } = await beginTest(options, task.name, { waitsForClients: false })
+      const { kafka, end } = await beginTest(options, task.name, currentFile())
       try {
         await use(kafka)
       } finally {
@@ -52,3 +51,16 @@ export function kafkaTest(options: KafkaTestOptions = {}): TestAPI<KafkaFixtures
 
 /** Vitest's `test` with the fixtures `kafka` and `topic`. */
 export const test: TestAPI<KafkaFixtures> = kafkaTest()
+
+/**
+ * Starts the Kafka of this worker, or returns the running one, for code outside of tests such as `beforeAll`.
+ * Topics and groups that it makes there stay until `reset`, or until the end of the test file.
+ */
+export function startKafka(options: KafkaTestOptions = {}): Promise<TestKafka> {
+  return startKafkaOf(currentFile(), options)
+}
+
+/** Without isolation, a worker loads this module once for several files. */
+function currentFile(): string | undefined {
+  return expect.getState().testPath
+}

@@ -161,6 +161,7 @@ export const CLUSTER_CALLS: Calls<Cluster> = {
   heal: rejecting(),
   fail: throwing({ api: name, fault }),
   requests: throwing({ api: optional(name), filter: optional(objectOf<RequestFilter>(filter)) }),
+  forgetRequests: throwing(),
   leaderOf: throwing({ topic: name, partition }),
   isrOf: throwing({ topic: name, partition }),
   controller: throwing(),
