@@ -1,5 +1,6 @@
 // Converts a history to and from lines of JSON, one event per line, so that clients in other languages can record one. Names and fields are
 // those of history.ts. Optional fields have their default here. `shares` of `groupPlanned` is an object with the partitions by member.
+import { nearestName } from '../util/nearest.ts'
 import type { HistoryEvent } from './history.ts'
 
 type Kind = 'text' | 'number' | 'flag' | 'texts' | 'records' | 'shares'
@@ -42,6 +43,7 @@ const LEFT_OUT: Readonly<Record<string, unknown>> = {
   generation: -1,
   outcome: 'done',
 }
+const OF_RECORDS = ['offset', 'id', 'intact']
 const ACKS = [-1, 0, 1]
 const OUTCOMES = ['done', 'refused', 'unknown']
 
@@ -69,8 +71,11 @@ export function parseHistoryLine(line: string, index: number): HistoryEvent {
   const given = found as Record<string, unknown>
   const type = String(given['type'])
   if (!Object.hasOwn(FIELDS, type)) throw new Error(`${where} has the type ${type}: expected one of ${Object.keys(FIELDS).join(', ')}`)
+  const fields = FIELDS[type as HistoryEvent['type']]
+  refuseMisspelt(given, Object.keys(fields), `${where}, ${type}`)
+  if (Array.isArray(given['records'])) for (const record of given['records']) refuseMisspelt(record ?? {}, OF_RECORDS, `${where}, ${type}`)
   const event: Record<string, unknown> = { type }
-  for (const [name, kind] of Object.entries(FIELDS[type as HistoryEvent['type']])) {
+  for (const [name, kind] of Object.entries(fields)) {
     const value = given[name] ?? (name === 'since' ? index : LEFT_OUT[name])
     if (value === undefined && type === 'sent' && OPTIONAL.has(name)) continue
     const read = fieldOf(kind, value)
@@ -84,6 +89,15 @@ export function parseHistoryLine(line: string, index: number): HistoryEvent {
   }
   if (typeof given['timeMs'] === 'number') event['timeMs'] = given['timeMs']
   return event as unknown as HistoryEvent
+}
+
+/** A recorder may add fields of its own. But a misspelt field would get its default, and change the verdict. */
+function refuseMisspelt(given: object, known: readonly string[], where: string): void {
+  for (const name of Object.keys(given)) {
+    if (known.includes(name) || name === 'type' || name === 'timeMs') continue
+    const meant = nearestName(name, known)
+    if (meant !== undefined && !Object.hasOwn(given, meant)) throw new Error(`${where}: there is no field ${name}. Did you mean ${meant}?`)
+  }
 }
 
 const EXPECTED: Readonly<Record<string, string>> = {

@@ -27,6 +27,8 @@ test('a history of any client consists of a few short lines', () => {
 
 test.each([
   ['no', /line 3 of the history is not JSON/],
+  ['{"type":"refused","id":"a","Certain":true}', /line 3 of the history, refused: there is no field Certain. Did you mean certain\?/],
+  ['{"type":"read","topic":"t","partition":0,"reader":"r","records":[{"offset":0,"Id":"a"}]}', /no field Id. Did you mean id\?/],
   ['null', /line 3 of the history is null: expected an object/],
   ['{"type":"toString"}', /has the type toString: expected one of sent, acked/],
   ['{"type":"acked","id":"a"}', /acked: offset is undefined, expected a whole number/],

@@ -2,12 +2,21 @@
 // {"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2, 3]}]}
 import { readFileSync } from 'node:fs'
 import { decodeText, TextError } from '../../../src/index/command-line/saved-text.ts'
+import { nearestName } from '../../../src/index/settings.ts'
 import { UsageError } from '../failure.ts'
 import { nameOf } from './moving.ts'
 import type { Located, Relocation } from './relocation.ts'
 
 const EXPECTED = '{"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2, 3]}]}'
 const SHOWN_MISTAKES = 10
+
+const isNumber = (value: unknown) => Number.isInteger(value) && (value as number) >= 0
+/** The members of an entry, with their checks. */
+const MEMBERS: Readonly<Record<keyof Located, (value: unknown) => boolean>> = {
+  topic: value => typeof value === 'string',
+  partition: isNumber,
+  replicas: value => Array.isArray(value) && value.every(isNumber),
+}
 
 /** @throws UsageError */
 export function readPlan(file: string): Located[] {
@@ -22,12 +31,23 @@ export function readPlan(file: string): Located[] {
     if (error instanceof SyntaxError) return refuse(`${error.message.replaceAll(/\s+/g, ' ')}; `, error)
     throw new UsageError(`--file ${file}: ${(error as Error).message}`)
   }
-  const isNumber = (value: unknown) => Number.isInteger(value) && (value as number) >= 0
-  const isLocated = (each: Partial<Located> | null): each is Located =>
-    typeof each?.topic === 'string' && isNumber(each.partition) && Array.isArray(each.replicas) && each.replicas.every(isNumber)
   const partitions = plan?.partitions
-  if (!Array.isArray(partitions) || !partitions.every(isLocated)) return refuse('')
-  return partitions.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
+  if (!Array.isArray(partitions)) return refuse('')
+  for (const [i, entry] of partitions.entries()) {
+    const mistake = mistakeOf(entry)
+    if (mistake !== undefined) refuse(`entry ${i + 1} of "partitions" ${mistake}; `)
+  }
+  return partitions.map(({ topic, partition, replicas }: Located) => ({ topic, partition, replicas }))
+}
+
+function mistakeOf(entry: unknown): string | undefined {
+  if (typeof entry !== 'object' || entry === null) return 'is not an object'
+  const given = entry as Record<string, unknown>
+  const wrong = Object.entries(MEMBERS).find(([name, fits]) => !fits(given[name]))?.[0]
+  if (wrong === undefined) return undefined
+  if (wrong in given) return `has "${wrong}": ${JSON.stringify(given[wrong])}`
+  const misspelt = Object.keys(given).find(name => nearestName(name.toLowerCase(), [wrong]) !== undefined)
+  return misspelt === undefined ? `has no "${wrong}"` : `has ${JSON.stringify(misspelt)} in place of "${wrong}"`
 }
 
 /**

@@ -1,5 +1,6 @@
 // Converts records to and from JSON without losing bytes: UTF-8 becomes a string, other bytes become { "base64":
-// "…" }, and null stays null.
+// "…" }, and null stays null. Any other object or list as key or value stands for its JSON text.
+import { nearestName } from '../../../src/index/settings.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
 
@@ -10,6 +11,12 @@ export interface JsonRecord {
   readonly partition: number | undefined
   readonly timestamp: number | undefined
 }
+
+const MEMBERS = ['value', 'key', 'headers', 'partition', 'timestamp']
+/** `consume --json` prints these too. They say where a record was, so they are not sent. */
+const OF_CONSUME = ['topic', 'offset']
+/** Both alphabets, and line breaks as the program base64 makes them. */
+const BASE64 = /^[\w+/\s-]*(?:=\s*){0,2}$/
 
 export function toJsonBytes(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null
@@ -33,21 +40,53 @@ export function parseJsonRecord(line: string): JsonRecord {
   if (typeof json !== 'object' || json === null || Array.isArray(json))
     throw new Error('expected an object such as {"key": "k", "value": "v"}')
   const fields = json as Record<string, unknown>
+  const unknown = Object.keys(fields).find(name => !MEMBERS.includes(name) && !OF_CONSUME.includes(name))
+  if (unknown !== undefined) throw new Error(aboutUnknown(unknown))
   if (!('value' in fields)) throw new Error('"value" is missing; for a tombstone write "value": null')
+  const bytesOf = (name: string) =>
+    isDocument(fields[name]) ? Buffer.from(memberText(line, name)) : fromJsonBytes(name, fields[name] ?? null)
   return {
-    value: fromJsonBytes('value', fields['value']),
-    key: fromJsonBytes('key', fields['key'] ?? null),
+    value: bytesOf('value'),
+    key: bytesOf('key'),
     headers: parseHeaders(fields['headers'] ?? []),
     partition: wholeField('partition', fields['partition']),
     timestamp: wholeField('timestamp', fields['timestamp']),
   }
 }
 
+function aboutUnknown(name: string): string {
+  const nearest = nearestName(name.toLowerCase(), MEMBERS)
+  const advice =
+    nearest === undefined ? `A record has ${MEMBERS.join(', ')}; other data belongs into "value"` : `Did you mean "${nearest}"?`
+  return `${JSON.stringify(name)} is not a member of a record. ${advice}`
+}
+
+/** Whether it is an object or a list, other than { "base64": … }. */
+function isDocument(json: unknown): boolean {
+  return typeof json === 'object' && json !== null && Object.keys(json).join() !== 'base64'
+}
+
+/**
+ * Returns an object or list in a line of valid JSON as it is written, without spaces. `JSON.stringify` would round long numbers, and sort
+ * members whose names are numbers.
+ */
+function memberText(line: string, name: string): string {
+  const tokens = line.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]|[^\s"{}[\]:,]+/gs) ?? []
+  let [text, start, depth] = ['', 0, 0]
+  for (const [i, token] of tokens.entries()) {
+    if ((token === '{' || token === '[') && ++depth === 2) start = i
+    if ((token === '}' || token === ']') && depth-- === 2 && JSON.parse(tokens[start - 2]!) === name)
+      text = tokens.slice(start, i + 1).join('')
+  }
+  return text
+}
+
 function fromJsonBytes(field: string, json: unknown): Buffer | null {
   if (json === null) return null
   if (typeof json === 'string') return Buffer.from(json, 'utf8')
   const base64 = typeof json === 'object' ? (json as { base64?: unknown }).base64 : undefined
-  if (typeof base64 === 'string') return Buffer.from(base64, 'base64')
+  if (typeof base64 === 'string' && BASE64.test(base64)) return Buffer.from(base64, 'base64')
+  if (typeof base64 === 'string') throw new Error(`"base64" of "${field}" has characters that are not Base64. Write text as a string`)
   throw new Error(`"${field}" must be a string, null or {"base64": "…"}`)
 }
 

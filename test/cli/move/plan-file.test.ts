@@ -30,6 +30,12 @@ test.each<[string, Buffer, RegExp]>([
     /plan\.json cannot be read: line 2, byte 4 \(0xf6\) is not UTF-8\. Save it as UTF-8/,
   ],
   ['a missing bracket', Buffer.from('{"version": 1'), /plan\.json is not a plan of moves: .*JSON.*; expected \{"version": 1,/],
+  [
+    'a misspelt member',
+    Buffer.from('{"partitions": [{"topic": "a", "partition": 0, "replicas": [1]}, {"topic": "a", "partition": 1, "Replica": [1]}]}'),
+    /entry 2 of "partitions" has "Replica" in place of "replicas"/,
+  ],
+  ['a number as text', Buffer.from('{"partitions": [{"topic": "a", "partition": "0"}]}'), /entry 1 of "partitions" has "partition": "0"/],
   ['another shape', Buffer.from('{"topics": [{"topic": "orders"}]}'), /plan\.json is not a plan of moves: expected \{"version": 1,/],
 ])('%s is refused with the file name and the cause', (_what, bytes, message) => {
   expect(() => read(bytes)).toThrow(message)

@@ -34,11 +34,27 @@ describe('records as JSON', () => {
     ['{"value": "v"', /not JSON/],
     ['[1]', /expected an object/],
     ['{"key": "k"}', /"value" is missing; for a tombstone write "value": null/],
+    ['{"Key":"a","value":"b"}', '"Key" is not a member of a record. Did you mean "key"?'],
+    ['{"value":"c","header":[["a","b"]]}', '"header" is not a member of a record. Did you mean "headers"?'],
+    ['{"id":1}', '"id" is not a member of a record. A record has value, key, headers, partition, timestamp'],
+    ['{"value": {"base64": "no, text!"}}', /"base64" of "value" has characters that are not Base64/],
     ['{"value": 5}', /"value" must be a string, null or/],
     ['{"value": null, "headers": [["a"]]}', /each header must be/],
     ['{"value": null, "partition": -1}', /"partition" must be a whole number/],
   ])('%s is refused with the reason', (line, reason) => {
     expect(() => parseJsonRecord(line)).toThrow(reason)
+  })
+
+  test.each([
+    ['{"value":{"a":1}}', '{"a":1}'],
+    [
+      '{ "key": [0], "value": [ 1.0, 12345678901234567890, {"2": "a b", "1": null} ], "headers": {} }',
+      '[1.0,12345678901234567890,{"2":"a b","1":null}]',
+    ],
+    ['{"headers":{"value":"}"},"valu\\u0065":{"value":"\\"]\\\\","base64":"ä"}}', '{"value":"\\"]\\\\","base64":"ä"}'],
+    ['{"topic":"orders","offset":3,"value":{}}', '{}'],
+  ])('the value of %s is the text %s', (line, text) => {
+    expect(String(parseJsonRecord(line).value)).toBe(text)
   })
 })
 
