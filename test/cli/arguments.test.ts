@@ -12,12 +12,12 @@ describe('positions', () => {
     ['latest', { type: 'latest' }],
     ['@1700000000000', { type: 'time', timestamp: 1_700_000_000_000 }],
     ['2026-01-31T12:00:00Z', { type: 'time', timestamp: Date.UTC(2026, 0, 31, 12) }],
-    ['2026-01-31', { type: 'time', timestamp: Date.UTC(2026, 0, 31) }],
+    ['2026-01-31', { type: 'time', timestamp: new Date(2026, 0, 31).getTime() }],
   ])('%s', (text, position) => {
     expect(parsePosition(text)).toEqual(position)
   })
 
-  test.each(['', 'soon', '1.5', '--3', '2026-99-99', '99999999999999999999'])(
+  test.each(['', 'soon', '1.5', '--3', '2026-99-99', '2026-02-30', '99999999999999999999'])(
     '%j is refused, and the error lists all forms of a position',
     text => {
       expect(() => parsePosition(text)).toThrow(/expected an offset .* beginning, end, or a time/)
