@@ -4,6 +4,7 @@ import { defineConfig } from 'vitest/config'
 const EXAMS = [
   'test/cli/chaos.test.ts',
   'test/cli/client.test.ts',
+  'test/cli/group-types.test.ts',
   'test/cli/group.test.ts',
   'test/cli/kafka-tools/tools.test.ts',
   'test/cli/package.test.ts',

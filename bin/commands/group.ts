@@ -3,7 +3,7 @@ import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { UsageError } from './failure.ts'
 import { print, printJson, table, visible } from './output.ts'
-import { parseTopicPartitions, rangesOf } from './topic-partitions.ts'
+import { parseTopicPartitions, type TopicPartition } from './topic-partitions.ts'
 
 const STATES: readonly GroupState[] = [
   'Empty',
@@ -42,14 +42,14 @@ function stateNamed(text: string): GroupState {
 export interface Progress {
   readonly topic: string
   readonly partition: number
-  /** Null if nothing is committed. */
+  /** Null if nothing is committed. In a share group: the offset of the first record that is not finished. */
   readonly committedOffset: number | null
   /** Null if the partition has no leader or does not exist; the same holds for `startOffset`. */
   readonly endOffset: number | null
   readonly startOffset: number | null
   readonly lag: number | null
   readonly metadata: string
-  /** Null if no member reads the partition. */
+  /** Null if no member reads the partition. In a share group: one of the members that do. */
   readonly memberId: string | null
 }
 
@@ -66,6 +66,7 @@ export async function describe(groupId: string, options: ClientOptions): Promise
       return
     }
     const facts = [
+      protocolType === 'share' || protocolType === 'streams' ? `${protocolType} group` : '',
       state,
       counted(members.length, 'member'),
       protocol,
@@ -74,15 +75,17 @@ export async function describe(groupId: string, options: ClientOptions): Promise
     ]
     await print(`${visible(`${groupId}  ${facts.filter(fact => fact !== '').join(', ')}`)}\n`)
     if (partitions.length > 0) {
+      const isShared = protocolType === 'share'
       const rows = partitions.map(({ topic, partition, committedOffset, endOffset, lag: own, memberId }) => [
         topic,
         String(partition),
         shown(committedOffset),
         shown(endOffset),
         shown(own),
-        memberId ?? '',
+        isShared ? String(readersOf(group!, { topic, partition }).length) : (memberId ?? ''),
       ])
-      await print(`\n${table(['TOPIC', 'PARTITION', 'COMMITTED', 'END', 'LAG', 'MEMBER'], rows)}`)
+      const head = ['TOPIC', 'PARTITION', isShared ? 'START' : 'COMMITTED', 'END', 'LAG', isShared ? 'MEMBERS' : 'MEMBER']
+      await print(`\n${table(head, rows)}`)
     }
     if (members.length > 0) {
       const rows = members.map(({ memberId, groupInstanceId, clientId, host, partitions: own }) => [
@@ -101,16 +104,21 @@ function shown(value: number | null): string {
   return value === null ? '' : String(value)
 }
 
+function readersOf({ members }: GroupDescription, { topic, partition }: TopicPartition): GroupDescription['members'] {
+  return members.filter(({ assignment }) => assignment.some(own => own.topic === topic && own.partition === partition))
+}
+
 /** Returns the progress of all partitions that are committed or assigned. */
 async function progressOf(admin: Admin, group: GroupDescription): Promise<Progress[]> {
-  const keyOf = ({ topic, partition }: { readonly topic: string; readonly partition: number }): string => `${topic}-${partition}`
-  const committed = new Map((await admin.listGroupOffsets(group.groupId)).map(offset => [keyOf(offset), offset]))
+  const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+  const committed = new Map((await admin.progress.offsets(group)).map(offset => [keyOf(offset), offset]))
   const owners = new Map(group.members.flatMap(({ memberId, assignment }) => assignment.map(target => [keyOf(target), memberId])))
   const assigned = group.members.flatMap(({ assignment }) => assignment)
   const targets = [...new Map([...committed.values(), ...assigned].map(target => [keyOf(target), target])).values()].sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
   )
-  const ranges = await rangesOf(admin, targets)
+  const ranges = await admin.progress.ranges(targets)
+  const lags = await admin.progress.lags([...committed.values()], ranges)
   return targets.map(({ topic, partition }) => {
     const key = keyOf({ topic, partition })
     const { start = null, end = null } = ranges.get(key) ?? {}
@@ -121,7 +129,7 @@ async function progressOf(admin: Admin, group: GroupDescription): Promise<Progre
       committedOffset: offset?.offset ?? null,
       startOffset: start,
       endOffset: end,
-      lag: end === null || offset === undefined ? null : Math.max(0, end - offset.offset),
+      lag: (offset && lags.get(offset)) ?? null,
       metadata: offset?.metadata ?? '',
       memberId: owners.get(key) ?? null,
     }
@@ -150,8 +158,10 @@ export async function deleteOffsets(groupId: string, options: ClientOptions & { 
   if (wanted.length === 0)
     throw new UsageError('say for which topics: give --topic NAME or --topic NAME:0,1; to delete the whole group: ottla group delete')
   await withAdmin(options, async admin => {
-    await admin.describeGroups([groupId])
-    const committed = await admin.listGroupOffsets(groupId)
+    const [group] = await admin.describeGroups([groupId])
+    if (group!.protocolType === 'share' && wanted.some(({ partitions }) => partitions !== undefined))
+      throw new UsageError(`${groupId} is a share group, which forgets only whole topics: give --topic NAME without partitions`)
+    const committed = await admin.progress.offsets(group!)
     const chosen = wanted.flatMap(({ topic, partitions }) => {
       const found = committed.filter(
         offset => offset.topic === topic && (partitions === undefined || partitions.includes(offset.partition)),
@@ -163,7 +173,7 @@ export async function deleteOffsets(groupId: string, options: ClientOptions & { 
       }
       return found
     })
-    await admin.deleteGroupOffsets(groupId, chosen)
+    await admin.progress.deleteOffsets(group!, chosen)
     for (const { topic, partition, offset } of chosen) {
       if (options.json) await printJson({ groupId, topic, partition, deletedOffset: offset })
       else await print(`Deleted the offset ${offset} of ${topic}-${partition}.\n`)

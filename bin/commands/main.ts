@@ -199,7 +199,7 @@ function addTopic(ottla: Command): void {
     .description('Delete the oldest records of topics, or of some of their partitions. Only shows the changes without --execute.')
     .requiredOption(
       '--before <position>',
-      'first record to keep: an offset (1234), a time (7d for 7 days ago, 2026-01-31T12:00:00Z), -10 for the last ten, or end to delete all',
+      'first record to keep: an offset (1234), a time (7d for 7 days ago, 2026-01-31 in local time, 2026-01-31T12:00:00Z), -10 for the last ten, or end to delete all',
     )
     .option('--execute', 'do it')
     .action(async (names, options) => (await import('./records/delete-records.ts')).deleteRecords(names, options))
@@ -266,8 +266,9 @@ function addProduce(ottla: Command): void {
       'after',
       `
 With --json, each line is an object: {"value": …, "key": …, "headers": [["name", …]], "partition": n, "timestamp": ms}. Only value is
-required. Bytes that are not UTF-8 are written as {"base64": "…"}. The output of \`ottla consume --json\` can be sent as it is. Blank lines are
-skipped. If the input is a file, all of it is checked before the first record is sent.
+required, and other members are refused. An object or a list as key or value is sent as its JSON text. Bytes that are not UTF-8 are written
+as {"base64": "…"}. The output of \`ottla consume --json\` can be sent as it is. Blank lines are skipped.
+If the input is a file, all of it is checked before the first record is sent.
 Without --json, keys and values are sent byte for byte, and an empty line is an empty value (with -k it is skipped). A byte-order mark at the start
 of the input is dropped. If it shows that the input is UTF-16, the text is sent as UTF-8.
 At the end, one line reports how many records were acknowledged.`,
@@ -306,6 +307,7 @@ Topics: several names, or a pattern: 'orders-*', or '^orders' for a regular expr
 created later.
 Positions: 1234 is an offset · -10 means the last ten records of each partition · beginning · end · 15m means 15 minutes ago ·
 @1700000000000 (milliseconds since 1970) or 2026-01-31T12:00:00Z (ISO 8601) means the first record at or after that time.
+Without Z or +01:00 it is local time, and a date alone means the beginning of that day.
 Templates have the tokens of kcat: %s value, %S its length, %k key, %K its length, %t topic, %p partition, %o offset, %T timestamp, %h headers, and
 \\n, \\t, \\xHH: -f '%t %p %o %k: %s\\n'.
 With -g, the offsets of printed records are committed every five seconds and at the end. \`ottla group reset-offsets\` changes them.`,
@@ -314,11 +316,13 @@ With -g, the offsets of printed records are committed every five seconds and at 
 }
 
 function addGroup(ottla: Command): void {
-  const group = ottla.command('group').description('Show consumer groups, change their offsets, and delete them.')
+  const group = ottla
+    .command('group')
+    .description('Show consumer groups, share groups and streams groups, change their offsets, and delete them.')
   client(group.command('list'))
-    .description('List consumer groups.')
+    .description('List groups.')
     .option('--state <name>', 'only groups in this state, such as Empty or Stable; repeatable', collect, [])
-    .option('--type <name>', 'only groups of this type, such as classic; repeatable', collect, [])
+    .option('--type <name>', 'only groups of this type, such as classic, consumer, share or streams; repeatable', collect, [])
     .action(async options => (await import('./group.ts')).list(options))
   client(group.command('describe <id>'))
     .description('Show the members of a group, their partitions, and how many records are still to be read.')
@@ -333,7 +337,7 @@ function addGroup(ottla: Command): void {
     .option('--to-earliest', 'to the oldest record')
     .option('--to-latest', 'to the end')
     .option('--to-offset <n>', 'to this offset')
-    .option('--to-datetime <time>', 'to the first record at or after 2026-01-31T12:00:00Z, or @1700000000000')
+    .option('--to-datetime <time>', 'to the first record at or after 2026-01-31 (local time), 2026-01-31T12:00:00Z, or @1700000000000')
     .option('--by-duration <time>', 'to the first record that is at most this old, such as 2h or 7d')
     .option('--shift-by <n>', 'by this many records; a negative number moves back')
     .option('--execute', 'do it')

@@ -39,19 +39,3 @@ export async function findPartitions(admin: Admin, chosen: readonly ChosenPartit
     return wanted.map(partition => ({ topic: name, partition }))
   })
 }
-
-/** Returns the first and the end offset of each partition. Partitions without a leader are left out. */
-export async function rangesOf(
-  admin: Admin,
-  targets: readonly { readonly topic: string; readonly partition: number }[],
-): Promise<Map<string, { start: number; end: number }>> {
-  const led = new Set(
-    (await admin.describeTopics(null)).flatMap(({ name, partitions }) =>
-      partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partition }) => `${name}-${partition}`),
-    ),
-  )
-  const asked = targets.filter(({ topic, partition }) => led.has(`${topic}-${partition}`))
-  const ask = (spec: 'earliest' | 'latest') => admin.listOffsets(asked.map(({ topic, partition }) => ({ topic, partition, spec })))
-  const [starts, ends] = await Promise.all([ask('earliest'), ask('latest')])
-  return new Map(asked.map(({ topic, partition }, i) => [`${topic}-${partition}`, { start: starts[i]!.offset, end: ends[i]!.offset }]))
-}

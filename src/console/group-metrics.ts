@@ -1,6 +1,6 @@
 // Metrics of the groups that this broker coordinates. Their lag needs the ends of partitions, which other brokers may lead.
 import type { Broker } from '../broker/broker.ts'
-import { latestOffsets } from '../broker/share/latest-offsets.ts'
+import { lagsAt, latestOffsets } from '../broker/share/latest-offsets.ts'
 import { isGone } from '../coordinators/group/existing-partitions.ts'
 import type { Shard } from '../coordinators/group/shard.ts'
 import { within } from '../env/env.ts'
@@ -12,7 +12,15 @@ const PATIENCE_MS = 1000
 interface Group {
   readonly groupId: string
   readonly memberCount: number
-  readonly topics: readonly { readonly topic: string; readonly committed: ReadonlyMap<number, number> }[]
+  readonly topics: readonly TopicOffsets[]
+}
+
+interface TopicOffsets {
+  readonly topic: string
+  /** By partition. */
+  readonly committed: ReadonlyMap<number, number>
+  /** Number of records that wait, by partition, where its leader has counted them. */
+  readonly counted: Map<number, number>
 }
 
 /** @param pause  settles when other work had its turn */
@@ -29,17 +37,25 @@ export async function putGroups(page: MetricsPage, broker: Broker, pause: () => 
     if (group !== undefined) groups.push(group)
   }
   const ends = await endsOf(broker, new Set(groups.flatMap(({ topics }) => topics.map(({ topic }) => topic))))
+  await countWaiting(
+    broker,
+    groups.flatMap(({ topics }) => topics),
+    ends,
+  )
   for (const { groupId: consumergroup, memberCount, topics } of groups) {
     await pause()
     page.put('kafka_consumergroup_members', memberCount, { consumergroup })
-    for (const { topic, committed } of topics) putOffsets(page, { consumergroup, topic }, committed, ends.get(topic) ?? [])
+    for (const { topic, committed, counted } of topics)
+      putOffsets(page, { consumergroup, topic }, committed, ends.get(topic) ?? [], counted)
   }
 }
 
 function groupOf(shard: Shard, { image }: Broker, groupId: string): Group {
   const topics = shard.offsets.all(groupId).flatMap(({ topic, partitions }) => {
     const there = partitions.filter(({ value }) => !isGone(image, topic, value.topicId))
-    return there.length === 0 ? [] : [{ topic, committed: new Map(there.map(({ partition, value }) => [partition, value.offset])) }]
+    return there.length === 0
+      ? []
+      : [{ topic, committed: new Map(there.map(({ partition, value }) => [partition, value.offset])), counted: new Map() }]
   })
   const memberCount = shard.assigned.memberCount(groupId) ?? shard.describe(groupId)?.members.length ?? 0
   return { groupId, memberCount, topics }
@@ -58,15 +74,31 @@ async function endsOf(broker: Broker, names: ReadonlySet<string>): Promise<Reado
   return ends
 }
 
+/** Fills `counted` for the offsets before the end of their partitions, because markers of transactions may be all that follows. */
+async function countWaiting(broker: Broker, topics: readonly TopicOffsets[], ends: ReadonlyMap<string, readonly number[]>): Promise<void> {
+  const behind = topics.flatMap(({ topic, committed, counted }) => {
+    const topicId = broker.image.topics.get(topic)?.topicId
+    if (topicId === undefined) return []
+    const offsets = [...committed].filter(([partition, offset]) => offset < (ends.get(topic)?.[partition] ?? -1))
+    return offsets.map(([partition, offset]) => ({ topicId, partition, offset, counted }))
+  })
+  const asked = lagsAt(broker, behind).then(lags => {
+    for (const [i, { counted, partition }] of behind.entries()) if (lags[i]! >= 0) counted.set(partition, lags[i]!)
+  })
+  await within(broker.env.clock, PATIENCE_MS, asked)
+}
+
 /**
  * The sum of the lag is left out while the end of a partition is unknown, because it would seem that the group has caught up.
  * @param ends  by partition; -1: unknown
+ * @param counted  number of records that wait, by partition. Where it is missing, each offset up to the end counts
  */
 export function putOffsets(
   page: MetricsPage,
   labels: { readonly consumergroup: string; readonly topic: string },
   committed: ReadonlyMap<number, number>,
   ends: readonly number[],
+  counted?: ReadonlyMap<number, number>,
 ): void {
   const sums = { offset: 0, lag: 0, isKnown: true }
   for (const [partition, offset] of committed) {
@@ -77,7 +109,7 @@ export function putOffsets(
       sums.isKnown = false
       continue
     }
-    const lag = Math.max(0, end - offset)
+    const lag = counted?.get(partition) ?? Math.max(0, end - offset)
     sums.lag += lag
     page.put('kafka_consumergroup_lag', lag, { ...labels, partition })
   }

@@ -80,7 +80,7 @@ export const METRICS = {
   kafka_consumergroup_members: gauge('Members of a group', 'consumergroup'),
   kafka_consumergroup_current_offset: gauge('Committed offset of a group', 'consumergroup', 'topic', 'partition'),
   kafka_consumergroup_current_offset_sum: gauge('Sum of the committed offsets of a group in a topic', 'consumergroup', 'topic'),
-  kafka_consumergroup_lag: gauge('Records between the committed offset and the end of the partition', 'consumergroup', 'topic', 'partition'),
+  kafka_consumergroup_lag: gauge('Records between the committed offset and the end of the partition, without aborted ones and markers of transactions', 'consumergroup', 'topic', 'partition'),
   kafka_consumergroup_lag_sum: gauge('Sum of the lag of a group in a topic, while the lag of each partition is known', 'consumergroup', 'topic'),
 
   ottla_disk_free_bytes: gauge('Free space on the disk with the data directory'),

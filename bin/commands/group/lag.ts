@@ -1,38 +1,34 @@
 // `ottla group lag`: shows how far behind each group is, topic by topic.
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { print, printJson, table } from '../output.ts'
-import { rangesOf } from '../topic-partitions.ts'
 
 interface TopicLag {
   readonly groupId: string
   readonly topic: string
   readonly members: number
   readonly partitions: number
-  /** Records after the committed offsets. Null if no partition of the topic has a leader. */
+  /** Records that wait for the group. Null if no partition of the topic has a leader. */
   readonly lag: number | null
 }
 
-/** @param groupIds  empty for all consumer groups */
+/** @param groupIds  empty for all groups that read topics */
 export async function lag(groupIds: readonly string[], options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
     const listed =
       groupIds.length > 0
         ? groupIds
         : (await admin.listGroups())
-            .filter(isForConsumers)
+            .filter(readsTopics)
             .map(({ groupId }) => groupId)
             .sort()
     const groups = listed.length === 0 ? [] : await admin.describeGroups([...listed])
-    const offsets = await Promise.all(listed.map(groupId => admin.listGroupOffsets(groupId)))
-    const ranges = await rangesOf(admin, distinct(offsets.flat()))
+    const offsets = await Promise.all(groups.map(group => admin.progress.offsets(group)))
+    const counted = await admin.progress.lags(offsets.flat())
     const lags = listed.flatMap((groupId, i) => {
       const members = groups[i]!.members.length
       return [...new Set(offsets[i]!.map(({ topic }) => topic))].sort().map((topic): TopicLag => {
         const own = offsets[i]!.filter(each => each.topic === topic)
-        const known = own.flatMap(({ partition, offset }) => {
-          const range = ranges.get(`${topic}-${partition}`)
-          return range === undefined ? [] : [Math.max(0, range.end - Math.max(offset, range.start))]
-        })
+        const known = own.flatMap(each => counted.get(each) ?? [])
         const sum = known.length === 0 ? null : known.reduce((total, each) => total + each, 0)
         return { groupId, topic, members, partitions: own.length, lag: sum }
       })
@@ -53,10 +49,6 @@ export async function lag(groupIds: readonly string[], options: ClientOptions): 
 }
 
 /** Groups of Kafka Connect workers and others have no offsets. A group without a type only has committed offsets. */
-function isForConsumers({ protocolType }: { readonly protocolType: string }): boolean {
-  return protocolType === 'consumer' || protocolType === ''
-}
-
-function distinct<T extends { readonly topic: string; readonly partition: number }>(targets: readonly T[]): T[] {
-  return [...new Map(targets.map(target => [`${target.topic}-${target.partition}`, target])).values()]
+function readsTopics({ protocolType }: { readonly protocolType: string }): boolean {
+  return ['consumer', 'share', 'streams', ''].includes(protocolType)
 }

@@ -1,11 +1,11 @@
 // `ottla group reset-offsets`: changes the offsets from which a group continues.
-import type { Admin } from '../../../src/index.ts'
+import type { Admin, GroupDescription } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { counted } from '../group.ts'
 import { print, printJson, table, visible } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
-import { findPartitions, parseTopicPartitions, rangesOf, type TopicPartition } from '../topic-partitions.ts'
+import { findPartitions, parseTopicPartitions, type TopicPartition } from '../topic-partitions.ts'
 import { durationOption } from '../typed/quantity.ts'
 
 export interface ResetOptions extends ClientOptions {
@@ -43,25 +43,24 @@ export async function reset(groupId: string, options: ResetOptions): Promise<voi
     )
   }
   await withAdmin(options, async admin => {
-    const memberCount = await membersOf(admin, groupId)
+    const described = await describedOrNot(admin, groupId)
+    const group = described ?? { groupId, protocolType: 'consumer' }
+    const memberCount = described?.members.length
     if (options.execute && memberCount !== undefined && memberCount > 0) {
       throw new Error(
         `${groupId} has ${counted(memberCount, 'member')}, and offsets can be moved only while it has none.\nStop them first. To list them: ottla group describe ${groupId}`,
       )
     }
     const committed = new Map(
-      (await admin.listGroupOffsets(groupId)).map(({ topic, partition, offset }) => [
-        `${topic}-${partition}`,
-        { topic, partition, offset },
-      ]),
+      (await admin.progress.offsets(group)).map(({ topic, partition, offset }) => [`${topic}-${partition}`, { topic, partition, offset }]),
     )
     const partitions = options.allTopics ? [...committed.values()] : await findPartitions(admin, wanted)
     if (partitions.length === 0)
       throw new Error(`${groupId} has no committed offsets. Name the topics: --topic NAME. To list the groups: ottla group list`)
     const moves = await plan(admin, groupId, target, partitions, committed)
     if (options.execute)
-      await admin.alterGroupOffsets(
-        groupId,
+      await admin.progress.alterOffsets(
+        group,
         moves.map(({ topic, partition, to }) => ({ topic, partition, offset: to })),
       )
     await show(groupId, moves, { memberCount, executed: options.execute === true, json: options.json === true })
@@ -85,18 +84,18 @@ function targetOf(options: ResetOptions): Target {
 }
 
 function timeOf(text: string): number {
-  const usage = `--to-datetime is '${text}': expected 2026-01-31T12:00:00Z or @1700000000000`
+  const usage = `--to-datetime is '${text}': expected 2026-01-31, 2026-01-31T12:00:00Z or @1700000000000`
   if (!/^@?\d{4}-|^@\d+$/.test(text)) throw new UsageError(usage)
-  const position = parsePosition(text)
+  const position = parsePosition(text, '--to-datetime')
   if (position.type !== 'time') throw new UsageError(usage)
   return position.timestamp
 }
 
-/** Returns the number of members; undefined if the group does not exist. */
-async function membersOf(admin: Admin, groupId: string): Promise<number | undefined> {
+/** Returns undefined if the group does not exist. */
+async function describedOrNot(admin: Admin, groupId: string): Promise<GroupDescription | undefined> {
   try {
     const [group] = await admin.describeGroups([groupId])
-    return group!.members.length
+    return group
   } catch (error) {
     if ((error as { codeName?: string }).codeName === 'GROUP_ID_NOT_FOUND') return undefined
     throw error
@@ -110,7 +109,7 @@ async function plan(
   partitions: readonly TopicPartition[],
   committed: ReadonlyMap<string, { readonly offset: number }>,
 ): Promise<Move[]> {
-  const ranges = await rangesOf(admin, partitions)
+  const ranges = await admin.progress.ranges(partitions)
   const found =
     target.type === 'time' ? await admin.listOffsets(partitions.map(({ topic, partition }) => ({ topic, partition, spec: target }))) : []
   return partitions.map(({ topic, partition }, i) => {

@@ -1,7 +1,7 @@
 // `ottla kafka-consumer-groups`: shows groups with their lag, and deletes groups and offsets. reset-offsets.ts moves offsets.
 
 import { formatAddress } from '../../../src/index/address.ts'
-import type { Admin, GroupDescription, KafkaError } from '../../../src/index.ts'
+import type { Admin, GroupDescription, GroupListing, KafkaError } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
 import { print, visible, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
@@ -37,6 +37,9 @@ export const OPTIONS = {
   'shift-by': 'value',
 } as const
 
+/** Types of groups for which Kafka has other tools. */
+const OF_OTHER_TOOLS = ['share', 'streams']
+
 export type GroupArguments = Arguments<typeof OPTIONS>
 
 export async function consumerGroups(args: readonly string[]): Promise<void> {
@@ -55,29 +58,41 @@ async function list(admin: Admin, given: GroupArguments): Promise<void> {
     .get('state')
     ?.toLowerCase()
     .split(/\s*,\s*/)
-  const groups = (await admin.listGroups()).filter(({ state }) => wanted === undefined || wanted.includes(state.toLowerCase()))
+  const groups = (await consumerGroupsOf(admin)).filter(({ state }) => wanted === undefined || wanted.includes(state.toLowerCase()))
   if (!given.has('state')) return print(groups.map(({ groupId }) => `${visible(groupId)}\n`).join(''))
   await print(columns([25, 20], [['GROUP', 'STATE'], ...groups.map(({ groupId, state }) => [groupId, state])]))
 }
 
+async function consumerGroupsOf(admin: Admin): Promise<GroupListing[]> {
+  return (await admin.listGroups()).filter(({ protocolType }) => !OF_OTHER_TOOLS.includes(protocolType))
+}
+
+/** Returns undefined if there is no such group. @throws Error for a group that Kafka's tool does not know */
+export async function describeConsumerGroup(admin: Admin, groupId: string): Promise<GroupDescription | undefined> {
+  const [group] = await admin.describeGroups([groupId]).catch(error => {
+    if (error.codeName === 'GROUP_ID_NOT_FOUND') return []
+    throw error
+  })
+  if (group === undefined || !OF_OTHER_TOOLS.includes(group.protocolType)) return group
+  throw new Error(`Group ${visible(groupId)} is not a consumer group, but a ${group.protocolType} group. For these: ottla group --help`)
+}
+
 /** Returns the ids in --group, or those of all groups. */
 export async function chosenGroups(admin: Admin, given: GroupArguments): Promise<readonly string[]> {
-  return given.has('all-groups') ? (await admin.listGroups()).map(({ groupId }) => groupId) : given.all('group')
+  return given.has('all-groups') ? (await consumerGroupsOf(admin)).map(({ groupId }) => groupId) : given.all('group')
 }
 
 async function describe(admin: Admin, given: GroupArguments): Promise<void> {
   for (const groupId of await chosenGroups(admin, given)) {
-    const [group] = await admin.describeGroups([groupId]).catch(error => {
-      if (error.codeName !== 'GROUP_ID_NOT_FOUND') throw error
-      throw new Error(`Executing consumer group command failed due to Group ${visible(groupId)} not found.`, { cause: error })
-    })
-    if (group!.members.length === 0 && !given.has('state')) warn(`\nConsumer group '${visible(groupId)}' has no active members.`)
+    const group = await describeConsumerGroup(admin, groupId)
+    if (group === undefined) throw new Error(`Executing consumer group command failed due to Group ${visible(groupId)} not found.`)
+    if (group.members.length === 0 && !given.has('state')) warn(`\nConsumer group '${visible(groupId)}' has no active members.`)
     await print(
       given.has('members')
-        ? membersOf(group!, given.has('verbose'))
+        ? membersOf(group, given.has('verbose'))
         : given.has('state')
-          ? await stateOf(admin, group!)
-          : await offsetsOf(admin, group!),
+          ? await stateOf(admin, group)
+          : await offsetsOf(admin, group),
     )
   }
 }

@@ -2,7 +2,7 @@
 import type { Admin } from '../../../src/index.ts'
 import { print, visible, warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
-import { chosenGroups, chosenPartitions, columns, type GroupArguments } from './consumer-groups.ts'
+import { chosenGroups, chosenPartitions, columns, describeConsumerGroup, type GroupArguments } from './consumer-groups.ts'
 
 const TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'to-datetime', 'by-duration', 'shift-by'] as const
 
@@ -18,7 +18,7 @@ export async function resetOffsets(admin: Admin, given: GroupArguments): Promise
     warn('WARN: No action will be performed as the --execute option is missing.')
   const rows: string[][] = []
   for (const groupId of await chosenGroups(admin, given)) {
-    const state = await stateOf(admin, groupId)
+    const state = (await describeConsumerGroup(admin, groupId))?.state
     if (state !== undefined && state !== 'Empty' && state !== 'Dead')
       throw new Error(`Assignments can only be reset if the group '${visible(groupId)}' is inactive, but the current state is ${state}.`)
     const partitions = await chosenPartitions(admin, given, groupId)
@@ -31,14 +31,6 @@ export async function resetOffsets(admin: Admin, given: GroupArguments): Promise
   await print(
     given.has('export') ? `${csv.join('\n')}\n` : `\n${columns([15, 15, 10], [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows])}`,
   )
-}
-
-async function stateOf(admin: Admin, groupId: string): Promise<string | undefined> {
-  const [group] = await admin.describeGroups([groupId]).catch(error => {
-    if (error.codeName === 'GROUP_ID_NOT_FOUND') return []
-    throw error
-  })
-  return group?.state
 }
 
 /** Offsets outside of a log become its first or last one. */

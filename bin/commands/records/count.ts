@@ -1,7 +1,6 @@
 // `ottla topic count`: counts records by their offsets, without reading them.
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { print, printJson, table } from '../output.ts'
-import { rangesOf } from '../topic-partitions.ts'
 import { findTopics, parseTopics } from './topic-choice.ts'
 
 /** @param texts  names or patterns; empty for all topics that are not internal */
@@ -9,8 +8,7 @@ export async function count(texts: readonly string[], options: ClientOptions): P
   const chosen = texts.length === 0 ? /^/ : parseTopics(texts)
   await withAdmin(options, async admin => {
     const topics = await findTopics(admin, chosen)
-    const ranges = await rangesOf(
-      admin,
+    const ranges = await admin.progress.ranges(
       topics.flatMap(({ name, partitions }) => partitions.map(({ partition }) => ({ topic: name, partition }))),
     )
     const counts = topics.map(({ name, partitions }) => {

@@ -2,7 +2,7 @@
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { print, printJson, table } from '../output.ts'
-import { type ChosenPartitions, findPartitions, parseTopicPartitions, rangesOf } from '../topic-partitions.ts'
+import { type ChosenPartitions, findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
 import { type Position, parsePosition } from './position.ts'
 
 export interface DeleteRecordsOptions extends ClientOptions {
@@ -38,7 +38,7 @@ export async function deleteRecords(texts: readonly string[], options: DeleteRec
 
 async function plan(admin: Admin, chosen: readonly ChosenPartitions[], position: Position): Promise<Cut[]> {
   const targets = await findPartitions(admin, chosen)
-  const ranges = await rangesOf(admin, targets)
+  const ranges = await admin.progress.ranges(targets)
   const found =
     position.type === 'time' ? await admin.listOffsets(targets.map(target => ({ ...target, spec: { timestamp: position.timestamp } }))) : []
   return targets.map(({ topic, partition }, i) => {

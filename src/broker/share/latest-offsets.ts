@@ -1,50 +1,100 @@
 // The ends of partitions, wherever their leaders are. Needed for the number of records that a share group has not read yet.
-import { arr, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+// For metrics, the same message asks for the lag of groups. A broker of an older release ignores that part.
+import { LAG_LIMITS } from '../../metrics/lag.ts'
+import { arr, FIRST_OWN_TAG, i32, i64, schema, uuid } from '../../protocol/schema.ts'
 import { decodeVersioned, encodeVersioned } from '../../protocol/stored/versioned.ts'
-import type { Uuid } from '../../util/uuid.ts'
+import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
+import { localLags } from '../fetch/lag.ts'
 
 export interface PartitionsOfTopic {
   readonly topicId: Uuid
   readonly partitions: readonly number[]
 }
 
+/** The offset from which a group goes on. */
+export interface GroupPosition {
+  readonly topicId: Uuid
+  readonly partition: number
+  readonly offset: number
+}
+
 /** Asks another broker for the high watermarks of partitions that it leads. Rejects when there is no answer. */
 export type AskLatest = (brokerId: number, question: Buffer) => Promise<Buffer>
 
-const QUESTION = schema('question about the ends of partitions', '0', { flex: 0, fields: { topicId: uuid, partitions: arr(i32) } })
-const ANSWER = schema('ends of partitions', '0', { flex: 0, fields: { offsets: arr(i64) } })
+const QUESTION = schema('question about the ends of partitions', '0', {
+  flex: 0,
+  fields: { topicId: uuid, partitions: arr(i32), positions: arr({ topicId: uuid, partition: i32, offset: i64 }).tag(FIRST_OWN_TAG, '0+') },
+})
+const ANSWER = schema('ends of partitions', '0', { flex: 0, fields: { offsets: arr(i64), lags: arr(i64).tag(FIRST_OWN_TAG, '0+') } })
 const UNKNOWN = -1
+/** Time for which a broker reads its logs for one question. */
+const READING_MS = 500
 
 /** @returns the high watermark of each partition; -1: not known */
-export async function latestOffsets(broker: Broker, { topicId, partitions }: PartitionsOfTopic): Promise<readonly number[]> {
-  const states = broker.image.topicsById.get(topicId)?.partitions
-  const byLeader = new Map<number, number[]>()
-  for (const partition of partitions) {
-    const leader = states?.[partition]?.leader ?? -1
-    byLeader.set(leader, [...(byLeader.get(leader) ?? []), partition])
+export function latestOffsets(broker: Broker, { topicId, partitions }: PartitionsOfTopic): Promise<readonly number[]> {
+  return fromLeaders(
+    broker,
+    partitions.map(partition => ({ topicId, partition })),
+    async (leader, own) => (await ask(broker, leader, { topicId, partitions: own.map(({ partition }) => partition) }))?.offsets,
+  )
+}
+
+/** @returns the number of records that wait behind each position; -1: not known */
+export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Promise<readonly number[]> {
+  return fromLeaders(
+    broker,
+    positions,
+    async (leader, own) => (await ask(broker, leader, { topicId: ZERO_UUID, partitions: [], positions: own }))?.lags,
+  )
+}
+
+/** Asks each leader once, and returns a number for each target. */
+async function fromLeaders<T extends { readonly topicId: Uuid; readonly partition: number }>(
+  { image }: Broker,
+  targets: readonly T[],
+  askLeader: (leader: number, own: readonly T[]) => Promise<readonly number[] | undefined>,
+): Promise<readonly number[]> {
+  const byLeader = new Map<number, T[]>()
+  for (const target of targets) {
+    const leader = image.topicsById.get(target.topicId)?.partitions[target.partition]?.leader ?? -1
+    if (leader !== -1) (byLeader.get(leader) ?? byLeader.set(leader, []).get(leader)!).push(target)
   }
-  const found = new Map<number, number>()
+  const found = new Map<T, number | undefined>()
   const asked = [...byLeader].map(async ([leader, own]) => {
-    if (leader === -1) return
-    const question = encodeVersioned(QUESTION, 0, { topicId, partitions: own })
-    const answer =
-      leader === broker.nodeId ? answerLatest(broker, question) : await broker.shares?.askLatest(leader, question).catch(() => undefined)
-    if (answer === undefined) return
-    const { offsets } = decodeVersioned(ANSWER, answer).value
-    own.forEach((partition, i) => void found.set(partition, offsets[i] ?? UNKNOWN))
+    const numbers = await askLeader(leader, own)
+    own.forEach((target, i) => void found.set(target, numbers?.[i]))
   })
   await Promise.all(asked)
-  return partitions.map(partition => found.get(partition) ?? UNKNOWN)
+  return targets.map(target => found.get(target) ?? UNKNOWN)
+}
+
+async function ask(broker: Broker, leader: number, fields: PartitionsOfTopic & { readonly positions?: readonly GroupPosition[] }) {
+  const question = encodeVersioned(QUESTION, 0, fields)
+  const answer =
+    leader === broker.nodeId
+      ? await answerLatest(broker, question)
+      : await broker.shares?.askLatest(leader, question).catch(() => undefined)
+  return answer && decodeVersioned(ANSWER, answer).value
 }
 
 /** Answers another broker. @throws ProtocolError when the question is damaged */
-export function answerLatest({ image, replicas }: Broker, question: Buffer): Buffer {
-  const { topicId, partitions } = decodeVersioned(QUESTION, question).value
-  const topic = image.topicsById.get(topicId)
-  const offsets = partitions.map(partition => {
+export async function answerLatest({ env: { clock }, image, replicas }: Broker, question: Buffer): Promise<Buffer> {
+  const { topicId, partitions, positions } = decodeVersioned(QUESTION, question).value
+  const led = (id: Uuid, partition: number) => {
+    const topic = image.topicsById.get(id)
     const replica = topic === undefined ? UNKNOWN : replicas.leaderOf(topic, partition)
-    return typeof replica === 'number' ? UNKNOWN : replica.highWatermark
+    return typeof replica === 'number' ? undefined : replica
+  }
+  const offsets = partitions.map(partition => led(topicId, partition)?.highWatermark ?? UNKNOWN)
+  const local = positions.flatMap((position, index) => {
+    const replica = led(position.topicId, position.partition)
+    return replica === undefined ? [] : [{ index, replica, offset: position.offset }]
   })
-  return encodeVersioned(ANSWER, 0, { offsets })
+  const until = clock.now() + READING_MS
+  // Recent batches are read from memory, which by itself would give no other work a turn.
+  const mayRead = async () => clock.now() < until && (await new Promise<true>(resolve => clock.turn(() => resolve(true))))
+  const lags = positions.map(() => UNKNOWN)
+  for (const [i, lag] of (await localLags(local, LAG_LIMITS, mayRead)).entries()) lags[local[i]!.index] = lag
+  return encodeVersioned(ANSWER, 0, { offsets, lags })
 }

@@ -1,14 +1,13 @@
 // Requests of the admin client about consumer groups.
 // Facts: each broker lists the groups that it coordinates; all other requests go to the group's coordinator.
 // An admin can change a group's offsets only while the group has no members. For a group that does not exist,
-// DescribeGroups answers state Dead without an error up to version 5, and GROUP_ID_NOT_FOUND from version 6 on. It also does so for a group
-// with the consumer protocol (KIP-848), which only ConsumerGroupDescribe describes.
+// DescribeGroups answers state Dead without an error up to version 5, and GROUP_ID_NOT_FOUND from version 6 on. It also does so for the
+// types of groups that have requests of their own (groups/assigned-groups.ts).
 
 import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { OffsetDelete } from '../../protocol/api/47-offset-delete.ts'
-import { ConsumerGroupDescribe } from '../../protocol/api/69-consumer-group-describe.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
 import { formatAddress } from '../../util/address.ts'
@@ -18,6 +17,7 @@ import type { TopicPartition } from '../group/assignment.ts'
 import { byTopic, decodeAssignment } from '../group/blobs.ts'
 import { GroupCoordinator } from '../group/coordinator.ts'
 import { type CommittedOffset, commitOffsets, fetchCommitted, type OffsetToCommit, OUTSIDER } from '../group/offsets.ts'
+import { describeAssigned } from './groups/assigned-groups.ts'
 
 /**
  * State of a group. Empty: it has committed offsets but no members. Dead: it does not exist.
@@ -61,7 +61,7 @@ export interface GroupMemberDescription {
 export interface GroupDescription {
   readonly groupId: string
   readonly state: GroupState
-  /** 'consumer' for consumer groups. */
+  /** 'consumer' for consumer groups, 'share' for share groups, 'streams' for streams groups. */
   readonly protocolType: string
   /** Name of the assignor that the group uses; '' if none is chosen. */
   readonly protocol: string
@@ -81,6 +81,8 @@ export interface GroupFilter {
 const FIRST_VERSION_WITH_STATES = 4
 const FIRST_VERSION_WITH_TYPES = 5
 const CONSUMER = 'consumer'
+/** `protocolType` of share groups. */
+export const SHARE = 'share'
 
 /**
  * Lists the groups of all brokers, sorted by id.
@@ -130,8 +132,11 @@ export function describeGroup(cluster: Cluster, groupId: string, deadline: Deadl
     if (described === undefined) throw new errors.KafkaError(errors.UNKNOWN_SERVER_ERROR, `group '${groupId}' was not described`)
     const { errorCode, errorMessage, groupState, protocolType, protocolData, members } = described
     if (errorCode === errors.GROUP_ID_NOT_FOUND || (errorCode === errors.NONE && groupState === 'Dead')) {
-      const found = await describeConsumerGroup(coordinator)
-      if (found !== undefined) return found
+      const found = await describeAssigned(coordinator)
+      if (found !== undefined) {
+        const { groupState: state, ...rest } = found
+        return { groupId, state: stateOf(state), ...rest, coordinatorId: await coordinator.nodeId() }
+      }
     }
     if (errorCode !== errors.NONE) throw refusal(errorCode, `group '${groupId}'`, errorMessage)
     if (groupState === 'Dead') throw refusal(errors.GROUP_ID_NOT_FOUND, `group '${groupId}'`, null)
@@ -144,32 +149,6 @@ export function describeGroup(cluster: Cluster, groupId: string, deadline: Deadl
       members: members.map(member => describeMember(protocolType, member)),
     }
   })
-}
-
-/** Returns undefined if there is no group with the consumer protocol, or the broker does not know that protocol. */
-async function describeConsumerGroup(coordinator: GroupCoordinator): Promise<GroupDescription | undefined> {
-  const { groupId } = coordinator
-  if ((await coordinator.connection()).versionOf(ConsumerGroupDescribe) === undefined) return undefined
-  const answer = await coordinator.request(ConsumerGroupDescribe, { groupIds: [groupId], includeAuthorizedOperations: false })
-  const described = answer.groups[0]
-  if (described === undefined || described.errorCode === errors.GROUP_ID_NOT_FOUND) return undefined
-  if (described.errorCode !== errors.NONE) throw refusal(described.errorCode, `group '${groupId}'`, described.errorMessage)
-  return {
-    groupId,
-    state: stateOf(described.groupState),
-    protocolType: CONSUMER,
-    protocol: described.assignorName,
-    coordinatorId: await coordinator.nodeId(),
-    members: described.members.map(({ memberId, instanceId: groupInstanceId, clientId, clientHost: host, assignment }) => ({
-      memberId,
-      groupInstanceId,
-      clientId,
-      host,
-      assignment: assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
-        partitions.map(partition => ({ topic, partition })),
-      ),
-    })),
-  }
 }
 
 function describeMember(

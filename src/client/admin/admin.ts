@@ -66,6 +66,7 @@ import { UserAdmin } from './admin-users.ts'
 import { type DeletedRecords, deleteRecords, type RecordsToDelete } from './delete-records.ts'
 import { askForElection, type Election, type ElectionType } from './elections.ts'
 import { askForFeatures, askToUpgradeFeatures, type FeatureDescription } from './features.ts'
+import { ProgressAdmin } from './groups/progress.ts'
 import { changeEach, type ItemResult, outcomeOf, valuesOf } from './outcomes.ts'
 import {
   askForReassignments,
@@ -103,6 +104,8 @@ export class Admin {
   readonly quotas: QuotaAdmin
   /** Lists, adds and removes users that log in by SCRAM. */
   readonly users: UserAdmin
+  /** @internal Offsets and lag of groups of any type. */
+  readonly progress: ProgressAdmin
   readonly #cluster: Cluster
   readonly #timeoutMs: number
   readonly #onClose: () => void
@@ -116,6 +119,7 @@ export class Admin {
       deadline: options => this.#deadline(options),
       brokers: options => this.#brokers(options),
     })
+    this.progress = new ProgressAdmin(this, cluster, () => this.#deadline({}))
     const askAny: AskAny = (options, ask) => this.#askAny(options, ask)
     this.acls = new AclAdmin(askAny)
     this.quotas = new QuotaAdmin(askAny)
@@ -435,7 +439,7 @@ export class Admin {
   }
 
   /**
-   * Describes consumer groups with their members.
+   * Describes consumer groups, share groups and streams groups with their members.
    * @returns the groups, in the order given
    * @throws KafkaError GROUP_ID_NOT_FOUND, GROUP_AUTHORIZATION_FAILED … for the first group that failed
    */

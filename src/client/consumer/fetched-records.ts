@@ -8,7 +8,8 @@
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, LOG_OVERHEAD } from '../../protocol/batch.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
-import { decodeBatch, type OpenBatch, offsetIn, openBatch, type RecordHeader, timestampIn } from '../../protocol/records.ts'
+import { type OpenBatch, offsetIn, openBatch, type RecordHeader, timestampIn } from '../../protocol/records.ts'
+import { isAbortMarker } from '../../protocol/txn-marker.ts'
 
 export interface ConsumedRecord {
   readonly topic: string
@@ -52,8 +53,6 @@ export interface AbortedTransaction {
 
 /** Makes what the program gets for a record: the one at which `opened.walk` stands. */
 export type MakeRecord<R> = (opened: OpenBatch, offset: number, fetched: FetchedBytes) => R
-
-const ABORT_MARKER = 0
 
 /**
  * @param records  as in the Fetch answer
@@ -169,10 +168,4 @@ function holdsUserData(fetched: FetchedBytes): boolean {
   }
   if (batch.isTransactional(bytes, p) && abortedProducers.has(producerId)) return false
   return batch.recordCount(bytes, p) > 0 && lastOffset >= fetched.nextOffset
-}
-
-/** A marker is one record. Its key holds two int16: version and type. */
-function isAbortMarker(bytes: Buffer, p: number): boolean {
-  const key = decodeBatch(bytes, p, { maxBytes: bytes.length })[0]?.key
-  return key !== undefined && key !== null && key.length >= 4 && key.readInt16BE(2) === ABORT_MARKER
 }

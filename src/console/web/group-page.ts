@@ -2,20 +2,13 @@
 import type { ShownCluster } from './cluster.ts'
 import { html } from './html.ts'
 import { live, page, table, topicLink } from './layout.ts'
-import { nameOf, offsetsOf } from './partition-offsets.ts'
+import { nameOf } from './partition-offsets.ts'
 
 export async function groupPage({ admin }: ShownCluster, groupId: string): Promise<string> {
-  const [[group], offsets, topics] = await Promise.all([
-    admin.describeGroups([groupId]),
-    admin.listGroupOffsets(groupId),
-    admin.describeTopics(null),
-  ])
-  const read = new Set(offsets.map(({ topic }) => topic))
-  const ends = await offsetsOf(
-    admin,
-    topics.filter(({ name }) => read.has(name)),
-    'latest',
-  )
+  const [group] = await admin.describeGroups([groupId])
+  const offsets = await admin.progress.offsets(group!)
+  const ranges = await admin.progress.ranges(offsets)
+  const lags = await admin.progress.lags(offsets, ranges)
   const { state, members } = group!
   const memberRows = members.map(({ clientId, host, memberId, assignment }) => [
     clientId,
@@ -23,9 +16,15 @@ export async function groupPage({ admin }: ShownCluster, groupId: string): Promi
     assignment.map(({ topic, partition }) => `${topic}-${partition}`).join(' '),
     html`<span class="quiet">${memberId}</span>`,
   ])
-  const offsetRows = offsets.map(({ topic, partition, offset }) => {
-    const end = ends.get(nameOf(topic, partition))
-    return [topicLink(topic), String(partition), offset, end ?? 'unknown', end === undefined ? 'unknown' : Math.max(0, end - offset)]
+  const offsetRows = offsets.map(each => {
+    const { topic, partition, offset } = each
+    return [
+      topicLink(topic),
+      String(partition),
+      offset,
+      ranges.get(nameOf(topic, partition))?.end ?? 'unknown',
+      lags.get(each) ?? 'unknown',
+    ]
   })
   return page(
     groupId,

@@ -2,7 +2,7 @@
 import type { ShownCluster } from './cluster.ts'
 import { type Html, html } from './html.ts'
 import { groupLink, live, page, table, topicLink } from './layout.ts'
-import { nameOf, offsetsOf } from './partition-offsets.ts'
+import { lagsOfGroups, nameOf, offsetsOf } from './partition-offsets.ts'
 
 export async function overviewPage({ admin }: ShownCluster): Promise<string> {
   const [cluster, topics, groups] = await Promise.all([admin.describeCluster(), admin.describeTopics(null), admin.listGroups()])
@@ -23,10 +23,10 @@ export async function overviewPage({ admin }: ShownCluster): Promise<string> {
     })
   const sorted = groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1))
   const offsets = await Promise.all(sorted.map(({ groupId }) => admin.listGroupOffsets(groupId)))
+  const lags = await lagsOfGroups(admin, offsets, { starts, ends })
   const groupRows = sorted.map(({ groupId, state, type }, i) => {
-    const behind = offsets[i]!.map(({ topic, partition, offset }) => (ends.get(nameOf(topic, partition)) ?? offset) - offset)
     const name = hasPage(type) ? groupLink(groupId) : html`${groupId} <span class="quiet">${type} group</span>`
-    return [name, state, behind.length === 0 ? '' : behind.reduce((sum, each) => sum + Math.max(0, each), 0)]
+    return [name, state, offsets[i]!.length === 0 ? '' : lags[i]!]
   })
   return page(
     'Cluster',
@@ -37,9 +37,9 @@ ${live('groups', html`<h2>Groups</h2>${groupRows.length === 0 ? html`<p class="q
   )
 }
 
-/** The client library describes only consumer groups. The type is '' in old clusters. */
+/** The page of a group shows committed offsets, and a share group has none. The type is '' in old clusters. */
 function hasPage(type: string): boolean {
-  return type !== 'share' && type !== 'streams'
+  return type !== 'share'
 }
 
 const NO_TOPICS = html`<p class="quiet">There is no topic. To create one: <code>ottla topic create orders</code></p>`

@@ -1,5 +1,6 @@
 import type { Admin } from '../../client/admin/admin.ts'
 import type { TopicDescription } from '../../client/admin/admin-topics.ts'
+import type { GroupOffset } from '../../client/admin/groups/progress.ts'
 
 /** Offsets of partitions, by `nameOf`. Partitions without a leader are missing, because nobody can tell their offsets. */
 export type PartitionOffsets = ReadonlyMap<string, number>
@@ -14,4 +15,15 @@ export async function offsetsOf(admin: Admin, topics: readonly TopicDescription[
   )
   const found = await admin.listOffsets(asked)
   return new Map(found.map(({ topic, partition, offset }) => [nameOf(topic, partition), offset]))
+}
+
+/** Returns the lag of each group, in the partitions that have a leader. */
+export async function lagsOfGroups(
+  admin: Admin,
+  groups: readonly (readonly GroupOffset[])[],
+  { starts, ends }: { readonly starts: PartitionOffsets; readonly ends: PartitionOffsets },
+): Promise<number[]> {
+  const ranges = new Map([...ends].map(([name, end]) => [name, { start: starts.get(name) ?? 0, end }]))
+  const lags = await admin.progress.lags(groups.flat(), ranges)
+  return groups.map(offsets => offsets.reduce((sum, each) => sum + (lags.get(each) ?? 0), 0))
 }

@@ -1,11 +1,12 @@
 // The page of a topic: its records, partitions, groups and settings, and a form that writes a record.
 import type { Admin } from '../../client/admin/admin.ts'
+import { parseTime } from '../written-time.ts'
 import { PATIENCE_MS, type ShownCluster } from './cluster.ts'
 import { type Html, html } from './html.ts'
 import { type FoundRecords, findRecords, type RecordQuery, readRecord, type ShownRecord } from './latest-records.ts'
 import { bytesCell, bytesText, details, groupLink, live, page, table, timeText } from './layout.ts'
 import { healthOf } from './overview-page.ts'
-import { nameOf, offsetsOf } from './partition-offsets.ts'
+import { lagsOfGroups, nameOf, offsetsOf } from './partition-offsets.ts'
 
 /** As much of a value as the page of its record shows. */
 const WHOLE_BYTES = 1024 * 1024
@@ -44,13 +45,12 @@ export async function topicPage(cluster: ShownCluster, topic: string, search: Se
       isr.join(),
     ]
   })
-  const lags = groups.map(({ groupId, offsets }) => {
-    const lag = offsets.reduce(
-      (sum, { partition, offset }) => sum + Math.max(0, (ends.get(nameOf(topic, partition)) ?? offset) - offset),
-      0,
-    )
-    return [groupLink(groupId), lag]
-  })
+  const counts = await lagsOfGroups(
+    admin,
+    groups.map(({ offsets }) => offsets),
+    { starts, ends },
+  )
+  const lags = groups.map(({ groupId }, i) => [groupLink(groupId), counts[i]!])
   const own = settings[0]!.entries.filter(({ source }) => source === 'topic').map(({ name, value }) => [name, value ?? ''])
   const partitionTable = table(['partition', '#records', '#first offset', '#next offset', 'leader', 'copies', 'in sync'], rows)
   return page(
@@ -100,9 +100,8 @@ function queryOf(topic: string, { partition, from, text }: Search, led: readonly
 function startOf(from: string): RecordQuery['from'] {
   if (from === '') return undefined
   if (/^\d{1,15}$/.test(from)) return { offset: Number(from) }
-  const hasZone = /(Z|[+-]\d\d:?\d\d)$/i.test(from)
-  const timestamp = Date.parse(hasZone ? from : `${from}Z`)
-  if (Number.isNaN(timestamp)) throw new UserError(`'${from}' is neither an offset nor a time: write 120, or 2026-01-31 12:00.`)
+  const timestamp = parseTime(from, 'UTC')
+  if (timestamp === undefined) throw new UserError(`'${from}' is neither an offset nor a time: write 120, or 2026-01-31 12:00.`)
   return { timestamp }
 }
 

@@ -290,7 +290,7 @@ function serveCoordinators(
   })
   shareStates.serve(async (brokerId, questions) => decodeAnswers(await ask(brokerId, RPC_SHARE_STATES, [encodeQuestions(questions)])))
   others?.network.onRequest(RPC_SHARE_STATES, async payload => [encodeAnswers(await shareStates.answer(decodeQuestions(payload)))])
-  others?.network.onRequest(RPC_LATEST_OFFSETS, async payload => [answerLatest(broker, payload)])
+  others?.network.onRequest(RPC_LATEST_OFFSETS, async payload => [await answerLatest(broker, payload)])
   others?.network.onRequest(RPC_DEAD_LETTERS, async payload => [await broker.deadLetters.answer(payload)])
   others?.network.onRequest(RPC_TRANSACTION_MARKERS, async payload =>
     MARKERS.encodeResponse(await writeMarkers(broker, MARKERS.decodeRequest(payload))),

@@ -1,0 +1,42 @@
+// Counts the lag of groups in the logs of partitions that this broker leads. The rule: src/metrics/lag.ts.
+import { releaseAll } from '../../limits/read-memory.ts'
+import { countLags, type LagLimits } from '../../metrics/lag.ts'
+import { KafkaError } from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+
+/** The offset from which a group goes on, in a partition of this broker. */
+export interface LocalPosition {
+  readonly replica: LocalReplica
+  readonly offset: number
+}
+
+/** @param mayRead  asked before each read. After false, the remaining offsets count as records */
+export function localLags(
+  positions: readonly LocalPosition[],
+  limits: LagLimits,
+  mayRead: () => Promise<boolean> = async () => true,
+): Promise<number[]> {
+  const backlogs = positions.map(({ replica: { log, highWatermark }, offset }) => ({
+    log,
+    startOffset: Math.max(offset, log.logStartOffset),
+    endOffset: highWatermark,
+  }))
+  return countLags(
+    backlogs,
+    async ({ log, endOffset }, { offset, maxBytes }, take) => {
+      if (!(await mayRead())) return
+      try {
+        const { chunks, leases = [] } = await log.read({ offset, endOffset, maxBytes, minOneBatch: true, withEmpty: true })
+        try {
+          for (const chunk of chunks) take(chunk)
+        } finally {
+          releaseAll(leases)
+        }
+      } catch (error) {
+        // The log was closed meanwhile, or retention has deleted the records.
+        if (!(error instanceof KafkaError)) throw error
+      }
+    },
+    limits,
+  )
+}

@@ -1,0 +1,128 @@
+// How far groups of any type have read, and how many records wait for them. For the command line and the console.
+// The lag follows src/metrics/lag.ts. It needs only Fetch, so it is the same with Apache Kafka. Without the right to read a topic,
+// each of its offsets counts as a record.
+
+import { countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { NONE } from '../../../protocol/errors.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import { leaderOf } from '../../cluster/metadata.ts'
+import { asFailure, connectedInTime, Deadline } from '../../cluster/operation.ts'
+import type { TopicPartition } from '../../group/assignment.ts'
+import type { Admin } from '../admin.ts'
+import { listGroupOffsets, SHARE } from '../admin-groups.ts'
+import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
+
+/** A group as `listGroups` or `describeGroups` returns it. */
+export interface KnownGroup {
+  readonly groupId: string
+  readonly protocolType: string
+}
+
+/** The offset from which a group goes on. In a share group it is that of the first record that is not finished. */
+export interface GroupOffset extends TopicPartition {
+  readonly offset: number
+  readonly metadata: string
+  /** Only in share groups: the lag as the coordinator counts it; -1: not known. */
+  readonly reportedLag?: number
+}
+
+/** The first offset of a partition, and the one after its last record. */
+export interface OffsetRange {
+  readonly start: number
+  readonly end: number
+}
+
+/** Time for the reads of one call. After it, the remaining offsets count as records. */
+const READING_MS = 3000
+/** The last version of Fetch that names topics. */
+const FETCH_VERSION = 12
+
+export class ProgressAdmin {
+  readonly #admin: Admin
+  readonly #cluster: Cluster
+  readonly #deadline: () => Deadline
+
+  constructor(admin: Admin, cluster: Cluster, deadline: () => Deadline) {
+    this.#admin = admin
+    this.#cluster = cluster
+    this.#deadline = deadline
+  }
+
+  /** Sorted by topic and partition. */
+  offsets({ groupId, protocolType }: KnownGroup): Promise<GroupOffset[]> {
+    return protocolType === SHARE
+      ? listShareOffsets(this.#cluster, groupId, this.#deadline())
+      : listGroupOffsets(this.#cluster, groupId, null, this.#deadline())
+  }
+
+  /** The group must have no members. */
+  alterOffsets({ groupId, protocolType }: KnownGroup, offsets: readonly (TopicPartition & { readonly offset: number })[]): Promise<void> {
+    return protocolType === SHARE
+      ? alterShareOffsets(this.#cluster, groupId, offsets, this.#deadline())
+      : this.#admin.alterGroupOffsets(groupId, offsets)
+  }
+
+  /** A share group forgets all partitions of these topics. */
+  deleteOffsets({ groupId, protocolType }: KnownGroup, partitions: readonly TopicPartition[]): Promise<void> {
+    return protocolType === SHARE
+      ? deleteShareOffsets(this.#cluster, groupId, [...new Set(partitions.map(({ topic }) => topic))], this.#deadline())
+      : this.#admin.deleteGroupOffsets(groupId, partitions)
+  }
+
+  /** By `topic-partition`. Partitions without a leader are left out. */
+  async ranges(targets: readonly TopicPartition[]): Promise<Map<string, OffsetRange>> {
+    const wanted = new Set(targets.map(nameOf))
+    const asked = (await this.#admin.describeTopics(null)).flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ partition, leaderId }) =>
+        leaderId >= 0 && wanted.has(nameOf({ topic, partition })) ? [{ topic, partition }] : [],
+      ),
+    )
+    const ask = (spec: 'earliest' | 'latest') => this.#admin.listOffsets(asked.map(target => ({ ...target, spec })))
+    const [starts, ends] = await Promise.all([ask('earliest'), ask('latest')])
+    return new Map(asked.map((target, i) => [nameOf(target), { start: starts[i]!.offset, end: ends[i]!.offset }]))
+  }
+
+  /**
+   * Returns the number of records that wait behind each offset. Offsets of partitions without a range are left out.
+   * @param offsets  of any number of groups
+   * @param ranges  as `ranges` returns them. Default: they are looked up
+   */
+  async lags(offsets: readonly GroupOffset[], ranges?: ReadonlyMap<string, OffsetRange>): Promise<Map<GroupOffset, number>> {
+    const known = ranges ?? (await this.ranges(offsets))
+    const backlogs = offsets.flatMap(of => {
+      const range = known.get(nameOf(of))
+      return range === undefined ? [] : [{ of, startOffset: Math.max(of.offset, range.start), endOffset: range.end }]
+    })
+    const deadline = new Deadline(this.#cluster.env.clock, READING_MS)
+    const lags = await this.#cluster.occupancy.during(() =>
+      countLags(backlogs, ({ of }, bounds, take) => this.#read({ ...bounds, target: of, deadline }, take), LAG_LIMITS),
+    )
+    return new Map(backlogs.map(({ of }, i) => [of, shareLag(lags[i]!, of.reportedLag ?? -1)]))
+  }
+
+  async #read(
+    o: { readonly target: TopicPartition; readonly offset: number; readonly maxBytes: number; readonly deadline: Deadline },
+    take: (bytes: Buffer) => void,
+  ): Promise<void> {
+    const { target, offset: fetchOffset, maxBytes, deadline } = o
+    const { topic, partition } = target
+    const leader = leaderOf(this.#cluster.metadata, topic, partition)
+    if (leader === undefined || deadline.elapsedMs >= READING_MS) return
+    try {
+      const connection = await connectedInTime(this.#cluster, deadline, this.#cluster.connection(leader.leaderId, 'fetch'))
+      const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: maxBytes }] }]
+      const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [], rackId: '' }
+      const version = Math.min(FETCH_VERSION, connection.versionOf(Fetch) ?? FETCH_VERSION)
+      const { responses } = await connection.request(Fetch, request, { version, timeoutMs: deadline.leftMs })
+      const answer = responses[0]?.partitions[0]
+      if (answer?.errorCode === NONE && answer.records !== null) take(answer.records)
+    } catch (error) {
+      asFailure(error)
+    }
+  }
+}
+
+function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`
+}
