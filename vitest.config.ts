@@ -33,6 +33,7 @@ const EXAMS = [
   'test/replication/failures/troubles.test.ts',
   'test/sim/cluster.test.ts',
   'test/sim/simulation.test.ts',
+  'test/testing/fixtures/standstill.test.ts',
 ]
 
 const common = { testTimeout: 30_000, hookTimeout: 30_000, expect: { poll: { timeout: 20_000 } } }

@@ -39,7 +39,10 @@ export type NetworkEnv = Omit<Env, 'disk' | 'userFiles' | 'kv'>
 export interface Clock {
   /** Wall clock, integer milliseconds since 1970. May jump in either direction; use it for record timestamps only. */
   wallTime(): number
-  /** Monotonic milliseconds (fractional) since an arbitrary start. All timeouts use it. */
+  /**
+   * Monotonic milliseconds (fractional) since an arbitrary start. All timeouts use it. It stands still while the machine is suspended, and
+   * while a process with an embedded cluster stands still (src/env/lateness.ts).
+   */
   now(): number
   /** Calls back once, at least `delayMs` (≥ 0) later. A timer never keeps the process alive. */
   setTimer(delayMs: number, callback: () => void): Timer

@@ -5,6 +5,7 @@ import type { Broker } from '../broker/broker.ts'
 import { overriding, parseConfig, type SignedRules, withClientPort, withLogins } from '../config/config.ts'
 import { NODE_TLS, type NodeTls } from '../config/given-tls.ts'
 import type { Env, Logger } from '../env/env.ts'
+import { skipStandstills } from '../env/real/clock.ts'
 import { holdWhile } from '../env/real/hold.ts'
 import type { InternalListener } from '../metadata/image/records.ts'
 import type { ListenerAddress } from '../net/kafka/server.ts'
@@ -180,7 +181,14 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
   })
   served?.console.serves(node)
   const [first] = node.listeners
-  const close = () => holdWhile(() => node.close().finally(() => served?.server.close()))
+  const countStandstills = memory && node.internalListener === null ? skipStandstills() : undefined
+  const close = () =>
+    holdWhile(() =>
+      node
+        .close()
+        .finally(countStandstills)
+        .finally(() => served?.server.close()),
+    )
   const endpoint = first && node.broker.endpointOf(node.nodeId, first.name)
   const running: RunningNode = {
     bootstrapServers: endpoint === undefined ? '' : formatAddress(endpoint),

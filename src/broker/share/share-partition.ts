@@ -2,10 +2,11 @@
 // stores it there after each change. One write is under way at a time; acknowledgements that arrive meanwhile share the next one.
 // Records that have failed go to the dead letter topic, if the group has one, after they were stored as failed.
 import type { ShareReading, ShareStart } from '../../config/config.ts'
+import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
 import type { ShareCoordinator } from '../../coordinators/share/coordinator.ts'
 import type { ShareKey, ShareState } from '../../coordinators/share/records.ts'
 import type { ShareRequest } from '../../coordinators/share/shard.ts'
-import { type Clock, nextTurn, sleep, type Timer } from '../../env/env.ts'
+import { type Clock, nextTurn, sleep } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -61,7 +62,7 @@ export class SharePartition {
   #reading: { readonly leftIds: string[] } | undefined
   /** Fetch requests that wait for records to become available again. */
   readonly #waiting = new Set<() => void>()
-  #lockTimer: Timer | undefined
+  readonly #lockTimer: ShardTimer
   #write = 1
   #isWriting = false
   #hasChanged = false
@@ -84,6 +85,11 @@ export class SharePartition {
     this.#states = o.states
     this.#deadLetters = o.deadLetters
     this.#settings = o.settings
+    const deadline = () => {
+      const next = this.#isClosed ? undefined : this.#inFlight?.nextExpiry
+      return Number.isFinite(next) ? next : undefined
+    }
+    this.#lockTimer = new ShardTimer(o.clock, { deadline, due: () => this.#locksEnded() })
     void this.#load()
   }
 
@@ -138,7 +144,7 @@ export class SharePartition {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#lockTimer?.cancel()
+    this.#lockTimer.cancel()
     this.#wake()
     this.#retired?.()
   }
@@ -164,7 +170,7 @@ export class SharePartition {
     const settings = this.#settings()
     const mayTake = o !== undefined && this.isValid && !leftIds.includes(o.memberId)
     const acquired = mayTake ? this.#inFlight!.acquire({ ...o, lockedUntil: this.#clock.now() + settings.lockMs }, settings) : []
-    if (acquired.length > 0) this.#watchLocks()
+    if (acquired.length > 0) this.#lockTimer.arm()
     // A request that found too few bytes wakes no other one, or two of them would wake each other without end.
     if (o !== undefined || leftIds.length > 0) this.#wake()
     this.#closeIfUnused()
@@ -195,7 +201,7 @@ export class SharePartition {
       { memberId, write: this.#write, renewedUntil },
       settings,
     )
-    if (verdict.errorCode === NONE) this.#watchLocks()
+    if (verdict.errorCode === NONE) this.#lockTimer.arm()
     if (!hasChanged) return verdict
     return new Promise(resolve => {
       this.#acknowledged.push(resolve)
@@ -225,15 +231,10 @@ export class SharePartition {
     if (this.#inFlight?.release({ memberId }, this.#settings()) === true) this.#store()
   }
 
-  #watchLocks(): void {
-    this.#lockTimer?.cancel()
-    const next = this.#inFlight!.nextExpiry
-    if (this.#isClosed || next === Number.POSITIVE_INFINITY) return
-    this.#lockTimer = this.#clock.setTimer(Math.max(0, next - this.#clock.now()), () => {
-      if (!this.isValid) this.close()
-      else if (this.#inFlight!.release({ now: this.#clock.now() }, this.#settings())) this.#store()
-      if (!this.#isClosed) this.#watchLocks()
-    })
+  #locksEnded(): void {
+    if (!this.isValid) this.close()
+    else if (this.#inFlight!.release({ now: this.#clock.now() }, this.#settings())) this.#store()
+    this.#lockTimer.arm()
   }
 
   #store(): void {
@@ -257,7 +258,7 @@ export class SharePartition {
         : { errorCode, errorMessage: errorCode === NONE ? null : errorMessage(errorCode) }
       for (const settle of acknowledged) settle(verdict)
       void this.#bury()
-      this.#watchLocks()
+      this.#lockTimer.arm()
       this.#wake()
     }
     this.#isWriting = false

@@ -1,5 +1,5 @@
-// The one timer of a shard. If it fires more than a second late, the process or the machine stood still, and requests that prolong sessions
-// may be waiting in the sockets. They get one more second before anything counts as over.
+// The one timer of a shard, or of the locks of a share partition. If it fires more than a second late, the process or the machine stood
+// still, and heartbeats and acknowledgements may be waiting in the sockets. They get one more second before anything counts as over.
 import type { Clock, Timer } from '../../env/env.ts'
 
 const MIN_DELAY_MS = 1

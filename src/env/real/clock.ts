@@ -1,12 +1,40 @@
 // `Clock` with Node's timers. All callbacks that one pass of the event loop gives to `turn` run in one setImmediate.
 
 import type { Clock, Timer } from '../env.ts'
-import { clearTimeout, monotonicMs, nextTick, setImmediate, setTimeout, wallTimeMs } from './time.ts'
+import { PULSE_MS, type RunningTime, runningTime } from '../lateness.ts'
+import { processWide } from './process-wide.ts'
+import { clearInterval, clearTimeout, monotonicMs, nextTick, setImmediate, setInterval, setTimeout, wallTimeMs } from './time.ts'
 
 /** The largest delay that setTimeout accepts. A longer timer waits in several steps. */
 const MAX_DELAY_MS = 2 ** 31 - 1
 /** From this delay on, a timer is long. */
 const LONG_MS = 50
+
+/** All clocks of the process show this time, whichever copy of the code they belong to. */
+const TIME = processWide('running time 1', (): RunningTime & { readonly pulses: Set<unknown> } => ({
+  readMs: undefined,
+  skippedMs: 0,
+  pulses: new Set(),
+}))
+
+const now = (): number => runningTime(TIME, monotonicMs())
+
+/**
+ * For a process that holds a whole cluster, and probably its clients. Until the returned function is called, the clocks of the process
+ * leave out times in which it stood still, so no session, transaction, lock or request times out at a breakpoint. To a node that looks like
+ * a machine that was suspended: its lease ends all the same (src/node/broker/registration.ts).
+ */
+export function skipStandstills(): () => void {
+  TIME.readMs ??= monotonicMs()
+  const pulse = setInterval(now, PULSE_MS).unref()
+  TIME.pulses.add(pulse)
+  return () => {
+    clearInterval(pulse)
+    if (!TIME.pulses.delete(pulse) || TIME.pulses.size > 0) return
+    now()
+    TIME.readMs = undefined
+  }
+}
 
 export class RealClock implements Clock {
   #turnCallbacks: (() => void)[] = []
@@ -17,13 +45,13 @@ export class RealClock implements Clock {
   }
 
   now(): number {
-    return monotonicMs()
+    return now()
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
     // setTimeout counts whole milliseconds from the event loop's cached time, so it may fire slightly before `due`.
     // Then the timer waits again. A long timer takes a millisecond more, so that it rarely wakes an idle process twice.
-    const due = monotonicMs() + delayMs
+    const due = now() + delayMs
     const spareMs = delayMs >= LONG_MS ? 1 : 0
     let handle: NodeJS.Timeout
     const wait = (remainingMs: number) => {
@@ -31,7 +59,7 @@ export class RealClock implements Clock {
       handle.unref()
     }
     const fire = () => {
-      const remainingMs = due - monotonicMs()
+      const remainingMs = due - now()
       if (remainingMs > 0) wait(remainingMs)
       else callback()
     }

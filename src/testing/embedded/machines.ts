@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { hasRole, parseConfig } from '../../config/config.ts'
 import { type Env, EnvError, type Logger } from '../../env/env.ts'
 import { memoryEnv } from '../../env/memory/env.ts'
+import { skipStandstills } from '../../env/real/clock.ts'
 import { LocalNet } from '../../env/real/local/net.ts'
 import { temporaryFolder } from '../../env/real/process.ts'
 import { prepareDirectory } from '../../node/prepare.ts'
@@ -49,7 +50,12 @@ const IN_MEMORY = '/data'
 const NODE_FOLDER = /^node-\d+$/
 
 export async function openMachines(ids: readonly number[], o: MachinesOptions): Promise<Machines> {
-  if (o.directory === undefined && !o.onDisk) return inMemory(ids, o)
+  const machines = o.directory === undefined && !o.onDisk ? inMemory(ids, o) : await onDisk(ids, o)
+  const countStandstills = skipStandstills()
+  return { ...machines, close: () => machines.close().finally(countStandstills) }
+}
+
+async function onDisk(ids: readonly number[], o: MachinesOptions): Promise<Machines> {
   const { realEnv } = await import('../../env/real/env.ts')
   const { disk, random } = realEnv({ logger: o.loggerOf(0) })
   const isKept = o.directory !== undefined
