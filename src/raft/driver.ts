@@ -6,6 +6,7 @@ import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore } from './acknowledged-store.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
+import { isFollowed } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
 import {
@@ -18,6 +19,7 @@ import {
   type QuorumSnapshot,
 } from './core/quorum.ts'
 import { createRaft, nextDeadline, type RaftState, step } from './core/raft.ts'
+import { delayOf } from './core/state.ts'
 import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
@@ -165,6 +167,14 @@ export class RaftDriver implements Quorum {
   }
   get leaderId(): number {
     return this.#leadership.leaderId
+  }
+  /** Whether this node leads, and a majority of the voters has shown lately that it follows. */
+  get isFollowed(): boolean {
+    return isFollowed(this.#state, this.#env.clock.now())
+  }
+  /** The delay with which this node's timers and its leader's answers have come repeatedly, in milliseconds (src/env/lateness.ts). */
+  get delayMs(): number {
+    return delayOf(this.#state)
   }
   get committedOffset(): number {
     return this.#committedOffset

@@ -9,6 +9,7 @@
 //   a flushed offset) and emits `send` when they may leave.
 // - After every step, the driver reads `nextDeadline(state)` and delivers a `tick` at that time. A later one does no harm.
 // - Times are monotonic milliseconds of the clock.
+import type { Lateness } from '../env/lateness.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
 import type { VoterChange } from './core/membership.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk, SnapshotId } from './messages.ts'
@@ -32,7 +33,7 @@ export interface RaftOptions {
   readonly voters: readonly Voter[]
   /**
    * A follower considers its leader lost after this time without an answer.
-   * A leader resigns if a majority has not fetched for 1.5 times this time.
+   * A leader resigns if a majority has not fetched for 1.5 times this time. Both grow on a busy machine (src/env/lateness.ts).
    */
   readonly fetchTimeoutMs: number
   /** An election that is not decided is repeated after this time plus a random part of it. */
@@ -138,6 +139,8 @@ export interface ReplicaProgress {
   /** Time of our last answer to a waiting fetch request, after which it can fetch again; -Infinity if there was none. */
   releasedAt: number
   lastCaughtUpAt: number
+  /** How late its fetch requests came. */
+  readonly lateness: Lateness
   /** End offset of our log when it fetched last. */
   endOffsetAtLastFetch: number
   /** Its fetch request that waits for news. */

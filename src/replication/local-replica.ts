@@ -335,8 +335,8 @@ export class LocalReplica implements FetchSource {
   }
 
   /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
-  tick(): void {
-    if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick' })
+  tick(o: { readonly delayMs?: number } = {}): void {
+    if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick', ...o })
   }
 
   /** The lease was renewed after it was over. */

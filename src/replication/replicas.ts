@@ -293,8 +293,9 @@ export class Replicas {
     this.#tick = this.#env.clock.setTimer(this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG, () => {
       this.#tick = undefined
       let leadsOthers = false
+      const delayMs = this.#options.world.delayMs?.() ?? 0
       for (const replica of this.all()) {
-        replica.tick()
+        replica.tick({ delayMs })
         if (replica.leader !== undefined && replica.leader.followers.size > 0) leadsOthers = true
       }
       if (leadsOthers) this.#tickLater()

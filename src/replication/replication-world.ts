@@ -53,6 +53,8 @@ export interface ReplicationWorld {
   image(): MetadataImage
   /** Until this time (clock.now()) this broker may acknowledge records of its partitions; infinite for a quorum of one. */
   leaseUntil(): number
+  /** The delay with which the timers of this node have come repeatedly, in milliseconds (src/env/lateness.ts). Missing: 0. */
+  delayMs?(): number
   /** Sends proposals to the active controller. Rejects with any error if the outcome is unknown; the request is then repeated. */
   alterPartition(request: IsrRequest): Promise<IsrAnswer>
   /**

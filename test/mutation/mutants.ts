@@ -472,6 +472,13 @@ export const MUTANTS: readonly Mutant[] = [
     caughtBy: 'test/node/formation.test.ts',
   },
   {
+    name: 'a controller whose majority is silent gives leases for as long as it leads',
+    file: 'src/metadata/controller/controller.ts',
+    text: 'quorum.isFollowed === false',
+    replacement: 'quorum.isFollowed === undefined',
+    caughtBy: 'test/node/cluster/busy-machine.test.ts',
+  },
+  {
     name: 'a lease starts at the answer to the heartbeat, and not at the request',
     file: 'src/node/broker/registration.ts',
     text: 'Math.max(this.#leaseUntil, sentAt.now + answer.leaseMs)',

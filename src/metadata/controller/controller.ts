@@ -39,6 +39,10 @@ export interface ControllerOptions {
     describe(): QuorumDescription
     changeVoters(change: VoterChange): number | ChangeRefusal
     resign(): void
+    /** Missing: true. */
+    readonly isFollowed?: boolean
+    /** Missing: 0. */
+    readonly delayMs?: number
   }
   readonly publisher: MetadataPublisher
   /** The configuration that this node was started with. */
@@ -128,8 +132,15 @@ export class Controller {
       'decide' in carriedOutBy
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
         : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never))
+    if (name === 'heartbeat') return carryOut().then(answer => this.#ifFollowed(answer))
     const { diskRoom } = this.#options
     return needsDiskSpace === 'none' || diskRoom === undefined ? carryOut() : diskRoom.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
+  }
+
+  /** The answer to a heartbeat is a lease. While a majority is silent there may be another controller, which would know nothing of it. */
+  #ifFollowed<T>(answer: T): T {
+    if (this.#options.quorum.isFollowed === false) throw new KafkaError(NOT_CONTROLLER)
+    return answer
   }
 
   /** Call it when the connection to that node ended and its port refuses new ones. */
@@ -252,6 +263,8 @@ export class Controller {
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],
+      heartbeatIntervalMs: config['broker.heartbeat.interval.ms'],
+      delayMs: () => quorum.delayMs ?? 0,
       prober,
       incarnationId,
       image,

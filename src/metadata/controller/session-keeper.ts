@@ -29,6 +29,9 @@ export interface SessionKeeperOptions {
   /** Incarnation id of this process, as its broker registers with it; undefined on a single node. */
   readonly incarnationId: Uuid | undefined
   readonly timeoutMs: number
+  readonly heartbeatIntervalMs: number
+  /** The delay with which the timers of this node have come repeatedly. */
+  readonly delayMs: () => number
   /** Undefined: the controller connects to no broker, and only silence counts. */
   readonly prober?: Prober | undefined
   /** The image with the pending decisions. It is the same object as long as the controller is active. */
@@ -55,7 +58,7 @@ export class SessionKeeper {
   constructor(env: Env, options: SessionKeeperOptions) {
     this.#env = env
     this.#o = options
-    this.#sessions = newSessions(options.timeoutMs, env.clock.now())
+    this.#sessions = newSessions(options.timeoutMs, env.clock.now(), options)
     this.follow()
     if (options.deposed !== undefined) countSilence(this.#sessions, options.deposed.nodeId, options.deposed.silentMs)
     for (const id of options.image.brokers.keys()) this.#probe(id)
@@ -131,8 +134,8 @@ export class SessionKeeper {
   /** Runs with heartbeats, or by a timer if there are none. */
   #check(): void {
     this.#timer?.cancel()
-    for (const broker of expired(this.#sessions, this.#o.image, { now: this.#env.clock.now(), exempt: this.#ownBroker() }))
-      this.#fence(broker, 'silent')
+    const at = { now: this.#env.clock.now(), exempt: this.#ownBroker(), delayMs: this.#o.delayMs() }
+    for (const broker of expired(this.#sessions, this.#o.image, at)) this.#fence(broker, 'silent')
     this.#timer =
       this.#others().length === 0
         ? undefined

@@ -2,13 +2,17 @@
 // whose process is gone is fenced at once (session-keeper.ts).
 // Facts: KIP-631, org.apache.kafka.controller.BrokerHeartbeatTracker.
 // We differ from Kafka: after a long pause of the controller's process all sessions start again, because the brokers were not silent. The
-// silence of the former quorum leader before the election counts.
+// silence of the former quorum leader before the election counts. While heartbeats or this node's timers come late, brokers are fenced
+// later (src/env/lateness.ts). Their leases do not grow, so these still end first, also under a controller that is less patient.
+import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import type { BrokerIncarnation } from '../decide/brokers.ts'
 import type { MetadataImage } from '../image/image.ts'
 
 export interface Session {
   readonly brokerEpoch: number
   heardMs: number
+  /** How late its heartbeats came. */
+  readonly lateness: Lateness
   /** End offset (exclusive) up to which the broker has applied the metadata log; -1 before its first heartbeat to this controller. */
   metadataOffset: number
   /** Metadata offset at which its partitions got other leaders, when the broker shuts down. */
@@ -17,6 +21,8 @@ export interface Session {
 
 export interface Sessions {
   readonly timeoutMs: number
+  /** The time between two heartbeats that are not late. */
+  readonly intervalMs: number
   readonly byBroker: Map<number, Session>
   /** Time of the last call of `expired`. */
   checkedMs: number
@@ -32,8 +38,8 @@ export function isCheckDue(sessions: Sessions, now: number): boolean {
 }
 
 /** For a controller that becomes active now. */
-export function newSessions(timeoutMs: number, now: number): Sessions {
-  return { timeoutMs, byBroker: new Map(), checkedMs: now }
+export function newSessions(timeoutMs: number, now: number, { heartbeatIntervalMs = timeoutMs } = {}): Sessions {
+  return { timeoutMs, intervalMs: Math.min(heartbeatIntervalMs, timeoutMs / 2), byBroker: new Map(), checkedMs: now }
 }
 
 /** Begins a session for every registered broker without one, and ends those of former processes and unregistered brokers. */
@@ -45,6 +51,8 @@ export function follow(sessions: Sessions, image: MetadataImage, now: number): v
 /** Notes a heartbeat. */
 export function contact(sessions: Sessions, broker: BrokerIncarnation & { readonly metadataOffset: number }, now: number): Session {
   const session = begin(sessions, broker, now)
+  const lateMs = now - session.heardMs - sessions.intervalMs
+  if (session.metadataOffset !== -1) noteLate(session.lateness, { lateMs, limitMs: sessions.timeoutMs }, now)
   session.heardMs = now
   session.metadataOffset = Math.max(session.metadataOffset, broker.metadataOffset)
   return session
@@ -59,20 +67,24 @@ export function countSilence(sessions: Sessions, brokerId: number, silentMs: num
   if (session !== undefined) session.heardMs -= Math.min(silentMs, sessions.timeoutMs / 2)
 }
 
-/** The serving brokers that were silent for too long, except `exempt`. */
+/**
+ * The serving brokers that were silent for too long, except `exempt`.
+ * @param o.delayMs  the delay that repeats on this node
+ */
 export function expired(
   sessions: Sessions,
   image: MetadataImage,
-  o: { readonly now: number; readonly exempt: number },
+  o: { readonly now: number; readonly exempt: number; readonly delayMs?: number },
 ): BrokerIncarnation[] {
   const { byBroker, timeoutMs } = sessions
   const paused = o.now - sessions.checkedMs > timeoutMs / 2
   sessions.checkedMs = o.now
   if (paused) for (const session of byBroker.values()) session.heardMs = o.now
   return [...byBroker]
-    .filter(([id, { brokerEpoch, heardMs }]) => {
+    .filter(([id, { brokerEpoch, heardMs, lateness }]) => {
+      const limitMs = stretched(timeoutMs, { delayMs: Math.max(o.delayMs ?? 0, repeatedDelayMs(lateness, o.now)) })
       const broker = image.brokers.get(id)
-      return id !== o.exempt && broker?.brokerEpoch === brokerEpoch && !broker.fenced && o.now - heardMs >= timeoutMs
+      return id !== o.exempt && broker?.brokerEpoch === brokerEpoch && !broker.fenced && o.now - heardMs >= limitMs
     })
     .map(([brokerId, { brokerEpoch }]) => ({ brokerId, brokerEpoch }))
 }
@@ -91,7 +103,7 @@ export function lowestOffset(sessions: Sessions, image: MetadataImage, except: r
 function begin({ byBroker }: Sessions, { brokerId, brokerEpoch }: BrokerIncarnation, now: number): Session {
   const existing = byBroker.get(brokerId)
   if (existing?.brokerEpoch === brokerEpoch) return existing
-  const session: Session = { brokerEpoch, heardMs: now, metadataOffset: -1, shutdownOffset: undefined }
+  const session: Session = { brokerEpoch, heardMs: now, lateness: newLateness(), metadataOffset: -1, shutdownOffset: undefined }
   byBroker.set(brokerId, session)
   return session
 }

@@ -414,10 +414,11 @@ function isOldDirectory(env: Env, { directory, member }: BrokerRoleOptions, { se
   return true
 }
 
-function replicationWorld({ publisher, controller, others }: Member, registration: Registration): ReplicationWorld {
+function replicationWorld({ publisher, controller, quorum, others }: Member, registration: Registration): ReplicationWorld {
   return {
     image: () => publisher.image,
     leaseUntil: () => registration.leaseUntil,
+    delayMs: () => quorum.delayMs,
     alterPartition: async request => (await controller.alterPartition(request)).response,
     reportOldLeader: async report => {
       const { errorCode, errorMessage } = (await controller.reportOldLeader(report)).response

@@ -1,12 +1,13 @@
 // The rules for followers and observers. They fetch from their leader, append its entries, truncate entries that the leader does not have,
 // and load a snapshot if they are too far behind. KIP-595, KIP-630.
+import { noteLate } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { FetchAnswer, FetchRefused, SnapshotChunk, SnapshotId } from '../messages.ts'
 import type { RaftEvent } from '../types.ts'
 import { forgetOldSets } from '../voters.ts'
 import { noteAcknowledged } from './acknowledged.ts'
 import { appendTo, endOfEpoch, type LogIndex, lastEpochOf, restartAt, truncateTo } from './log-index.ts'
-import { askNamedLeader, becomeFollower, hearOfLeader, leaderIsGone, loseLeader, send } from './roles.ts'
+import { askNamedLeader, awaitLeader, becomeFollower, hearOfLeader, leaderIsGone, loseLeader, send } from './roles.ts'
 import type { RaftState, Step } from './state.ts'
 import { forgetVotersFrom, noteVoters, restartVoters } from './voter-sets.ts'
 
@@ -125,11 +126,16 @@ function isExpected(state: RaftState, { from, epoch }: { readonly from: number; 
   return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.hasAsked
 }
 
-function wasAnswered({ state, now }: Step): void {
+function wasAnswered(step: Step): void {
+  const { state, now } = step
+  const limitMs = state.fetchTimeoutMs
+  // After half of the fetch timeout a request is repeated, and answered at once.
+  if (state.hasFetched) noteLate(state.lateness, { lateMs: now - state.answeredAt - limitMs / 2, limitMs }, now)
+  state.answeredAt = now
   state.hasFetched = true
   state.hasAsked = false
   state.wasHurried = false
-  state.fetchDeadline = now + state.fetchTimeoutMs
+  awaitLeader(step)
   state.askAt = now
 }
 

@@ -1,5 +1,6 @@
 // The rules for leaders. They track the progress of each replica, answer fetch requests, advance the high watermark,
 // and resign if a majority is silent. KIP-595; Raft §5.3, §5.4.2; check-quorum: thesis §6.2.
+import { noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { Fetch, FetchAnswer, FetchSnapshot, FlushNews } from '../messages.ts'
 import type { ReplicaProgress } from '../types.ts'
@@ -8,7 +9,7 @@ import { acknowledgedByVoters } from './acknowledged.ts'
 import { appendTo, endOfEpoch, epochAt } from './log-index.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
 import { electionWait, loseLeader, send, tellLeadership } from './roles.ts'
-import type { RaftState, Step } from './state.ts'
+import { delayOf, type RaftState, type Step } from './state.ts'
 import { noteVoters } from './voter-sets.ts'
 
 /** An observer that has not fetched for this long is forgotten. */
@@ -154,11 +155,31 @@ function holdMs({ fetchTimeoutMs }: RaftState): number {
 
 /** Time at which the leader must resign if the silent voters stay silent. */
 export function silenceEndsAt(state: RaftState): number {
+  const ownDelayMs = delayOf(state)
+  return timeOfMajority(state, ({ lastFetchAt, lateness }) => {
+    const delayMs = Math.max(ownDelayMs, repeatedDelayMs(lateness, state.lastStepAt))
+    return Math.max(lastFetchAt, state.silenceCountsFrom) + stretched(longestSilenceMs(state), { delayMs })
+  })
+}
+
+/**
+ * Whether this node leads, and a majority has fetched within the configured time. A leader that was paused, or waits longer because its
+ * machine is busy, may have been replaced without knowing it.
+ */
+export function isFollowed(state: RaftState, now: number): boolean {
+  return state.role === 'leader' && now < timeOfMajority(state, ({ lastFetchAt }) => lastFetchAt) + longestSilenceMs(state)
+}
+
+function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {
+  return 1.5 * fetchTimeoutMs
+}
+
+/** The latest time that enough voters reach to be a majority together with the leader. */
+function timeOfMajority(state: RaftState, timeOf: (voter: ReplicaProgress) => number): number {
   const needed = majorityOf(state.voters) - (isCounted(state) ? 1 : 0)
   if (needed === 0) return Number.POSITIVE_INFINITY
-  const heardAt = [...state.replicas.values()].filter(({ isVoter }) => isVoter).map(({ lastFetchAt }) => lastFetchAt)
-  const latestOfMajority = heardAt.sort((a, b) => b - a)[needed - 1]!
-  return Math.max(latestOfMajority, state.silenceCountsFrom) + 1.5 * state.fetchTimeoutMs
+  const times = [...state.replicas.values()].filter(({ isVoter }) => isVoter).map(timeOf)
+  return times.sort((a, b) => b - a)[needed - 1]!
 }
 
 export function nextParkedUntil({ replicas }: RaftState): number {
@@ -234,6 +255,8 @@ function senderOf(state: RaftState, { from, directoryId }: { readonly from: numb
 function noteFetch({ state, now }: Step, replica: ReplicaProgress, fetchOffset: number): void {
   if (fetchOffset >= state.log.endOffset) replica.lastCaughtUpAt = now
   else if (fetchOffset >= replica.endOffsetAtLastFetch) replica.lastCaughtUpAt = replica.lastFetchAt
+  const limitMs = state.fetchTimeoutMs
+  noteLate(replica.lateness, { lateMs: now - replica.lastFetchAt - limitMs / 2, limitMs }, now)
   replica.lastFetchAt = now
   replica.endOffset = fetchOffset
   replica.endOffsetAtLastFetch = state.log.endOffset

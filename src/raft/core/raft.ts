@@ -6,7 +6,9 @@
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
 // - Only steps that depend on a write to the disk wait for it.
 // - A process that was paused restarts its timers.
+// - Time limits grow while ticks and messages come late (src/env/lateness.ts).
 import type { Random } from '../../env/env.ts'
+import { noteLate } from '../../env/lateness.ts'
 import { assert, unreachable } from '../../util/assert.ts'
 import type { RaftMessage } from '../messages.ts'
 import type { RaftDescription, RaftEffect, RaftEvent } from '../types.ts'
@@ -38,7 +40,7 @@ import {
 } from './leading.ts'
 import { moveStart } from './log-index.ts'
 import { changeVoters } from './membership.ts'
-import { becomeFollower, electionWait, enterEpoch, leaderIsGone, leaderIsSilent, send, tellLeadership } from './roles.ts'
+import { awaitLeader, becomeFollower, electionWait, enterEpoch, leaderIsGone, leaderIsSilent, send, tellLeadership } from './roles.ts'
 import type { RaftState, Step } from './state.ts'
 
 export { createRaft, type RaftState } from './state.ts'
@@ -54,6 +56,7 @@ const PAUSE = 0.6
 export function step(state: RaftState, event: RaftEvent, now: number, random: Random): readonly RaftEffect[] {
   const at: Step = { state, now, random, effects: [] }
   const stoodStill = now - state.lastStepAt > PAUSE * state.fetchTimeoutMs
+  noteLate(state.lateness, { lateMs: now - nextDeadline(state), limitMs: state.fetchTimeoutMs }, now)
   state.lastStepAt = now
   if (stoodStill) startTimersAnew(at)
   handle(at, event)
@@ -263,7 +266,7 @@ function connected(at: Step, nodeId: number): void {
 function startTimersAnew(at: Step): void {
   const { state, now } = at
   if (state.leaderId !== -1 && state.role !== 'leader') {
-    state.fetchDeadline = now + state.fetchTimeoutMs
+    awaitLeader(at)
     state.askAt = now
   }
   if (state.role === 'leader') state.silenceCountsFrom = now

@@ -1,5 +1,6 @@
 // The leader's data about the other nodes, by node id and directory.
 
+import { newLateness } from '../../env/lateness.ts'
 import type { ReplicaProgress } from '../types.ts'
 import type { RaftState } from './state.ts'
 
@@ -17,6 +18,7 @@ export function progressOf(state: RaftState, o: { readonly nodeId: number; reado
     lastFetchAt: Number.NEGATIVE_INFINITY,
     releasedAt: Number.NEGATIVE_INFINITY,
     lastCaughtUpAt: Number.NEGATIVE_INFINITY,
+    lateness: newLateness(),
     endOffsetAtLastFetch: Number.POSITIVE_INFINITY,
     parked: undefined,
   }

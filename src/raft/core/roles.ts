@@ -1,9 +1,10 @@
 // How a node changes its epoch and its role, and which state it resets then. Raft §5.1, §5.2; KIP-595.
+import { stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { RaftMessage } from '../messages.ts'
 import { placeAfter } from '../voters.ts'
 import { lastEpochOf } from './log-index.ts'
-import type { RaftState, Step } from './state.ts'
+import { delayOf, type RaftState, type Step } from './state.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
 /** Voters that notice the loss of their leader start elections with this distance, so that the first can win before the second starts. */
@@ -17,9 +18,14 @@ export function send({ state, effects }: Step, to: number, body: Body<RaftMessag
   effects.push({ type: 'send', message: { ...body, from, directoryId, to, epoch } as RaftMessage })
 }
 
-/** A random time between one and two election timeouts, in milliseconds. */
+/** A random time between one and two election timeouts, in milliseconds. Longer on a busy machine, unless the leader is known to be gone. */
 export function electionWait({ state, random }: Step): number {
-  return state.electionTimeoutMs * (1 + random.fraction())
+  return stretched(state.electionTimeoutMs, { delayMs: state.isHasty ? 0 : delayOf(state) }) * (1 + random.fraction())
+}
+
+/** From now on, the leader has the whole fetch timeout for its next answer. */
+export function awaitLeader({ state, now }: Step): void {
+  state.fetchDeadline = now + stretched(state.fetchTimeoutMs, { delayMs: delayOf(state) })
 }
 
 export function tellLeadership({ state, effects }: Step): void {
@@ -75,7 +81,7 @@ export function becomeFollower(step: Step, leaderId: number): void {
   state.isHasty = false
   state.namedLeaderId = -1
   state.electionAt = NEVER
-  state.fetchDeadline = now + state.fetchTimeoutMs
+  awaitLeader(step)
   state.askAt = now
 }
 

@@ -1,5 +1,6 @@
 // The state of the core: plain data that only the rules change. The driver reads it but never writes it.
 import type { Random } from '../../env/env.ts'
+import { type Lateness, newLateness, repeatedDelayMs } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { RaftMessage, SnapshotId } from '../messages.ts'
 import type { RaftEffect, RaftOptions, ReplicaProgress, Role, Voter } from '../types.ts'
@@ -41,6 +42,8 @@ export interface RaftState {
 
   /** Time of the last step. A long time since then means that this process was paused. */
   lastStepAt: number
+  /** How late this node's ticks and the answers of its leaders came. */
+  readonly lateness: Lateness
   /** Voter without a leader: time at which it starts an election, or gives up the current one. Infinity: never. */
   electionAt: number
   /** True if the leader is known to be gone, not just silent. Then elections are repeated quickly. Ends when a leader is followed. */
@@ -71,6 +74,8 @@ export interface RaftState {
   wasHurried: boolean
   /** True if the leader has answered in this epoch. */
   hasFetched: boolean
+  /** Time of the leader's last answer. Only valid with `hasFetched`. */
+  answeredAt: number
   /** The snapshot that is being received, and its chunks so far. */
   receiving: { readonly snapshot: SnapshotId; readonly chunks: Uint8Array[] } | undefined
   /** The node that others named as the leader and that was asked whether it is; -1: none. Its own answer makes it the leader. */
@@ -104,6 +109,11 @@ export interface Step {
   readonly now: number
   readonly random: Random
   readonly effects: RaftEffect[]
+}
+
+/** The delay with which ticks and answers of the leader have come repeatedly, in milliseconds; 0 on a machine that is not busy. */
+export function delayOf({ lateness, lastStepAt }: RaftState): number {
+  return repeatedDelayMs(lateness, lastStepAt)
 }
 
 /** @throws AssertionError if the data from the disk is inconsistent */
@@ -142,6 +152,7 @@ export function createRaft(o: RaftOptions): RaftState {
     snapshot: durable.snapshot,
     highWatermark: durable.snapshot?.endOffset ?? 0,
     lastStepAt: Number.NaN,
+    lateness: newLateness(),
     electionAt: Number.POSITIVE_INFINITY,
     isHasty: false,
     resendAt: Number.POSITIVE_INFINITY,
@@ -155,6 +166,7 @@ export function createRaft(o: RaftOptions): RaftState {
     askAt: Number.POSITIVE_INFINITY,
     wasHurried: false,
     hasFetched: false,
+    answeredAt: Number.NEGATIVE_INFINITY,
     receiving: undefined,
     namedLeaderId: -1,
     nextToAsk: 0,

@@ -7,10 +7,12 @@
 //   have the record on disk.
 // - A follower reports its ackable offset in a promise, not with its fetches. A promise counts up to the last fetch offset that was
 //   validated in this epoch. The in-sync set shrinks and grows by these offsets.
+// - A follower may lag for longer while it, or this node, is late again and again (src/env/lateness.ts).
 // - Nothing is acknowledged while the lease on this broker's registration is over.
 // - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
 //   refused.
 
+import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
 import { assert } from '../../util/assert.ts'
 import type { IsrMember } from '../replication-world.ts'
@@ -82,6 +84,8 @@ export interface Follower {
   /** When the follower reaches this offset, it has all records that existed at `goalMs`. */
   goalOffset: number
   goalMs: number
+  /** How late it reached its goals. */
+  readonly lateness: Lateness
 }
 
 /** The state of a broker in the metadata log. */
@@ -112,7 +116,8 @@ export type ReplicaEvent =
   | { readonly type: 'isrRefused'; readonly partitionEpoch: number }
   | { readonly type: 'minIsrChanged'; readonly effectiveMinIsr: number }
   | { readonly type: 'leased'; readonly untilMs: number }
-  | { readonly type: 'tick' }
+  /** `delayMs`: the delay that repeats on this node. Default: 0. */
+  | { readonly type: 'tick'; readonly delayMs?: number }
 
 export type ReplicaEffect =
   | { readonly type: 'advancedHighWatermark'; readonly offset: number }
@@ -220,7 +225,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       replica.leaseUntilMs = event.untilMs
       return advance(replica, now)
     case 'tick':
-      return both(shrink(replica, now), expand(replica, now))
+      return both(shrink(replica, { delayMs: event.delayMs ?? 0 }, now), expand(replica, now))
   }
 }
 
@@ -312,11 +317,12 @@ function noteFetch(
   const rejection = fence(follower, event.follower)
   if (follower === undefined || rejection !== undefined) return rejection ?? NOTHING
   if (event.follower.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, event.follower.brokerEpoch, now)
+  const offsetBefore = ackableOffsetOf(follower)
   // The follower's log got shorter, so its promise no longer holds for the removed records.
   if (event.fetchOffset < follower.fetchOffset) follower.promisedOffset = Math.min(follower.promisedOffset, event.fetchOffset)
   follower.fetchOffset = event.fetchOffset
   follower.logStartOffset = event.logStartOffset
-  const effects = progressed(replica, event.follower.brokerId, follower, now)
+  const effects = progressed(replica, { brokerId: event.follower.brokerId, offsetBefore }, follower, now)
   if (replica.witnesses?.brokerIds.includes(event.follower.brokerId) !== true) return effects
   replica.witnesses = undefined
   return both(effects, expand(replica, now))
@@ -333,8 +339,9 @@ function notePromise(
   if (event.leaderEpoch !== replica.leaderEpoch) return NOTHING
   if (event.follower.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, event.follower.brokerEpoch, now)
   if (event.ackableOffset <= follower.promisedOffset) return NOTHING
+  const offsetBefore = ackableOffsetOf(follower)
   follower.promisedOffset = event.ackableOffset
-  return progressed(replica, event.follower.brokerId, follower, now)
+  return progressed(replica, { brokerId: event.follower.brokerId, offsetBefore }, follower, now)
 }
 
 /** Rejects messages from before the follower's last registration: its log may have changed since (KIP-903). */
@@ -343,11 +350,19 @@ function fence(follower: Follower | undefined, sender: IsrMember): readonly Repl
   return [{ type: 'rejectFollower', follower: sender, errorCode: STALE_BROKER_EPOCH }]
 }
 
-function progressed(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): readonly ReplicaEffect[] {
+function progressed(
+  replica: LeaderReplica,
+  { brokerId, offsetBefore }: { readonly brokerId: number; readonly offsetBefore: number },
+  follower: Follower,
+  now: number,
+): readonly ReplicaEffect[] {
   const offset = ackableOffsetOf(follower)
   if (offset >= replica.logEndOffset) follower.caughtUpMs = now
   else if (offset >= follower.goalOffset) follower.caughtUpMs = follower.goalMs
   if (offset >= follower.goalOffset) {
+    const limitMs = replica.lagTimeMaxMs
+    // The lag of a follower spans up to two goals, so a third of the limit for each is in good time.
+    if (offsetBefore < follower.goalOffset) noteLate(follower.lateness, { lateMs: now - follower.goalMs - limitMs / 3, limitMs }, now)
     follower.goalOffset = replica.logEndOffset
     follower.goalMs = now
   }
@@ -373,6 +388,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         caughtUpMs: now,
         goalOffset: replica.logEndOffset,
         goalMs: now,
+        lateness: newLateness(),
       }
       replica.followers.set(broker.brokerId, follower)
     }
@@ -399,7 +415,7 @@ function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: 
 /**
  * Proposes a set without the members that lacked records for longer than replica.lag.time.max.ms. They count until the change is committed.
  */
-function shrink(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
+function shrink(replica: LeaderReplica, own: { readonly delayMs: number }, now: number): readonly ReplicaEffect[] {
   const { lagTimeMaxMs } = replica
   const pausedMs = now - replica.lastTickMs - lagTimeMaxMs
   replica.lastTickMs = now
@@ -411,7 +427,9 @@ function shrink(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
   if (!mayPropose(replica, now)) return NOTHING
   const left = replica.isr.filter(brokerId => {
     const follower = replica.followers.get(brokerId)
-    return follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset || now - follower.caughtUpMs <= lagTimeMaxMs
+    if (follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset) return true
+    const delayMs = Math.max(own.delayMs, repeatedDelayMs(follower.lateness, now))
+    return now - follower.caughtUpMs <= stretched(lagTimeMaxMs, { delayMs })
   })
   return left.length === replica.isr.length ? NOTHING : propose(replica, left, 'lagging')
 }
