@@ -22,6 +22,8 @@ export interface Env {
    * True in the in-memory and simulated environments: pooled memory is overwritten when it is released, so that late readers are noticed.
    */
   readonly poisonsMemory: boolean
+  /** True if `disk` and `kv` keep their data in memory, where nothing damages it. */
+  readonly isInMemory?: boolean
   /** Memory limit of this process's container in bytes; undefined without one. Budgets shrink with it (src/limits/budgets.ts). */
   readonly memoryLimitBytes?: number | undefined
   /** Largest size of this process's JavaScript heap in bytes; undefined in simulations. */
@@ -269,7 +271,7 @@ export interface KvStore {
   /**
    * Opens the ordered store in this folder. A missing folder is created durably, with its parents. Everything in the opened store is
    * durable, even if the previous process had not synced it (LevelDB's recovery writes its log into a table and syncs that).
-   * @throws EnvError ELOCKED if the store is already open, here or in another process; ECORRUPT if its own checks fail
+   * @throws EnvError ELOCKED if the store is already open, here or in another process; ECORRUPT if its files are damaged
    */
   open(path: string, options?: KvOpenOptions): Promise<Kv>
 }
@@ -277,6 +279,11 @@ export interface KvStore {
 export interface KvOpenOptions {
   /** Runs this store's operations before all other disk work. For the few small writes that everything waits for (`meta`). */
   readonly urgent?: boolean
+  /**
+   * Damage among the newest writes fails the opening with ECORRUPT. Default: these writes are dropped without a word.
+   * In both cases nothing shows that the last writes are missing altogether.
+   */
+  readonly checksLog?: boolean
   /** Bytes of writes that LevelDB collects in memory before it writes a table. Default: that of LevelDB, 4 MiB. */
   readonly writeBufferBytes?: number
   /**

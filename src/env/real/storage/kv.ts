@@ -7,6 +7,7 @@ import type { Level } from 'level'
 import { EnvError, type Kv, type KvOpenOptions, type KvOperation, type KvRange, type KvStore } from '../../env.ts'
 import { type LevelDb, type LevelIterator, LevelKv } from '../../level-kv.ts'
 import { envError } from '../errors.ts'
+import { findDamage } from './level-files.ts'
 import { makeDirectory } from './make-directory.ts'
 import { syncDirectory } from './names.ts'
 import type { Lane, Pool } from './pool.ts'
@@ -35,22 +36,38 @@ export class RealKvStore implements KvStore {
   async open(location: string, options: KvOpenOptions = {}): Promise<Kv> {
     const lane: Lane = options.urgent === true ? 'urgent' : 'data'
     const { Level } = await import('level').catch(noBinary)
-    const database = new Level<Buffer, Buffer>(location, {
-      keyEncoding: 'buffer',
-      valueEncoding: 'buffer',
-      compression: false,
-      ...(options.writeBufferBytes === undefined ? {} : { writeBufferSize: options.writeBufferBytes }),
-    }) as Database
-    try {
-      await this.#pool.call(lane, async () => {
-        await makeDurableDirectory(location)
-        await database.open()
-      })
-    } catch (error) {
-      throw openError(error, location)
+    const open = async (): Promise<Database> => {
+      await makeDurableDirectory(location)
+      await refuseDamage(Level, location, { inLog: options.checksLog === true })
+      const database = new Level<Buffer, Buffer>(location, {
+        keyEncoding: 'buffer',
+        valueEncoding: 'buffer',
+        compression: false,
+        ...(options.writeBufferBytes === undefined ? {} : { writeBufferSize: options.writeBufferBytes }),
+      }) as Database
+      await database.open()
+      return database
     }
+    const database = await this.#pool.call(lane, open).catch(error => {
+      throw error instanceof EnvError ? error : openError(error, location)
+    })
     return new LevelKv(new RealLevelDb(database, location, { pool: this.#pool, lane }), location, options.whenFull)
   }
+}
+
+/**
+ * The files of a database that another process has open may look damaged, because they change. LevelDB takes its lock first, and with these
+ * options it goes no further.
+ */
+async function refuseDamage(Database: typeof Level, location: string, o: { readonly inLog: boolean }): Promise<void> {
+  if ((await findDamage(location, o).catch(() => 'unreadable')) === undefined) return
+  const lock = new Database(location, { createIfMissing: false, errorIfExists: true })
+  await lock.open().catch(error => {
+    const refusal = openError(error, location)
+    if (refusal.code === 'ELOCKED') throw refusal
+  })
+  const damage = await findDamage(location, o)
+  if (damage !== undefined) throw new EnvError('ECORRUPT', `${location}/${damage}`)
 }
 
 /** The package classic-level is optional, so that programs that keep no data on disk can be installed everywhere. */
