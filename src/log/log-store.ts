@@ -12,7 +12,7 @@ import type { LogEvents } from './log-events.ts'
 import { PartitionLog } from './partition-log.ts'
 import { ProducerBudget } from './producers/producer-budget.ts'
 import type { Verdict } from './recovery/recovery.ts'
-import { listIfThere, SetAside } from './recovery/set-aside.ts'
+import { listIfThere, SetAside, setAsideDatabase } from './recovery/set-aside.ts'
 import {
   Catalog,
   type CatalogContents,
@@ -46,6 +46,8 @@ export interface LogStoreOptions {
   readonly maxIdleFiles?: number
   /** Number of files that the process may open; a fifth of them may be segments. Default: no known limit. */
   readonly maxFiles?: number | undefined
+  /** Limit of `logs/set-aside` (recovery/set-aside.ts). Default: none. */
+  readonly maxSetAsideBytes?: number | undefined
 }
 
 export interface PartitionOptions extends LogEvents {
@@ -63,7 +65,7 @@ export interface PartitionOptions extends LogEvents {
 export interface OpenedPartition {
   readonly log: PartitionLog
   readonly verdict: Verdict
-  /** Before the restart, records may have been acknowledged that were not flushed. */
+  /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
   /** The last high watermark known from before the restart; at least the log start. */
   readonly highWatermark: number
@@ -73,7 +75,7 @@ export interface OpenedPartition {
 export class NoRoomToOpenError extends EnvError {
   /** The opening has already found lost or damaged records. */
   readonly isDamaged: boolean
-  /** Before the restart, records may have been acknowledged that were not flushed. */
+  /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
 
   constructor(cause: EnvError, { marks }: DurableLogState) {
@@ -156,7 +158,7 @@ export class LogStore {
         : Math.max(MIN_OPEN_FILES, Math.floor(o.maxFiles * SHARE_OF_FILES.segmentFiles.size))
     const maxIdle = o.maxIdleFiles ?? Math.min(MAX_IDLE_FILES, maxOpen / 2)
     this.#openSegments = new OpenSegments(env.clock, { maxIdle, maxOpen, fail: error => this.#fail(error) })
-    this.#setAside = new SetAside(env.disk, logsDirectory)
+    this.#setAside = new SetAside(env.disk, logsDirectory, o.maxSetAsideBytes)
   }
 
   get logs(): Iterable<PartitionLog> {
@@ -474,12 +476,7 @@ async function openIndex(env: Env, { directory, whenFull }: Pick<LogStoreOptions
   } catch (error) {
     if (!isUnreadable(error)) throw error
     await index?.close()
-    const names = new Set((await env.disk.list(directory)).map(({ name }) => name))
-    let number = 1
-    while (names.has(`index.damaged-${number}`)) number++
-    env.logger.log('warn', 'set aside a damaged index', { error, to: `index.damaged-${number}` })
-    await env.disk.rename(path, `${path}.damaged-${number}`)
-    await env.disk.syncDirectory(directory)
+    env.logger.log('warn', 'set aside a damaged index', { error, to: await setAsideDatabase(env.disk, directory, 'index') })
     return { index: await env.kv.open(path, options), catalogs: new Map() }
   }
 }

@@ -7,8 +7,7 @@ import type { Broker } from '../broker/broker.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import { type Config, clientListeners, hasRole } from '../config/config.ts'
-import { type Env, EnvError, isFullDisk, type Kv } from '../env/env.ts'
-import { memoryFor } from '../limits/budgets.ts'
+import { type Env, EnvError } from '../env/env.ts'
 import { makeRoomToStart } from '../limits/disk-reserve.ts'
 import { DiskRoom } from '../limits/disk-room.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
@@ -23,6 +22,7 @@ import { type BrokerRole, openBrokerRole } from './broker/broker-role.ts'
 import { ListenerKeys } from './broker/listener-keys.ts'
 import type { ClientTraffic } from './broker/load-meter.ts'
 import { refuseForeignDirectory } from './directory/identity.ts'
+import { openMeta } from './directory/meta/open-meta.ts'
 import { whyUnusable } from './directory/unusable-directory.ts'
 import { Lifetime } from './lifetime.ts'
 import type { KnownAddress } from './membership/formation.ts'
@@ -158,7 +158,7 @@ async function openNode(env: Env, options: NodeOptions, lifetime: Lifetime): Pro
   await makeRoomToStart(env, directory)
   const floorBytes = config['log.dir.free.bytes.min']
   const diskRoom = new DiskRoom(env, { directory, floorBytes, reserveBytes, fail: lifetime.fail, isClosing: () => lifetime.closing })
-  const meta = await openMeta(env, directory, diskRoom).catch(async error => {
+  const meta = await openMeta(env, { directory, whenFull: diskRoom.metadataRefused }).catch(async error => {
     throw await whyUnusable(env.disk, directory, error)
   })
   lifetime.owns('meta', () => meta.close())
@@ -199,16 +199,4 @@ function startGossip(env: Env, { config, directory, gossip }: NodeOptions, membe
   const gossiping = new Gossiping(env, { ...gossip, config, member, others, directory })
   lifetime.owns('gossip', () => gossiping.close())
   return gossiping
-}
-
-/** LevelDB writes a table when it opens. If a disk quota is used up, that write is the first to fail. */
-async function openMeta(env: Env, directory: string, room: DiskRoom): Promise<Kv> {
-  const writeBufferBytes = memoryFor(env, 'databaseWrites')
-  const open = () => env.kv.open(`${directory}/meta`, { urgent: true, writeBufferBytes, whenFull: room.metadataRefused })
-  try {
-    return await open()
-  } catch (error) {
-    if (!isFullDisk(error) || !(await room.metadataRefused(error))) throw error
-    return open()
-  }
 }

@@ -50,7 +50,7 @@ const MAX_READ_BATCHES = 1000
 const MAX_CHUNKS = 2 ** 32 - 1
 const NO_VOTE: Vote = { sequence: 0, epoch: 0, votedFor: -1, logEndOffset: 0 }
 
-const VOTE_KEY = Buffer.from('raft/vote')
+export const VOTE_KEY: Buffer = Buffer.from('raft/vote')
 const SNAPSHOT_KEY = Buffer.from('raft/snapshot')
 const LOG_PREFIX = 'raft/log/'
 const CHUNK_PREFIX = 'raft/chunk/'

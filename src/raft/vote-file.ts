@@ -52,10 +52,8 @@ export class VoteFile {
   }
 
   /** The newest valid slot; undefined if there is none. */
-  async read(): Promise<Vote | undefined> {
-    const bytes = await this.#file.read(0, 2 * SLOT_BYTES)
-    const votes = [readSlot(bytes.subarray(0, SLOT_BYTES)), readSlot(bytes.subarray(SLOT_BYTES))].filter(vote => vote !== undefined)
-    return votes.sort((a, b) => b.sequence - a.sequence)[0]
+  read(): Promise<Vote | undefined> {
+    return newestIn(this.#file)
   }
 
   /** Settles when the vote is on disk. */
@@ -87,6 +85,25 @@ export class VoteFile {
   #flush(): Promise<void> {
     return new Promise((resolve, reject) => this.#file.flush(error => (error === undefined ? resolve() : reject(error))))
   }
+}
+
+/**
+ * Whether the vote file belongs to a `meta` with this vote: it has the same one, or is one behind. The file is not changed or created.
+ * @param stored  undefined: `meta` has no vote
+ */
+export async function fitsVoteFile(disk: Disk, directory: string, stored: Uint8Array | undefined): Promise<boolean> {
+  const file = await disk.open(`${directory}/vote`, 'read').catch(error => {
+    if (!(error instanceof EnvError) || error.code !== 'ENOENT') throw error
+  })
+  const inFile = file === undefined ? undefined : await newestIn(file).finally(() => file.close())
+  const ahead = (stored === undefined ? 0 : decodeVote(stored).sequence) - (inFile?.sequence ?? 0)
+  return ahead === 0 || ahead === 1
+}
+
+async function newestIn(file: DiskFile): Promise<Vote | undefined> {
+  const bytes = await file.read(0, 2 * SLOT_BYTES)
+  const votes = [readSlot(bytes.subarray(0, SLOT_BYTES)), readSlot(bytes.subarray(SLOT_BYTES))].filter(vote => vote !== undefined)
+  return votes.sort((a, b) => b.sequence - a.sequence)[0]
 }
 
 export function encodeVote(vote: Vote): Buffer {

@@ -39,6 +39,7 @@ export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
     kv: memoryKv(clock, disk),
     logger,
     poisonsMemory: true,
+    isInMemory: true,
     get heapLimitBytes() {
       return heapLimitBytes()
     },

@@ -1,20 +1,27 @@
 // Keeps damaged bytes and folders of unknown logs in `<logs>/set-aside/<n>/<name>`. Only an operator deletes them.
+// When the folder has reached its limit, it counts as a full disk for copies: a damaged log then stays as it is, and waits.
 
 import type { Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
-import { flushFile } from '../home.ts'
+import { flushFile, isMissing } from '../home.ts'
 import type { Segment } from '../segments/segment.ts'
+
+export const SET_ASIDE = 'set-aside'
+export const SET_ASIDE_ADVICE = 'ottla set-aside list'
 
 const COPY_BYTES = 1024 * 1024
 
 export class SetAside {
   readonly #disk: Disk
   readonly #root: string
+  readonly #maxBytes: number
   #next: number | undefined
 
-  constructor(disk: Disk, logsDirectory: string) {
+  /** @param maxBytes  no copy begins while the folder holds this much or more */
+  constructor(disk: Disk, logsDirectory: string, maxBytes = Number.POSITIVE_INFINITY) {
     this.#disk = disk
-    this.#root = `${logsDirectory}/set-aside`
+    this.#root = `${logsDirectory}/${SET_ASIDE}`
+    this.#maxBytes = maxBytes
   }
 
   /**
@@ -24,6 +31,11 @@ export class SetAside {
    * @returns the new folder
    */
   async copyEnd(name: string, segments: readonly Segment[], position: number): Promise<string> {
+    const heldBytes = await sizeOfFolder(this.#disk, this.#root)
+    if (heldBytes >= this.#maxBytes) {
+      const advice = 'Look at it with `ottla set-aside list`, and free it with `ottla set-aside empty`'
+      throw new EnvError('EDQUOT', `${this.#root} holds ${heldBytes} bytes, and log.set.aside.max.bytes is ${this.#maxBytes}. ${advice}`)
+    }
     const parent = await this.#number()
     const folder = `${parent}/${name}`
     const fromOf = (segment: Segment) => (segment === segments[0] ? position : 0)
@@ -42,6 +54,14 @@ export class SetAside {
       }
       await this.finish(folder)
     })
+    return folder
+  }
+
+  /** Makes a new folder for `moveFile`. @param name  of the log's folder */
+  async makeFolder(name: string): Promise<string> {
+    const folder = `${await this.#number()}/${name}`
+    await this.#disk.makeDirectory(folder)
+    await this.finish(folder)
     return folder
   }
 
@@ -109,6 +129,29 @@ export class SetAside {
     }
     return `${this.#root}/${this.#next++}`
   }
+}
+
+/** Renames a damaged database of the data directory, durably. @returns its new name, such as `index.damaged-1` */
+export async function setAsideDatabase(disk: Disk, directory: string, name: 'index' | 'meta'): Promise<string> {
+  const names = new Set((await disk.list(directory)).map(entry => entry.name))
+  let number = 1
+  while (names.has(`${name}.damaged-${number}`)) number++
+  await disk.rename(`${directory}/${name}`, `${directory}/${name}.damaged-${number}`)
+  await disk.syncDirectory(directory)
+  return `${name}.damaged-${number}`
+}
+
+/** Bytes of all files below the folder. Files that somebody deletes meanwhile do not count. */
+export async function sizeOfFolder(disk: Disk, path: string): Promise<number> {
+  let sizeBytes = 0
+  for (const { name, kind } of await listIfThere(disk, path)) {
+    const below = `${path}/${name}`
+    sizeBytes += await (kind === 'directory' ? sizeOfFolder(disk, below) : disk.size(below)).catch(error => {
+      if (!isMissing(error)) throw error
+      return 0
+    })
+  }
+  return sizeBytes
 }
 
 function parentOf(path: string): string {

@@ -6,6 +6,7 @@ import { type DirectoryEntry, type Disk, type Env, EnvError, type Kv, type KvOpe
 import { assert } from '../../util/assert.ts'
 import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
 import { isUuid, type Uuid, uuidFromBytes } from '../../util/uuid.ts'
+import { COPY_FILE } from './meta/copy-file.ts'
 import { META_PROPERTIES } from './meta-properties.ts'
 
 /** A node that votes in the metadata log. The same node id with another directory is another voter (docs/ARCHITECTURE.md, rule 4). */
@@ -41,7 +42,7 @@ const FORMAT_VERSION = 2
 const ALONE_FORMAT = 1
 
 const IDENTITY_KEY = Buffer.from('node/identity')
-const CLEAN_KEY = Buffer.from('node/clean')
+export const CLEAN_KEY: Buffer = Buffer.from('node/clean')
 const VOTERS_KEY = Buffer.from('node/voters')
 const IDENTITY = 1
 const CLEAN = 2
@@ -55,10 +56,11 @@ const OURS: Readonly<Record<string, DirectoryEntry['kind']>> = {
   logs: 'directory',
   tls: 'directory',
   vote: 'file',
+  [COPY_FILE]: 'file',
   reserve: 'file',
 }
 /** Names that may stand beside them: the folder of a mount point, hidden files. */
-const NEUTRAL = /^(lost\+found|index\.damaged-\d+|\..*)$/
+const NEUTRAL = /^(lost\+found|(index|meta)\.damaged-\d+|\..*)$/
 
 /**
  * Call it before anything is created in the directory.
@@ -201,6 +203,24 @@ export function markClean(meta: Kv, brokerEpoch: number): Promise<void> {
   return meta.batch([{ type: 'put', key: CLEAN_KEY, value: pack(CLEAN, VERSION, [brokerEpoch]) }], { sync: true })
 }
 
+/**
+ * The mark with the number of the last write to `meta` (meta/copied-meta.ts).
+ * @param brokerEpoch  -1: there was no clean shutdown
+ */
+export function encodeCleanMark(brokerEpoch: number, number: number): Buffer {
+  return pack(CLEAN, VERSION, [brokerEpoch, number])
+}
+
+/** `brokerEpoch` is -1 without a clean shutdown. `number` is undefined if the mark is missing, or an older release wrote it. */
+export function decodeCleanMark(bytes: Uint8Array | undefined): { readonly brokerEpoch: number; readonly number: number | undefined } {
+  const mark = bytes === undefined ? undefined : unpack(bytes, 'clean shutdown mark')
+  const [brokerEpoch, number] = mark?.type === CLEAN && mark.version === VERSION ? mark.fields : []
+  return {
+    brokerEpoch: Number.isSafeInteger(brokerEpoch) ? (brokerEpoch as number) : -1,
+    number: typeof number === 'number' ? number : undefined,
+  }
+}
+
 async function format(env: Env, o: IdentityOptions): Promise<Identity> {
   await refuseLostIdentity(env.disk, o.directory)
   const { nodeId } = o
@@ -250,7 +270,7 @@ function inOrder(voters: readonly Voter[]): readonly Voter[] {
 }
 
 /** The vote and the logs are written after the identity. If they exist and the identity does not, `meta` has lost data. */
-async function refuseLostIdentity(disk: Disk, directory: string): Promise<void> {
+export async function refuseLostIdentity(disk: Disk, directory: string, firstAdvice = ''): Promise<void> {
   for (const path of [directory, `${directory}/logs`]) {
     let names: string[] = []
     try {
@@ -263,6 +283,7 @@ async function refuseLostIdentity(disk: Disk, directory: string): Promise<void> 
     throw new EnvError(
       'ECORRUPT',
       `${directory} holds data (${path}/${left[0]}) but not the identity of its node: its database 'meta' is missing or was damaged. ` +
+        firstAdvice +
         'A node alone: restore the directory from a copy. One of a cluster: name an empty one and let the node vote anew (ottla quorum remove, then add). ' +
         'What only this node held is lost then.',
     )
@@ -286,8 +307,6 @@ function readIdentity(bytes: Buffer, directory: string): { clusterId: Uuid | '';
 /** Deletes the mark. @returns the broker epoch of the clean shutdown, or -1 */
 async function takeCleanMark(meta: Kv): Promise<number> {
   const bytes = await meta.get(CLEAN_KEY)
-  if (bytes === undefined) return -1
-  await meta.batch([{ type: 'delete', key: CLEAN_KEY }], { sync: true })
-  const { type, version, fields } = unpack(bytes, 'clean shutdown mark')
-  return type === CLEAN && version === VERSION && Number.isSafeInteger(fields[0]) ? (fields[0] as number) : -1
+  if (bytes !== undefined) await meta.batch([{ type: 'delete', key: CLEAN_KEY }], { sync: true })
+  return decodeCleanMark(bytes).brokerEpoch
 }
