@@ -99,6 +99,7 @@ export const KEYS = {
   'controller.listener.names': list('broker', [], 'The names in listeners that are not for clients. In a cluster of several nodes, the first of them is the internal listener, unless internal.port is set.'),
   'log.dir': text('broker', null, 'The data directory, if log.dirs is not set.'),
   'log.dirs': list('broker', null, 'The data directory. A node has only one.', { check: (dirs: readonly string[]) => (dirs.length > 1 ? 'A node has one data directory' : undefined) }),
+  'log.set.aside.max.bytes': long('broker', 10 * 1024 * MIB, 'While logs/set-aside holds this many bytes, nothing more is copied there: a damaged log stays as it is and serves nothing, until the folder is emptied (ottla set-aside empty). The broker never deletes from it.', { min: 1 }),
   'log.dir.free.bytes.min': long('broker', 32 * MIB, 'Produce requests are refused while the disk has fewer free bytes than this. The rest is reserved for metadata, deletions and the index. 0: no limit.', { min: 0, ...everywhere }),
   'max.connections': int('broker', 2_147_483_647, 'The most client connections open at once; further ones are closed on arrival. The limit is never above half of the files that the process may open. listener.name.NAME.max.connections is the limit of one listener.', { min: 0, ...everywhere }),
   'max.connections.per.ip': int('broker', 2_147_483_647, 'The most client connections open at once from one address; further ones are closed on arrival.', { min: 0, ...everywhere }),

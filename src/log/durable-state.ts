@@ -1,6 +1,6 @@
 // The part of the `meta` database that belongs to each log. It cannot be rebuilt from the segments: the log start offset, the leader epochs
 // with their start offsets, the edition of the files, the offset up to which they were flushed when it began, the offset up to which
-// compaction compared keys, and four marks. Each write is synced before anything that depends on it. `meta` also has the last high
+// compaction compared keys, and five marks. Each write is synced before anything that depends on it. `meta` also has the last high
 // watermark that this replica knew: a leader that asks it to cut the log below that lacks acknowledged records.
 //
 // Keys: "log/" · topic id (16) · partition u32 · kind (1) · for an epoch its number u32. Values: float64; two of them for the high
@@ -13,11 +13,12 @@ import type { Edition } from './segments/edition.ts'
 
 /**
  * created: a segment of this log has existed, so a missing folder is damage and not a new log.
- * loose: unflushed records may have been acknowledged since the last full flush.
+ * loose: acknowledged records may be missing after a crash: unflushed ones were acknowledged, or recovery found a doubtful end.
  * damaged: bytes of this log were lost or set aside, and nobody has accepted the rest yet.
  * gaps: this log may hold gaps between offsets (compaction), so a gap is not damage.
+ * startLost: the first segments of this log were lost, and nobody has accepted the rest yet.
  */
-export type Mark = 'created' | 'loose' | 'damaged' | 'gaps'
+export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost'
 
 const KIND = {
   epoch: 0x65,
@@ -29,6 +30,7 @@ const KIND = {
   loose: 0x6c,
   damaged: 0x64,
   gaps: 0x67,
+  startLost: 0x73,
   highWatermark: 0x68,
 } as const
 
@@ -51,7 +53,7 @@ export interface DurableLogState {
 /** Values that are written together with a new edition. undefined: the old value stays. */
 export type EditionFacts = { readonly [Fact in 'comparedTo' | 'flushedTo']?: number | undefined }
 
-const MARKS = ['created', 'loose', 'damaged', 'gaps'] as const
+const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost'] as const
 const PREFIX = Buffer.from('log/')
 const ID_BYTES = 20
 const EMPTY = Buffer.alloc(0)
@@ -122,6 +124,11 @@ export class DurableState {
   setMark(mark: Mark, on: boolean): Promise<void> {
     const key = this.#key(KIND[mark])
     return this.#write([on ? { type: 'put', key, value: Buffer.alloc(0) } : { type: 'delete', key }])
+  }
+
+  /** The rest of a damaged log counts as the whole log. */
+  clearDamage(): Promise<void> {
+    return this.#write([KIND.damaged, KIND.startLost].map(kind => ({ type: 'delete', key: this.#key(kind) })))
   }
 
   /** The log has its first segment file. */

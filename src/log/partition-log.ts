@@ -24,7 +24,7 @@ import { encodeProducers } from './producers/producer-snapshot.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import { type LoadedLog, type RecoveredLog, type RecoveryOptions, recoverLog, type Verdict } from './recovery/recovery.ts'
 import { epochsStored, noteEpoch } from './recovery/stored-epochs.ts'
-import { cutLog, emptyLog, keepTail } from './recovery/truncation.ts'
+import { cutLog, emptyLog, keepTail, setAsideLog } from './recovery/truncation.ts'
 import type { LogSlice, ReadBounds } from './recovery/walk.ts'
 import type { RetainedSegment } from './retention.ts'
 import { deleteBelowStart, deleteExpired, moveStart } from './retention.ts'
@@ -272,9 +272,16 @@ export class PartitionLog {
     return aloneAtRest(this.#log, () => emptyLog(this.#log, offset))
   }
 
-  /** The rest of a damaged log counts as the whole log from now on: the operator elected it, or a leader fills it up. */
-  acceptDamage(): Promise<void> {
-    return this.#log.home.durable.setMark('damaged', false)
+  /**
+   * The rest of a damaged log counts as the whole log from now on: the operator elected it, or a leader fills it up.
+   * A leader fills up only the end. So a follower that has lost its first records sets the others aside, and fetches all of them again:
+   * when it leads later, every other replica would delete the records before its start.
+   */
+  async acceptDamage(o: { readonly follows?: boolean } = {}): Promise<void> {
+    const log = this.#log
+    if (log.hasLostStart && o.follows === true) await aloneAtRest(log, () => setAsideLog(log))
+    log.hasLostStart = false
+    await log.home.durable.clearDamage()
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ close
@@ -361,6 +368,7 @@ function openState(
     epochWrites: { count: 0, waiting: [] },
     isNamed: state.marks.has('created'),
     hasGaps: state.marks.has('gaps'),
+    hasLostStart: state.marks.has('startLost'),
     gapBarrier: Number.POSITIVE_INFINITY,
     loose: { isWanted: config.flushMessages !== 1, isMarked: isLoose, isDurable: isLoose, acknowledgedTo: 0 },
   }

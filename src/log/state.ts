@@ -55,6 +55,8 @@ export interface LogState {
   /** No offset from here on is acknowledged: the mark of a gap there is not durable yet. Infinity when no such mark is being written. */
   gapBarrier: number
   readonly loose: LooseMark
+  /** The mark `startLost` in `meta`: the log start is later than it should be. */
+  hasLostStart: boolean
 }
 
 /** Tells the owner of the log. Never called from within a call to the log. */

@@ -457,7 +457,8 @@ export class Replicas {
     } catch (error) {
       if (!isFullDisk(error)) throw error
       const isSound = error instanceof NoRoomToOpenError && !error.isDamaged
-      this.#env.logger.log('warn', isSound ? 'found no room to open a log' : 'found no room to set aside damage', { topic, partition })
+      const event = isSound ? 'found no room to open a log' : 'found no room to set aside damage'
+      this.#env.logger.log('warn', event, { topic, partition, cause: error.message })
       this.#options.room.metFullDisk()
       return { type: 'openingRefused', isSound, loose: isSound && error.loose }
     } finally {
@@ -473,7 +474,8 @@ export class Replicas {
     // A full disk may refuse followed records that are not written yet. Followers that hold them would take them for the new leader's.
     if (state.leader === this.#options.nodeId && log.writtenOffset < log.logEndOffset) await log.flush().catch(() => {})
     if (acceptsDamage) {
-      await log.acceptDamage()
+      await log.acceptDamage({ follows: state.leader !== this.#options.nodeId })
+      slot.replica!.truncated()
       this.#env.logger.log('warn', 'accepted what is left of a corrupt log', { topic, partition, logEndOffset: log.logEndOffset })
     }
     return { type: 'prepared' }

@@ -51,6 +51,7 @@ const NOT_KAFKAS = new Set([
   'internal.segment.bytes',
   'internal.snapshot.entries',
   'log.dir.free.bytes.min',
+  'log.set.aside.max.bytes',
   'internal.host',
   'internal.port',
   'cluster.id',

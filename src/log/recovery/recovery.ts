@@ -1,8 +1,8 @@
 // Opens a log: checks its files and gives a verdict (docs/ARCHITECTURE.md, rule 3).
 // - new: the log has never had records.
 // - clean: nothing is damaged. After an orderly close the checkpoint is trusted, else everything after it is read and checked.
-// - torn: the first damage lies at or after the checkpoint, among bytes that may have been unflushed. It is cut off with everything after
-//   it. Valid batches may lie after the damage, because unflushed pages reach the disk in any order.
+// - torn: the first damage lies at or after the checkpoint, among bytes that may have been unflushed. The log ends before it. The rest is
+//   deleted only if it is an unfinished end (lost-end.ts). Else it is set aside, and the mark `loose` lets other replicas lead first.
 // - corrupt: any other damage. The bytes from there on are set aside, and a mark in `meta` stays until somebody accepts the rest. Until
 //   then the caller does not serve the log.
 // The catalog is a cache and may be older than the files, so only its entries for their present edition are used (../segments/edition.ts).
@@ -14,7 +14,7 @@ import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { UNFLUSHED_WINDOW_BYTES } from '../append/writer.ts'
 import { finishSwaps } from '../compaction/swap.ts'
 import type { LogConfig } from '../config.ts'
-import type { DurableLogState } from '../durable-state.ts'
+import type { DurableLogState, Mark } from '../durable-state.ts'
 import { type EpochEntry, LeaderEpochs } from '../epochs.ts'
 import { flushFile, isMissing, isOfOtherKind, type LogHome } from '../home.ts'
 import { readProducerBatch } from '../producers/producer-batch.ts'
@@ -24,7 +24,9 @@ import { type CatalogContents, type Checkpoint, type ClosedSegment, type Knowled
 import { UNKNOWN, UNNAMED } from '../segments/edition.ts'
 import { baseOffsetOf, type Segment } from '../segments/segment.ts'
 import { abortedFrom, UNKNOWN_COUNT } from '../transactions/aborted-index.ts'
+import { holdsBatch } from './lost-end.ts'
 import { rebuildProducers } from './replay.ts'
+import { SET_ASIDE_ADVICE } from './set-aside.ts'
 import { DamagedLogError, headerFault, walkFile } from './walk.ts'
 
 export type Verdict = 'new' | 'clean' | 'torn' | 'corrupt'
@@ -51,6 +53,8 @@ export interface RecoveredLog {
 
 /** Number of files whose sizes are asked for at the same time. */
 const LOOKED_AT_ONCE = 16
+/** A leader epoch that is further ahead of the metadata than this is a flipped bit, and no sign of lost metadata. */
+const MAX_LOST_EPOCHS = 2 ** 16
 
 interface Damage {
   readonly segment: Segment
@@ -108,7 +112,7 @@ class Recovery {
   #producers: ProducerState | undefined
   #scanning = false
   #damage: Damage | undefined
-  /** Why records are missing of which no bytes are left to set aside. */
+  /** Why the log is corrupt wherever its damage lies: records are missing without a trace, or the metadata are older than the log. */
   #lost: string | undefined
 
   constructor(home: LogHome, config: LogConfig, o: LoadedLog & RecoveryOptions) {
@@ -217,6 +221,7 @@ class Recovery {
     if (expected > this.#state.logStartOffset) {
       this.#lost = `the first segment starts at offset ${expected}, the log at ${this.#state.logStartOffset}`
       this.#state.logStartOffset = expected
+      this.#state.marks.add('startLost')
     }
     for (const [i, base] of bases.entries()) {
       const segment = this.#home.segment(base)
@@ -334,7 +339,10 @@ class Recovery {
     const nextEpoch = next + BATCH_HEADER_BYTES <= b.length && headerFault(b, next) === undefined ? batch.leaderEpoch(b, next) : epoch
     const goesBack = nextEpoch >= known && nextEpoch < epoch
     if (epoch >= this.#epochs.latestEpoch && epoch <= this.#maxLeaderEpoch && !goesBack) return undefined
-    return `the batch at offset ${batch.baseOffset(b, p)} is of leader epoch ${epoch}, not ${known}`
+    const fault = `the batch at offset ${batch.baseOffset(b, p)} is of leader epoch ${epoch}`
+    if (!goesBack && epoch > this.#maxLeaderEpoch && epoch <= this.#maxLeaderEpoch + MAX_LOST_EPOCHS)
+      this.#lost ??= `${fault} and intact, but the metadata end at epoch ${this.#maxLeaderEpoch}: they have lost changes, or are an old copy`
+    return `${fault}, not ${known}`
   }
 
   /** Epochs below the log start are not kept. */
@@ -364,25 +372,53 @@ class Recovery {
     if (damage !== undefined) verdict = this.#isTorn(damage, bytesBehind) ? 'torn' : 'corrupt'
     else if (nothingThere) verdict = 'new'
     if (this.#lost !== undefined) verdict = 'corrupt'
-    const level = verdict === 'torn' ? 'info' : 'error'
-    const event = verdict === 'torn' ? 'cut a torn log' : 'found a corrupt log'
     const { segment, position, reason } = damage ?? {}
     const fields = { ...this.#home.name, segment: segment?.baseOffset, position, reason: this.#lost ?? reason, bytes: bytesBehind }
-    if (verdict === 'torn' || verdict === 'corrupt') this.#home.logger.log(level, event, fields)
-    if (verdict === 'corrupt') await this.#distrust()
+    const isDoubtful = verdict !== 'corrupt' && (await this.#mayLackAcknowledged())
+    if (verdict === 'corrupt') {
+      this.#home.logger.log('error', 'found a corrupt log', fields)
+      await this.#distrust()
+    } else if (isDoubtful) {
+      const offsets = { logEndOffset: this.#endOffset, highWatermark: this.#highWatermark }
+      this.#home.logger.log('warn', 'found a log that may have lost acknowledged records at its end', { ...fields, ...offsets })
+      await this.#mark('loose')
+    } else if (verdict === 'torn') this.#home.logger.log('info', 'cut a torn log', fields)
     if (damage !== undefined) {
       if (verdict === 'torn') await this.#home.beginHistory(damage.offset, { flushedTo: this.#flushedTo })
       this.#foundNew = true
-      await this.#cut(damage, verdict)
+      await this.#cut(damage, { keepsRest: verdict === 'corrupt' || isDoubtful })
     }
     return this.#finish(this.#state.marks.has('damaged') ? 'corrupt' : verdict)
   }
 
-  /** The mark is set in memory first: if a full disk makes the opening fail, the caller must still know that the log is damaged. */
+  /** Marks are set in memory first: if a full disk makes the opening fail, the caller must still know them. */
   async #distrust(): Promise<void> {
     this.#state.marks.add('damaged')
     this.#checkpoint = undefined
+    if (this.#state.marks.has('startLost')) await this.#mark('startLost')
     await this.#home.distrust(this.#state.logStartOffset)
+  }
+
+  #mark(mark: Mark): Promise<void> {
+    this.#state.marks.add(mark)
+    return this.#home.durable.setMark(mark, true)
+  }
+
+  /** End offset of the undamaged part of the log. */
+  get #endOffset(): number {
+    return Math.max(this.#state.logStartOffset, this.#damage?.offset ?? this.#segments.at(-1)?.endOffset ?? 0)
+  }
+
+  /** The log ends below its last high watermark, or whole batches may lie in or behind the damage. */
+  async #mayLackAcknowledged(): Promise<boolean> {
+    if (this.#endOffset < this.#highWatermark) return true
+    const damage = this.#damage
+    if (damage === undefined) return false
+    for (const segment of this.#segments.slice(this.#segments.indexOf(damage.segment))) {
+      const from = segment === damage.segment ? damage : { position: 0, offset: segment.baseOffset }
+      if (await segment.use(file => holdsBatch(file, from))) return true
+    }
+    return false
   }
 
   /** The last high watermark that this replica knew, if the log still has the record before it; else 0. */
@@ -411,10 +447,10 @@ class Recovery {
     return bytes
   }
 
-  /** Cuts the log before the damage. Corrupt bytes are copied to `set-aside` first. */
-  async #cut({ segment, position }: Damage, verdict: Verdict): Promise<void> {
+  /** Cuts the log before the damage. @param o.keepsRest  the bytes from there on go to `set-aside` first */
+  async #cut({ segment, position, offset }: Damage, o: { readonly keepsRest: boolean }): Promise<void> {
     const home = this.#home
-    const folder = verdict === 'corrupt' ? await home.setAside.copyEnd(home.folderName, [segment], position) : undefined
+    const folder = o.keepsRest ? await home.setAside.copyEnd(home.folderName, [segment], position) : undefined
     const behind = this.#segments.splice(this.#segments.indexOf(segment) + 1)
     await segment.use(async file => {
       await file.truncate(position)
@@ -426,7 +462,9 @@ class Recovery {
       if (folder !== undefined) await home.setAside.moveFile(gone.path, folder)
       else await home.disk.remove(gone.path)
     }
-    if (folder !== undefined) await home.setAside.finish(folder)
+    if (folder === undefined) return
+    await home.setAside.finish(folder)
+    home.logger.log('warn', 'set aside the end of a log', { ...home.name, fromOffset: offset, to: folder, advice: SET_ASIDE_ADVICE })
   }
 
   // ----------------------------------------------------------------------------------------------------------------------------- finish

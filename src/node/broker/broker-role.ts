@@ -150,7 +150,8 @@ async function openStorage(env: Env, { config, directory, meta, lifetime, member
     lifetime.failure === undefined && registration.brokerEpoch !== -1 ? markClean(meta, registration.brokerEpoch) : undefined,
   )
   const whenFull = diskRoom.indexRefused
-  const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, maxFiles: env.net.maxFiles, fail })
+  const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
+  const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, ...limits, fail })
   lifetime.owns('log store', () => store.close())
   return { registration, store }
 }

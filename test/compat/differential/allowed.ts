@@ -171,6 +171,11 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     step: /^describe configs: a broker v/,
+    path: /^keys\.log\.set\.aside\.max\.bytes$/,
+    reason: 'log.set.aside.max.bytes exists only in Ottla: the limit of the folder with damaged records.',
+  },
+  {
+    step: /^describe configs: a broker v/,
     path: /^keys\.users(\.file)?$/,
     reason: 'users and users.file exist only in Ottla: users who can log in.',
   },

@@ -58,6 +58,9 @@ describe('a torn tail', () => {
     ['only zeros', 0, bytes => bytes.fill(0)],
   ]
 
+  /** These may have been acknowledged before they were damaged. */
+  const DOUBTFUL = /repeated|flipped|followed by/
+
   test.each(tails)('%s: the log is truncated at the exact byte and has %i batches left', async (name, kept, change) => {
     const lab = new Lab(1)
     await lab.run(async () => {
@@ -70,12 +73,14 @@ describe('a torn tail', () => {
       const batchBytes = whole.length / 3
       await loseIndex(lab)
       await lab.damage(FIRST, bytes => change(bytes, 2 * batchBytes))
+      const rest = (await lab.bytesOf(FIRST)).subarray(kept * batchBytes)
       await lab.open()
       expect(lab.verdict).toBe(name === 'no change' ? 'clean' : 'torn')
       expect(lab.log.logEndOffset).toBe(kept)
       expect(values(await lab.readAll())).toEqual(['aaa', 'bbb', 'ccc'].slice(0, kept))
       if (kept > 0) expect(await lab.bytesOf(FIRST)).toEqual(whole.subarray(0, kept * batchBytes))
-      expect(await lab.setAside()).toEqual([])
+      expect(await Promise.all((await lab.setAside()).map(path => lab.bytesOf(path)))).toEqual(DOUBTFUL.test(name) ? [rest] : [])
+      expect(lab.loose).toBe(DOUBTFUL.test(name))
       expect(lab.append(['ddd'])).toMatchObject({ ok: true, baseOffset: kept })
       await lab.acked()
       await lab.crash({ power: true })
@@ -83,7 +88,7 @@ describe('a torn tail', () => {
     })
   })
 
-  test('is removed together with the segments behind it', async () => {
+  test('is set aside together with the segments behind it', async () => {
     const lab = new Lab(2, { config: { segmentBytes: 400 } })
     await lab.run(async () => {
       await lab.open()
@@ -96,6 +101,7 @@ describe('a torn tail', () => {
       await lab.open()
       expect(lab.verdict).toBe('torn')
       expect(await lab.segmentFiles()).toEqual(names.slice(0, lab.log.segments.length))
+      expect((await lab.setAside()).map(path => path.split('/').at(-1))).toEqual(expect.arrayContaining(names.slice(2)))
       expect(values(await lab.readAll())).toEqual(Array.from({ length: lab.log.logEndOffset }, (_, i) => `value ${i}`))
     })
   })
