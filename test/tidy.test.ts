@@ -233,6 +233,11 @@ describe('state of the process', () => {
     expect([...allowed].filter(state => !found.includes(state))).toEqual([])
   })
 
+  test('only open-meta.ts opens a `meta` that has been used: a write that its copy lacks would be undone', () => {
+    const openers = sources.filter(path => /kv\.open\(`\$\{[\w.]+\}\/meta`/.test(text.get(path)!))
+    expect(openers).toEqual(['src/node/directory/meta/open-meta.ts', 'src/node/prepare.ts'])
+  })
+
   test('only environments read the total of decompressed bytes', () => {
     const readers = sources.filter(path => /\bunpackedBytes\b[^;]*from '[./]*util\/native\/memory/.test(text.get(path)!))
     expect(readers.filter(path => !path.startsWith('src/env/'))).toEqual([])

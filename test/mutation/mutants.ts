@@ -200,7 +200,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'the mark of a clean shutdown is not removed at the start',
     file: 'src/node/directory/identity.ts',
-    text: "  await meta.batch([{ type: 'delete', key: CLEAN_KEY }], { sync: true })\n",
+    text: "  if (bytes !== undefined) await meta.batch([{ type: 'delete', key: CLEAN_KEY }], { sync: true })\n",
     replacement: '',
     caughtBy: 'test/node/directory/identity.test.ts',
   },
