@@ -12,7 +12,7 @@ const SHARED_KEY_CURVES = 'X25519:P-256'
 const KEY_NAME = 'ottla'
 
 const LONGER_KEY = 'Make a new one with an RSA key of at least 2048 bits, or a key on the curve P-256'
-/** OpenSSL refuses these, though Java may still take them. */
+/** OpenSSL refuses these, though Java may still take them. Its limits differ between the releases of Node. */
 const UNUSABLE: Readonly<Record<string, string>> = {
   ERR_SSL_CA_MD_TOO_WEAK:
     'the certificate, or one in its chain, is signed with SHA-1 or MD5, which can be forged. Have it signed again with SHA-256 (openssl x509 -req -sha256, keytool -sigalg SHA256withRSA)',
@@ -109,6 +109,8 @@ const REASONS: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'the authority of its certificate is not among the trusted ones',
   UNABLE_TO_GET_ISSUER_CERT: 'the authority of its certificate is not among the trusted ones',
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'the authority of its certificate is not among the trusted ones',
+  // Node has no name for OpenSSL's checks of strength.
+  UNSPECIFIED: 'its certificate is not accepted, probably because it is signed with SHA-1 or its key is too short',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet',
 }
@@ -123,5 +125,5 @@ export function reasonOf(error: unknown): string {
 /** True if the other end's certificate is the reason. */
 export function isDistrust(error: unknown): boolean {
   const code = String((error as { code?: unknown } | null)?.code)
-  return code === 'ERR_TLS_CERT_ALTNAME_INVALID' || /^(CERT_|UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|INVALID_|HOSTNAME_)/.test(code)
+  return code === 'ERR_TLS_CERT_ALTNAME_INVALID' || /^(CERT_|UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|INVALID_|HOSTNAME_|UNSPECIFIED$)/.test(code)
 }
