@@ -24,6 +24,8 @@ interface Scene {
   /** The controller's answer to a registration. */
   register: () => Promise<{ readonly errorCode: number; readonly brokerEpoch: number }>
   registers: number
+  /** Number of records that the controller has agreed on, and that have not arrived here. */
+  unappliedCount: number
   /** Number of times that the broker noticed that its machine was suspended. */
   slept: number
   /** Commits these records and applies them here. */
@@ -49,7 +51,7 @@ async function scene(play: (scene: Scene) => Promise<void>): Promise<void> {
       heartbeat: async (request: HeartbeatRequest) => {
         it.heard.push(request)
         const usual = { errorCode: NONE, isFenced: false, isCaughtUp: true, mayShutDown: false, leaseMs: SESSION_MS }
-        return { response: { ...usual, ...(await it.answer(request)) }, offset }
+        return { response: { ...usual, ...(await it.answer(request)) }, offset: offset + it.unappliedCount }
       },
     } as unknown as ControllerOperations
     const registration = new Registration(env, {
@@ -68,6 +70,7 @@ async function scene(play: (scene: Scene) => Promise<void>): Promise<void> {
       heard: [],
       failures,
       registers: 0,
+      unappliedCount: 0,
       slept: 0,
       answer: async () => ({}),
       register: async () => {
@@ -116,6 +119,22 @@ describe('a lease', () => {
       expect(s.registration.leaseUntil).toBe(Number.NEGATIVE_INFINITY)
       await sleep(s.env.clock, 200)
       expect(s.registration.leaseUntil).toBe(sentAt + SESSION_MS)
+    })
+  })
+
+  test('that had ended begins again only when the changes since then are applied here', async () => {
+    await scene(async s => {
+      await s.registration.register(request)
+      await s.registration.serve()
+      s.answer = async () => ({ isFenced: true })
+      await sleep(s.env.clock, 2 * SESSION_MS)
+      s.unappliedCount = 1
+      s.answer = async () => ({})
+      await sleep(s.env.clock, 500)
+      expect(s.registration.leaseUntil).toBeLessThan(s.env.clock.now())
+      s.agree({ type: 'clusterFormed', clusterId: 'c' })
+      await sleep(s.env.clock, 1)
+      expect(s.registration.leaseUntil).toBeGreaterThan(s.env.clock.now())
     })
   })
 

@@ -158,6 +158,12 @@ export class CoordinatorRuntime<S extends Shard> {
     return partition.isLeaseLongOver ? o.refused(NOT_COORDINATOR) : o.read(partition.shard)
   }
 
+  /** Whether this broker has a shard for the partition, though another broker may be the coordinator by now. */
+  mayBeStale(index: PartitionIndex): boolean {
+    const partition = this.#leading(index)
+    return typeof partition !== 'number' && partition.isLeaseOver
+  }
+
   /** Reads when all records appended so far are durable. If that takes too long, the answer is `refused(REQUEST_TIMED_OUT)`. */
   async readStable<T>(index: PartitionIndex, o: Read<S, T> & { readonly timeoutMs: number }): Promise<T> {
     const partition = this.#leading(index)

@@ -93,6 +93,11 @@ export class LedPartition<S extends Shard> {
     return this.#state === 'loading' ? COORDINATOR_LOAD_IN_PROGRESS : NOT_COORDINATOR
   }
 
+  /** Another broker may be the coordinator, and know more than this shard. */
+  get isLeaseOver(): boolean {
+    return this.#lease.isOver
+  }
+
   /** Clients must look for their coordinator: the lease ended a while ago. */
   get isLeaseLongOver(): boolean {
     return this.#lease.isLongOver

@@ -188,8 +188,9 @@ export class Registration {
     const sentAt = readClock(this.#env.clock)
     this.#beatAt = sentAt
     let answer: HeartbeatAnswer | undefined
+    let decidedOffset = 0
     try {
-      const { response } = await controller.heartbeat({
+      const { response, offset } = await controller.heartbeat({
         brokerId,
         brokerEpoch: this.#brokerEpoch,
         metadataOffset: publisher.image.offset,
@@ -199,6 +200,7 @@ export class Registration {
       })
       // An error may come from a deposed controller that does not know this process. Only the metadata log says who is registered.
       if (response.errorCode === NONE) answer = response
+      decidedOffset = offset
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof EnvError)) fail(error as Error)
     }
@@ -207,17 +209,30 @@ export class Registration {
       this.#answeredAt = this.#env.clock.now()
       this.#heartbeatIntervalMs = Math.min(heartbeatIntervalMs, answer.leaseMs / 2)
     }
-    if (answer?.isFenced === false && !this.#hasSleptSince(sentAt)) {
-      const wasOver = this.#env.clock.now() > this.leaseUntil
-      this.#leaseUntil = Math.max(this.#leaseUntil, sentAt.now + answer.leaseMs)
-      this.#leasedAt = sentAt
-      this.#leaseRenewed({ wasOver })
-    }
+    if (answer?.isFenced === false && !this.#hasSleptSince(sentAt)) this.#renew(answer, { sentAt, decidedOffset })
     const waits = !this.#isServing || this.#wantsShutdown
     this.#timer?.cancel()
     const intervalMs = waits ? Math.min(IMPATIENT_INTERVAL_MS, this.#heartbeatIntervalMs) : this.#heartbeatIntervalMs
     this.#timer = this.#env.clock.setTimer(intervalMs, () => void this.#beat())
     return answer
+  }
+
+  /** @param o.decidedOffset  the end of the metadata log when the controller answered */
+  #renew(answer: HeartbeatAnswer, o: { readonly sentAt: ClockReading; readonly decidedOffset: number }): void {
+    const { publisher } = this.#o
+    const { sentAt, decidedOffset } = o
+    const wasOver = this.#env.clock.now() > this.leaseUntil
+    // Without a lease this broker may have been fenced and unfenced again. It must first learn which partitions it has lost.
+    if (wasOver && publisher.image.offset < decidedOffset) {
+      const renew = () => {
+        if (!this.#closed && this.#env.clock.now() < sentAt.now + answer.leaseMs && !this.#hasSleptSince(sentAt)) this.#renew(answer, o)
+      }
+      publisher.whenApplied(decidedOffset).then(renew, () => {}) // It rejects when the node closes.
+      return
+    }
+    this.#leaseUntil = Math.max(this.#leaseUntil, sentAt.now + answer.leaseMs)
+    this.#leasedAt = sentAt
+    this.#leaseRenewed({ wasOver })
   }
 }
 
