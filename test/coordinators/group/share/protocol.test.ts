@@ -1,5 +1,6 @@
 // Share groups, over the requests of clients to a real node.
 import { expect, test } from 'vitest'
+import { sleep } from '../../../../src/env/env.ts'
 import { OffsetCommit } from '../../../../src/protocol/api/08-offset-commit.ts'
 import { JoinGroup } from '../../../../src/protocol/api/11-join-group.ts'
 import { ListGroups } from '../../../../src/protocol/api/16-list-groups.ts'
@@ -139,4 +140,14 @@ test('a broker forgets partitions that no member reads', () =>
     b.client.close()
     await pause(scene, 1000)
     expect(known()).toBeUndefined()
+  }))
+
+test('an acknowledgement that waited in the socket of a paused broker counts, though the lock has ended meanwhile', () =>
+  sharing(['1'], async ({ scene, member }) => {
+    const a = await member('a')
+    await a.beat(0)
+    expect(await a.fetch()).toBe('0-0×1')
+    scene.world.host('broker').pausedUntil = scene.world.now + 40_000
+    await sleep(scene.world.env('client').clock, 35_000)
+    expect(await a.acknowledge(0, 0, ACCEPT)).toBe('NONE')
   }))
