@@ -1,17 +1,19 @@
 // Processes the records of one job: decodes them, calls the program's function, retries it, and puts aside records that fail for good.
+import type { Logger } from '../../env/env.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import { shown } from '../../util/quote.ts'
 import { backoffMs } from '../cluster/retry.ts'
 import type { ConsumedRecord } from '../consumer/fetched-records.ts'
 import type { Observation } from '../observing/events.ts'
 import type { Producer } from '../producer/producer.ts'
-import type { ProducerRecord } from '../producer/record-input.ts'
 import { DecodeError } from '../topic/topic.ts'
+import { putAside, SHORT_TEXT } from './dead-letters.ts'
 import type { RunOptions } from './run.ts'
 
 export interface Processing<R> {
   readonly options: RunOptions<R>
   readonly random: { fraction(): number }
+  readonly logger: Logger
   readonly observation: Observation
   /** Undefined without a group. */
   readonly groupId: string | undefined
@@ -93,28 +95,12 @@ async function giveUp<R>(processing: Processing<R>, record: ConsumedRecord, thro
   await onError?.(error, record)
   if (deadLetterTopic === undefined) return
   try {
-    await processing.producer().send(deadLetter(deadLetterTopic, { record, error, groupId: processing.groupId }))
+    const { groupId, logger } = processing
+    await putAside(processing.producer(), { deadLetterTopic, record, error, groupId }, logger)
   } catch (refused) {
     if (!(refused instanceof KafkaError)) throw refused
     const { topic, partition, offset } = record
-    const message = `${topic}-${partition} at offset ${offset} failed (${error.message}) and was not put aside: ${refused.message}`
+    const message = `${topic}-${partition} at offset ${offset} failed (${String(error.message).slice(0, SHORT_TEXT)}) and was not put aside: ${refused.message}`
     throw new KafkaError(refused.code, message, { cause: error }).about(refused)
   }
-}
-
-function deadLetter(
-  topic: string,
-  { record, error, groupId }: { readonly record: ConsumedRecord; readonly error: Error; readonly groupId: string | undefined },
-): ProducerRecord {
-  const origin = {
-    'dlq.topic': record.topic,
-    'dlq.partition': record.partition,
-    'dlq.offset': record.offset,
-    'dlq.timestamp': record.timestamp,
-    'dlq.group': groupId,
-    'dlq.error': error.name,
-    'dlq.message': error.message,
-  }
-  const added = Object.entries(origin).flatMap(([key, value]) => (value === undefined ? [] : [{ key, value: Buffer.from(String(value)) }]))
-  return { topic, key: record.key, value: record.value, headers: [...record.headers, ...added] }
 }

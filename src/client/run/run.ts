@@ -13,6 +13,7 @@ import type { ConsumedRecord } from '../consumer/fetched-records.ts'
 import { drive, movePartition, type Reading, wake } from '../consumer/reading.ts'
 import { keyOf, type TopicPartition } from '../group/assignment.ts'
 import type { Producer } from '../producer/producer.ts'
+import { abandonLetters } from './dead-letters.ts'
 import {
   addRecord,
   beginJob,
@@ -69,7 +70,8 @@ export interface RunSettings<R = ConsumedRecord> {
   readonly onError?: (error: Error, record: ConsumedRecord) => unknown
   /**
    * Topic for records that failed, in place of ending the run. They keep key, value and headers. Further headers name their origin and the
-   * error: `dlq.topic`, `dlq.partition`, `dlq.offset`, `dlq.timestamp`, `dlq.group`, `dlq.error` and `dlq.message`.
+   * error: `dlq.topic`, `dlq.partition`, `dlq.offset`, `dlq.timestamp`, `dlq.group`, `dlq.error` and `dlq.message`. A copy that is too large
+   * for the topic is cut, first the text of the error.
    */
   readonly deadLetterTopic?: string
   /** Ends the run when it is aborted. The consumer stays open. */
@@ -120,11 +122,12 @@ export class Run<R> {
     this.#ports = ports
     const { concurrency = 1, order = 'partition', maxRecords = DEFAULT_MAX_RECORDS } = options
     this.#lanes = openLanes({ concurrency, order, maxRecords: options.each === undefined ? maxRecords : 1 })
-    const { random } = reading.cluster.env
+    const { random, logger } = reading.cluster.env
     this.#ownCalls = new OwnCalls(random)
     this.#processing = {
       options,
       random,
+      logger,
       observation: reading.cluster.observation,
       groupId: ports.groupId,
       pause: (record, waitMs) => this.#pause(record, waitMs),
@@ -190,6 +193,11 @@ export class Run<R> {
     await this.#until(isIdle, deadline.leftMs)
     if (!isIdle())
       logger.log('warn', 'consumer gives up partitions whose records are still being processed', { waitedMs: timeoutMs, partitions: names })
+  }
+
+  /** The time for closing is over. Copies for the dead-letter topic are not waited for, and their records come again. */
+  abandon(): void {
+    abandonLetters(this.#producer)
   }
 
   /** The partitions are given up, or stay after all. */

@@ -20,7 +20,9 @@ export class ShareConsumer {
   readonly #options: ShareConsumerOptions
   readonly #onClose: () => void
   #topics: readonly string[] = []
-  #running: { readonly run: Pick<ShareRun<unknown>, 'isCaller' | 'subscribe' | 'end'>; readonly done: Promise<void> } | undefined
+  #running:
+    | { readonly run: Pick<ShareRun<unknown>, 'isCaller' | 'subscribe' | 'end' | 'abandon'>; readonly done: Promise<void> }
+    | undefined
   #closing: Promise<void> | undefined
 
   /** @internal made by `Kafka.shareConsumer` */
@@ -95,6 +97,7 @@ export class ShareConsumer {
         )
       }
     } finally {
+      this.#running?.run.abandon()
       this.#cluster.close()
       this.#onClose()
     }

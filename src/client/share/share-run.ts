@@ -10,6 +10,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { onAbort } from '../cluster/signal.ts'
 import { Turns } from '../consumer/turns.ts'
 import type { Producer } from '../producer/producer.ts'
+import { abandonLetters } from '../run/dead-letters.ts'
 import { OwnCalls } from '../run/own-calls.ts'
 import { type Processing, processRecords } from '../run/processing.ts'
 import type { RunOptions, RunSettings } from '../run/run.ts'
@@ -80,7 +81,7 @@ export class ShareRun<R> {
   #timer: Timer | undefined
 
   constructor(cluster: Cluster, options: ShareRunOptions<R>, ports: ShareRunPorts) {
-    const { random, clock } = cluster.env
+    const { random, clock, logger } = cluster.env
     this.#cluster = cluster
     this.#ports = ports
     this.#topics = ports.topics
@@ -91,6 +92,7 @@ export class ShareRun<R> {
       // The records are those that this class gives to `processRecords`.
       options: { ...options, ...this.#rejecting(options) } as RunOptions<R>,
       random,
+      logger,
       observation: cluster.observation,
       groupId: ports.groupId,
       pause: (_, waitMs) => this.#pause(waitMs),
@@ -139,6 +141,11 @@ export class ShareRun<R> {
     // A call under way may take long.
     for (const delivery of this.#waiting.splice(0)) delivery.session.settle(delivery, RELEASE)
     this.#wake()
+  }
+
+  /** The time for closing is over. Copies for the dead-letter topic are not waited for, and their records come again. */
+  abandon(): void {
+    abandonLetters(this.#producer)
   }
 
   /** After the end, errors only say that the client is closed. */

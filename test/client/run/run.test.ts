@@ -260,6 +260,38 @@ describe('a record that fails', () => {
     })
   })
 
+  const ALL = ['topic', 'partition', 'offset', 'timestamp', 'group', 'error', 'message', 'cut'].map(name => `dlq.${name}`)
+  const PLACE = ALL.slice(0, 3)
+  test.each([
+    { cut: 'the text of the error', value: 100, text: 2_000_000, kept: 100, headers: ['trace', ...ALL] },
+    { cut: 'a text that is just too long', value: 100, text: 3950, kept: 100, headers: ['trace', ...ALL] },
+    { cut: 'the whole text', value: 3500, text: 2000, kept: 3500, headers: ['trace', ...ALL.filter(name => name !== 'dlq.message')] },
+    { cut: 'most added headers', value: 3860, text: 10, kept: 3860, headers: ['trace', ...PLACE] },
+    { cut: 'all added headers', value: 3905, text: 10, kept: 3905, headers: ['trace'] },
+    { cut: 'a value that the topic never takes', value: 5000, text: 10, kept: 0, headers: ['trace', ...ALL] },
+    { cut: 'value and headers', value: 5000, trace: 5000, text: 10, kept: 0, headers: [...PLACE, 'dlq.cut'] },
+    { cut: 'even the key', value: 10, key: 5000, text: 10, kept: 0, headers: [...PLACE, 'dlq.cut'] },
+  ])(
+    'goes to a dead-letter topic that is too small for its copy, without $cut',
+    async ({ value, key = 1, trace = 1, text, kept, headers }) => {
+      await stage({ records: 0 }, async ({ kafka, consumer, committed }) => {
+        await kafka.admin().createTopics([{ name: 'failed', numPartitions: 1, configs: { 'max.message.bytes': 4000 } }])
+        await kafka.producer().send({ topic: 't', key: 'k'.repeat(key), value: 'x'.repeat(value), headers: { trace: 't'.repeat(trace) } })
+        const reader = consumer()
+        const each = () => {
+          void reader.close()
+          throw new TypeError('e'.repeat(text))
+        }
+        await reader.run({ each, deadLetterTopic: 'failed' })
+        const failed = kafka.consumer()
+        failed.assign([{ topic: 'failed', partition: 0, position: 'earliest' }])
+        const copies = await failed.poll({ maxWaitMs: 10_000 })
+        expect(copies.map(copy => [copy.value?.length, copy.headers.map(header => header.key)])).toEqual([[kept, headers]])
+        expect(await committed()).toEqual([1])
+      })
+    },
+  )
+
   test('is found within its batch, so that only it is skipped', async () => {
     await stage({}, async ({ consumer }) => {
       const reader = consumer()
