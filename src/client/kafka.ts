@@ -39,6 +39,7 @@ import {
 import { REMEMBERED_BATCHES } from './producer/accumulator.ts'
 import type { Partitioner } from './producer/partitioner.ts'
 import { Producer } from './producer/producer.ts'
+import { patienceOf } from './producer/transaction-session.ts'
 import type { SaslOptions } from './sasl.ts'
 import { ShareConsumer } from './share/share-consumer.ts'
 import { clientTls, type TlsOptions } from './tls.ts'
@@ -98,7 +99,10 @@ export interface ProducerSettings {
   readonly compression?: Compression
   /** Chooses the partition of each record that names none. Default: by the hash of the key, as in Kafka's Java client. */
   readonly partitioner?: Partitioner
-  /** Time limit from `send` to the acknowledgement, in milliseconds, retries included. Default: 2 min. */
+  /**
+   * Time limit from `send` to the acknowledgement, in milliseconds, with retries and the wait for the topic.
+   * Default: 2 min; in transactions no more than `transactionTimeoutMs`.
+   */
   readonly deliveryTimeoutMs?: number
   /** Time for which a record waits for an unknown topic or partition to appear, in milliseconds. Default: 10 s (Kafka: 60 s). */
   readonly metadataTimeoutMs?: number
@@ -261,6 +265,11 @@ export class Kafka {
     const maxInFlightRequests = settings.maxInFlightRequests ?? REMEMBERED_BATCHES
     const cluster = this.openCluster({ allowAutoTopicCreation: settings.allowAutoTopicCreation ?? true, leavesSilentBrokers: idempotent })
     const codec = CODEC_NAMES.indexOf(settings.compression ?? 'none') as Codec
+    const transactionTimeoutMs = settings.transactionTimeoutMs ?? 60_000
+    const transactions = transactionalId === undefined ? undefined : { transactionalId, transactionTimeoutMs }
+    // The brokers abort a transaction after its time, so its records need not wait for longer.
+    const deliveryTimeoutMs =
+      settings.deliveryTimeoutMs ?? Math.min(120_000, transactions ? patienceOf(transactions) : Number.POSITIVE_INFINITY)
     const options = {
       acks,
       idempotent,
@@ -269,16 +278,15 @@ export class Kafka {
       batchBytes: settings.batchBytes ?? (transactionalId === undefined && acks !== 0 ? 256 : 64) * KIB,
       lingerMs: settings.lingerMs ?? 0,
       maxRequestBytes: settings.maxRequestBytes ?? MIB,
-      deliveryTimeoutMs: settings.deliveryTimeoutMs ?? 120_000,
-      metadataTimeoutMs: settings.metadataTimeoutMs ?? 10_000,
+      deliveryTimeoutMs,
+      metadataTimeoutMs: Math.min(settings.metadataTimeoutMs ?? 10_000, deliveryTimeoutMs),
       backoff: cluster.options.backoff,
       partitioner: settings.partitioner ?? undefined,
       codecOf: () => codec,
       requestTimeoutMs: cluster.options.requestTimeoutMs,
       bufferBytes: settings.bufferBytes ?? 32 * MIB,
       tellUnknown: this.#tellUnknown,
-      transactions:
-        transactionalId === undefined ? undefined : { transactionalId, transactionTimeoutMs: settings.transactionTimeoutMs ?? 60_000 },
+      transactions,
     }
     const producer: Producer = new Producer(cluster, options, () => this.#open.delete(producer))
     return this.#opened(producer)

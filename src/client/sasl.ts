@@ -9,6 +9,7 @@ import { ILLEGAL_SASL_STATE, KafkaError, NONE, SASL_AUTHENTICATION_FAILED, UNSUP
 import { beginLogin, type ClientCredentials, continueLogin } from '../security/sasl/client-login.ts'
 import type { ScramMechanism } from '../security/sasl/mechanisms.ts'
 import { type Address, formatAddress } from '../util/address.ts'
+import { shown } from '../util/quote.ts'
 import { callback, either, Mistake, mapOf, nullable, objectOf, oneOf, type Shape, secret, text } from '../util/shape.ts'
 
 /** A token for the mechanism 'oauthbearer'. */
@@ -134,11 +135,24 @@ async function credentialsOf(sasl: Exclude<SaslOptions, Custom>): Promise<Client
     const mechanism = sasl.mechanism.toUpperCase() as 'PLAIN' | ScramMechanism
     return { mechanism, user: sasl.username, password: sasl.password }
   }
-  const given = await sasl.token()
-  const read = BEARER(given, [])
-  if (read instanceof Mistake) throw new TypeError(`sasl.token must give ${read.expected}`)
-  const { value, extensions } = typeof given === 'string' ? { value: given } : given
-  return { mechanism: 'OAUTHBEARER', token: value, extensions }
+  try {
+    const given = await sasl.token()
+    const read = BEARER(given, [])
+    if (read instanceof Mistake) throw new TypeError(`sasl.token must give ${read.expected}`)
+    const { value, extensions } = typeof given === 'string' ? { value: given } : given
+    return { mechanism: 'OAUTHBEARER', token: value, extensions }
+  } catch (thrown) {
+    const error = thrown instanceof Error ? thrown : new Error(`sasl.token failed: ${shown(thrown)}`, { cause: thrown })
+    tokenFailures.add(error)
+    throw error
+  }
+}
+
+const tokenFailures = new WeakSet<object>()
+
+/** True for an error of `sasl.token`. Calls that wait for the login reject with it; work in the background tries again later. */
+export function isTokenFailure(error: unknown): error is Error {
+  return error instanceof Error && tokenFailures.has(error)
 }
 
 interface Exchange {

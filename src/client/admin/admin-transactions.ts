@@ -75,7 +75,8 @@ export class TransactionAdmin {
 
   /** Lists the transactional ids of all brokers, sorted. */
   async list(options: AdminOptions & TransactionFilter = {}): Promise<TransactionListing[]> {
-    return listTransactions(this.#cluster, await this.#parts.brokers(options), options, this.#parts.deadline(options))
+    const deadline = this.#parts.deadline(options)
+    return listTransactions(this.#cluster, await this.#parts.brokers(deadline), options, deadline)
   }
 
   /**
@@ -123,7 +124,7 @@ export class TransactionAdmin {
 interface AdminParts {
   deadline(options: AdminOptions): Deadline
   /** The ids of all brokers. */
-  brokers(options: AdminOptions): Promise<readonly number[]>
+  brokers(deadline: Deadline): Promise<readonly number[]>
 }
 
 async function listTransactions(

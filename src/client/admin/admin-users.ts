@@ -6,7 +6,7 @@ import { NONE, RESOURCE_NOT_FOUND } from '../../protocol/errors.ts'
 import { saltFrom } from '../../security/sasl/credentials.ts'
 import { LEAST_ITERATIONS, SCRAM, SCRAM_MECHANISMS, type ScramMechanism, scramByNumber } from '../../security/sasl/mechanisms.ts'
 import { stretched } from '../../util/hmac.ts'
-import { refusal } from '../cluster/operation.ts'
+import { type Deadline, refusal } from '../cluster/operation.ts'
 import type { AdminOptions } from './admin.ts'
 import type { AskAny } from './admin-access.ts'
 
@@ -33,11 +33,13 @@ export interface NewUser {
 export class UserAdmin {
   readonly #random: Env['random']
   readonly #askAny: AskAny
+  readonly #deadline: (options: AdminOptions) => Deadline
 
   /** @internal */
-  constructor({ random }: Pick<Env, 'random'>, askAny: AskAny) {
+  constructor({ random }: Pick<Env, 'random'>, askAny: AskAny, deadline: (options: AdminOptions) => Deadline) {
     this.#random = random
     this.#askAny = askAny
+    this.#deadline = deadline
   }
 
   /** Lists the users that were added to the cluster. Those in the settings of brokers are not among them. */
@@ -63,12 +65,13 @@ export class UserAdmin {
    * @example await admin.users.add({ name: 'alice', password: 'secret' })
    */
   async add({ name, password, mechanisms, iterations = LEAST_ITERATIONS }: NewUser, options: AdminOptions = {}): Promise<void> {
+    const deadline = this.#deadline(options)
     // Kafka accepts one change of a user in a request.
     for (const mechanism of scramNames(mechanisms)) {
       const salt = saltFrom(this.#random.bytes(24))
       const saltedPassword = stretched(SCRAM[mechanism].hash, password, { salt, iterations })
       const upsertions = [{ name, mechanism: SCRAM[mechanism].number, iterations, salt, saltedPassword }]
-      const result = await this.#alter({ deletions: [], upsertions }, options)
+      const result = await this.#alter({ deletions: [], upsertions }, deadline)
       if (result !== undefined && result.errorCode !== NONE) throw refusal(result.errorCode, `user '${name}'`, result.errorMessage)
     }
   }
@@ -80,17 +83,18 @@ export class UserAdmin {
    */
   async remove(name: string, options: AdminOptions & Pick<NewUser, 'mechanisms'> = {}): Promise<void> {
     const mechanisms = scramNames(options.mechanisms)
+    const deadline = this.#deadline(options)
     let missing = 0
     for (const mechanism of mechanisms) {
-      const result = await this.#alter({ deletions: [{ name, mechanism: SCRAM[mechanism].number }], upsertions: [] }, options)
+      const result = await this.#alter({ deletions: [{ name, mechanism: SCRAM[mechanism].number }], upsertions: [] }, deadline)
       if (result === undefined || result.errorCode === NONE) continue
       if (result.errorCode !== RESOURCE_NOT_FOUND || ++missing === mechanisms.length)
         throw refusal(result.errorCode, `user '${name}'`, result.errorMessage)
     }
   }
 
-  #alter(request: Parameters<typeof changeOf>[0], options: AdminOptions) {
-    return this.#askAny(options, async (connection, ask) => {
+  #alter(request: Parameters<typeof changeOf>[0], deadline: Deadline) {
+    return this.#askAny(deadline, async (connection, ask) => {
       const { results } = await connection.request(AlterUserScramCredentials, changeOf(request), ask)
       return results[0]
     })

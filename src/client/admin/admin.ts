@@ -117,13 +117,13 @@ export class Admin {
     this.#onClose = onClose
     this.transactions = new TransactionAdmin(cluster, {
       deadline: options => this.#deadline(options),
-      brokers: options => this.#brokers(options),
+      brokers: deadline => this.#brokers(deadline),
     })
     this.progress = new ProgressAdmin(this, cluster, () => this.#deadline({}))
     const askAny: AskAny = (options, ask) => this.#askAny(options, ask)
     this.acls = new AclAdmin(askAny)
     this.quotas = new QuotaAdmin(askAny)
-    this.users = new UserAdmin(cluster.env, askAny)
+    this.users = new UserAdmin(cluster.env, askAny, options => this.#deadline(options))
   }
 
   /**
@@ -242,8 +242,9 @@ export class Admin {
    * Default: false
    */
   async describeCluster(options: AdminOptions & { readonly includeFencedBrokers?: boolean } = {}): Promise<ClusterDescription> {
-    const { clusterId, controllerId, brokers } = await this.#metadata([], options)
-    const fenced = options.includeFencedBrokers === true ? await this.#askAny(options, askForFencedBrokers) : undefined
+    const deadline = this.#deadline(options)
+    const { clusterId, controllerId, brokers } = await this.#metadata([], deadline)
+    const fenced = options.includeFencedBrokers === true ? await this.#askAny(deadline, askForFencedBrokers) : undefined
     const live = brokers.map(({ nodeId, host, port, rack }) => ({ nodeId, host, port, rack, isFenced: false }))
     const gone = (fenced ?? []).filter(({ nodeId }) => !brokers.some(broker => broker.nodeId === nodeId))
     return { clusterId, controllerId, brokers: [...live, ...gone].sort((a, b) => a.nodeId - b.nodeId) }
@@ -427,14 +428,15 @@ export class Admin {
    * @throws KafkaError UNSUPPORTED_VERSION if a broker is too old for the filter
    */
   async listGroups(options: AdminOptions & GroupFilter = {}): Promise<GroupListing[]> {
-    return listGroups(this.#cluster, await this.#brokers(options), options, this.#deadline(options))
+    const deadline = this.#deadline(options)
+    return listGroups(this.#cluster, await this.#brokers(deadline), options, deadline)
   }
 
   /** The ids of all brokers, which can be reached. */
-  async #brokers(options: AdminOptions): Promise<readonly number[]> {
-    const deadline = this.#deadline(options)
-    const { brokers } = await this.#metadata([], options)
-    await Promise.all(brokers.map(({ nodeId }) => this.#connectionTo(nodeId, deadline)))
+  async #brokers(deadline: Deadline): Promise<readonly number[]> {
+    const { brokers } = await this.#metadata([], deadline)
+    const connect = () => Promise.all(brokers.map(({ nodeId }) => this.#connectionTo(nodeId, deadline)))
+    await this.#cluster.occupancy.during(connect, deadline.signal)
     return brokers.map(({ nodeId }) => nodeId)
   }
 
@@ -517,7 +519,9 @@ export class Admin {
     return this.close()
   }
 
+  /** A call with several steps passes its deadline to them in place of its options. */
   #deadline(options: AdminOptions): Deadline {
+    if (options instanceof Deadline) return options
     return new Deadline(this.#cluster.env.clock, options.timeoutMs ?? this.#timeoutMs, options.signal)
   }
 

@@ -71,6 +71,8 @@ interface Slot {
   /** Pending while connecting. All callers share the promise, so they continue in the order of their calls. */
   opened: Promise<Connection> | undefined
   connection: Connection | undefined
+  /** The latest connection, also while it reads the API versions and logs in. */
+  latest?: Connection
   failures: number
   notBeforeMs: number
 }
@@ -287,7 +289,11 @@ export class Cluster {
     this.#timer?.cancel()
     this.#listeners.clear()
     for (const waiter of [...this.#waiters]) waiter.reject(closedError())
-    for (const slot of this.#slots.values()) slot.connection?.close()
+    for (const { giveUp, connection, latest } of this.#slots.values()) {
+      giveUp?.(closedError())
+      if (connection !== undefined) connection.close()
+      else latest?.abandon(closedError())
+    }
     this.#slots.clear()
   }
 
@@ -334,8 +340,10 @@ export class Cluster {
       startedAtMs = clock.now()
       const { clientId, connectTimeoutMs, tls, observe, rewriter } = this.options
       const onSilence = () => this.stale()
+      const onConnected = (connection: Connection) => (this.#closed ? connection.abandon(closedError()) : void (slot.latest = connection))
+      const hooks = { onSilence, onConnected, observe, rewriter }
       const versions = this.#versionsFor(slot)
-      const opening = this.#openAndLogIn({ ...address, tls, clientId, timeoutMs: connectTimeoutMs, onSilence, versions, observe, rewriter })
+      const opening = this.#openAndLogIn({ ...address, ...hooks, tls, clientId, timeoutMs: connectTimeoutMs, versions })
       const connection = await this.#unlessGivenUp(slot, opening)
       if (this.#closed) {
         connection.close()
@@ -531,6 +539,7 @@ export class Cluster {
 
   /** @param asked  addresses that parallel requests use, or that have failed */
   async #askOne(topics: readonly string[], asked: Set<string>): Promise<Answered> {
+    const timeoutMs = Math.min(METADATA_TIMEOUT_MS, this.options.requestTimeoutMs)
     let failure: Error | undefined
     for (const address of this.#candidates()) {
       const key = slotKey(address, 'main')
@@ -538,9 +547,9 @@ export class Cluster {
       asked.add(key)
       try {
         const connection = await this.#connect(address, 'main')
-        const answer = await askMetadata(connection, topics, { ...this.options, timeoutMs: METADATA_TIMEOUT_MS })
+        const answer = await askMetadata(connection, topics, { ...this.options, timeoutMs })
         const isKnown = (topic: string) => this.metadata.topicErrors.get(topic)?.errorCode === INVALID_TOPIC_EXCEPTION
-        return { answer: await withCollisions(connection, answer, { isKnown, timeoutMs: METADATA_TIMEOUT_MS }), answeredBy: address }
+        return { answer: await withCollisions(connection, answer, { isKnown, timeoutMs }), answeredBy: address }
       } catch (error) {
         failure = error as Error
         if (this.#closed) break

@@ -1,12 +1,16 @@
 // Runs one operation against the cluster, with retries, until it succeeds, is refused, or times out. The rules are in retry.ts.
 import { type Clock, EnvError, sleep } from '../../env/env.ts'
 import { errorMessage, errorName, isRetriable, KafkaError, ProtocolError, REQUEST_TIMED_OUT } from '../../protocol/errors.ts'
+import { isTokenFailure } from '../sasl.ts'
 import type { Cluster } from './cluster.ts'
 import { asksForMetadata, backoffMs } from './retry.ts'
 import { unlessAborted } from './signal.ts'
 
 /** The client waits this much longer than the broker may take, so that an answer at the end of the broker's time still counts. */
 export const ANSWER_MARGIN_MS = 1000
+
+/** An attempt may go on for this long after the deadline. So a step that begins at the deadline still works with a healthy broker. */
+export const LAST_ATTEMPT_MS = 400
 
 /**
  * Keeps the process alive until the returned function is called.
@@ -66,7 +70,7 @@ export class Occupancy {
   }
 }
 
-/** The time limit of one operation, measured from its start. */
+/** The time limit of one call, measured from its start. All steps of the call share it. */
 export class Deadline {
   readonly timeoutMs: number
   /** Ends the operation earlier: then no time is left. */
@@ -101,6 +105,19 @@ export function connectedInTime<T>(cluster: Cluster, deadline: Deadline, connect
   })
 }
 
+/**
+ * Settles as the attempt does, but rejects with REQUEST_TIMED_OUT soon after the deadline. Connections and requests have time limits of
+ * their own, which may be longer. The attempt is not stopped, so its request may still take effect.
+ */
+export function inTime<T>(cluster: Cluster, deadline: Deadline, attempt: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = cluster.env.clock.setTimer(deadline.leftMs + LAST_ATTEMPT_MS, () => {
+      reject(new KafkaError(REQUEST_TIMED_OUT, cluster.unreachable('no answer came in time').message))
+    })
+    attempt.finally(() => timer.cancel()).then(resolve, reject)
+  })
+}
+
 /** True if the connection broke, the broker could not be reached, or the broker's error may pass. False if the client was closed. */
 export function mayWorkLater(error: unknown): boolean {
   return (error instanceof EnvError && error.code !== 'ECANCELED') || (error instanceof KafkaError && isRetriable(error.code))
@@ -122,7 +139,7 @@ async function attemptUntil<T>(cluster: Cluster, deadline: Deadline, attempt: ()
     deadline.signal?.throwIfAborted()
     if (cluster.isHopeless) throw cluster.unreachable('all brokers refuse connections')
     try {
-      return await attempt()
+      return await inTime(cluster, deadline, attempt())
     } catch (error) {
       if (!mayWorkLater(error)) throw error
       const waitMs = backoffMs(cluster.options.backoff, attempts, random.fraction())
@@ -146,8 +163,8 @@ export function refusal(code: number, what: string, message: string | null): Kaf
   return new KafkaError(code, `${what}: ${errorName(code)}: ${message ?? errorMessage(code)}`)
 }
 
-/** Returns errors that come from a broker, the network or the system. Any other error is a bug and is thrown again. */
-export function asFailure(error: unknown): KafkaError | EnvError | ProtocolError {
-  if (error instanceof KafkaError || error instanceof EnvError || error instanceof ProtocolError) return error
+/** Returns errors that come from a broker, the network, the system or `sasl.token`. Any other error is a bug and is thrown again. */
+export function asFailure(error: unknown): Error {
+  if (error instanceof KafkaError || error instanceof EnvError || error instanceof ProtocolError || isTokenFailure(error)) return error
   throw error
 }

@@ -1,11 +1,12 @@
 // Reads records from partitions that the user names, or that a group assigns. This class owns two states and closes them: the partitions
 // being read (reading.ts) and the membership in a group (../group/session.ts).
 import { Readable } from 'node:stream'
+import { within } from '../../env/env.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { Deadline } from '../cluster/operation.ts'
+import { Deadline, LAST_ATTEMPT_MS } from '../cluster/operation.ts'
 import type { WaitOptions } from '../cluster/signal.ts'
 import { keyOf } from '../group/assignment.ts'
-import { commit, commitBeforeGivingUp, fetchOffsets, findPositions, requireMembership } from '../group/commits.ts'
+import { commitBeforeGivingUp, commitByHand, fetchOffsets, findPositions, requireMembership } from '../group/commits.ts'
 import type { CommittedOffset, OffsetToCommit } from '../group/offsets.ts'
 import { attend, closeGroup, unsubscribe } from '../group/rebalance.ts'
 import { type GroupOptions, type GroupSession, hasTask, openGroup, type RebalanceListener } from '../group/session.ts'
@@ -86,6 +87,8 @@ const FIRST_MAX_RECORDS = 16
 /** How often the topics are asked for. The cluster forgets the metadata of a topic that nobody has asked for in five minutes. */
 const WANT_EVERY_MS = 60_000
 const CLOSE_TIMEOUT_MS = 30_000
+/** The end of the time for closing, at most a fifth of it, is kept for the last commit and for leaving the group. */
+const LEAVING_MS = 1000
 
 export class Consumer {
   readonly #reading: Reading
@@ -170,12 +173,12 @@ export class Consumer {
    *   and commit for those still assigned), FENCED_INSTANCE_ID, GROUP_AUTHORIZATION_FAILED, OFFSET_METADATA_TOO_LARGE …
    */
   commit(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return commit(this.#groupSession(), offsets, { once: false, signal })
+    return commitByHand(this.#groupSession(), offsets, { once: false, signal })
   }
 
   /** As `commit`, without retries: a later commit includes this one. Commits take effect in the order in which they were made. */
   commitAsync(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return commit(this.#groupSession(), offsets, { once: true, signal })
+    return commitByHand(this.#groupSession(), offsets, { once: true, signal })
   }
 
   /**
@@ -240,9 +243,12 @@ export class Consumer {
    * looked up.
    * @throws KafkaError when the lookup fails or takes too long
    */
-  async position(target: TopicPartition, { signal }: WaitOptions = {}): Promise<number> {
-    const { cluster, options } = this.#reading
-    const deadline = new Deadline(cluster.env.clock, options.operationTimeoutMs)
+  position(target: TopicPartition, { signal }: WaitOptions = {}): Promise<number> {
+    return this.#position(target, this.#deadline(signal))
+  }
+
+  async #position(target: TopicPartition, deadline: Deadline): Promise<number> {
+    const { cluster } = this.#reading
     for (;;) {
       const { position, failure } = this.#partition(target)
       if (this.#group !== undefined) findPositions(this.#group)
@@ -251,7 +257,7 @@ export class Consumer {
       if (deadline.elapsedMs >= deadline.timeoutMs) {
         throw cluster.unreachable(`the position of ${target.topic}-${target.partition} was not found in ${deadline.timeoutMs} ms`)
       }
-      await cluster.occupancy.during(() => woken(this.#reading, deadline.leftMs), signal)
+      await cluster.occupancy.during(() => woken(this.#reading, deadline.leftMs), deadline.signal)
     }
   }
 
@@ -259,14 +265,17 @@ export class Consumer {
    * The end of each partition: the offset of its next record, or, with read_committed, the last stable offset.
    * @param partitions  default: those assigned
    */
-  async endOffsets(
+  endOffsets(
     partitions: readonly TopicPartition[] = this.assignment,
     { signal }: WaitOptions = {},
   ): Promise<(TopicPartition & { readonly offset: number })[]> {
+    return this.#endOffsets(partitions, this.#deadline(signal))
+  }
+
+  async #endOffsets(partitions: readonly TopicPartition[], deadline: Deadline): Promise<(TopicPartition & { readonly offset: number })[]> {
     this.#checkOpen()
     const { cluster, options } = this.#reading
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, spec: 'latest' as const }))
-    const deadline = new Deadline(cluster.env.clock, options.operationTimeoutMs, signal)
     const results = await lookUpOffsets(cluster, queries, { isolationLevel: options.isolationLevel, deadline })
     return results.map(result => {
       if (result instanceof Error) throw result
@@ -282,8 +291,9 @@ export class Consumer {
    */
   async lag(options: WaitOptions = {}): Promise<(TopicPartition & { readonly lag: number })[]> {
     const { assignment } = this
-    await Promise.all(assignment.map(target => this.position(target, options)))
-    const ends = await this.endOffsets(assignment, options)
+    const deadline = this.#deadline(options.signal)
+    await Promise.all(assignment.map(target => this.#position(target, deadline)))
+    const ends = await this.#endOffsets(assignment, deadline)
     const positions = new Map(consumedPositions(this.#reading).map(position => [keyOf(position), position.offset]))
     return ends.map(({ topic, partition, offset }) => {
       const position = positions.get(keyOf({ topic, partition })) ?? offset
@@ -469,22 +479,34 @@ export class Consumer {
     const reading = this.#reading
     const group = this.#group
     const { cluster } = reading
-    const deadline = new Deadline(cluster.env.clock, timeoutMs)
     cluster.beginClosing()
     try {
       if (group !== undefined) {
-        wake(reading)
-        // A poll that waits for the listener is not waited for: the listener may be the one that closes.
-        while (reading.isPolling && !group.isListenerRunning && deadline.elapsedMs < timeoutMs) await woken(reading, deadline.leftMs)
-        await cluster.occupancy.during(() => closeGroup(group, deadline.leftMs))
+        const leave = () => this.#leave(group, timeoutMs - Math.min(LEAVING_MS, timeoutMs / 5))
+        await cluster.occupancy.during(() => within(cluster.env.clock, Math.max(timeoutMs, LAST_ATTEMPT_MS), leave()))
       } else if (reading.running !== undefined) await reading.running.settle(this.assignment, timeoutMs)
     } finally {
+      reading.running?.abandon()
       reading.isClosed = true
       reading.alarm.cancel()
       cluster.close()
       wake(reading)
       this.#onClose()
     }
+  }
+
+  async #leave(group: GroupSession, timeoutMs: number): Promise<void> {
+    const reading = this.#reading
+    const deadline = new Deadline(reading.cluster.env.clock, timeoutMs)
+    wake(reading)
+    // A poll that waits for the listener is not waited for: the listener may be the one that closes.
+    while (reading.isPolling && !group.isListenerRunning && deadline.elapsedMs < timeoutMs) await woken(reading, deadline.leftMs)
+    await closeGroup(group, deadline.leftMs)
+  }
+
+  #deadline(signal: AbortSignal | undefined): Deadline {
+    const { cluster, options } = this.#reading
+    return new Deadline(cluster.env.clock, options.operationTimeoutMs, signal)
   }
 
   #checkOpen(): void {

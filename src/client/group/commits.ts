@@ -1,11 +1,11 @@
 // Commits a consumer's positions, and finds the committed ones.
 //
 // Promise: an automatic commit includes a record only when another `poll` has asked for the next one, so that records whose processing a
-// crash interrupts come again.
+// crash interrupts come again. An offset that the program has committed stays until the consumer has read on in that partition.
 
 import * as errors from '../../protocol/errors.ts'
 import { KafkaError, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
-import { asFailure, Deadline } from '../cluster/operation.ts'
+import { asFailure, Deadline, inTime } from '../cluster/operation.ts'
 import { UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
 import { resetOf, resetPosition } from '../consumer/fetch-state.ts'
 import { type FoundOffset, lookUpOffsets } from '../consumer/offsets.ts'
@@ -51,7 +51,8 @@ export async function commit(
     'ottla.consumer.committed',
     () => ({ groupId: options.groupId, offsets }),
     async () => {
-      const refused = o.once ? await cluster.occupancy.during(attempt, o.signal) : await coordinator.retrying(deadline, attempt)
+      const once = () => inTime(cluster, deadline, attempt())
+      const refused = await (o.once ? cluster.occupancy.during(once, o.signal) : coordinator.retrying(deadline, attempt))
       if (refused !== undefined) throw refused
     },
   )
@@ -60,6 +61,25 @@ export async function commit(
     await done
   } finally {
     commits.underWay.delete(done)
+  }
+}
+
+/** As `commit`, for a call of the program. Automatic commits do not undo it. */
+export async function commitByHand(
+  group: GroupSession,
+  offsets: readonly OffsetToCommit[] | undefined,
+  o: Parameters<typeof commit>[2],
+): Promise<void> {
+  const { overruled } = group.commits
+  const given = offsets ?? positionsSoFar(group.reading)
+  const keys = new Set(given.map(keyOf))
+  const positions = group.options.autoCommit ? consumedPositions(group.reading).filter(position => keys.has(keyOf(position))) : []
+  for (const position of positions) overruled.set(keyOf(position), position)
+  try {
+    await commit(group, given, o)
+  } catch (error) {
+    for (const position of positions) if (overruled.get(keyOf(position)) === position) overruled.delete(keyOf(position))
+    throw error
   }
 }
 
@@ -101,7 +121,12 @@ async function tryCommit(
 // ------------------------------------------------------------------------------------------------------------------- automatic commits
 
 function uncommitted({ reading, commits }: GroupSession): OffsetToCommit[] {
-  return consumedPositions(reading).filter(position => commits.committed.get(keyOf(position)) !== position.offset)
+  return consumedPositions(reading).filter(position => {
+    const key = keyOf(position)
+    if (commits.overruled.get(key)?.offset === position.offset) return false
+    commits.overruled.delete(key)
+    return commits.committed.get(key) !== position.offset
+  })
 }
 
 /** Commits in the background if an automatic commit is due. */

@@ -9,7 +9,7 @@ import * as errors from '../../protocol/errors.ts'
 import { Alarm } from '../cluster/alarm.ts'
 import { askMetadata } from '../cluster/ask-metadata.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { asFailure, Deadline, refusal } from '../cluster/operation.ts'
+import { asFailure, Deadline, LAST_ATTEMPT_MS, refusal } from '../cluster/operation.ts'
 import type { Backoff } from '../cluster/retry.ts'
 import { assignedPartitions, type Reading, wake } from '../consumer/reading.ts'
 import type { MemberSubscription } from './assignment.ts'
@@ -277,7 +277,7 @@ export class GroupMember {
       protocols: assignors.map(assignor =>
         typeof assignor === 'string'
           ? { name: assignor, metadata: encodeSubscription(assignor, own) }
-          : { name: assignor.name, metadata: assignor.subscription(own.topics) },
+          : { name: assignor.name, metadata: subscriptionOfCustom(assignor, own.topics) },
       ),
       reason,
     }
@@ -340,7 +340,7 @@ export class GroupMember {
     const { groupId } = this.#coordinator
     const request = { groupId, memberId, members: [{ memberId, groupInstanceId: null, reason }] }
     const attempt = async () => {
-      const { errorCode } = await this.#coordinator.request(LeaveGroup, request, { timeoutMs })
+      const { errorCode } = await this.#coordinator.request(LeaveGroup, request, { timeoutMs: Math.max(timeoutMs, LAST_ATTEMPT_MS) })
       if (errorCode !== errors.NONE) throw this.#refusal(errorCode, 'leaving')
     }
     // If the coordinator does not get the request, it removes the member after the session timeout.
@@ -472,14 +472,26 @@ export class GroupMember {
   }
 }
 
-/** An error of the program's assignor ends the membership with that error as its cause. */
+function subscriptionOfCustom(assignor: CustomAssignor, topics: readonly string[]): ReturnType<CustomAssignor['subscription']> {
+  try {
+    return assignor.subscription(topics)
+  } catch (error) {
+    throw assignorFailure(assignor, error)
+  }
+}
+
 async function assignCustom(assignor: CustomAssignor, members: readonly JoinedMember[]): Promise<readonly MemberAssignment[]> {
   try {
     return await assignor.assign(members)
   } catch (error) {
-    const message = `the assignor '${assignor.name}' threw an error: ${error instanceof Error ? error.message : String(error)}`
-    throw new errors.KafkaError(errors.INCONSISTENT_GROUP_PROTOCOL, message, { cause: error })
+    throw assignorFailure(assignor, error)
   }
+}
+
+/** An error of the program's assignor ends the membership with that error as its cause. */
+function assignorFailure({ name }: CustomAssignor, error: unknown): errors.KafkaError {
+  const message = `the assignor '${name}' threw an error: ${error instanceof Error ? error.message : String(error)}`
+  return new errors.KafkaError(errors.INCONSISTENT_GROUP_PROTOCOL, message, { cause: error })
 }
 
 /** Resets the pattern first: one with the flag `g` continues where the last match ended. */

@@ -176,6 +176,7 @@ async function handOver(
     for (const target of partitions) {
       dropPartition(reading, target)
       commits.committed.delete(keyOf(target))
+      commits.overruled.delete(keyOf(target))
     }
   }
 }

@@ -53,6 +53,8 @@ export interface CommitState {
   readonly committed: Map<string, number>
   /** The offset to commit last given, by partition. A retry of an earlier commit sends this one, so that it never undoes a later commit. */
   readonly latest: Map<string, OffsetToCommit>
+  /** The position of each partition when the program committed an offset for it. This position is not committed automatically. */
+  readonly overruled: Map<string, OffsetToCommit>
   /** The commits under way. Closing waits for them. */
   readonly underWay: Set<Promise<void>>
   /** When the next automatic commit is due. */
@@ -78,6 +80,7 @@ export function openGroup(reading: Reading, options: GroupOptions): GroupSession
     commits: {
       committed: new Map(),
       latest: new Map(),
+      overruled: new Map(),
       underWay: new Set(),
       dueAtMs: reading.cluster.env.clock.now() + options.autoCommitIntervalMs,
       isCommitting: false,

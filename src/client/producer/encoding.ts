@@ -1,6 +1,6 @@
 // Encodes the batches of a Produce request. Does no I/O.
 import type { Codec } from '../../protocol/compression.ts'
-import { KafkaError } from '../../protocol/errors.ts'
+import { INVALID_RECORD, KafkaError } from '../../protocol/errors.ts'
 import { encodeBatch } from '../../protocol/records.ts'
 import { BufferPool, type Lease } from '../../util/buffer-pool.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
@@ -44,9 +44,10 @@ export function encodeAll(
     try {
       encoded.set(batch, encodeBatch({ records, codec, producerId, producerEpoch, baseSequence, transactional, allocate, maxBytes }))
     } catch (error) {
-      // The library for the compression is missing, or a record cannot be encoded.
-      if (!(error instanceof KafkaError)) throw error
-      refused.set(batch, { ...WRITTEN, errorCode: error.code, errorMessage: error.message })
+      // The library for the compression is missing or has failed, or a record cannot be encoded. No caller could catch the error here.
+      const { code, message } =
+        error instanceof KafkaError ? error : { code: INVALID_RECORD, message: `the records cannot be encoded: ${String(error)}` }
+      refused.set(batch, { ...WRITTEN, errorCode: code, errorMessage: message })
     }
   }
   return {

@@ -21,7 +21,7 @@ import { type Parameter, readInput, type TellUnknown } from '../../util/shape.ts
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { Alarm } from '../cluster/alarm.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { ANSWER_MARGIN_MS, asFailure, Deadline, mayWorkLater } from '../cluster/operation.ts'
+import { ANSWER_MARGIN_MS, asFailure, Deadline, LAST_ATTEMPT_MS, mayWorkLater } from '../cluster/operation.ts'
 import { route } from '../cluster/routing.ts'
 import { unlessAborted, WAIT_OPTIONS, type WaitOptions } from '../cluster/signal.ts'
 import type { Batch, DeliveredRecord, Ticket } from './accumulator.ts'
@@ -245,10 +245,11 @@ export class Producer {
   async #abort(session: TransactionSession, transaction: Transaction): Promise<void> {
     session.doubt()
     this.#step({ type: 'abandon', failure: { code: TRANSACTION_ABORTABLE, message: 'the transaction was aborted', recordErrors: [] } })
+    const deadline = session.stepDeadline()
     await transaction.finished().catch(() => undefined)
+    await within(this.#cluster.env.clock, deadline.leftMs + LAST_ATTEMPT_MS, Promise.allSettled(this.#requests))
     // A request that arrives after the end would begin another transaction.
-    await Promise.allSettled(this.#requests)
-    await session.end(false).catch(error => void asFailure(error))
+    if (this.#requests.size === 0) await session.end(false, deadline).catch(error => void asFailure(error))
   }
 
   /**

@@ -24,6 +24,8 @@ export interface SenderOptions {
   /** Time for which a record waits for its topic or partition to become known. */
   readonly metadataTimeoutMs: number
   readonly backoff: Backoff
+  /** True: a batch whose request was sent and not answered fails, because another try could write it twice. */
+  readonly sendsOnce?: boolean
   readonly partitioner: Partitioner | undefined
   /**
    * Set if the records belong to transactions. A gap in the numbers then fails the transaction: only its coordinator may raise the epoch.

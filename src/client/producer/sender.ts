@@ -80,6 +80,7 @@ export function step(state: SenderState, event: SenderEvent, now: number): Sende
     case 'unanswered':
       settle(state, event.requestId, (queue, batch) => {
         if (state.options.acks === 0 && event.written) return deliver(state, queue, batch, WRITTEN_BLIND, effects)
+        if (event.written && state.options.sendsOnce) return fail(state, queue, batch, unanswered(event.reason), effects)
         if (event.written) batch.maybeAppended = true
         retryLater(state, queue, batch, event.reason, now)
       })
@@ -101,6 +102,10 @@ export function step(state: SenderState, event: SenderEvent, now: number): Sende
 
 /** After this time without an answer, metadata is requested, because another broker may lead now. */
 const DOUBT_MS = 500
+
+function unanswered(reason: string): Failure {
+  return { code: errors.REQUEST_TIMED_OUT, message: `${reason}; the records may have been written`, recordErrors: [] }
+}
 
 const WRITTEN_BLIND: BatchResult = { errorCode: 0, errorMessage: null, baseOffset: -1, logAppendTimeMs: -1, recordErrors: [] }
 

@@ -18,6 +18,16 @@ export interface TransactionSettings {
   readonly transactionalId: string
   /** The coordinator aborts a transaction that is open for longer. */
   readonly transactionTimeoutMs: number
+  /** The producer waits no longer than this for the coordinator, whatever the time of a transaction is. */
+  readonly operationTimeoutMs?: number
+}
+
+/** The first request of a transactional id may take some seconds, however short its transactions are. */
+const LEAST_PATIENCE_MS = 5000
+
+/** The time for the steps of a transaction, in milliseconds. */
+export function patienceOf({ transactionTimeoutMs, operationTimeoutMs = Number.POSITIVE_INFINITY }: TransactionSettings): number {
+  return Math.min(Math.max(transactionTimeoutMs, LEAST_PATIENCE_MS), operationTimeoutMs)
 }
 
 export interface Identity {
@@ -48,8 +58,8 @@ export class TransactionSession {
   #isDoubtful = true
   /** The partitions and groups of the open transaction, by name. A request that failed is not kept, so that it is repeated. */
   #added = new Map<string, Promise<unknown>>()
-  /** The coordinator may know of the transaction. */
-  #isOpen = false
+  /** Set while the coordinator may know of the transaction: the time after which it aborts the transaction by itself. */
+  #lifetime: Deadline | undefined
 
   constructor(cluster: Cluster, settings: TransactionSettings) {
     this.#cluster = cluster
@@ -69,14 +79,15 @@ export class TransactionSession {
    */
   async begin(signal?: AbortSignal): Promise<Identity | undefined> {
     this.#added = new Map()
-    this.#isOpen = false
+    this.#lifetime = undefined
     if (!this.#isDoubtful) return undefined
     // After a long time without use, the coordinator may have forgotten this identity. It then gives a new one, but refuses if another
     // producer has taken the transactional id since. A request without an identity would fence that producer.
     const former = this.#identity ?? NOBODY
     const { transactionTimeoutMs } = this.#settings
     const request = { transactionalId: this.transactionalId, transactionTimeoutMs, ...former }
-    const answer = await this.#ask(() => this.#coordinator.request(InitProducerId, request), { signal })
+    const deadline = new Deadline(this.#cluster.env.clock, patienceOf(this.#settings), signal)
+    const answer = await this.#ask(() => this.#coordinator.request(InitProducerId, request), deadline)
     this.#isDoubtful = false
     this.#identity = { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
     return this.#identity
@@ -90,19 +101,37 @@ export class TransactionSession {
   /** Makes partitions part of the transaction. Must be settled before records are sent to them. */
   async add(places: readonly Place[]): Promise<void> {
     const missing = places.filter(place => !this.#added.has(nameOf(place)))
-    if (missing.length > 0) this.#keep(missing.map(nameOf), this.#add(missing))
+    if (missing.length > 0) this.#keep(missing.map(nameOf), this.#add(missing, this.#open()))
     await Promise.all(places.map(place => this.#added.get(nameOf(place))))
   }
 
+  /** Notes that the coordinator may know of the transaction, and returns the deadline of the next step. */
+  #open(): Deadline {
+    const { transactionTimeoutMs } = this.#settings
+    this.#lifetime ??= new Deadline(this.#cluster.env.clock, Math.max(transactionTimeoutMs, LEAST_PATIENCE_MS))
+    return this.stepDeadline()
+  }
+
+  /** The deadline of a step within the transaction, or of its abort. None is tried for longer than the transaction can last. */
+  stepDeadline(): Deadline {
+    const leftMs = this.#lifetime?.leftMs ?? Number.POSITIVE_INFINITY
+    return new Deadline(this.#cluster.env.clock, Math.min(patienceOf(this.#settings), leftMs))
+  }
+
+  /** The program needs to know whether its commit has worked, so the answer to at least one request is waited for. */
+  #commitDeadline(): Deadline {
+    const { env, options } = this.#cluster
+    return new Deadline(env.clock, Math.max(patienceOf(this.#settings), options.requestTimeoutMs))
+  }
+
   #keep(names: readonly string[], adding: Promise<unknown>): void {
-    this.#isOpen = true
     for (const name of names) this.#added.set(name, adding)
     adding.catch(() => {
       for (const name of names) if (this.#added.get(name) === adding) this.#added.delete(name)
     })
   }
 
-  async #add(places: readonly Place[]): Promise<void> {
+  async #add(places: readonly Place[], deadline: Deadline): Promise<void> {
     const topics = [...groupByTopic(places)].map(([name, found]) => ({ name, partitions: found.map(({ partition }) => partition) }))
     await this.#ask(async () => {
       const request = {
@@ -117,7 +146,7 @@ export class TransactionSession {
         resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
       )
       return { errorCode: codes.find(code => code !== NONE && code !== NOT_ATTEMPTED) ?? NONE }
-    })
+    }, deadline)
   }
 
   /** The offsets count when the transaction is committed. */
@@ -126,10 +155,11 @@ export class TransactionSession {
     const { transactionalId } = this
     const identity = this.#identity!
     const key = `group ${groupId}`
+    const deadline = this.#open()
     if (!this.#added.has(key))
       this.#keep(
         [key],
-        this.#ask(() => this.#coordinator.request(AddOffsetsToTxn, { transactionalId, ...identity, groupId })),
+        this.#ask(() => this.#coordinator.request(AddOffsetsToTxn, { transactionalId, ...identity, groupId }), deadline),
       )
     await this.#added.get(key)
     const coordinator = this.#groups.get(groupId) ?? new GroupCoordinator(this.#cluster, groupId)
@@ -151,7 +181,8 @@ export class TransactionSession {
         const codes = answer.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
         return { errorCode: codes.find(code => code !== NONE) ?? NONE }
       },
-      { coordinator },
+      deadline,
+      coordinator,
     )
   }
 
@@ -159,39 +190,40 @@ export class TransactionSession {
    * Ends the transaction. Does nothing if it has neither records nor offsets.
    * @throws KafkaError whose message says that the transaction may have been committed, if a request to commit it had no answer
    */
-  async end(committed: boolean): Promise<void> {
-    if (!this.#isOpen) return
+  async end(committed: boolean, deadline: Deadline = this.#commitDeadline()): Promise<void> {
+    if (this.#lifetime === undefined) return
     const request = { transactionalId: this.transactionalId, ...this.#identity!, committed }
     // Without an answer the transaction may still be open, and the next one must not become a part of it.
     const wasDoubtful = this.#isDoubtful
     this.#isDoubtful = true
     let unansweredCount = 0
+    let isGivenUp = false
     try {
       await this.#ask(async () => {
         // If this fails, nothing was sent.
         await this.#coordinator.connection()
+        if (isGivenUp) return { errorCode: NONE }
         unansweredCount++
         const answer = await this.#coordinator.request(EndTxn, request, { version: LAST_END_THAT_KEEPS_EPOCH })
         unansweredCount--
         return answer
-      })
+      }, deadline)
     } catch (error) {
+      // The caller learns that nothing was sent, so an attempt that still waits for its connection must send nothing.
+      isGivenUp = true
       if (!committed || unansweredCount === 0 || !(error instanceof KafkaError)) throw error
       throw new KafkaError(error.code, `the transaction may have been committed: ${error.message}`, { cause: error })
     }
     this.#isDoubtful = wasDoubtful
-    this.#isOpen = false
+    this.#lifetime = undefined
   }
 
   /** Repeats the request while its error may pass. */
   #ask<T extends { readonly errorCode: number }>(
     attempt: () => Promise<T>,
-    {
-      coordinator = this.#coordinator,
-      signal,
-    }: { readonly coordinator?: GroupCoordinator; readonly signal?: AbortSignal | undefined } = {},
+    deadline: Deadline,
+    coordinator: GroupCoordinator = this.#coordinator,
   ): Promise<T> {
-    const deadline = new Deadline(this.#cluster.env.clock, this.#settings.transactionTimeoutMs, signal)
     return coordinator.retrying(deadline, async () => {
       const answer = await attempt()
       if (answer.errorCode === NONE) return answer

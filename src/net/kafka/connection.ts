@@ -36,6 +36,8 @@ export interface ConnectionOptions {
   readonly versions?: ApiVersionTable | undefined
   /** Called about every 500 ms while the connection is silent. The broker may have disappeared without closing it. */
   readonly onSilence?: () => void
+  /** Called before the broker is asked for its API versions, so that the owner can abandon the connection meanwhile. */
+  readonly onConnected?: (connection: Connection) => void
   readonly observe?: RequestObserver | undefined
   readonly rewriter?: BodyRewriter | undefined
 }
@@ -122,6 +124,7 @@ export class Connection {
     const { host, port, timeoutMs, tls } = options
     const socket = await env.net.connect({ host, port, timeoutMs, tls })
     const connection = new Connection(env, socket, options)
+    options.onConnected?.(connection)
     if (options.versions !== undefined) return connection
     try {
       await connection.#negotiate(Math.max(1, startedAt + options.timeoutMs - env.clock.now()))

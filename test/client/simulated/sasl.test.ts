@@ -59,6 +59,28 @@ describe('a client that logs in', () => {
       expect(count).toBeGreaterThanOrEqual(4)
     }, NODE))
 
+  test('by a token goes on reading and writing after a time in which no token could be had', () =>
+    withNode(async scene => {
+      let isDown = false
+      const token = async () => {
+        if (isDown) throw new Error('the token service is down')
+        return unsecured({ sub: 'carol', exp: scene.env.clock.wallTime() / 1000 + 3600 })
+      }
+      await using(scene, { mechanism: 'oauthbearer', token }, async kafka => {
+        const producer = kafka.producer()
+        await producer.send({ topic: 't', value: 'before' })
+        const consumer = kafka.consumer({ groupId: 'g', autoOffsetReset: 'earliest' })
+        consumer.subscribe(['t'])
+        expect(await consumer.poll({ maxWaitMs: 30_000 })).toHaveLength(1)
+        isDown = true
+        scene.world.network.reset('client', 'broker')
+        scene.world.schedule(5000, 'the token service is back', () => void (isDown = false))
+        await expect(kafka.admin().listTopics()).rejects.toThrow('the token service is down')
+        await producer.send({ topic: 't', value: 'after' })
+        expect(await consumer.poll({ maxWaitMs: 30_000 })).toHaveLength(1)
+      })
+    }, NODE))
+
   test('by a mechanism of its own sends the messages itself', () =>
     withNode(async scene => {
       const answers: string[] = []
