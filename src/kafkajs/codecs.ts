@@ -9,7 +9,9 @@ import { CODEC_NAMES, CODEC_NONE, type Codec, compress, decompress } from '../pr
 import { KafkaError, UNSUPPORTED_COMPRESSION_TYPE } from '../protocol/errors.ts'
 import { openBody, withRecords } from '../protocol/records.ts'
 import type { RequestIn, ResponseOut } from '../protocol/schema.ts'
+import { shown } from '../util/quote.ts'
 import { CompressionTypes } from './constants.ts'
+import { invalid, toNumber } from './options.ts'
 
 /** Compresses the records of a batch, and decompresses them. */
 export interface CompressionCodec {
@@ -39,6 +41,13 @@ export const CompressionCodecs: {
   [CompressionTypes.ZSTD]: () => any
 } = { ...BUILT_IN } as never
 
+/** @throws KafkaJSNonRetriableError if the option `compression` names no codec */
+export function readCodec(given: unknown): Codec {
+  const codec = toNumber(given ?? CODEC_NONE)
+  if (CODEC_NAMES[codec] === undefined) throw invalid('compression', given, 'one of CompressionTypes, such as CompressionTypes.GZIP')
+  return codec as Codec
+}
+
 // ------------------------------------------------------------------------------------------------------------------------------- plug-ins
 
 function plugIn(codec: number): (() => CompressionCodec) | undefined {
@@ -46,7 +55,8 @@ function plugIn(codec: number): (() => CompressionCodec) | undefined {
   return given === BUILT_IN[codec] ? undefined : given
 }
 
-const hasPlugIns = () => Object.keys(BUILT_IN).some(codec => plugIn(Number(codec)) !== undefined)
+export const hasPlugIn = (codec: number) => plugIn(codec) !== undefined
+const hasPlugIns = () => Object.keys(BUILT_IN).some(codec => hasPlugIn(Number(codec)))
 
 /** Lets plug-ins pack the batches that are written, and unpack those that are read. */
 export const PLUG_INS: BodyRewriter = {
@@ -97,7 +107,9 @@ async function unpack(records: Buffer): Promise<Buffer> {
 /** @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE with the error of the plug-in as its cause */
 async function run(codec: number, work: () => Promise<Buffer>): Promise<Buffer> {
   try {
-    return await work()
+    const bytes: unknown = await work()
+    if (!ArrayBuffer.isView(bytes)) throw new TypeError(`it returned ${shown(bytes)} in place of a Buffer`)
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   } catch (error) {
     const message = `the codec registered for ${CODEC_NAMES[codec]} failed: ${error instanceof Error ? error.message : String(error)}`
     throw new KafkaError(UNSUPPORTED_COMPRESSION_TYPE, message, { cause: error })

@@ -39,6 +39,7 @@ export function protocolError(code: number, message: string = errors.errorMessag
 export function translated(error: unknown): Error {
   if (error instanceof errors.KafkaError) {
     // NETWORK_EXCEPTION is a code of clients, which no broker sends.
+    if (error.code === errors.NETWORK_EXCEPTION && isTimeout(error.cause)) return new KafkaJSRequestTimeoutError(error.message)
     if (error.code === errors.NETWORK_EXCEPTION) return new KafkaJSConnectionError(error.message, codeOf(error.cause))
     // Brokers' refusals with this code are tried again by our client, so this is its own time limit.
     if (error.code === errors.REQUEST_TIMED_OUT) return new KafkaJSRequestTimeoutError(error.message)
@@ -50,6 +51,10 @@ export function translated(error: unknown): Error {
   if (error instanceof EnvError) return new KafkaJSConnectionError(error.message, { code: error.code })
   if (error instanceof errors.ProtocolError) return new KafkaJSNonRetriableError(error)
   return error instanceof Error ? error : new KafkaJSError(String(error))
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof errors.KafkaError && error.code === errors.REQUEST_TIMED_OUT
 }
 
 function isOurs(error: unknown): boolean {

@@ -22,7 +22,7 @@ const shared = new WeakMap<Kafka, { readonly common: Common; readonly groups: Ru
  * ```
  */
 export class Kafka {
-  /** Opens no connection. Mistakes in the settings are reported when a client connects. */
+  /** Opens no connection. Mistakes in `brokers` and `sasl` are reported when a client connects. */
   constructor(config: KafkaConfig) {
     shared.set(this, { common: readConfig(config), groups: new Map() })
   }
@@ -30,7 +30,7 @@ export class Kafka {
   /** Creates a producer, which writes records. */
   producer(config: ProducerConfig = {}): Producer {
     const { common, groups } = shared.get(this)!
-    return createProducer(common, config, groupId => groups.get(groupId))
+    return createProducer(common, config ?? {}, groupId => groups.get(groupId))
   }
 
   /**
@@ -44,7 +44,7 @@ export class Kafka {
 
   /** Creates an admin client, which manages topics, groups, configurations and ACLs. */
   admin(config: AdminConfig = {}): Admin {
-    return createAdmin(shared.get(this)!.common, config)
+    return createAdmin(shared.get(this)!.common, config ?? {})
   }
 
   /** The logger that all clients share. */

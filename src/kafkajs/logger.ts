@@ -24,7 +24,13 @@ export function createLogger({ logLevel = LEVELS.INFO, logCreator = writeToConso
       return (message: string, extra: object = {}) => {
         if (level > (ownLevel ?? commonLevel)) return
         const timestamp = new Date(clock.wallTime()).toISOString()
-        write({ namespace: namespace!, level, label, log: { timestamp, logger: 'kafkajs', message, ...extra } })
+        const entry = { namespace: namespace!, level, label, log: { timestamp, logger: 'kafkajs', message } }
+        try {
+          write({ ...entry, log: { ...entry.log, ...extra } })
+        } catch (error) {
+          // Most lines are written in the background, where an error would end the process. An error of the program may refer to itself.
+          writeToConsole(commonLevel)({ ...entry, log: { ...entry.log, message: String(message), failureOfLogger: String(error) } })
+        }
       }
     }
     return {

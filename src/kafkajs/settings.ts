@@ -13,10 +13,10 @@ import type { RequestObserver } from '../net/kafka/connection.ts'
 import { PLUG_INS } from './codecs.ts'
 import { KafkaJSConnectionError, KafkaJSNonRetriableError, KafkaJSSASLAuthenticationError } from './errors.ts'
 import { clientLogger, createLogger } from './logger.ts'
+import { ABOVE_0, invalid, LONGEST_MS, readFlag, readFunction, readId, readNumbers, readRetry } from './options.ts'
 import type { AuthenticationProviderArgs, KafkaConfig, Logger, Mechanism, RetryOptions, SASLOptions } from './types.ts'
 
-/** Twelve days, which fits all timers and fields of requests. */
-const NO_LIMIT_MS = 2 ** 30
+const TIMES = { connectionTimeout: ABOVE_0, authenticationTimeout: ABOVE_0, requestTimeout: ABOVE_0 }
 
 /** Shared by the clients of one Kafka object. */
 export interface Common {
@@ -33,10 +33,13 @@ export interface Common {
 }
 
 export function readConfig(config: KafkaConfig): Common {
-  const { clientId = 'kafkajs', connectionTimeout = 1000, authenticationTimeout = 10_000 } = config
-  const { requestTimeout = 30_000, enforceRequestTimeout = true, retry = {} } = config
   const real = realNetworkEnv()
-  const logger = createLogger({ logLevel: config.logLevel, logCreator: config.logCreator, clock: real.clock })
+  const logCreator = readFunction('logCreator', config.logCreator)
+  const logger = createLogger({ logLevel: config.logLevel, logCreator, clock: real.clock })
+  const clientId = readId('clientId', config.clientId ?? 'kafkajs')
+  const { connectionTimeout = 1000, authenticationTimeout = 10_000, requestTimeout = 30_000 } = readNumbers(config, TIMES, logger)
+  const requestTimeoutMs = readFlag(config.enforceRequestTimeout, true) ? requestTimeout : LONGEST_MS
+  const retry = readRetry(config.retry, logger)
   const env: NetworkEnv = {
     ...real,
     logger: clientLogger(logger.namespace('Client')),
@@ -48,11 +51,11 @@ export function readConfig(config: KafkaConfig): Common {
     const settings: KafkaSettings = {
       bootstrapServers: await brokersOf(config.brokers),
       clientId,
-      // Also covers the login. `env.net` has the limit for the connection alone.
-      connectTimeoutMs: Math.max(connectionTimeout, authenticationTimeout),
-      requestTimeoutMs: enforceRequestTimeout ? requestTimeout : NO_LIMIT_MS,
-      // Programs pass null where they have no login.
-      ...(config.sasl == null ? {} : { sasl: saslOf(config.sasl, logger) }),
+      // Also covers the first requests and the login. `env.net` has the limit for the connection alone.
+      connectTimeoutMs: Math.max(connectionTimeout, Math.min(authenticationTimeout, requestTimeoutMs)),
+      requestTimeoutMs,
+      // Programs pass null, false or '' where they have no login.
+      ...(config.sasl ? { sasl: saslOf(config.sasl, logger) } : {}),
     }
     const hooks = {
       observe,
@@ -87,8 +90,8 @@ async function brokersOf(given: KafkaConfig['brokers']): Promise<string[]> {
 
 /** Connections within `connectionTimeout`, and with the program's sockets or options of TLS. */
 function netOf({ net, clock }: NetworkEnv, { ssl, socketFactory }: KafkaConfig, connectionTimeout: number): Net {
-  const options: ConnectionOptions | undefined = ssl === true ? {} : ssl || undefined
-  const factory = socketFactory ?? (options === undefined ? undefined : nodeSocket)
+  const options: ConnectionOptions | undefined = ssl ? (typeof ssl === 'object' ? ssl : {}) : undefined
+  const factory = readFunction('socketFactory', socketFactory) ?? (options === undefined ? undefined : nodeSocket)
   const base =
     factory === undefined
       ? net
@@ -104,7 +107,9 @@ function netOf({ net, clock }: NetworkEnv, { ssl, socketFactory }: KafkaConfig, 
 // --------------------------------------------------------------------------------------------------------------------------------- logins
 
 function saslOf(sasl: SASLOptions | Mechanism, logger: Logger): SaslOptions {
-  if ('authenticationProvider' in sasl) return ownMechanism(sasl, logger)
+  // The value is not shown, because it may be a password.
+  if (typeof sasl !== 'object') throw invalid('sasl', typeof sasl, 'an object with a mechanism')
+  if ((sasl as Partial<Mechanism>).authenticationProvider) return ownMechanism(sasl as Mechanism, logger)
   const mechanism = String(sasl.mechanism).toLowerCase()
   switch (mechanism) {
     case 'plain':

@@ -59,3 +59,13 @@ test('without a logCreator, lines go to the console as JSON', () => {
   speak(original.createLogger({ level: logLevel.DEBUG, logCreator: originalConsole }))
   expect(ours).toEqual(printed)
 })
+
+test('a line that cannot be written throws nothing, and its message goes to the console', () => {
+  const printed: string[] = []
+  vi.spyOn(console, 'error').mockImplementation(line => void printed.push(JSON.parse(line).message))
+  const error: { request?: object } = {}
+  error.request = { error }
+  createLogger({ clock }).error('an error that refers to itself', { error })
+  createLogger({ clock, logCreator: () => undefined as never }).error('no function writes this')
+  expect(printed).toEqual(['an error that refers to itself', 'no function writes this'])
+})

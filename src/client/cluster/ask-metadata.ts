@@ -1,10 +1,14 @@
 // Sends one Metadata request, and returns the answer in a form that does not depend on the version.
 import type { Connection } from '../../net/kafka/connection.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
-import { errorName, KafkaError } from '../../protocol/errors.ts'
+import { errorName, INVALID_TOPIC_EXCEPTION, KafkaError } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
+import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Cluster } from './cluster.ts'
 import type { MetadataAnswer } from './metadata.ts'
+
+/** A much longer name cannot be encoded, and would fail the request for the other topics too. Brokers take 249 characters. */
+const LONGEST_SENT_NAME = 10_000
 
 /**
  * @param topics  null: all topics
@@ -16,10 +20,19 @@ export async function askMetadata(
   options: { readonly allowAutoTopicCreation: boolean; readonly timeoutMs: number },
 ): Promise<MetadataAnswer> {
   const { allowAutoTopicCreation, timeoutMs } = options
-  const request = { topics: topics?.map(name => ({ name })) ?? null, allowAutoTopicCreation }
+  const request = {
+    topics: topics?.filter(name => name.length <= LONGEST_SENT_NAME).map(name => ({ name })) ?? null,
+    allowAutoTopicCreation,
+  }
   const answer = await connection.request(Metadata, request, { timeoutMs })
   if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, `Metadata was refused: ${errorName(answer.errorCode)}`)
-  return readMetadata(answer)
+  const read = readMetadata(answer)
+  const unsent = (topics ?? []).filter(name => name.length > LONGEST_SENT_NAME)
+  const refused = unsent.map(name => ({
+    errorCode: INVALID_TOPIC_EXCEPTION,
+    topic: { name, topicId: ZERO_UUID, isInternal: false, partitions: [] },
+  }))
+  return { ...read, topics: [...read.topics, ...refused] }
 }
 
 const REACH_ATTEMPTS = 3

@@ -2,6 +2,7 @@
 
 import { Link } from '../cluster/link.ts'
 import { ADMIN_EVENTS, Instrumentation, requestEvents } from '../events.ts'
+import { readRetry } from '../options.ts'
 import type { Common } from '../settings.ts'
 import type { Admin, AdminConfig } from '../types.ts'
 import { aclCalls } from './acls.ts'
@@ -16,7 +17,7 @@ export function createAdmin(common: Common, config: AdminConfig): Admin {
   const { clock } = common.env
   const logger = common.logger.namespace('Admin')
   const events = new Instrumentation(ADMIN_EVENTS, clock, logger)
-  const retry = { ...common.retry, ...config.retry }
+  const retry = { ...common.retry, ...readRetry(config.retry, logger) }
   const link = new Link(common, { retry, cluster: {}, observe: requestEvents(events, { clientId: common.clientId, clock }) })
   const brokers = new Brokers(common, link, { retry, logger })
   return {

@@ -1,19 +1,27 @@
 // Reaches the brokers that an admin client needs, and tries again as kafkajs does.
 // Facts: kafkajs tries a call again only after the few errors that the call names. All others reach the program as they are.
 import type { Cluster } from '../../client/cluster/cluster.ts'
+import { Deadline } from '../../client/cluster/operation.ts'
+import { sleep } from '../../env/env.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
 import type { Link } from '../cluster/link.ts'
 import { retrying } from '../cluster/retries.ts'
+import { NEW_TOPIC_MS } from '../cluster/topics.ts'
 import { KafkaJSBrokerNotFound, KafkaJSNonRetriableError, type KafkaJSProtocolError } from '../errors.ts'
 import { protocolError, translated } from '../failures.ts'
+import { ABOVE_0, readNumbers } from '../options.ts'
 import type { Common } from '../settings.ts'
 import type { Logger, PartitionMetadata, RetryOptions } from '../types.ts'
 
 /** Errors of a topic that was created a moment ago, or that is just getting a new leader. */
 export const NEW_TOPIC = ['UNKNOWN_TOPIC_OR_PARTITION', 'LEADER_NOT_AVAILABLE']
+
+/** Time limit of brokers for a change, in milliseconds. */
+export const CHANGE_MS = 5000
+const LOOK_MS = 50
 
 type MetadataAnswer = ResponseOut<typeof Metadata>
 
@@ -28,6 +36,11 @@ export class Brokers {
     this.#link = link
     this.#retry = retry
     this.#logger = logger
+  }
+
+  /** Reads the option `timeout` of a call: the time that the brokers have for a change, in milliseconds. */
+  changeMs(timeout: unknown): number {
+    return readNumbers({ timeout }, { timeout: ABOVE_0 }, this.#logger).timeout ?? CHANGE_MS
   }
 
   /** As `call`, for calls that do no harm when they are sent twice. They are tried again also if the connection breaks. */
@@ -63,6 +76,18 @@ export class Brokers {
     })
     if ('failure' in outcome) throw outcome.failure
     return outcome.value
+  }
+}
+
+/** Repeats the attempt for a moment while its topic is unknown: brokers learn of a new topic one after another. */
+export async function withNewTopic<T>({ env }: Cluster, attempt: () => Promise<T>): Promise<T> {
+  for (const deadline = new Deadline(env.clock, NEW_TOPIC_MS); ; await sleep(env.clock, LOOK_MS)) {
+    try {
+      return await attempt()
+    } catch (error) {
+      const { type = '' } = translated(error) as Partial<KafkaJSProtocolError>
+      if (!NEW_TOPIC.includes(type) || deadline.leftMs <= LOOK_MS) throw error
+    }
   }
 }
 

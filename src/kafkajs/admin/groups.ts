@@ -7,7 +7,7 @@ import { NONE } from '../../protocol/errors.ts'
 import { KafkaJSDeleteGroupsError } from '../errors.ts'
 import { protocolError } from '../failures.ts'
 import type { Admin, ConsumerGroupState, GroupDescription, GroupDescriptions } from '../types.ts'
-import { checkList, checkName } from './arguments.ts'
+import { check, checkList, checkName } from './arguments.ts'
 import { askMetadata, type Brokers, connectionTo, failIf, timeoutOf } from './brokers.ts'
 
 type GroupCalls = Pick<Admin, 'listGroups' | 'describeGroups' | 'deleteGroups'>
@@ -53,6 +53,8 @@ export function groupCalls(brokers: Brokers): GroupCalls {
 }
 
 export async function describeGroups(brokers: Brokers, groupIds: readonly string[]): Promise<GroupDescriptions> {
+  checkList('groupIds', groupIds)
+  for (const groupId of groupIds) check(typeof groupId === 'string', 'groupId', groupId, 'a text')
   return brokers.read(async cluster => {
     const groups = await Promise.all(
       groupIds.map(async (groupId): Promise<GroupDescription> => {

@@ -8,10 +8,10 @@ import { lookUpPositions, type OffsetSpec } from '../../client/consumer/offsets.
 import { GroupCoordinator } from '../../client/group/coordinator.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../offsets.ts'
 import type { Admin, FetchOffsetsPartition, PartitionMetadata, SeekEntry } from '../types.ts'
 import { check, checkList, checkName } from './arguments.ts'
-import { askMetadata, type Brokers, failIf, NEW_TOPIC, partitionsOf } from './brokers.ts'
+import { askMetadata, type Brokers, failIf, NEW_TOPIC, partitionsOf, withNewTopic } from './brokers.ts'
 import { COORDINATOR_MOVES, describeGroups } from './groups.ts'
 
 type OffsetCalls = Pick<Admin, 'fetchTopicOffsets' | 'fetchTopicOffsetsByTimestamp' | 'fetchOffsets' | 'setOffsets' | 'resetOffsets'>
@@ -36,12 +36,15 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
     checkName('groupId', groupId)
     checkName('topic', topic)
     check(Array.isArray(partitions) && partitions.length > 0, 'partitions', partitions, 'a list that is not empty')
-    const offsets = partitions.map(({ partition, offset }) => ({ topic, partition, offset: toOffset(offset) }))
+    const offsets = partitions.map(({ partition, offset }) => ({ ...readPartition(topic, partition), offset: toOffset(offset) }))
     const { groups } = await describeGroups(brokers, [groupId])
     const { state } = groups[0]!
     if (state !== 'Empty' && state !== 'Dead')
       throw new KafkaJSNonRetriableError(`The offsets of group "${groupId}" can be set while it has no members. Its state is ${state}`)
-    await brokers.read(cluster => alterGroupOffsets(cluster, groupId, offsets, deadlineOf(cluster)), COORDINATOR_MOVES)
+    await brokers.read(cluster => {
+      const deadline = deadlineOf(cluster)
+      return withNewTopic(cluster, () => alterGroupOffsets(cluster, groupId, offsets, deadline))
+    }, COORDINATOR_MOVES)
   }
 
   /** Replaces the numbers for the ends of the partitions, and commits the result. */
@@ -62,7 +65,8 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
 
     async fetchTopicOffsetsByTimestamp(topic, timestamp) {
       checkName('topic', topic)
-      const spec = timestamp == null ? 'latest' : { timestamp: Number(timestamp) }
+      const spec = timestamp == null ? 'latest' : { timestamp: Math.floor(Number(timestamp)) }
+      check(spec === 'latest' || Number.isSafeInteger(spec.timestamp), 'timestamp', timestamp, 'a time in milliseconds since 1970')
       return brokers.read(async cluster => {
         const partitions = await partitionIds(cluster, topic)
         const offsets = await lookUp(cluster, topic, partitions, spec)
@@ -72,15 +76,16 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
 
     async fetchOffsets({ groupId, topics = [], resolveOffsets = false }) {
       checkName('groupId', groupId)
-      checkList('topics', topics ?? [])
-      const committed = await brokers.read(async cluster => fetchCommitted(cluster, groupId, topics ?? []), COORDINATOR_MOVES)
+      checkList('topics', topics || [])
+      for (const topic of topics || []) checkName('topic', topic)
+      const committed = await brokers.read(async cluster => fetchCommitted(cluster, groupId, topics || []), COORDINATOR_MOVES)
       return resolveOffsets ? Promise.all(committed.map(topic => resolve(groupId, topic))) : committed
     },
 
     async resetOffsets({ groupId, topic, earliest = false }) {
       checkName('groupId', groupId)
       checkName('topic', topic)
-      const partitions = await brokers.read(cluster => partitionIds(cluster, topic), ['LEADER_NOT_AVAILABLE'])
+      const partitions = await brokers.read(cluster => withNewTopic(cluster, () => partitionIds(cluster, topic)), ['LEADER_NOT_AVAILABLE'])
       const offset = String(earliest ? BEGINNING : END)
       await setOffsets({ groupId, topic, partitions: partitions.map(partition => ({ partition, offset })) })
     },
@@ -88,7 +93,9 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
 }
 
 async function fetchCommitted(cluster: Cluster, groupId: string, topics: readonly string[]): Promise<CommittedTopic[]> {
-  const wanted = await Promise.all(topics.map(async name => ({ name, partitionIndexes: await partitionIds(cluster, name) })))
+  const wanted = await Promise.all(
+    topics.map(async name => ({ name, partitionIndexes: await withNewTopic(cluster, () => partitionIds(cluster, name)) })),
+  )
   const request = { groupId, topics: wanted.length === 0 ? null : wanted, groups: [], requireStable: false }
   const answer = await new GroupCoordinator(cluster, groupId).request(OffsetFetch, request, LAST_FOR_ONE_GROUP)
   failIf(answer.errorCode)

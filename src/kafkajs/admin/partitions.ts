@@ -14,21 +14,23 @@ import {
   type KafkaJSDeleteTopicRecordsErrorPartition,
 } from '../errors.ts'
 import { protocolError } from '../failures.ts'
-import { toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../offsets.ts'
 import type { Admin, SeekEntry } from '../types.ts'
 import { check, checkList, checkName, checkTopics } from './arguments.ts'
-import { askMetadata, type Brokers, connectionTo, failIf, NEW_TOPIC, partitionsOf, timeoutOf } from './brokers.ts'
+import { askMetadata, type Brokers, CHANGE_MS, connectionTo, failIf, NEW_TOPIC, partitionsOf, timeoutOf } from './brokers.ts'
 
 type PartitionCalls = Pick<Admin, 'deleteTopicRecords' | 'alterPartitionReassignments' | 'listPartitionReassignments'>
 
-/** Time limit of brokers for a change, in milliseconds. */
-const CHANGE_MS = 5000
-
 export function partitionCalls(brokers: Brokers): PartitionCalls {
   return {
-    async deleteTopicRecords({ topic, partitions }) {
+    async deleteTopicRecords({ topic, partitions: given }) {
       checkName('topic', topic)
-      check(Array.isArray(partitions) && partitions.length > 0, 'partitions', partitions, 'a list that is not empty')
+      check(Array.isArray(given) && given.length > 0, 'partitions', given, 'a list that is not empty')
+      // Null is no partition here, because records are deleted for good.
+      const partitions = given.map(({ partition, offset }) => ({
+        partition: readPartition(topic, partition ?? undefined).partition,
+        offset,
+      }))
       for (const { offset } of partitions) toOffset(offset)
       const known = await brokers.read(async cluster => partitionsOf((await askMetadata(cluster, [topic])).topics)[0]!, NEW_TOPIC)
       const unknown = partitions.filter(({ partition }) => !known.partitions.some(({ partitionId }) => partitionId === partition))
@@ -52,7 +54,8 @@ export function partitionCalls(brokers: Brokers): PartitionCalls {
       )
     },
 
-    async alterPartitionReassignments({ topics, timeout = CHANGE_MS }) {
+    async alterPartitionReassignments({ topics, timeout }) {
+      const timeoutMs = brokers.changeMs(timeout)
       checkTopics('topics', topics)
       for (const { partitionAssignment } of topics) {
         checkList('partitionAssignment', partitionAssignment)
@@ -66,7 +69,7 @@ export function partitionCalls(brokers: Brokers): PartitionCalls {
           name: topic,
           partitions: partitionAssignment.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
         }))
-        const answer = await controller.request(AlterPartitionReassignments, { topics: moved, timeoutMs: timeout }, timeoutOf(cluster))
+        const answer = await controller.request(AlterPartitionReassignments, { topics: moved, timeoutMs }, timeoutOf(cluster))
         if (answer.errorCode !== NONE)
           throw new KafkaJSAlterPartitionReassignmentsError(protocolError(answer.errorCode, answer.errorMessage ?? undefined))
         const errors = answer.responses.flatMap(({ name, partitions }) =>
@@ -81,15 +84,16 @@ export function partitionCalls(brokers: Brokers): PartitionCalls {
       })
     },
 
-    async listPartitionReassignments({ topics, timeout = CHANGE_MS }) {
-      if (topics != null) {
+    async listPartitionReassignments({ topics, timeout } = {}) {
+      const timeoutMs = brokers.changeMs(timeout)
+      if (topics) {
         checkTopics('topics', topics)
         for (const { partitions } of topics)
           check(Array.isArray(partitions) && partitions.every(isIndex), 'partitions', partitions, 'a list of numbers from 0 on')
       }
       return brokers.change(async (controller, cluster) => {
-        const wanted = topics?.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions })) ?? null
-        const answer = await controller.request(ListPartitionReassignments, { topics: wanted, timeoutMs: timeout }, timeoutOf(cluster))
+        const wanted = topics ? topics.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions })) : null
+        const answer = await controller.request(ListPartitionReassignments, { topics: wanted, timeoutMs }, timeoutOf(cluster))
         failIf(answer.errorCode, answer.errorMessage)
         return {
           topics: answer.topics.map(({ name, partitions }) => ({

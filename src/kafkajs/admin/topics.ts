@@ -9,14 +9,13 @@ import { NONE, NOT_CONTROLLER, TOPIC_ALREADY_EXISTS } from '../../protocol/error
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { KafkaJSAggregateError, KafkaJSCreateTopicError, KafkaJSTimeout } from '../errors.ts'
 import { protocolError } from '../failures.ts'
+import { toNumber } from '../options.ts'
 import type { Admin, ITopicConfig } from '../types.ts'
 import { check, checkList, checkName, checkTopics } from './arguments.ts'
 import { askMetadata, type Brokers, failIf, partitionsOf, timeoutOf } from './brokers.ts'
 
 type TopicCalls = Pick<Admin, 'listTopics' | 'createTopics' | 'deleteTopics' | 'createPartitions' | 'fetchTopicMetadata'>
 
-/** Time limit of the controller for a change, in milliseconds. */
-const CHANGE_MS = 5000
 /** Time for which a call waits for the leaders of new topics, in milliseconds. */
 const LEADERS_MS = 10_000
 const LOOK_MS = 100
@@ -29,11 +28,13 @@ export function topicCalls(brokers: Brokers): TopicCalls {
         return topics.map(({ name }) => name!)
       }),
 
-    async createTopics({ topics, validateOnly = false, timeout = CHANGE_MS, waitForLeaders = true }) {
+    async createTopics({ topics, validateOnly = false, timeout, waitForLeaders = true }) {
+      const timeoutMs = brokers.changeMs(timeout)
       checkTopics('topics', topics)
       for (const { configEntries } of topics) if (configEntries != null) checkEntries(configEntries)
+      const creatables = topics.map(creatable)
       return brokers.change(async (controller, cluster) => {
-        const request = { topics: topics.map(creatable), validateOnly, timeoutMs: timeout }
+        const request = { topics: creatables, validateOnly, timeoutMs }
         const answer = await controller.request(CreateTopics, request, timeoutOf(cluster))
         const refused = answer.topics.filter(({ errorCode }) => errorCode !== NONE).sort((a, b) => a.name.localeCompare(b.name))
         if (refused.some(({ errorCode }) => errorCode === NOT_CONTROLLER)) throw protocolError(NOT_CONTROLLER)
@@ -43,18 +44,19 @@ export function topicCalls(brokers: Brokers): TopicCalls {
         )
         if (errors.length > 0) throw new KafkaJSAggregateError('Some topics were not created', errors)
         const names = topics.map(({ topic }) => topic)
-        if (waitForLeaders && !validateOnly) await untilLed(cluster, names, Math.max(timeout, LEADERS_MS))
+        if (waitForLeaders && !validateOnly) await untilLed(cluster, names, Math.max(timeoutMs, LEADERS_MS))
         return true
       })
     },
 
-    async deleteTopics({ topics, timeout = CHANGE_MS }) {
+    async deleteTopics({ topics, timeout }) {
+      const timeoutMs = brokers.changeMs(timeout)
       checkList('topics', topics)
       for (const topic of topics) checkName('topic', topic)
       let left = topics
       await brokers.change(
         async (controller, cluster) => {
-          const request = { topics: left.map(name => ({ name, topicId: ZERO_UUID })), topicNames: left, timeoutMs: timeout }
+          const request = { topics: left.map(name => ({ name, topicId: ZERO_UUID })), topicNames: left, timeoutMs }
           const { responses } = await controller.request(DeleteTopics, request, timeoutOf(cluster))
           const refused = responses.filter(({ errorCode }) => errorCode !== NONE).sort((a, b) => a.name!.localeCompare(b.name!))
           left = refused.map(({ name }) => name!)
@@ -64,30 +66,29 @@ export function topicCalls(brokers: Brokers): TopicCalls {
       )
     },
 
-    async createPartitions({ topicPartitions, validateOnly = false, timeout = CHANGE_MS }) {
+    async createPartitions({ topicPartitions, validateOnly = false, timeout }) {
+      const timeoutMs = brokers.changeMs(timeout)
       checkTopics('topicPartitions', topicPartitions)
       check(topicPartitions.length > 0, 'topicPartitions', topicPartitions, 'a list that is not empty')
+      for (const { assignments } of topicPartitions) if (assignments) checkList('assignments', assignments)
       return brokers.change(async (controller, cluster) => {
-        const resized = topicPartitions.map(({ topic, count, assignments = [] }) => ({
+        const resized = topicPartitions.map(({ topic, count, assignments }) => ({
           name: topic,
-          count,
-          assignments: assignments.length === 0 ? null : assignments.map(brokerIds => ({ brokerIds })),
+          count: countOf('count', count),
+          assignments: assignments && assignments.length > 0 ? assignments.map(brokerIds => ({ brokerIds })) : null,
         }))
-        const { results } = await controller.request(
-          CreatePartitions,
-          { topics: resized, validateOnly, timeoutMs: timeout },
-          timeoutOf(cluster),
-        )
+        const { results } = await controller.request(CreatePartitions, { topics: resized, validateOnly, timeoutMs }, timeoutOf(cluster))
         for (const { errorCode, errorMessage } of results) failIf(errorCode, errorMessage)
         return true
       })
     },
 
     async fetchTopicMetadata({ topics = [] }: { topics?: string[] } = {}) {
-      for (const topic of topics ?? []) checkName('topic', topic)
+      checkList('topics', topics || [])
+      for (const topic of topics || []) checkName('topic', topic)
       return brokers.read(
         async cluster => {
-          const answer = await askMetadata(cluster, (topics ?? []).length === 0 ? null : topics)
+          const answer = await askMetadata(cluster, (topics || []).length === 0 ? null : topics)
           return { topics: partitionsOf(answer.topics) }
         },
         ['LEADER_NOT_AVAILABLE'],
@@ -104,12 +105,20 @@ function checkEntries(entries: unknown): void {
   }
 }
 
+/** The brokers say whether the number is too small or too large. */
+function countOf(name: string, given: unknown): number {
+  const count = Math.trunc(toNumber(given))
+  check(Math.abs(count) < 2 ** 31, name, given, 'a number')
+  return count
+}
+
 function creatable({ topic, numPartitions, replicationFactor, replicaAssignment = [], configEntries = [] }: ITopicConfig) {
+  if (replicaAssignment) checkList('replicaAssignment', replicaAssignment)
   return {
     name: topic,
-    numPartitions: numPartitions ?? -1,
-    replicationFactor: replicationFactor ?? -1,
-    assignments: (replicaAssignment ?? []).map(({ partition, replicas }) => ({ partitionIndex: partition, brokerIds: replicas })),
+    numPartitions: countOf('numPartitions', numPartitions ?? -1),
+    replicationFactor: countOf('replicationFactor', replicationFactor ?? -1),
+    assignments: (replicaAssignment || []).map(({ partition, replicas }) => ({ partitionIndex: partition, brokerIds: replicas })),
     configs: configEntries ?? [],
   }
 }

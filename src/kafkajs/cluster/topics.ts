@@ -1,17 +1,19 @@
 // Waits for the metadata of topics.
 import type { Cluster } from '../../client/cluster/cluster.ts'
 import type { TopicMetadata } from '../../client/cluster/metadata.ts'
+import { Deadline } from '../../client/cluster/operation.ts'
 import { UNKNOWN_GRACE_MS } from '../../client/cluster/retry.ts'
 import { isRetriable } from '../../protocol/errors.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { protocolError } from '../failures.ts'
+import { protocolError, translated } from '../failures.ts'
 
 /** A topic that was just created is not known everywhere yet. */
 export const NEW_TOPIC_MS = UNKNOWN_GRACE_MS
 
 /**
  * Returns the topics in the order of their names. Brokers may be about to create them.
- * @param timeoutMs  time for the topics to appear, from the first answer about them on
+ * @param timeoutMs  time for the topics to appear, from the first answer about them on. The whole call takes at most this and the time
+ *   of one request
  * @throws KafkaJSProtocolError UNKNOWN_TOPIC_OR_PARTITION … after `timeoutMs`; KafkaJSNonRetriableError at once if waiting is of no use
  */
 export async function topicsOf(cluster: Cluster, names: readonly string[], timeoutMs: number): Promise<TopicMetadata[]> {
@@ -30,14 +32,15 @@ export async function topicsOf(cluster: Cluster, names: readonly string[], timeo
   const isAnswered = () => names.every(name => topics.has(name) || topicErrors.has(name)) || undefined
   const goal = `topics ${names.join(', ')}`
   const wait = async () => {
-    await cluster.until(isAnswered, { timeoutMs: cluster.options.requestTimeoutMs, goal })
-    return cluster.until(look, { timeoutMs, goal })
+    const deadline = new Deadline(cluster.env.clock, cluster.options.requestTimeoutMs + timeoutMs)
+    await cluster.until(isAnswered, { timeoutMs: deadline.timeoutMs, goal })
+    return cluster.until(look, { timeoutMs: Math.min(timeoutMs, deadline.leftMs), goal })
   }
   try {
     return look() ?? (await cluster.occupancy.during(wait))
   } catch (error) {
     const refused = names.find(name => topicErrors.has(name))
-    if (refused === undefined || error instanceof KafkaJSNonRetriableError) throw error
+    if (refused === undefined || error instanceof KafkaJSNonRetriableError) throw translated(error)
     const { errorCode, reason } = topicErrors.get(refused)!
     throw protocolError(errorCode, `topic '${refused}': ${reason}`)
   }

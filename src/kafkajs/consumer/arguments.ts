@@ -2,8 +2,10 @@
 import type { Position } from '../../client/consumer/fetch-state.ts'
 import type { OffsetToCommit } from '../../client/group/offsets.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../offsets.ts'
+import { invalid } from '../options.ts'
 import type { ConsumerSubscribeTopic, ConsumerSubscribeTopics, TopicPartitionOffset, TopicPartitionOffsetAndMetadata } from '../types.ts'
+import type { Selection } from './pauses.ts'
 
 /** `seek` takes Kafka's numbers for the ends of a log. */
 const ENDS: ReadonlyMap<number, Position> = new Map([
@@ -12,7 +14,8 @@ const ENDS: ReadonlyMap<number, Position> = new Map([
 ])
 
 export function readSubscription(subscription: ConsumerSubscribeTopics | ConsumerSubscribeTopic): (string | RegExp)[] {
-  const { topic, topics = topic } = subscription as Partial<ConsumerSubscribeTopics & ConsumerSubscribeTopic>
+  const { topic, topics: several } = (subscription ?? {}) as Partial<ConsumerSubscribeTopics & ConsumerSubscribeTopic>
+  const topics = several ?? topic
   if (!topics) throw new KafkaJSNonRetriableError("Missing topics: subscribe({ topics: ['orders'] })")
   if (topics !== topic && !Array.isArray(topics)) throw new KafkaJSNonRetriableError(`topics must be a list, not ${String(topics)}`)
   const list = Array.isArray(topics) ? topics : [topics]
@@ -41,26 +44,19 @@ export function readOffset({ topic, partition, offset, metadata = null }: TopicP
   return { ...target, offset: notNegative(toOffset(offset)), metadata }
 }
 
-function readPartition(topic: string, given: number): { topic: string; partition: number } {
-  if (!topic) throw new KafkaJSNonRetriableError(`Invalid topic ${String(topic)}`)
-  const partition = Number(given)
-  if (!Number.isInteger(partition)) throw new KafkaJSNonRetriableError(`Invalid partition ${String(given)}: give a number`)
-  return { topic, partition }
-}
-
 function notNegative(offset: number): number {
   if (offset < 0) throw new KafkaJSNonRetriableError(`Invalid offset ${offset}: it must not be negative`)
   return offset
 }
 
-/** Checks a selection of partitions to pause or resume. Without `partitions` it means the whole topic. */
-export function checkSelection(
-  selection: readonly { readonly topic: string; readonly partitions?: readonly number[] | undefined }[],
-): void {
-  for (const selected of selection) {
+/** Reads a selection of partitions to pause or resume. Without `partitions` it means the whole topic. */
+export function readSelection(selection: Selection = []): Selection {
+  if (typeof selection?.[Symbol.iterator] !== 'function') throw invalid('selection', selection, "a list such as [{ topic: 'orders' }]")
+  return [...selection].map(selected => {
     if (!selected?.topic) throw new KafkaJSNonRetriableError(`Invalid topic ${String(selected?.topic ?? selected)}`)
-    const { partitions } = selected
-    if (partitions !== undefined && (!Array.isArray(partitions) || partitions.some(Number.isNaN)))
-      throw new KafkaJSNonRetriableError(`partitions must be a list of numbers, not ${String(partitions)}`)
-  }
+    const { topic, partitions } = selected
+    if (partitions === undefined) return { topic }
+    if (!Array.isArray(partitions)) throw new KafkaJSNonRetriableError(`partitions must be a list of numbers, not ${String(partitions)}`)
+    return { topic, partitions: partitions.map(partition => readPartition(topic, partition).partition) }
+  })
 }

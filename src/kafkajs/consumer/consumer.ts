@@ -1,5 +1,6 @@
 // The consumer of kafkajs on top of Ottla's client. Its methods can be taken off the object and called alone, as in kafkajs.
 import { askMetadata } from '../../client/cluster/ask-metadata.ts'
+import type { Cluster } from '../../client/cluster/cluster.ts'
 import type { Position } from '../../client/consumer/fetch-state.ts'
 import { keyOf, type TopicPartition } from '../../client/group/assignment.ts'
 import type { CustomAssignor } from '../../client/group/assignors.ts'
@@ -13,9 +14,10 @@ import { NEW_TOPIC_MS, topicsOf } from '../cluster/topics.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { CONSUMER_EVENTS, Instrumentation, requestEvents } from '../events.ts'
 import { protocolError } from '../failures.ts'
+import { invalid, readFlag, readId, readRetry } from '../options.ts'
 import type { Common } from '../settings.ts'
 import type { Assigner, Consumer, ConsumerConfig, ConsumerRunConfig, GroupDescription, GroupMember } from '../types.ts'
-import { checkSelection, isPattern, readOffset, readPosition, readSubscription } from './arguments.ts'
+import { isPattern, readOffset, readPosition, readSelection, readSubscription } from './arguments.ts'
 import { clusterOfAssigners } from './assigner-cluster.ts'
 import { assignmentOf, PartitionAssigners } from './assigners.ts'
 import { Pauses } from './pauses.ts'
@@ -23,21 +25,22 @@ import { toTopicOffsets } from './progress.ts'
 import { Reports } from './reports.ts'
 import { Restarts } from './restarts.ts'
 import { Run } from './run.ts'
-import { METADATA_MAX_AGE_MS, readSettings } from './settings.ts'
+import { readRunConfig, readSettings } from './settings.ts'
 
 /** The running consumers of one Kafka object, by group. */
 export type RunningGroups = Map<string, Run>
 
 export function createConsumer(common: Common, config: ConsumerConfig, groups: RunningGroups): Consumer {
-  const { groupId, allowAutoTopicCreation = true, metadataMaxAge = METADATA_MAX_AGE_MS } = config
-  const settings = readSettings(config)
   const { env, clientId } = common
   const logger = common.logger.namespace('Consumer')
+  const settings = readSettings(config, logger)
+  const { groupId, metadataMaxAgeMs } = settings
+  const allowAutoTopicCreation = readFlag(config.allowAutoTopicCreation, true)
   const events = new Instrumentation(CONSUMER_EVENTS, env.clock, logger)
-  const retry = { ...common.retry, ...config.retry }
+  const retry = { ...common.retry, ...readRetry(config.retry, logger) }
   const report = requestEvents(events, { clientId, clock: env.clock })
   let reports: Reports | undefined
-  const connections = { allowAutoTopicCreation, metadataMaxAgeMs: metadataMaxAge, leavesSilentBrokers: true }
+  const connections = { allowAutoTopicCreation, metadataMaxAgeMs, leavesSilentBrokers: true }
   const link = new Link(common, {
     retry,
     cluster: connections,
@@ -50,10 +53,12 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
     },
   })
   const cluster = clusterOfAssigners(link, () => run?.cluster)
-  const assigners = (config.partitionAssigners ?? [PartitionAssigners.roundRobin]).map(create => create({ cluster, groupId, logger }))
+  const assigners = assignersOf(config).map(create => create({ cluster, groupId, logger }))
 
   /** Whether to begin with the first record if the group has no offset, by topic. */
   const topics = new Map<string, { readonly fromBeginning: boolean }>()
+  /** Calls of `subscribe` under way. A run waits for them, because programs forget the `await`. */
+  const subscribing = new Set<Promise<void>>()
   const pauses = new Pauses()
   const ownCalls = new OwnCalls(env.random)
   const seeks = new Map<string, TopicPartition & { readonly position: Position }>()
@@ -62,13 +67,15 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
   /** Joins the group. Settles when the first assignment is there, or when the run has ended before. */
   const begin = async (runConfig: ConsumerRunConfig): Promise<Run> => {
     const { client } = await link.connect()
+    await Promise.allSettled(subscribing)
     events.emit('CONNECT')
     logger.info('Starting', { groupId })
-    const own = client.openCluster(connections)
     const names = [...topics.keys()]
+    const assignors = assigners.map(assigner => toAssignor(assigner, names))
+    const own = client.openCluster(connections)
     const begun = new Run(own, {
       reading: { ...settings.reading(own.options), autoOffsetReset: topic => (topics.get(topic)?.fromBeginning ? 'earliest' : 'latest') },
-      group: { ...settings.group(own.options), assignors: assigners.map(assigner => toAssignor(assigner, names)) },
+      group: { ...settings.group(own.options), assignors },
       topics: names,
       config: runConfig,
       retry,
@@ -91,6 +98,9 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
     if (ending === undefined || run !== ending) return
     run = undefined
     reports = undefined
+    // As in kafkajs, the next run begins without them.
+    pauses.clear()
+    seeks.clear()
     if (groups.get(groupId) === ending) groups.delete(groupId)
     events.emit('STOP')
     logger.info('Stopped', { groupId })
@@ -112,16 +122,24 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
 
   const restarts = new Restarts({ groupId, env, retry, events, logger, begin, end, disconnect })
 
-  const running = (): Run => {
-    if (run === undefined) throw new KafkaJSNonRetriableError('The consumer is not running: await consumer.run() first')
-    return run
+  /** Kafkajs's manual says that `run` need not be awaited. Pauses and positions wait for the run that is about to begin. */
+  const requireRun = () => {
+    if (run === undefined && !restarts.isAboutToRun) throw notRunning()
   }
 
   const select = (how: 'pause' | 'resume') => (selection: Parameters<Consumer['pause']>[0]) => {
-    checkSelection(selection)
-    const target = running()
-    pauses[how](selection)
-    target.refresh()
+    const read = readSelection(selection)
+    requireRun()
+    pauses[how](read)
+    run?.refresh()
+  }
+
+  const subscribe = async (given: readonly (string | RegExp)[], fromBeginning: boolean) => {
+    const { cluster: connected } = await link.connect()
+    const names = given.some(isPattern) ? await retrying(env, retry, () => allTopics(connected)) : []
+    const wanted = given.flatMap(each => (isPattern(each) ? names.filter(name => matches(each, name)) : [each]))
+    await topicsOf(connected, wanted, NEW_TOPIC_MS)
+    for (const name of wanted) topics.set(name, { fromBeginning })
   }
 
   return {
@@ -137,36 +155,38 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
     disconnect: () => finish(disconnect),
 
     async subscribe(subscription) {
-      if (run !== undefined) throw new KafkaJSNonRetriableError('The consumer is running: await consumer.stop() before you subscribe')
-      const given = readSubscription(subscription)
-      const { cluster: connected } = await link.connect()
-      const names = given.some(isPattern) ? await allTopics() : []
-      const wanted = given.flatMap(each => (isPattern(each) ? names.filter(name => matches(each, name)) : [each]))
-      await topicsOf(connected, wanted, NEW_TOPIC_MS)
-      for (const name of wanted) topics.set(name, { fromBeginning: subscription.fromBeginning ?? false })
+      if (run !== undefined || restarts.isBeginning)
+        throw new KafkaJSNonRetriableError('The consumer is running: await consumer.stop() before you subscribe')
+      const done = subscribe(readSubscription(subscription), readFlag(subscription.fromBeginning, false))
+      subscribing.add(done)
+      await done.finally(() => subscribing.delete(done))
     },
 
-    async run(runConfig = {}) {
+    async run(runConfig) {
       if (run !== undefined || restarts.isBeginning) {
         logger.warn('consumer.run() has no effect, because the consumer is running', { groupId })
         return
       }
-      await restarts.begin(runConfig)
+      await restarts.begin(readRunConfig(runConfig, logger))
     },
 
     stop: () => finish(end),
 
     async commitOffsets(offsets = []) {
+      if (!Array.isArray(offsets)) throw invalid('offsets', offsets, 'a list of { topic, partition, offset }')
       const read = offsets.map(readOffset)
-      const target = running()
-      await retrying(env, { ...retry, retries: 0 }, () => target.commit(read, toTopicOffsets(read, { isGiven: true })))
+      // Only a member may commit, and `run` may not have been awaited.
+      if (run === undefined ? restarts.isBeginning : !run.hasJoined) await restarts.begun
+      const target = run
+      if (target === undefined) throw notRunning()
+      await retrying(env, { ...retry, retries: 0 }, () => target.commitByHand(read, toTopicOffsets(read, { isGiven: true })))
     },
 
     seek(position) {
       const read = readPosition(position)
-      const target = running()
+      requireRun()
       seeks.set(keyOf(read), read)
-      target.refresh()
+      run?.refresh()
     },
 
     pause: select('pause'),
@@ -182,16 +202,22 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
       return retrying(env, retry, () => describe(new GroupCoordinator(connected, groupId)))
     },
   }
+}
 
-  async function allTopics(): Promise<string[]> {
-    return retrying(env, retry, async () => {
-      const { cluster: connected } = await link.connect()
-      const connection = await connected.anyConnection()
-      const { requestTimeoutMs: timeoutMs } = connected.options
-      const answer = await askMetadata(connection, null, { allowAutoTopicCreation: false, timeoutMs })
-      return answer.topics.map(({ topic }) => topic.name)
-    })
-  }
+function notRunning(): KafkaJSNonRetriableError {
+  return new KafkaJSNonRetriableError('The consumer is not running: call consumer.run() first')
+}
+
+function assignersOf({ partitionAssigners }: ConsumerConfig): NonNullable<ConsumerConfig['partitionAssigners']> {
+  if (!partitionAssigners) return [PartitionAssigners.roundRobin]
+  if (Array.isArray(partitionAssigners) && partitionAssigners.every(each => typeof each === 'function')) return partitionAssigners
+  throw invalid('partitionAssigners', partitionAssigners, 'a list such as [PartitionAssigners.roundRobin]')
+}
+
+async function allTopics(cluster: Cluster): Promise<string[]> {
+  const { requestTimeoutMs: timeoutMs } = cluster.options
+  const answer = await askMetadata(await cluster.anyConnection(), null, { allowAutoTopicCreation: false, timeoutMs })
+  return answer.topics.map(({ topic }) => topic.name)
 }
 
 /** Resets the pattern first: one with the flag `g` continues where the last match ended. */
@@ -202,14 +228,23 @@ function matches(pattern: RegExp, name: string): boolean {
 
 function toAssignor(assigner: Assigner, topics: string[]): CustomAssignor {
   return {
-    name: assigner.name,
-    subscription: () => assigner.protocol({ topics }).metadata,
+    name: readId('name of an assigner', assigner?.name),
+    subscription: () => bytesOf('metadata', assigner.protocol({ topics }).metadata),
     assign: async joined => {
       const members: GroupMember[] = joined.map(({ memberId, metadata }) => ({ memberId, memberMetadata: metadata }))
       const assigned = await assigner.assign({ members, topics })
-      return assigned.map(({ memberId, memberAssignment }) => ({ memberId, assignment: memberAssignment }))
+      return assigned.map(({ memberId, memberAssignment }) => ({
+        memberId: readId('memberId', memberId),
+        assignment: bytesOf('memberAssignment', memberAssignment),
+      }))
     },
   }
+}
+
+/** The results of an assigner are encoded in the background, where an error would end the process. */
+function bytesOf(name: string, value: Buffer): Buffer {
+  if (!Buffer.isBuffer(value)) throw invalid(name, value, 'a Buffer, as AssignerProtocol encodes it')
+  return value
 }
 
 async function describe(coordinator: GroupCoordinator): Promise<GroupDescription> {

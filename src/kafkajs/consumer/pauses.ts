@@ -7,7 +7,7 @@ interface TopicPause {
   readonly exceptions: Set<number>
 }
 
-type Selection = readonly { readonly topic: string; readonly partitions?: readonly number[] | undefined }[]
+export type Selection = readonly { readonly topic: string; readonly partitions?: readonly number[] | undefined }[]
 
 export class Pauses {
   readonly #topics = new Map<string, TopicPause>()
@@ -18,6 +18,10 @@ export class Pauses {
 
   resume(selection: Selection): void {
     this.#mark(selection, false)
+  }
+
+  clear(): void {
+    this.#topics.clear()
   }
 
   isPaused({ topic, partition }: TopicPartition): boolean {

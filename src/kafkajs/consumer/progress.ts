@@ -1,5 +1,6 @@
 // How far the program has processed its partitions, and which offsets are to be committed. Pure.
 // Facts: `resolveOffset` names the last processed record, a commit the next one. Offsets that the program resolves may also go back.
+// An offset that the program has committed itself stays until it has processed more of that partition.
 import { keyOf, type TopicPartition } from '../../client/group/assignment.ts'
 import type { OffsetToCommit } from '../../client/group/offsets.ts'
 import type { OffsetsByTopicPartition, TopicOffsets } from '../types.ts'
@@ -16,6 +17,8 @@ interface Entry extends TopicPartition {
   next: number | undefined
   /** The offset committed last; undefined: not known. */
   committed: number | undefined
+  /** The program has committed an offset, and has processed nothing since. */
+  isOverruled: boolean
 }
 
 export class Progress {
@@ -36,7 +39,14 @@ export class Progress {
    * @param key  `keyOf(target)`, from callers that resolve each record
    */
   resolve(target: TopicPartition, next: number, key: string = keyOf(target)): void {
-    this.#entry(target, key).next = next
+    const entry = this.#entry(target, key)
+    entry.next = next
+    entry.isOverruled = false
+  }
+
+  /** @param isOverruled  true: the program commits offsets of these partitions. False: that has failed */
+  overrule(targets: readonly TopicPartition[], isOverruled: boolean): void {
+    for (const target of targets) this.#entry(target).isOverruled = isOverruled
   }
 
   /** The partition begins at this offset, which the group has committed. */
@@ -60,6 +70,11 @@ export class Progress {
     )
   }
 
+  /** The offsets of an automatic commit. */
+  toCommit(): OffsetToCommit[] {
+    return this.uncommitted().filter(offset => !this.#entry(offset).isOverruled)
+  }
+
   /** Whether a commit is due while a batch is processed. */
   isDue({ intervalMs, threshold }: AutoCommit, now: number): boolean {
     if (intervalMs !== null && now >= this.#committedAtMs + intervalMs) return true
@@ -74,7 +89,8 @@ export class Progress {
 
   #entry({ topic, partition }: TopicPartition, key: string = keyOf({ topic, partition })): Entry {
     let entry = this.#entries.get(key)
-    if (entry === undefined) this.#entries.set(key, (entry = { topic, partition, next: undefined, committed: undefined }))
+    if (entry === undefined)
+      this.#entries.set(key, (entry = { topic, partition, next: undefined, committed: undefined, isOverruled: false }))
     return entry
   }
 }

@@ -3,6 +3,7 @@
 import type { Cluster } from '../../client/cluster/cluster.ts'
 import type { TopicPartition } from '../../client/group/assignment.ts'
 import { decodeAssignment } from '../../client/group/blobs.ts'
+import type { Timer } from '../../env/env.ts'
 import type { RequestEnd, SentRequest } from '../../net/kafka/connection.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
@@ -24,12 +25,17 @@ export interface ReportsOptions {
 type Ended = (end: RequestEnd) => void
 type Answer<A extends Parameters<typeof bodyOf>[0]> = ResponseOut<A>
 
+/** A fetch that is only reported takes at least this long. */
+const LEAST_IDLE_MS = 50
+
 export class Reports {
   readonly #cluster: Cluster
   readonly #options: ReportsOptions
   /** Undefined while no join is under way. */
   #joiningSinceMs: number | undefined
   #joined = { memberId: '', leader: '', protocolName: '' }
+  /** Ends the fetch that is only reported. */
+  #idle: Timer | undefined
 
   constructor(cluster: Cluster, options: ReportsOptions) {
     this.#cluster = cluster
@@ -39,7 +45,7 @@ export class Reports {
   observe(request: SentRequest): Ended | undefined {
     switch (request.api.key) {
       case Fetch.key:
-        return this.#fetching(request)
+        return this.#fetching(this.#nodeIdOf(request))
       case JoinGroup.key:
         this.#joiningSinceMs ??= this.#now
         return end => {
@@ -67,16 +73,37 @@ export class Reports {
     logger.info('Consumer has joined the group', payload)
   }
 
+  /**
+   * The member has no partition to read. Kafkajs then reports a fetch from each broker that it does not send, and health checks count on it.
+   * @param onEnd  called after the wait
+   */
+  fetchNothing(waitMs: number, onEnd: () => void): void {
+    if (this.#idle !== undefined) return
+    const ends = [...this.#cluster.metadata.brokers.keys()].map(nodeId => this.#fetching(nodeId))
+    this.#idle = this.#cluster.env.clock.setTimer(Math.max(waitMs, LEAST_IDLE_MS), () => {
+      this.#idle = undefined
+      for (const end of ends) end()
+      onEnd()
+    })
+  }
+
+  close(): void {
+    this.#idle?.cancel()
+  }
+
   get #now(): number {
     return this.#cluster.env.clock.now()
   }
 
-  #fetching({ broker }: SentRequest): Ended {
+  #nodeIdOf({ broker }: SentRequest): number | undefined {
+    return [...this.#cluster.metadata.brokers.values()].find(({ host, port }) => host === broker.host && port === broker.port)?.nodeId
+  }
+
+  #fetching(id: number | undefined): () => void {
     const { events } = this.#options
     const startedAtMs = this.#now
-    const nodes = [...this.#cluster.metadata.brokers.values()]
     // The id is text, as in kafkajs, although its types say otherwise.
-    const nodeId = String(nodes.find(({ host, port }) => host === broker.host && port === broker.port)?.nodeId)
+    const nodeId = String(id)
     events.emit('FETCH_START', { nodeId })
     // Kafkajs reports no number of batches either.
     return () => events.emit('FETCH', { numberOfBatches: 0, duration: Math.round(this.#now - startedAtMs), nodeId })

@@ -26,7 +26,9 @@ const MAY_CHANGE: ReadonlySet<number> = new Set([INCONSISTENT_GROUP_PROTOCOL, GR
 
 export class Restarts {
   readonly #options: RestartOptions
+  /** Set while a restart is planned. */
   #timer: Timer | undefined
+  #begun: Promise<void> = Promise.resolve()
   #release: () => void = () => undefined
   #isBeginning = false
   /** Rises when the program stops or starts the consumer. A restart that was planned before is left out. */
@@ -40,8 +42,23 @@ export class Restarts {
     return this.#isBeginning
   }
 
+  /** True while a run begins, and during the wait before a restart. */
+  get isAboutToRun(): boolean {
+    return this.#isBeginning || this.#timer !== undefined
+  }
+
+  /** The result of the last `begin`. */
+  get begun(): Promise<void> {
+    return this.#begun
+  }
+
   /** Settles when the first assignment is there, or when the run has failed. */
-  async begin(config: ConsumerRunConfig): Promise<void> {
+  begin(config: ConsumerRunConfig): Promise<void> {
+    this.#begun = this.#begin(config)
+    return this.#begun
+  }
+
+  async #begin(config: ConsumerRunConfig): Promise<void> {
     this.cancel()
     const plan = this.#plan
     this.#isBeginning = true
@@ -54,13 +71,15 @@ export class Restarts {
       const ended = run.ended.then(error => (error === undefined ? undefined : this.#crashed(error, config, plan)))
       await Promise.race([run.joined, ended])
     } catch (error) {
-      await this.#crashed(error as Error, config, plan)
+      // Otherwise the program has stopped the consumer while it connected.
+      if (plan === this.#plan) await this.#crashed(error as Error, config, plan)
     }
   }
 
   cancel(): void {
     this.#plan++
     this.#timer?.cancel()
+    this.#timer = undefined
     this.#release()
   }
 
@@ -80,7 +99,7 @@ export class Restarts {
   async #isWanted(error: Error): Promise<boolean> {
     const { groupId, retry, logger } = this.#options
     try {
-      return (await retry.restartOnFailure?.(error)) ?? true
+      return retry.restartOnFailure === undefined || Boolean(await retry.restartOnFailure(error))
     } catch (thrown) {
       logger.error('restartOnFailure threw an error, and the consumer starts again', {
         groupId,
@@ -95,5 +114,5 @@ function mayPass(error: Error): boolean {
   if (error.name === 'KafkaJSNumberOfRetriesExceeded') return true
   const chain: Partial<KafkaJSProtocolError>[] = []
   for (let each: unknown = error; each instanceof Error; each = each.cause) chain.push(each as Partial<KafkaJSProtocolError>)
-  return chain.some(({ code = 0 }) => MAY_CHANGE.has(code)) || chain.at(-1)!.retriable === true
+  return chain.some(({ code = 0 }) => MAY_CHANGE.has(code)) || chain.at(-1)?.retriable === true
 }

@@ -5,7 +5,7 @@
 // Before partitions are given up, the function finishes the record that it works on, and all processed offsets are committed.
 // A record for which the function throws comes again after a while. When that has happened too often, the run ends with the error.
 import type { Cluster } from '../../client/cluster/cluster.ts'
-import { asFailure } from '../../client/cluster/operation.ts'
+import { asFailure, Deadline } from '../../client/cluster/operation.ts'
 import { type FetchPartition, type Position, takeAnswer } from '../../client/consumer/fetch-state.ts'
 import {
   assignedPartitions,
@@ -31,7 +31,7 @@ import { retriesOf, retryTimeMs } from '../cluster/retries.ts'
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
 import type { Instrumentation } from '../events.ts'
 import { translated } from '../failures.ts'
-import { toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../offsets.ts'
 import type { ConsumerEvents, ConsumerRunConfig, Logger, Offsets, RetryOptions } from '../types.ts'
 import { messageMaker, toBatch } from './batch.ts'
 import type { Pauses } from './pauses.ts'
@@ -60,6 +60,13 @@ const IDLE_MS = 1000
 const WANT_EVERY_MS = 60_000
 /** A function without any sign of life for this long counts as stuck: the member leaves the group, and others get its partitions. */
 const STUCK_MS = 5 * 60_000
+/**
+ * Bounds of the time for the last commit and for leaving the group, which otherwise is `requestTimeout`. Containers are usually killed 30 s
+ * after they were told to stop, and the program has more to close.
+ */
+const LEAVING_MS = { least: 3000, most: 10_000 }
+/** The end of that time is kept for the request to leave. */
+const LEAVE_REQUEST_MS = 1000
 
 export class Run {
   readonly #options: RunOptions
@@ -77,6 +84,7 @@ export class Run {
   #committing: Promise<void> | undefined
   #mustCommitAgain = false
   #tellJoined: () => void = () => undefined
+  #tellStopping: () => void = () => undefined
   /** Settles when the first assignment is there. */
   readonly joined: Promise<void>
   /** Settles when the run has ended and the member has left the group. The error is the one that ended it, undefined after `stop`. */
@@ -96,6 +104,10 @@ export class Run {
     return this.#group.member.identity
   }
 
+  get hasJoined(): boolean {
+    return this.#group.takeoverCount > 0
+  }
+
   get cluster(): Cluster {
     return this.#reading.cluster
   }
@@ -107,6 +119,7 @@ export class Run {
   /** The function finishes its record, offsets are committed, and the member leaves the group. */
   stop(): Promise<Error | undefined> {
     this.#isStopping = true
+    this.#tellStopping()
     wake(this.#reading)
     return this.ended
   }
@@ -123,10 +136,21 @@ export class Run {
   }
 
   /**
+   * Commits offsets that the program has chosen. Automatic commits do not undo that.
    * @param shown  the offsets as the event shows them
    * @throws KafkaError … if the coordinator refuses
    */
-  async commit(offsets: readonly OffsetToCommit[], shown: Offsets): Promise<void> {
+  async commitByHand(offsets: readonly OffsetToCommit[], shown: Offsets): Promise<void> {
+    this.#progress.overrule(offsets, true)
+    try {
+      await this.#commit(offsets, shown)
+    } catch (error) {
+      this.#progress.overrule(offsets, false)
+      throw error
+    }
+  }
+
+  async #commit(offsets: readonly OffsetToCommit[], shown: Offsets): Promise<void> {
     if (offsets.length === 0) return
     const { memberId, generationId } = this.identity
     await commit(this.#group, offsets)
@@ -143,6 +167,7 @@ export class Run {
   committedElsewhere({ topics }: Offsets): void {
     const offsets = toOffsets({ topics }).filter(target => findPartition(this.#reading, target) !== undefined)
     for (const { offset, ...target } of offsets) if (this.#progress.nextOf(target) === undefined) this.#progress.resolve(target, offset)
+    this.#progress.overrule(offsets, true)
     this.#committed(offsets)
   }
 
@@ -153,7 +178,7 @@ export class Run {
   // ------------------------------------------------------------------------------------------------------------------------------ the loop
 
   async #live(): Promise<Error | undefined> {
-    const { topics, group } = this.#options
+    const { topics, reports } = this.#options
     this.#reading.fetcher.toleratesUnknownTopics = true
     this.#group.listener = {
       onPartitionsAssigned: () => this.#takeOver(),
@@ -161,20 +186,52 @@ export class Run {
       onPartitionsLost: partitions => this.#lose(partitions),
     }
     this.#group.member.subscribe(topics)
+    const looped = this.#loop()
+    // The loop may be in a rebalance, and wait for a coordinator that does not answer.
+    await Promise.race([looped, new Promise<void>(resolve => (this.#tellStopping = resolve))])
+    this.#isStopping = true
+    reports.close()
+    // Brokers that all refuse connections are not waited for.
+    this.#reading.cluster.beginClosing()
+    await this.#leave(looped).catch(error => this.#log('The group could not be left in order', error))
+    this.#reading.isClosed = true
+    this.#reading.alarm.cancel()
+    this.#reading.cluster.close()
+    return this.#crash
+  }
+
+  async #loop(): Promise<void> {
     try {
       while (!this.#isStopping && this.#crash === undefined) await this.#turn()
     } catch (error) {
       this.#crash = translated(error)
     }
-    this.#isStopping = true
     this.#reading.isPolling = false
-    // Brokers that all refuse connections are not waited for.
-    this.#reading.cluster.beginClosing()
-    await closeGroup(this.#group, group.maxPollIntervalMs).catch(error => this.#log('The group could not be left in order', error))
-    this.#reading.isClosed = true
-    this.#reading.alarm.cancel()
-    this.#reading.cluster.close()
-    return this.#crash
+  }
+
+  /** Waits for the program's function. All requests that follow share one time limit. */
+  async #leave(looped: Promise<void>): Promise<void> {
+    const { env, options } = this.#reading.cluster
+    const leavingMs = Math.min(Math.max(options.requestTimeoutMs, LEAVING_MS.least), LEAVING_MS.most)
+    const timeoutMs = (await this.#finishWork(leavingMs)) === 'coordinator is silent' ? LEAVE_REQUEST_MS : leavingMs
+    const deadline = new Deadline(env.clock, timeoutMs - LEAVE_REQUEST_MS)
+    const left = looped.then(() => closeGroup(this.#group, deadline.leftMs))
+    await within(env.clock, timeoutMs, left)
+  }
+
+  /** @param commitMs  the function may itself wait for a commit. The wait for it ends when a commit has had no answer for this long */
+  async #finishWork(commitMs: number): Promise<'over' | 'coordinator is silent'> {
+    const { clock } = this.#reading.cluster.env
+    const { underWay } = this.#group.commits
+    const working = this.#interrupt(this.assignment)
+    const finished = Promise.all(working.map(({ done }) => done))
+    const isWorking = () => working.some(work => this.#work.get(work.key) === work)
+    for (const patience = new Deadline(clock, this.#options.group.maxPollIntervalMs); isWorking() && patience.leftMs > 1; ) {
+      const commits = commitMs <= patience.leftMs ? [...underWay] : []
+      await within(clock, Math.min(commitMs, patience.leftMs), finished)
+      if (isWorking() && commits.some(each => underWay.has(each))) return 'coordinator is silent'
+    }
+    return 'over'
   }
 
   async #turn(): Promise<void> {
@@ -191,6 +248,7 @@ export class Run {
     drive(reading, { type: 'tick' })
     this.#throwFailure()
     this.#beginWork()
+    if (this.#hasNothingToRead) this.#options.reports.fetchNothing(reading.options.fetchMaxWaitMs, () => wake(reading))
     await woken(reading, this.#nextRetryMs())
   }
 
@@ -210,6 +268,11 @@ export class Run {
       target.failure = undefined
       if (failure !== undefined) throw failure
     }
+  }
+
+  get #hasNothingToRead(): boolean {
+    for (const { paused } of this.#reading.fetcher.partitions.values()) if (!paused) return false
+    return this.hasJoined
   }
 
   get #isStuck(): boolean {
@@ -335,7 +398,10 @@ export class Run {
       commitIfDue: now => {
         if (mayCommit && this.#progress.isDue(autoCommit, now)) this.#commitSoon()
       },
-      commit: offsets => this.commit(toOffsets(offsets), offsets),
+      commit: offsets =>
+        this.commitByHand(toOffsets(offsets), offsets).catch(error => {
+          throw translated(error)
+        }),
       uncommitted: () => toTopicOffsets(this.#progress.uncommitted()),
       breathe: () => (this.#reading.turns.isDueAtRecord() ? this.#reading.turns.take() : undefined),
     }
@@ -377,8 +443,8 @@ export class Run {
 
   async #commitAll(): Promise<void> {
     try {
-      const offsets = this.#progress.uncommitted()
-      await this.commit(offsets, toTopicOffsets(offsets))
+      const offsets = this.#progress.toCommit()
+      await this.#commit(offsets, toTopicOffsets(offsets))
     } catch (error) {
       asFailure(error)
       this.#options.logger.debug('Offsets were not committed. The next commit includes them', { error: (error as Error).message })
@@ -398,7 +464,8 @@ export class Run {
     const { clock } = this.#reading.cluster.env
     const { maxPollIntervalMs } = this.#options.group
     const working = this.#interrupt(partitions)
-    await within(clock, maxPollIntervalMs, Promise.all(working.map(({ done }) => done)))
+    // A consumer that stops has waited for them already.
+    if (!this.#group.isClosed) await within(clock, maxPollIntervalMs, Promise.all(working.map(({ done }) => done)))
     if (this.#isAutoCommitting) {
       await this.#committing
       await this.#commitAll()
@@ -426,6 +493,6 @@ export class Run {
 /** @throws KafkaJSNonRetriableError if an offset is no whole number */
 export function toOffsets({ topics }: Offsets): (TopicPartition & { readonly offset: number; readonly metadata?: string | null })[] {
   return topics.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partition, offset, ...rest }) => ({ topic, partition: Number(partition), offset: toOffset(offset), ...rest })),
+    partitions.map(({ partition, offset, ...rest }) => ({ ...rest, ...readPartition(topic, partition), offset: toOffset(offset) })),
   )
 }

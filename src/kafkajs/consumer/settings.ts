@@ -1,9 +1,10 @@
-// The settings of `kafka.consumer()` and their defaults, as Ottla's client takes them.
+// The settings of `kafka.consumer()` and `consumer.run()` and their defaults, as Ottla's client takes them.
 import type { ClusterOptions } from '../../client/cluster/cluster.ts'
 import type { ReadingOptions } from '../../client/consumer/reading.ts'
 import type { GroupOptions } from '../../client/group/session.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import type { ConsumerConfig } from '../types.ts'
+import { ABOVE_0, FROM_0, METADATA_AGE, readFlag, readFunction, readId, readNumbers } from '../options.ts'
+import type { ConsumerConfig, ConsumerRunConfig, Logger } from '../types.ts'
 
 const MIB = 1024 * 1024
 const OPERATION_TIMEOUT_MS = 60_000
@@ -12,23 +13,45 @@ const OPERATION_TIMEOUT_MS = 60_000
  * because a broker answers as soon as there are records.
  */
 const LONGEST_IDLE_FETCH_MS = 500
-export const METADATA_MAX_AGE_MS = 300_000
+const METADATA_MAX_AGE_MS = 300_000
+
+const BYTES = { least: 1, most: 2 ** 31 - 1 }
+const NUMBERS = {
+  sessionTimeout: ABOVE_0,
+  rebalanceTimeout: ABOVE_0,
+  // With 0, kafkajs sends a heartbeat after each fetch. Our member would send them without a pause.
+  heartbeatInterval: { least: 10 },
+  minBytes: BYTES,
+  maxBytes: BYTES,
+  maxBytesPerPartition: BYTES,
+  maxWaitTimeInMs: FROM_0,
+  metadataMaxAge: METADATA_AGE,
+}
+const NUMBERS_OF_RUN = { partitionsConsumedConcurrently: ABOVE_0, autoCommitInterval: FROM_0, autoCommitThreshold: FROM_0 }
 
 export interface ConsumerSettings {
+  readonly groupId: string
+  readonly metadataMaxAgeMs: number
   readonly reading: (cluster: ClusterOptions) => Omit<ReadingOptions, 'autoOffsetReset'>
   readonly group: (cluster: ClusterOptions) => Omit<GroupOptions, 'assignors'>
 }
 
 /** @throws KafkaJSNonRetriableError if the settings do not fit together */
-export function readSettings(config: ConsumerConfig): ConsumerSettings {
-  const { groupId, sessionTimeout = 30_000, rebalanceTimeout = 60_000, heartbeatInterval = 3000 } = config
-  const { minBytes = 1, maxBytes = 10 * MIB, maxBytesPerPartition = MIB, maxWaitTimeInMs = 5000 } = config
-  if (!groupId) throw new KafkaJSNonRetriableError("A consumer needs a group: kafka.consumer({ groupId: 'my-group' })")
+export function readSettings(config: ConsumerConfig, logger: Logger): ConsumerSettings {
+  if (!config.groupId) throw new KafkaJSNonRetriableError("A consumer needs a group: kafka.consumer({ groupId: 'my-group' })")
+  const groupId = readId('groupId', config.groupId)
+  const numbers = readNumbers(config, NUMBERS, logger)
+  const { sessionTimeout = 30_000, rebalanceTimeout = 60_000, metadataMaxAge: metadataMaxAgeMs = METADATA_MAX_AGE_MS } = numbers
+  const { minBytes = 1, maxBytes = 10 * MIB, maxBytesPerPartition = MIB, maxWaitTimeInMs = 5000 } = numbers
+  // Kafkajs takes null and NaN with any session, however short.
+  const { heartbeatInterval = config.heartbeatInterval === undefined ? 3000 : Math.min(3000, Math.ceil(sessionTimeout / 3)) } = numbers
   if (heartbeatInterval >= sessionTimeout) {
     const message = `heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). A third of it is usual`
     throw new KafkaJSNonRetriableError(message)
   }
   return {
+    groupId,
+    metadataMaxAgeMs,
     reading: ({ backoff, requestTimeoutMs }) => ({
       isolationLevel: config.readUncommitted ? 'read_uncommitted' : 'read_committed',
       fetchMaxWaitMs: minBytes > 1 ? maxWaitTimeInMs : Math.min(maxWaitTimeInMs, LONGEST_IDLE_FETCH_MS),
@@ -50,10 +73,23 @@ export function readSettings(config: ConsumerConfig): ConsumerSettings {
       // Only the program's function knows which records are processed, so run.ts commits.
       autoCommit: false,
       autoCommitIntervalMs: Number.POSITIVE_INFINITY,
-      metadataMaxAgeMs: config.metadataMaxAge ?? METADATA_MAX_AGE_MS,
+      metadataMaxAgeMs,
       operationTimeoutMs: OPERATION_TIMEOUT_MS,
       backoff,
       requestTimeoutMs,
     }),
+  }
+}
+
+/** @throws KafkaJSNonRetriableError if `eachMessage` or `eachBatch` is no function */
+export function readRunConfig(config: ConsumerRunConfig | null | undefined, logger: Logger): ConsumerRunConfig {
+  const eachMessage = readFunction('eachMessage', config?.eachMessage)
+  const eachBatch = eachMessage ? undefined : readFunction('eachBatch', config?.eachBatch)
+  return {
+    ...readNumbers(config, NUMBERS_OF_RUN, logger),
+    autoCommit: readFlag(config?.autoCommit, true),
+    eachBatchAutoResolve: readFlag(config?.eachBatchAutoResolve, true),
+    ...(eachMessage && { eachMessage }),
+    ...(eachBatch && { eachBatch }),
   }
 }

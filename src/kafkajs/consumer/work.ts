@@ -113,7 +113,7 @@ async function processBatch(
     },
     pause: () => place.pause(target),
     commitOffsetsIfNecessary: async offsets => {
-      if (offsets !== undefined) await place.commit(offsets)
+      if (offsets) await place.commit({ topics: offsets.topics ?? place.uncommitted().topics })
       else place.commitIfDue(place.now())
     },
     uncommittedOffsets: () => place.uncommitted(),

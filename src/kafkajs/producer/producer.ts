@@ -1,34 +1,44 @@
 // The producer of kafkajs on top of Ottla's own. Its methods can be taken off the object and called alone, as in kafkajs.
 
+import { ANSWER_MARGIN_MS } from '../../client/cluster/operation.ts'
 import { Link, type OpenLink } from '../cluster/link.ts'
 import { patienceMs, retriesOf, retryTimeMs } from '../cluster/retries.ts'
+import { NEW_TOPIC_MS } from '../cluster/topics.ts'
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts'
 import { Instrumentation, PRODUCER_EVENTS, requestEvents } from '../events.ts'
 import { finalFailure } from '../failures.ts'
+import { ABOVE_0, METADATA_AGE, readFlag, readFunction, readId, readNumbers, readRetry } from '../options.ts'
 import { Partitioners } from '../partitioners.ts'
 import type { Common } from '../settings.ts'
 import type { Producer, ProducerBatch, ProducerConfig, ProducerRecord, RecordMetadata, RetryOptions, Transaction } from '../types.ts'
-import type { Written } from './records.ts'
+import { readAcks, type Written } from './records.ts'
 import { beginTransaction, type KnownMember } from './transactions.ts'
 import { noteWritten, type WriteRecords, Writer } from './writer.ts'
 
 type Status = 'disconnected' | 'connected' | 'disconnecting'
 
+const TIMES = { transactionTimeout: ABOVE_0, metadataMaxAge: METADATA_AGE }
+/** Without retries, the one request of a call still runs until its own time limit. */
+const FIRST_TRY_MS = 2 * ANSWER_MARGIN_MS
+
 /** @param memberOf  finds a consumer of the same Kafka object by its group */
 export function createProducer(common: Common, config: ProducerConfig, memberOf: (groupId: string) => KnownMember | undefined): Producer {
-  const { idempotent = false, transactionalId, allowAutoTopicCreation = true } = config
-  const retry: RetryOptions = { ...common.retry, ...config.retry }
+  const logger = common.logger.namespace('Producer')
+  const idempotent = readFlag(config.idempotent, false)
+  const allowAutoTopicCreation = readFlag(config.allowAutoTopicCreation, true)
+  const transactionalId = config.transactionalId ? readId('transactionalId', config.transactionalId) : undefined
+  const { transactionTimeout: transactionTimeoutMs = 60_000, metadataMaxAge } = readNumbers(config, TIMES, logger)
+  const retry: RetryOptions = { ...common.retry, ...readRetry(config.retry, logger) }
   if (idempotent && retriesOf(retry) < 1)
     throw new KafkaJSNonRetriableError('An idempotent producer needs retries: leave out retry.retries, or set it to 1 or more')
   const { env, clientId } = common
-  const logger = common.logger.namespace('Producer')
   const events = new Instrumentation(PRODUCER_EVENTS, env.clock, logger)
-  const partitioner = (config.createPartitioner ?? Partitioners.DefaultPartitioner)()
+  const partitioner = (readFunction('createPartitioner', config.createPartitioner) ?? Partitioners.DefaultPartitioner)()
   const written = new Map<string, Written>()
   const report = requestEvents(events, { clientId, clock: env.clock })
   const link = new Link(common, {
     retry,
-    cluster: { allowAutoTopicCreation, metadataMaxAgeMs: config.metadataMaxAge, leavesSilentBrokers: true },
+    cluster: { allowAutoTopicCreation, metadataMaxAgeMs: metadataMaxAge, leavesSilentBrokers: true },
     observe: request => {
       const reported = report(request)
       return end => {
@@ -48,14 +58,15 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
   }
 
   const open = ({ client, cluster }: OpenLink): Writer => {
-    const transactions = transactionalId ? { transactionalId, transactionTimeoutMs: config.transactionTimeout ?? 60_000 } : undefined
-    const deliveryTimeoutMs = cluster.options.requestTimeoutMs + patienceMs(retry)
+    const deliveryTimeoutMs = cluster.options.requestTimeoutMs + Math.max(patienceMs(retry), FIRST_TRY_MS)
+    const transactions = transactionalId ? { transactionalId, transactionTimeoutMs, operationTimeoutMs: deliveryTimeoutMs } : undefined
     const options = {
       allowAutoTopicCreation,
       idempotent,
       partitioner,
       deliveryTimeoutMs,
-      metadataTimeoutMs: patienceMs(retry),
+      metadataTimeoutMs: Math.max(patienceMs(retry), NEW_TOPIC_MS),
+      hasRetries: retriesOf(retry) > 0,
       transactions,
     }
     return new Writer(client, cluster, options, written)
@@ -69,7 +80,7 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
 
   const sender = (write?: WriteRecords) => {
     const sendBatch = async (batch: ProducerBatch): Promise<RecordMetadata[]> => {
-      if (idempotent && (batch.acks ?? -1) !== -1)
+      if (idempotent && readAcks(batch.acks) !== -1)
         throw new KafkaJSNonRetriableError(`An idempotent producer needs acks -1, not ${batch.acks}: other values could lose records`)
       const target = opened()
       try {
@@ -78,7 +89,7 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
         throw failure(error)
       }
     }
-    const send = ({ topic, messages, ...options }: ProducerRecord) => sendBatch({ ...options, topicMessages: [{ topic, messages }] })
+    const send = (record: ProducerRecord) => sendBatch({ ...record, topicMessages: [record] })
     return { send, sendBatch }
   }
 
@@ -104,6 +115,8 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
       if (transaction?.isActive()) transaction.abort().catch(error => logger.warn(`The open transaction was not aborted: ${error.message}`))
       await closing?.close()
       await link.close()
+      // A `connect` that was under way has made one.
+      writer = undefined
       status = 'disconnected'
       events.emit('DISCONNECT')
     },

@@ -3,16 +3,30 @@
 import type { PartitionMetadata as OurPartition } from '../../client/cluster/metadata.ts'
 import type { DeliveredRecord, ProducerRecord } from '../../client/producer/producer.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
+import { invalid, toNumber } from '../options.ts'
 import type { IHeaders, Message, PartitionMetadata, RecordMetadata, TopicMessages } from '../types.ts'
+
+export type Acks = -1 | 0 | 1
+
+/** @throws KafkaJSNonRetriableError */
+export function readAcks(given: unknown): Acks {
+  const acks = toNumber(given ?? -1)
+  if (acks !== -1 && acks !== 0 && acks !== 1) throw invalid('acks', given, '-1 (all in-sync replicas), 0 or 1')
+  return acks
+}
 
 /** @throws KafkaJSNonRetriableError for records that can never be sent */
 export function checkMessages(topicMessages: readonly TopicMessages[]): void {
-  for (const { topic, messages } of topicMessages) {
-    if (!topic) throw new KafkaJSNonRetriableError(`Invalid topic: ${String(topic)}. Give its name as text`)
-    if (!messages) throw new KafkaJSNonRetriableError(`Invalid messages for topic "${topic}": ${String(messages)}. Give a list`)
-    const valueless = messages.find(({ value }) => value === undefined)
-    if (valueless === undefined) continue
-    throw new KafkaJSNonRetriableError(`Invalid message without value for topic "${topic}": ${JSON.stringify(valueless)}`)
+  if (!Array.isArray(topicMessages)) throw invalid('topicMessages', topicMessages, 'a list')
+  for (const each of topicMessages as readonly TopicMessages[]) {
+    const topic = each?.topic
+    if (!topic || typeof topic !== 'string') throw new KafkaJSNonRetriableError(`Invalid topic: ${String(topic)}. Give its name as text`)
+    const { messages } = each
+    if (!Array.isArray(messages))
+      throw new KafkaJSNonRetriableError(`Invalid messages for topic "${topic}": ${String(messages)}. Give a list`)
+    const valueless = messages.findIndex(message => message?.value === undefined)
+    if (valueless === -1) continue
+    throw new KafkaJSNonRetriableError(`Invalid message without value for topic "${topic}": ${JSON.stringify(messages[valueless])}`)
   }
 }
 
@@ -25,7 +39,7 @@ export function toRecord(topic: string, partition: number, { key, value, headers
     value: bytesOf(value, 'value'),
     timestamp: timestamp ? Number(timestamp) : now,
   }
-  return headers == null ? record : { ...record, headers: toHeaders(headers) }
+  return headers ? { ...record, headers: toHeaders(headers) } : record
 }
 
 function toHeaders(headers: IHeaders): { key: string; value: Uint8Array | null }[] {
@@ -38,6 +52,8 @@ function bytesOf(value: unknown, what: string): Uint8Array | null {
   if (value === null || value === undefined) return null
   if (value instanceof Uint8Array) return value
   if (typeof value === 'string') return Buffer.from(value)
+  // In some test runners a Buffer is no Uint8Array of the test.
+  if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   throw new TypeError(`The ${what} of a message must be text or a Buffer, not ${typeof value}. Use JSON.stringify() or String() first`)
 }
 

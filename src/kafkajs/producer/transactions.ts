@@ -3,7 +3,8 @@ import type { Consumer } from '../../client/consumer/consumer.ts'
 import type { Producer } from '../../client/producer/producer.ts'
 import type { Transaction as ClientTransaction } from '../../client/producer/transaction.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../offsets.ts'
+import { invalid, readId } from '../options.ts'
 import type { Offsets, Transaction } from '../types.ts'
 import type { WriteRecords } from './writer.ts'
 
@@ -75,14 +76,16 @@ export async function beginTransaction(producer: Producer, { failure, send, memb
     },
     sendOffsets: ({ consumerGroupId, topics }) =>
       during(async () => {
+        if (!Array.isArray(topics)) throw invalid('topics', topics, 'a list of { topic, partitions }')
         const offsets = topics.flatMap(({ topic, partitions }) =>
-          partitions.map(({ partition, offset }) => ({ topic, partition: Number(partition), offset: toOffset(offset) })),
+          partitions.map(({ partition, offset }) => ({ ...readPartition(topic, partition), offset: toOffset(offset) })),
         )
-        const member = memberOf(consumerGroupId)
+        const groupId = readId('consumerGroupId', consumerGroupId)
+        const member = memberOf(groupId)
         try {
           member?.requireMembership()
           const { memberId, generationId } = member?.identity ?? NO_MEMBER
-          const groupMetadata = { groupId: consumerGroupId, memberId, generationId, groupInstanceId: null }
+          const groupMetadata = { groupId, memberId, generationId, groupInstanceId: null }
           await transaction.commitOffsets({ groupMetadata } as Consumer, offsets)
           member?.committedElsewhere({ topics })
         } catch (error) {

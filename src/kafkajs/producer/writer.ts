@@ -4,19 +4,20 @@
 // IdempotentWrite for one, and programs of kafkajs may lack it.
 import type { Cluster } from '../../client/cluster/cluster.ts'
 import type { TopicMetadata } from '../../client/cluster/metadata.ts'
+import { Deadline } from '../../client/cluster/operation.ts'
 import type { Kafka as Client } from '../../client/kafka.ts'
 import { type DeliveredRecord, Producer, type ProducerOptions, type ProducerRecord } from '../../client/producer/producer.ts'
+import type { TransactionSettings } from '../../client/producer/transaction-session.ts'
+import { within } from '../../env/env.ts'
 import type { SentRequest } from '../../net/kafka/connection.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
-import type { Codec } from '../../protocol/compression.ts'
+import { CODEC_NONE, type Codec } from '../../protocol/compression.ts'
 import { CLUSTER_AUTHORIZATION_FAILED, KafkaError } from '../../protocol/errors.ts'
 import type { RequestIn, ResponseOut } from '../../protocol/schema.ts'
 import { topicsOf } from '../cluster/topics.ts'
-import { KafkaJSNonRetriableError } from '../errors.ts'
-import type { PartitionerArgs, PartitionMetadata, ProducerBatch, RecordMetadata } from '../types.ts'
-import { checkMessages, toPartitionMetadata, toRecord, toResults, type Written } from './records.ts'
-
-type Acks = -1 | 0 | 1
+import { hasPlugIn, readCodec } from '../codecs.ts'
+import type { PartitionerArgs, PartitionMetadata, ProducerBatch, RecordMetadata, TopicMessages } from '../types.ts'
+import { type Acks, checkMessages, readAcks, toPartitionMetadata, toRecord, toResults, type Written } from './records.ts'
 
 export interface WriterOptions {
   readonly allowAutoTopicCreation: boolean
@@ -28,7 +29,9 @@ export interface WriterOptions {
   readonly deliveryTimeoutMs: number
   /** Time for which records wait for the topic to appear, in milliseconds. */
   readonly metadataTimeoutMs: number
-  readonly transactions?: { readonly transactionalId: string; readonly transactionTimeoutMs: number } | undefined
+  /** False: the program has set `retry.retries` to 0. */
+  readonly hasRetries: boolean
+  readonly transactions?: TransactionSettings | undefined
 }
 
 /** Gives records to a producer or to a transaction. */
@@ -37,19 +40,30 @@ export type WriteRecords = (records: readonly ProducerRecord[]) => Promise<Deliv
 const KIB = 1024
 /** Brokers refuse larger requests by default. */
 const REQUEST_BYTES = 1024 * KIB
+/** Time that `disconnect` gives the records under way. Containers are usually killed 30 s after they were told to stop. */
+const CLOSE_MS = 20_000
+
+/** A producer of Ottla's client, with the connections and the metadata that it uses. */
+interface Outlet {
+  readonly producer: Producer
+  readonly cluster: Cluster
+  /** The codec of the last call, by topic. */
+  readonly codecs: Map<string, Codec>
+}
 
 export class Writer {
   readonly #client: Client
-  /** Used for metadata, and by the producer with acks -1. */
+  /** Used by the producer with acks -1. */
   readonly #cluster: Cluster
   readonly #options: WriterOptions
-  readonly #producers = new Map<string, Producer>()
+  readonly #outlets = new Map<string, Outlet>()
   #mayBeIdempotent = true
   /** The partitions of a topic in kafkajs's form, by its metadata. */
   readonly #partitions = new WeakMap<TopicMetadata, PartitionMetadata[]>()
-  #transactional: Producer | undefined
-  readonly #codecs = new Map<string, Codec>()
   readonly #written: ReadonlyMap<string, Written>
+  /** Number of calls of `write` under way. */
+  #callCount = 0
+  #onIdle: (() => void) | undefined
 
   constructor(client: Client, cluster: Cluster, options: WriterOptions, written: ReadonlyMap<string, Written>) {
     this.#client = client
@@ -60,67 +74,82 @@ export class Writer {
 
   /** The producer for transactions. */
   get transactional(): Producer {
-    this.#transactional ??= this.#open(this.#openCluster(true), { acks: -1, idempotent: true, transactions: this.#options.transactions })
-    return this.#transactional
+    return this.#transactionOutlet().producer
   }
 
   /**
-   * @param write  default: a producer for `acks`
+   * @param write  gives the records to a transaction. Default: a producer for `acks`
    * @throws KafkaError, or KafkaJSNonRetriableError for what can never be sent
    */
-  async write({ acks = -1, compression = 0, topicMessages = [] }: ProducerBatch, write?: WriteRecords): Promise<RecordMetadata[]> {
+  async write(batch: ProducerBatch, write?: WriteRecords): Promise<RecordMetadata[]> {
+    const { topicMessages = [] } = batch
     checkMessages(topicMessages)
-    const now = this.#cluster.env.clock.wallTime()
+    const acks = readAcks(batch.acks)
+    const codec = readCodec(batch.compression)
+    const filled = topicMessages.filter(({ messages }) => messages.length > 0)
+    if (filled.length === 0) return []
+    const idempotent = acks === -1 && this.#mayBeIdempotent
+    const outlet = write === undefined ? this.#outletFor({ acks, idempotent }, codec) : this.#transactionOutlet()
+    const now = outlet.cluster.env.clock.wallTime()
+    this.#callCount++
+    try {
+      const names = filled.map(({ topic }) => topic)
+      const topics = await topicsOf(outlet.cluster, names, this.#options.metadataTimeoutMs)
+      const records = this.#recordsOf(filled, topics, now)
+      for (const name of names) outlet.codecs.set(name, codec)
+      const delivered = await (write === undefined ? outlet.producer.sendBatch(records) : write(records))
+      return acks === 0 ? [] : toResults(delivered, (topic, partition) => this.#written.get(`${topic}-${partition}`))
+    } catch (error) {
+      const isRefused = idempotent && write === undefined && error instanceof KafkaError && error.code === CLUSTER_AUTHORIZATION_FAILED
+      if (!isRefused || this.#options.idempotent) throw error
+      this.#mayBeIdempotent = false
+      return await this.write(batch)
+    } finally {
+      if (--this.#callCount === 0) this.#onIdle?.()
+    }
+  }
+
+  /** Sends what was given before, also by calls that still wait for their topic. */
+  async close(): Promise<void> {
+    const { clock } = this.#cluster.env
+    const deadline = new Deadline(clock, Math.min(this.#options.deliveryTimeoutMs, CLOSE_MS))
+    if (this.#callCount > 0) await within(clock, deadline.leftMs, new Promise<void>(resolve => (this.#onIdle = resolve)))
+    await Promise.all([...this.#outlets.values()].map(({ producer }) => producer.close({ timeoutMs: deadline.leftMs })))
+  }
+
+  /** @param topics  in the order of `topicMessages` */
+  #recordsOf(topicMessages: readonly TopicMessages[], topics: readonly TopicMetadata[], now: number): ProducerRecord[] {
     const records: ProducerRecord[] = []
-    for (const { topic, messages } of topicMessages) {
-      if (messages.length === 0) continue
-      const partitionMetadata = await this.#partitionsOf(topic)
-      this.#codecs.set(topic, compression as number as Codec)
+    for (const [i, { topic, messages }] of topicMessages.entries()) {
+      const metadata = topics[i]!
+      const partitionMetadata = this.#partitions.get(metadata) ?? metadata.partitions.map(toPartitionMetadata)
+      this.#partitions.set(metadata, partitionMetadata)
       for (const message of messages) {
         const partition = Number(this.#options.partitioner({ topic, partitionMetadata, message }))
         records.push(toRecord(topic, partition, message, now))
       }
     }
-    if (records.length === 0) return []
-    const delivered = await (write ?? (given => this.#send(given, acks)))(records)
-    return acks === 0 ? [] : toResults(delivered, (topic, partition) => this.#written.get(`${topic}-${partition}`))
+    return records
   }
 
-  /** Sends what was given before. */
-  async close(): Promise<void> {
-    const producers = [...this.#producers.values(), ...(this.#transactional === undefined ? [] : [this.#transactional])]
-    await Promise.all(producers.map(producer => producer.close()))
+  #transactionOutlet(): Outlet {
+    const { transactions } = this.#options
+    return this.#outlets.get('transactions') ?? this.#open('transactions', { acks: -1, idempotent: true, transactions })
   }
 
-  async #send(records: readonly ProducerRecord[], acks: number): Promise<DeliveredRecord[]> {
-    if (acks !== -1 && acks !== 0 && acks !== 1) throw new KafkaJSNonRetriableError(`acks must be -1, 0 or 1, not ${acks}`)
-    const idempotent = acks === -1 && this.#mayBeIdempotent
-    try {
-      return await this.#producerFor(acks, idempotent).sendBatch(records)
-    } catch (error) {
-      const isRefused = idempotent && error instanceof KafkaError && error.code === CLUSTER_AUTHORIZATION_FAILED
-      if (!isRefused || this.#options.idempotent) throw error
-      this.#mayBeIdempotent = false
-      return this.#send(records, acks)
-    }
+  /** A plug-in that fails takes the whole request with it, so its records share none with those of other calls. */
+  #outletFor(kind: { readonly acks: Acks; readonly idempotent: boolean }, codec: Codec): Outlet {
+    const plain = kind.idempotent ? 'idempotent' : `acks ${kind.acks}`
+    const key = codec !== CODEC_NONE && hasPlugIn(codec) ? `${plain}, plug-in ${codec}` : plain
+    return this.#outlets.get(key) ?? this.#open(key, kind)
   }
 
-  #producerFor(acks: Acks, idempotent: boolean): Producer {
-    const key = idempotent ? 'idempotent' : `acks ${acks}`
-    const known = this.#producers.get(key)
-    if (known !== undefined) return known
-    const producer = this.#open(idempotent ? this.#cluster : this.#openCluster(false), { acks, idempotent })
-    this.#producers.set(key, producer)
-    return producer
-  }
-
-  #openCluster(leavesSilentBrokers: boolean): Cluster {
-    return this.#client.openCluster({ allowAutoTopicCreation: this.#options.allowAutoTopicCreation, leavesSilentBrokers })
-  }
-
-  #open(cluster: Cluster, kind: Pick<ProducerOptions, 'acks' | 'idempotent' | 'transactions'>): Producer {
-    const { deliveryTimeoutMs, metadataTimeoutMs } = this.#options
-    const { backoff, requestTimeoutMs } = cluster.options
+  #open(key: string, kind: Pick<ProducerOptions, 'acks' | 'idempotent' | 'transactions'>): Outlet {
+    const { allowAutoTopicCreation, deliveryTimeoutMs, metadataTimeoutMs, hasRetries } = this.#options
+    const { backoff, requestTimeoutMs, metadataMaxAgeMs } = this.#cluster.options
+    const connections = { allowAutoTopicCreation, metadataMaxAgeMs, leavesSilentBrokers: kind.idempotent }
+    const cluster = key === 'idempotent' ? this.#cluster : this.#client.openCluster(connections)
+    const codecs = new Map<string, Codec>()
     const options = {
       ...kind,
       maxInFlightRequests: 5,
@@ -130,20 +159,16 @@ export class Writer {
       deliveryTimeoutMs,
       metadataTimeoutMs,
       backoff,
+      sendsOnce: !hasRetries && !kind.idempotent,
       partitioner: undefined,
-      codecOf: (topic: string) => this.#codecs.get(topic) ?? 0,
+      codecOf: (topic: string) => codecs.get(topic) ?? CODEC_NONE,
       requestTimeoutMs,
       bufferBytes: Number.POSITIVE_INFINITY,
       tellUnknown: () => undefined,
     }
-    return new Producer(cluster, options, () => undefined)
-  }
-
-  async #partitionsOf(topic: string): Promise<PartitionMetadata[]> {
-    const [metadata] = await topicsOf(this.#cluster, [topic], this.#options.metadataTimeoutMs)
-    const partitions = this.#partitions.get(metadata!) ?? metadata!.partitions.map(toPartitionMetadata)
-    this.#partitions.set(metadata!, partitions)
-    return partitions
+    const outlet = { producer: new Producer(cluster, options, () => undefined), cluster, codecs }
+    this.#outlets.set(key, outlet)
+    return outlet
   }
 }
 
