@@ -63,6 +63,7 @@ import {
 } from './admin-topics.ts'
 import { TransactionAdmin } from './admin-transactions.ts'
 import { UserAdmin } from './admin-users.ts'
+import { connectionTo, controllerOf } from './connections.ts'
 import { type DeletedRecords, deleteRecords, type RecordsToDelete } from './delete-records.ts'
 import { askForElection, type Election, type ElectionType } from './elections.ts'
 import { askForFeatures, askToUpgradeFeatures, type FeatureDescription } from './features.ts'
@@ -318,7 +319,7 @@ export class Admin {
     const described = await Promise.all(
       [...groups].map(([nodeId, group]) =>
         retrying(this.#cluster, deadline, async () => {
-          const connection = await this.#connectionTo(nodeId, deadline)
+          const connection = await connectionTo(this.#cluster, nodeId, deadline)
           const asked = group.map(({ type, name, keys }) => ({
             resourceType: RESOURCE_NUMBERS[type],
             resourceName: name,
@@ -354,7 +355,8 @@ export class Admin {
     const validateOnly = options.validateOnly ?? false
     for (const [nodeId, group] of groupByNode(updates)) {
       const outcomes = await retrying(this.#cluster, deadline, async () => {
-        const connection = nodeId === ANY_NODE ? await this.#controller(deadline) : await this.#connectionTo(nodeId, deadline)
+        const connection =
+          nodeId === ANY_NODE ? await controllerOf(this.#cluster, deadline) : await connectionTo(this.#cluster, nodeId, deadline)
         const resources = group.map(({ type, name, operations }) => ({
           resourceType: RESOURCE_NUMBERS[type],
           resourceName: name,
@@ -435,7 +437,7 @@ export class Admin {
   /** The ids of all brokers, which can be reached. */
   async #brokers(deadline: Deadline): Promise<readonly number[]> {
     const { brokers } = await this.#metadata([], deadline)
-    const connect = () => Promise.all(brokers.map(({ nodeId }) => this.#connectionTo(nodeId, deadline)))
+    const connect = () => Promise.all(brokers.map(({ nodeId }) => connectionTo(this.#cluster, nodeId, deadline)))
     await this.#cluster.occupancy.during(connect, deadline.signal)
     return brokers.map(({ nodeId }) => nodeId)
   }
@@ -549,14 +551,14 @@ export class Admin {
   #askBroker<T>(nodeId: number, options: AdminOptions, ask: Ask<T>): Promise<T> {
     const deadline = this.#deadline(options)
     return retrying(this.#cluster, deadline, async () =>
-      ask(await this.#connectionTo(nodeId, deadline), { timeoutMs: this.#answerTimeoutMs(deadline) }),
+      ask(await connectionTo(this.#cluster, nodeId, deadline), { timeoutMs: this.#answerTimeoutMs(deadline) }),
     )
   }
 
   #askController<T>(options: AdminOptions, ask: Ask<T>): Promise<T> {
     const deadline = this.#deadline(options)
     return retrying(this.#cluster, deadline, async () =>
-      ask(await this.#controller(deadline), { timeoutMs: this.#answerTimeoutMs(deadline) }),
+      ask(await controllerOf(this.#cluster, deadline), { timeoutMs: this.#answerTimeoutMs(deadline) }),
     )
   }
 
@@ -576,27 +578,7 @@ export class Admin {
       operation,
       items,
       nameOf,
-      send: async pending => send(await this.#controller(deadline), pending, this.#answerTimeoutMs(deadline)),
+      send: async pending => send(await controllerOf(this.#cluster, deadline), pending, this.#answerTimeoutMs(deadline)),
     })
-  }
-
-  async #controller(deadline: Deadline): Promise<Connection> {
-    const { metadata } = this.#cluster
-    const nodeId = await this.#cluster.until(() => (metadata.brokers.has(metadata.controllerId) ? metadata.controllerId : undefined), {
-      timeoutMs: deadline.leftMs,
-      signal: deadline.signal,
-      goal: 'the controller',
-    })
-    return connectedInTime(this.#cluster, deadline, this.#cluster.connection(nodeId))
-  }
-
-  async #connectionTo(nodeId: number, deadline: Deadline): Promise<Connection> {
-    if (nodeId === ANY_NODE) return connectedInTime(this.#cluster, deadline, this.#cluster.anyConnection())
-    await this.#cluster.until(() => (this.#cluster.metadata.brokers.has(nodeId) ? true : undefined), {
-      timeoutMs: deadline.leftMs,
-      signal: deadline.signal,
-      goal: `broker ${nodeId}`,
-    })
-    return connectedInTime(this.#cluster, deadline, this.#cluster.connection(nodeId))
   }
 }

@@ -127,7 +127,7 @@ export class Connection {
     options.onConnected?.(connection)
     if (options.versions !== undefined) return connection
     try {
-      await connection.#negotiate(Math.max(1, startedAt + options.timeoutMs - env.clock.now()))
+      await connection.#negotiate(Math.max(1, Math.ceil(startedAt + options.timeoutMs - env.clock.now())))
     } catch (error) {
       connection.#break(error as Error)
       throw error
