@@ -1,5 +1,6 @@
 // Loads the client library, dist/bundle/client.cjs, with V8's compiled code for it: a new process then reads its first record with
 // 40 % less CPU. The entry files of the faces that only need the client call `load` first, and bundled.ts does it for the whole program.
+// biome-ignore-all lint/style/useNodejsImportProtocol: jest 25 and 26 do not know names with `node:`
 
 type Use = 'writer' | 'reader'
 interface Script {
@@ -15,8 +16,8 @@ interface ConnectionClass {
   readonly prototype: { request(api: { readonly name: string }, ...rest: unknown[]): unknown }
 }
 
-const path: typeof import('node:path') = require('node:path')
-const vm: typeof import('node:vm') = require('node:vm')
+const path: typeof import('node:path') = require('path')
+const vm: typeof import('node:vm') = require('vm')
 const { CompiledScript }: { CompiledScript: new (file: string) => Script } = require('./compiled-script.js')
 
 const FILE = path.join(__dirname, '../bundle/client.cjs')

@@ -3,16 +3,17 @@
 // so it is not shipped: the first process that runs a node saves it beside the script, if it may write there.
 // It holds the functions that this process has called. The next few processes add theirs, such as those of a cluster.
 // Processes of each kind (`USES`) count on their own: otherwise the first few servers would leave nothing for embedded nodes.
+// biome-ignore-all lint/style/useNodejsImportProtocol: jest 25 and 26 do not know names with `node:`
 
 type Fs = typeof import('node:fs')
 type Vm = typeof import('node:vm')
 type NodeModule = typeof import('node:module')
 
-const fs: Fs = require('node:fs')
-const path: typeof import('node:path') = require('node:path')
-const vm: Vm = require('node:vm')
-const zlib: typeof import('node:zlib') = require('node:zlib')
-const { createRequire, Module }: NodeModule = require('node:module')
+const fs: Fs = require('fs')
+const path: typeof import('node:path') = require('path')
+const vm: Vm = require('vm')
+const zlib: typeof import('node:zlib') = require('zlib')
+const { createRequire, Module }: NodeModule = require('module')
 
 /** Fact: V8 has its own checksum of its flags at this place of all compiled code, from Node 20 to 24. Asking `node:v8` takes longer. */
 const FLAGS_AT = 12
@@ -142,10 +143,10 @@ class CompiledScript {
  * which functions it did this to, and each later process would do it at their first call, which takes longer than the call.
  */
 function interpretOnly(): () => void {
-  const { isMainThread }: typeof import('node:worker_threads') = require('node:worker_threads')
+  const { isMainThread }: typeof import('node:worker_threads') = require('worker_threads')
   // The flag applies to all threads of the process.
   if (!isMainThread) return () => undefined
-  const { setFlagsFromString }: typeof import('node:v8') = require('node:v8')
+  const { setFlagsFromString }: typeof import('node:v8') = require('v8')
   const before = flagsOfV8()
   setFlagsFromString('--no-sparkplug')
   // The program may run without it anyway.
@@ -164,7 +165,7 @@ function flagsOfV8(): string {
 function checksum(data: string | Uint8Array, before = 0): number {
   if (zlib.crc32 !== undefined) return zlib.crc32(data, before)
   // Node 21 and the first releases of 22 do not have it.
-  const { createHash }: typeof import('node:crypto') = require('node:crypto')
+  const { createHash }: typeof import('node:crypto') = require('crypto')
   return createHash('sha1').update(String(before)).update(data).digest().readUInt32BE(0)
 }
 

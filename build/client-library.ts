@@ -49,7 +49,7 @@ export async function bundleClient(root: string, onwarn: (warning: { readonly me
       return names === undefined ? null : takenSource(path, nameOf(root, id), names)
     },
   })
-  return { code: withLateLoading(code, LATE), modules: moduleIds, sharedBy }
+  return { code: withoutNodeRequires(withLateLoading(code, LATE)), modules: moduleIds, sharedBy }
 }
 
 /** Finds the modules that the client loads at once. The others, such as those for TLS, are small and keep no state. */
@@ -121,11 +121,18 @@ export function withLateLoading(code: string, modules: readonly string[]): strin
   const inFunctions = late.replace(/^\s.*\brequire\(".*$/gm, line =>
     line.replaceAll(/\brequire\("([^"]+)"\)/g, (call, name) => (isBuiltin(name) ? `${LATE_REQUIRE}("${name}")` : call)),
   )
-  // Runtimes other than Node may lack the function.
-  return `const ${LATE_REQUIRE} = process.getBuiltinModule ?? require;\n${inFunctions}`
+  return `${DECLARATION}${inFunctions}`
+}
+
+/** Makes the script take the modules of Node at its start without `require` too: that of jest 25 and 26 does not know `node:` names. */
+export function withoutNodeRequires(code: string): string {
+  const replaced = code.replaceAll(/^(let \w+ = )require(\("node:)/gm, `$1${LATE_REQUIRE}$2`)
+  return replaced === code || code.includes(DECLARATION) ? replaced : `${DECLARATION}${replaced}`
 }
 
 const LATE_REQUIRE = 'requireOfNode'
+/** Runtimes other than Node may lack the function. */
+const DECLARATION = `const ${LATE_REQUIRE} = process.getBuiltinModule ?? require;\n`
 
 /** Windows has other separators. */
 function nameOf(root: string, id: string): string {

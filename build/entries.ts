@@ -3,7 +3,7 @@ import { copyFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
-import type { ClientLibrary } from './client-library.ts'
+import { type ClientLibrary, withoutNodeRequires } from './client-library.ts'
 import { entryFileOf, FACES, type Face, nameOf } from './faces.ts'
 import { withoutInternal } from './public-types.ts'
 
@@ -48,7 +48,7 @@ async function clientFaceSource(dist: string, face: Face, { sharedBy }: ClientLi
   const input = join(dirname(dist), face.source)
   const plugins = [sharedBy('./bundle/client.cjs')]
   const [chunk] = await generate({ input, plugins }, { format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
-  return `${LOAD_CLIENT}${chunk!.code}`
+  return `${LOAD_CLIENT}${withoutNodeRequires(chunk!.code)}`
 }
 
 /** Returns the names that each face exports at run time. A face cannot be imported to find them, because test runners refuse that. */

@@ -25,7 +25,7 @@ export type Pem = string | Uint8Array
 
 /** Converts bytes to text, and lists to one text. */
 const pem: Shape = value => {
-  const whole = value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
+  const whole = value instanceof Uint8Array || Buffer.isBuffer(value) ? Buffer.from(value).toString('latin1') : value
   if (typeof whole !== 'string') return new Mistake(value, 'PEM text')
   // The text may be a private key, so it must not appear in the error.
   return whole.includes('-----BEGIN ') ? whole : new Mistake('a text without it', 'PEM text (-----BEGIN …), not the name of a file')

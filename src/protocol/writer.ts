@@ -208,5 +208,6 @@ export function sizeOfRecords(value: Uint8Array | readonly Uint8Array[]): number
 }
 
 function isOneChunk(value: Uint8Array | readonly Uint8Array[]): value is Uint8Array {
-  return value instanceof Uint8Array
+  // Not by `instanceof`: in some test runners a Buffer is no Uint8Array of the test.
+  return ArrayBuffer.isView(value)
 }

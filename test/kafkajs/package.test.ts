@@ -45,3 +45,16 @@ test('npm takes it in place of kafkajs, also for libraries', () => {
   expect([major, minor]).toEqual([2, 2])
   expect(patch).toBeGreaterThan(4)
 })
+
+test('it loads with a require that knows no names with node:, as that of jest 25 and 26', () => {
+  const program = `
+    const Module = require('node:module')
+    const original = Module.prototype.require
+    Module.prototype.require = function (name) {
+      if (name.startsWith('node:')) throw new Error('ENOENT: ' + name)
+      return original.call(this, name)
+    }
+    const { Kafka } = require(${JSON.stringify(join(FOLDER, manifest.main))})
+    console.log(typeof new Kafka({ brokers: ['localhost:9092'] }).producer().send)`
+  expect(execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' }).trim()).toBe('function')
+})
