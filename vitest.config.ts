@@ -24,7 +24,7 @@ const EXAMS = [
   'test/gossip/elsewhere.test.ts',
   'test/gossip/libp2p.test.ts',
   'test/image/image.test.ts',
-  'test/kafkajs/options.test.ts',
+  'test/kafkajs/mistakes/options.test.ts',
   'test/log/compaction/crash.test.ts',
   'test/log/compaction/model.test.ts',
   'test/log/model.test.ts',

@@ -116,7 +116,8 @@ function saslOf(sasl: SASLOptions | Mechanism, logger: Logger): SaslOptions {
     case 'scram-sha-256':
     case 'scram-sha-512': {
       const { username, password } = required(sasl as Extract<SASLOptions, { mechanism: 'plain' }>, ['username', 'password'])
-      return { mechanism, username, password }
+      // A YAML file makes a number of a password such as 123456.
+      return { mechanism, username: textOf(username), password: textOf(password) }
     }
     case 'oauthbearer': {
       const { oauthBearerProvider } = required(sasl as Extract<SASLOptions, { mechanism: 'oauthbearer' }>, ['oauthBearerProvider'])
@@ -132,6 +133,8 @@ function saslOf(sasl: SASLOptions | Mechanism, logger: Logger): SaslOptions {
       throw new KafkaJSSASLAuthenticationError(`sasl.mechanism "${mechanism}" is not built in, and sasl has no authenticationProvider`)
   }
 }
+
+const textOf = (given: string) => (typeof given === 'number' ? String(given) : given)
 
 function required<T extends object>(sasl: T, names: readonly (keyof T & string)[]): T {
   const missing = names.find(name => !sasl[name])

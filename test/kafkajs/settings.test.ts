@@ -9,7 +9,7 @@ import { comparable, LIBRARIES, type Library } from './stage.ts'
 
 const LOGINS = {
   listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
-  users: 'alice:secret',
+  users: 'alice:secret,bob:123456',
   'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
   'sasl.jaas.config': 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;',
 }
@@ -42,6 +42,7 @@ describe('a login', () => {
   }
   test.each<SASLOptions>([
     PLAIN,
+    { mechanism: 'plain', username: 'bob', password: 123456 as unknown as string },
     { mechanism: 'scram-sha-256', username: 'alice', password: 'secret' },
     { mechanism: 'scram-sha-512', username: 'alice', password: 'secret' },
     { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token() }) },

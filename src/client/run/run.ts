@@ -70,8 +70,8 @@ export interface RunSettings<R = ConsumedRecord> {
   readonly onError?: (error: Error, record: ConsumedRecord) => unknown
   /**
    * Topic for records that failed, in place of ending the run. They keep key, value and headers. Further headers name their origin and the
-   * error: `dlq.topic`, `dlq.partition`, `dlq.offset`, `dlq.timestamp`, `dlq.group`, `dlq.error` and `dlq.message`. A copy that is too large
-   * for the topic is cut, first the text of the error.
+   * error: `dlq.topic`, `dlq.partition`, `dlq.offset`, `dlq.timestamp`, `dlq.group`, `dlq.error` and `dlq.message`. A copy that is too
+   * large for the topic is cut, first the text of the error.
    */
   readonly deadLetterTopic?: string
   /** Ends the run when it is aborted. The consumer stays open. */

@@ -74,7 +74,7 @@ export class Reports {
   }
 
   /**
-   * The member has no partition to read. Kafkajs then reports a fetch from each broker that it does not send, and health checks count on it.
+   * The member has no partition to read. Kafkajs then reports fetches without sending them, and health checks count on that.
    * @param onEnd  called after the wait
    */
   fetchNothing(waitMs: number, onEnd: () => void): void {

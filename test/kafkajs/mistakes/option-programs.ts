@@ -1,7 +1,7 @@
 // Small programs of kafkajs, one for each place that takes options. Each puts one given value there, and rejects if it does not do its job.
 import { expect } from 'vitest'
-import type { Admin, Consumer, Producer } from '../../src/kafkajs/types.ts'
-import { LIBRARIES, type Library } from './stage.ts'
+import type { Admin, Consumer, Producer } from '../../../src/kafkajs/types.ts'
+import { LIBRARIES, type Library } from '../stage.ts'
 
 export interface Trial {
   readonly library: Library

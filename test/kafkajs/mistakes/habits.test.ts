@@ -1,7 +1,7 @@
 // Programs that are careless in ways which kafkajs allows, or which its manual shows, do the same with the adapter.
 import { expect, test } from 'vitest'
-import type { Consumer } from '../../src/kafkajs/types.ts'
-import { event, LIBRARIES, play, readUntil, type Scenario, type Stage } from './stage.ts'
+import type { Consumer } from '../../../src/kafkajs/types.ts'
+import { event, LIBRARIES, play, readUntil, type Scenario, type Stage } from '../stage.ts'
 
 const topic = 'orders'
 

@@ -2,9 +2,9 @@
 // The adapter takes all but those that the table lists. Those fail the one call, and the test shows that kafkajs does not take them either.
 // An error that escapes from the background fails the run of this file.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Kafka } from '../../src/index/kafka.ts'
+import { Kafka } from '../../../src/index/kafka.ts'
+import { LIBRARIES, type Library, openBroker, type ScenarioBroker } from '../stage.ts'
 import { PROGRAMS } from './option-programs.ts'
-import { LIBRARIES, type Library, openBroker, type ScenarioBroker } from './stage.ts'
 
 interface Row {
   /** A good number as text, for options that are numbers. */
