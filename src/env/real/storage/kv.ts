@@ -1,10 +1,14 @@
 // LevelDB on disk. src/env/level-kv.ts decides on the order of writes and on what happens after a failed one.
+//
+// Two systems need more (LevelDB 1.20 in classic-level 3):
+// - macOS: LevelDB syncs by fsync, which leaves the data in the cache of the drive. Node syncs by F_FULLFSYNC, which empties that cache.
+// - Windows: an error has no code, and its text is in the language of the user. So a write of our own shows whether the disk is full.
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs/promises'
 import * as path from 'node:path'
 import type { Level } from 'level'
-import { EnvError, type Kv, type KvOpenOptions, type KvOperation, type KvRange, type KvStore } from '../../env.ts'
+import { EnvError, isFullDisk, type Kv, type KvOpenOptions, type KvOperation, type KvRange, type KvStore } from '../../env.ts'
 import { type LevelDb, type LevelIterator, LevelKv } from '../../level-kv.ts'
 import { envError } from '../errors.ts'
 import { findDamage } from './level-files.ts'
@@ -28,9 +32,11 @@ const ROOM_TO_OPEN_BYTES = 512 * 1024
 
 export class RealKvStore implements KvStore {
   readonly #pool: Pool
+  readonly #platform: NodeJS.Platform
 
-  constructor(pool: Pool) {
+  constructor(pool: Pool, platform: NodeJS.Platform = process.platform) {
     this.#pool = pool
+    this.#platform = platform
   }
 
   async open(location: string, options: KvOpenOptions = {}): Promise<Kv> {
@@ -45,13 +51,17 @@ export class RealKvStore implements KvStore {
         compression: false,
         ...(options.writeBufferBytes === undefined ? {} : { writeBufferSize: options.writeBufferBytes }),
       }) as Database
-      await database.open()
+      await openDurably(database, location, this.#platform)
       return database
     }
-    const database = await this.#pool.call(lane, open).catch(error => {
-      throw error instanceof EnvError ? error : openError(error, location)
+    const database = await this.#pool.call(lane, open).catch(async error => {
+      throw await withCause(error instanceof EnvError ? error : openError(error, location), location, this.#platform)
     })
-    return new LevelKv(new RealLevelDb(database, location, { pool: this.#pool, lane }), location, options.whenFull)
+    return new LevelKv(
+      new RealLevelDb(database, location, { pool: this.#pool, lane, platform: this.#platform }),
+      location,
+      options.whenFull,
+    )
   }
 }
 
@@ -112,9 +122,9 @@ function operationError(error: unknown, doing: string): EnvError {
   return envError(error, doing)
 }
 
-/** Recognises ENOSPC and EDQUOT by the system's message on Linux, macOS and Windows. */
+/** Recognises ENOSPC and EDQUOT by the system's message: on Linux and macOS, and on Windows in English, German and French. */
 export function fullDiskCode(message: string): 'ENOSPC' | 'EDQUOT' | undefined {
-  if (/no space left|not enough space/i.test(message)) return 'ENOSPC'
+  if (/no space left|not enough space|nicht genug Speicherplatz|espace insuffisant/i.test(message)) return 'ENOSPC'
   return /\bquota\b.*exceeded/i.test(message) ? 'EDQUOT' : undefined
 }
 
@@ -123,12 +133,14 @@ class RealLevelDb implements LevelDb {
   readonly #location: string
   readonly #pool: Pool
   readonly #lane: Lane
+  readonly #platform: NodeJS.Platform
 
-  constructor(database: Database, location: string, { pool, lane }: { readonly pool: Pool; readonly lane: Lane }) {
+  constructor(database: Database, location: string, o: { readonly pool: Pool; readonly lane: Lane; readonly platform: NodeJS.Platform }) {
     this.#database = database
     this.#location = location
-    this.#pool = pool
-    this.#lane = lane
+    this.#pool = o.pool
+    this.#lane = o.lane
+    this.#platform = o.platform
   }
 
   get(key: Uint8Array): Promise<Buffer | undefined> {
@@ -158,18 +170,19 @@ class RealLevelDb implements LevelDb {
         else all.del(bufferOf(operation.key))
       }
     }
-    return this.#do('write to', () => all.write({ sync }))
+    return this.#change(async () => {
+      await all.write({ sync })
+      if (sync) await emptyDriveCache(this.#location, this.#platform)
+    })
   }
 
   clear({ gte, lt }: { readonly gte: Uint8Array; readonly lt: Uint8Array }): Promise<void> {
-    return this.#do('write to', () => this.#database.clear({ gte: bufferOf(gte), lt: bufferOf(lt) }))
+    return this.#change(() => this.#database.clear({ gte: bufferOf(gte), lt: bufferOf(lt) }))
   }
 
   /** LevelDB passes every record to the kernel at once, so another file handle can sync it. */
   syncLogs(): Promise<void> {
-    return this.#do('sync', async () => {
-      for (const number of await this.#logNumbers()) await syncIfThere(this.#logPath(number))
-    })
+    return this.#do('sync', () => syncLogFiles(this.#location))
   }
 
   /**
@@ -179,18 +192,18 @@ class RealLevelDb implements LevelDb {
   beginLog(): Promise<boolean> {
     return this.#do('write to', async () => {
       if (this.#database.status !== 'open') return false
-      const newest = (await this.#logNumbers()).at(-1) ?? 0
+      const newest = (await logNumbers(this.#location)).at(-1) ?? 0
       await this.#database.compactRange(FIRST_KEY, FIRST_KEY)
       // LevelDB deletes an old log file when its table is durable.
-      return (await this.#logNumbers()).every(number => number > newest)
+      return (await logNumbers(this.#location)).every(number => number > newest)
     })
   }
 
   reopen(): Promise<void> {
-    return this.#do('write to', async () => {
-      await this.#requireRoom()
+    return this.#change(async () => {
+      await requireRoom(this.#location)
       await this.#database.close()
-      await this.#database.open().catch(error => {
+      await openDurably(this.#database, this.#location, this.#platform).catch(error => {
         throw openError(error, this.#location)
       })
     })
@@ -200,27 +213,11 @@ class RealLevelDb implements LevelDb {
     return this.#do('close', () => this.#database.close())
   }
 
-  /** When LevelDB opens, it writes its log files into a table. This fails if the disk has too little space for that. */
-  async #requireRoom(): Promise<void> {
-    let bytes = ROOM_TO_OPEN_BYTES
-    for (const number of await this.#logNumbers()) bytes += (await fs.stat(this.#logPath(number))).size
-    const probe = path.join(this.#location, PROBE_FILE)
-    try {
-      // Random bytes, because some file systems store zeros without using space.
-      await fs.writeFile(probe, randomBytes(bytes), { flush: true })
-    } finally {
-      await fs.rm(probe, { force: true })
-    }
-  }
-
-  /** The numbers of the log files, in ascending order. */
-  async #logNumbers(): Promise<number[]> {
-    const names = await fs.readdir(this.#location)
-    return names.flatMap(name => (/^\d+\.log$/.test(name) ? [Number.parseInt(name, 10)] : [])).sort((a, b) => a - b)
-  }
-
-  #logPath(number: number): string {
-    return path.join(this.#location, `${String(number).padStart(6, '0')}.log`)
+  /** As `#do`, for work that needs space on the disk. */
+  #change(work: () => Promise<void>): Promise<void> {
+    return this.#do('write to', work).catch(async error => {
+      throw await withCause(error, this.#location, this.#platform)
+    })
   }
 
   async #do<T>(doing: string, work: () => Promise<T>): Promise<T> {
@@ -230,6 +227,54 @@ class RealLevelDb implements LevelDb {
       throw operationError(error, `${doing} ${this.#location}`)
     }
   }
+}
+
+/** When LevelDB opens, it moves its log files into a table and deletes them. */
+async function openDurably(database: Database, location: string, platform: NodeJS.Platform): Promise<void> {
+  await database.open()
+  await emptyDriveCache(location, platform).catch(async error => {
+    await database.close()
+    throw error
+  })
+}
+
+/** Makes durable all that LevelDB has synced, in whichever file. An open database always has a log file. */
+async function emptyDriveCache(location: string, platform: NodeJS.Platform): Promise<void> {
+  if (platform === 'darwin') await syncLogFiles(location)
+}
+
+/** On Windows, returns the error of a full disk in place of one without a known cause, if the disk is full. */
+async function withCause(error: EnvError, location: string, platform: NodeJS.Platform): Promise<EnvError> {
+  if (platform !== 'win32' || error.code !== 'EIO') return error
+  const refusal = await requireRoom(location).catch(cause => envError(cause, `write to ${location}`))
+  return isFullDisk(refusal) ? new EnvError(refusal.code, error.message, { cause: error }) : error
+}
+
+/** When LevelDB opens, it writes its log files into a table. This fails if the disk has too little space for that. */
+async function requireRoom(location: string): Promise<void> {
+  let bytes = ROOM_TO_OPEN_BYTES
+  for (const number of await logNumbers(location)) bytes += (await fs.stat(logPath(location, number))).size
+  const probe = path.join(location, PROBE_FILE)
+  try {
+    // Random bytes, because some file systems store zeros without using space.
+    await fs.writeFile(probe, randomBytes(bytes), { flush: true })
+  } finally {
+    await fs.rm(probe, { force: true })
+  }
+}
+
+/** The numbers of the log files, in ascending order. */
+async function logNumbers(location: string): Promise<number[]> {
+  const names = await fs.readdir(location)
+  return names.flatMap(name => (/^\d+\.log$/.test(name) ? [Number.parseInt(name, 10)] : [])).sort((a, b) => a - b)
+}
+
+function logPath(location: string, number: number): string {
+  return path.join(location, `${String(number).padStart(6, '0')}.log`)
+}
+
+async function syncLogFiles(location: string): Promise<void> {
+  for (const number of await logNumbers(location)) await syncIfThere(logPath(location, number))
 }
 
 /** The file may be missing, because LevelDB removes it when a table holds its contents. */
