@@ -66,7 +66,7 @@ export async function run(options: ChaosOptions): Promise<void> {
       acks,
       faults: struck.map((fault, i) => ({
         ...fault,
-        stalledMs: longestGap(acks, fault.fromMs, struck[i + 1]?.fromMs ?? durationMs),
+        stalledMs: longestGap(acks, fault.fromMs, struck[i + 1]?.fromMs ?? Math.max(durationMs, fault.overMs)),
       })),
       leads: leadsOf(cluster?.leads ?? [], { topic, startedAt }),
       anomalies: checkHistory(events, {

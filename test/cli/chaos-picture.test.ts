@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest'
 import { picture } from '../../bin/commands/chaos/picture.ts'
 import { leadsOf, type RunRecord } from '../../bin/commands/chaos/record.ts'
+import { FAULTS, type Fault } from '../../src/index/chaos.ts'
 
-const struck = (fault: 'kill' | 'partition', node: number, fromMs: number, overMs: number) => ({
+const struck = (fault: Fault, node: number, fromMs: number, overMs: number) => ({
   fault,
   node,
   atMs: fromMs,
@@ -59,6 +60,24 @@ test('a stall is drawn as a gap of its length, with the length as a label', () =
   const base = Math.max(...heights!)
   expect(heights!.flatMap((y, i) => (y === base ? [i] : []))).toEqual(Array.from({ length: 20 }, (_, i) => 20 + i))
   expect(svg).toContain('>2.0 s<')
+})
+
+test.each([
+  ['at the beginning and at the end', acks.filter(at => at >= 1000 && at <= 8500), ['1.0', '2.0', '1.5']],
+  ['that began before the run and ends after it', [-500, 1000, 1010, 12_000], ['1.5', '11.0']],
+  ['of the whole run', [], ['10.0']],
+])('a stall %s has its label', (_, own, labels) => {
+  const svg = picture({ ...record, acks: own })
+  expect([...svg.matchAll(/halo">([\d.]+) s</g)].map(([, seconds]) => seconds)).toEqual(labels)
+})
+
+test('the legend of all kinds of faults, and the label of a fault at the end, stay within the picture', () => {
+  const svg = picture({ ...record, faults: FAULTS.map((fault, i) => struck(fault, 1, 3900 + i * 1000, 4000 + i * 1000)) })
+  const ends = [...svg.matchAll(/<text x="([\d.]+)" y="[\d.]+" class="(?:strong )?small">([^<]+)</g)].map(
+    ([, x, text]) => Number(x) + 6 * text!.length,
+  )
+  expect(ends.length).toBe(3 * FAULTS.length)
+  expect(Math.max(...ends)).toBeLessThanOrEqual(980)
 })
 
 test('anomalies are marked at their time, in one row for each kind', () => {

@@ -18,7 +18,9 @@ const BUCKET_MS = 100
 const HIGHEST_OF_USUAL = 2.5
 /** Width that the label of a stall needs. Shorter stalls get no label. */
 const STALL_WIDTH = 22
-const LABEL_WIDTH = 46
+/** Width of a letter in the label of a fault. */
+const LETTER_WIDTH = 6.8
+const LEGEND_ROW_HEIGHT = 20
 
 const STATES: Readonly<Record<Fault, string>> = {
   kill: 'down',
@@ -82,7 +84,7 @@ export function picture(record: RunRecord): string {
       at => `<rect x="${at - 1}" y="${kindsTop + i * 20 + 1}" width="2.5" height="14" class="bad"/>`,
     ),
   ])
-  const height = bottom + (faults.length === 0 ? 56 : 76)
+  const height = bottom + 56 + faultRows(faults).length * LEGEND_ROW_HEIGHT
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">
 <title>${command}: ${verdict(record)}</title>
 <style>${STYLE}
@@ -119,11 +121,13 @@ function reigns({ leads, faults }: RunRecord, endMs: number): (Lead & { readonly
 function faultLabels(faults: readonly Struck[], x: (ms: number) => number): string[] {
   let free = 0
   return faults.flatMap(({ fault, node, fromMs }) => {
-    const at = x(fromMs)
+    const name = fault === 'one-way-partition' ? 'one-way' : fault
+    const wide = LETTER_WIDTH * Math.max(name.length, `node ${node}`.length)
+    const at = Math.min(x(fromMs), Math.floor(WIDTH - RIGHT / 2 - wide))
     if (at < free) return []
-    free = at + LABEL_WIDTH
+    free = at + wide
     return [
-      `<text x="${at}" y="${CHART_TOP - 19}" class="strong small">${fault}</text>`,
+      `<text x="${at}" y="${CHART_TOP - 19}" class="strong small">${name}</text>`,
       `<text x="${at}" y="${CHART_TOP - 6}" class="small">node ${node}</text>`,
     ]
   })
@@ -138,6 +142,8 @@ function writes({ acks }: RunRecord, endMs: number, x: (ms: number) => number): 
   const base = CHART_TOP + CHART_HEIGHT
   const y = (count: number) => Number((base - (Math.min(count, top) / top) * CHART_HEIGHT).toFixed(1))
   const steps = counts.map((count, i) => `V${y(count)}H${x((i + 1) * BUCKET_MS)}`)
+  // A stall may begin with the run, or last until its end.
+  const stallEdges = [...((acks[0] ?? 1) > 0 ? [0] : []), ...acks, endMs]
   return [
     `<text x="24" y="${CHART_TOP + 12}" class="strong">writes</text>`,
     `<text x="24" y="${CHART_TOP + 27}" class="quiet small">acknowledged</text>`,
@@ -145,8 +151,8 @@ function writes({ acks }: RunRecord, endMs: number, x: (ms: number) => number): 
     `<text x="${LEFT - 6}" y="${CHART_TOP + 9}" text-anchor="end" class="quiet small">${top}${highest > top ? '+' : ''}</text>`,
     `<text x="${LEFT - 6}" y="${base}" text-anchor="end" class="quiet small">0</text>`,
     `<path d="M${x(0)} ${base}${steps.join('')}V${base}Z" class="writes"/>`,
-    ...acks.slice(1).flatMap((to, i) => {
-      const from = acks[i]!
+    ...stallEdges.slice(1).flatMap((to, i) => {
+      const from = stallEdges[i]!
       if (x(to) - x(from) < STALL_WIDTH) return []
       return [
         `<text x="${(x(from) + x(to)) / 2}" y="${base - 6}" text-anchor="middle" class="strong small halo">${((to - from) / 1000).toFixed(1)} s</text>`,
@@ -155,20 +161,34 @@ function writes({ acks }: RunRecord, endMs: number, x: (ms: number) => number): 
   ]
 }
 
+type LegendEntry = readonly [cssClass: string, text: string]
+
 const LEADS = [
   ['metadata-lead', 'leads the metadata log'],
   ['partition-lead', 'leads a partition'],
 ] as const
 
-/** Explains the leaderships, and in a second row the faults. */
+/** Explains the leaderships, and in the next rows the faults. */
 function legend({ faults, leads }: RunRecord, y: number): string[] {
-  const states = [...new Set(faults.map(({ fault }) => fault))].map(fault => [`${fault} hit`, `${fault}: ${STATES[fault]}`] as const)
   const [first, end] = legendRow(leads.length === 0 ? [] : LEADS, y)
   const stall = `<text x="${end}" y="${y}" class="small"><tspan class="strong">1.5 s</tspan> without an acknowledged write</text>`
-  return ['<g>', ...first, stall, ...legendRow(states, y + 20)[0], '</g>']
+  const others = faultRows(faults).flatMap((row, i) => legendRow(row, y + (i + 1) * LEGEND_ROW_HEIGHT)[0])
+  return ['<g>', ...first, stall, ...others, '</g>']
 }
 
-function legendRow(entries: readonly (readonly [cssClass: string, text: string])[], y: number): [items: string[], end: number] {
+/** The kinds of faults, in as many rows as they need. */
+function faultRows(faults: readonly Struck[]): LegendEntry[][] {
+  const rows: LegendEntry[][] = []
+  for (const fault of new Set(faults.map(each => each.fault))) {
+    const entry = [`${fault} hit`, `${fault}: ${STATES[fault]}`] as const
+    const row = rows.at(-1)
+    if (row !== undefined && legendRow([...row, entry], 0)[1] <= WIDTH) row.push(entry)
+    else rows.push([entry])
+  }
+  return rows
+}
+
+function legendRow(entries: readonly LegendEntry[], y: number): [items: string[], end: number] {
   let at = LEFT
   const items = entries.map(([cssClass, text]) => {
     const item = `<rect x="${at}" y="${y - 10}" width="16" height="11" rx="2" class="${cssClass}"/><text x="${at + 22}" y="${y}" class="small">${text}</text>`
