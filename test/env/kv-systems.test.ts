@@ -1,6 +1,5 @@
-// LevelDB on macOS and on Windows. The store is told the system, so these tests run on any.
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { type FileHandle, open } from 'node:fs/promises'
+// LevelDB on macOS, on Windows and under Yarn. The store is told the system, so these tests run on any.
+import fs, { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -17,28 +16,35 @@ afterEach(() => {
 })
 
 /** Node's sync is the only one that empties the cache of the drive on macOS. */
-async function spyOnSyncOfNode() {
-  const handle = await open(join(folder, 'any'), 'w')
-  await handle.close()
-  return vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'datasync')
-}
+const spyOnSyncOfNode = () => vi.spyOn(fs, 'fdatasync')
 
 test.each([
   ['darwin', [1, 2, 2]],
   ['linux', [0, 0, 0]],
 ] as const)('on %s, Node has synced %j times after the opening, a synced write and an unsynced one', async (platform, expected) => {
-  const { mock } = await spyOnSyncOfNode()
+  const { mock } = spyOnSyncOfNode()
   const kv = await new RealKvStore(sharedPool(), platform).open(join(folder, 'meta'))
-  const counts = [mock.settledResults.length]
-  for (const sync of [true, false]) counts.push(await kv.batch(PUT, { sync }).then(() => mock.settledResults.length))
+  const counts = [mock.calls.length]
+  for (const sync of [true, false]) counts.push(await kv.batch(PUT, { sync }).then(() => mock.calls.length))
   await kv.close()
   expect(counts).toEqual(expected)
 })
 
 test('on macOS, a synced write fails if the drive does not empty its cache', async () => {
   const kv = await new RealKvStore(sharedPool(), 'darwin').open(join(folder, 'meta'))
-  ;(await spyOnSyncOfNode()).mockRejectedValue(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+  spyOnSyncOfNode().mockImplementation((_, done) => done(Object.assign(new Error('i/o error'), { code: 'EIO' })))
   await expect(kv.batch(PUT, { sync: true })).rejects.toMatchObject({ code: 'EIO' })
+  await kv.close()
+})
+
+test("files and folders are synced without `FileHandle`, which cannot sync under Yarn's Plug'n'Play", async () => {
+  const handle = await fs.promises.open(join(folder, 'any'), 'w')
+  await handle.close()
+  for (const call of ['sync', 'datasync'])
+    vi.spyOn(Object.getPrototypeOf(handle), call).mockRejectedValue(new Error('Method not implemented.'))
+  const kv = await new RealKvStore(sharedPool()).open(join(folder, 'meta'))
+  await kv.batch(PUT, { sync: false })
+  await expect(kv.batch(PUT, { sync: true })).resolves.toBeUndefined()
   await kv.close()
 })
 

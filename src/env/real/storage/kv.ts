@@ -15,6 +15,7 @@ import { findDamage } from './level-files.ts'
 import { makeDirectory } from './make-directory.ts'
 import { syncDirectory } from './names.ts'
 import type { Lane, Pool } from './pool.ts'
+import { syncPath } from './sync-path.ts'
 
 /** Both encodings are 'buffer', so keys are compared as unsigned bytes. */
 type Database = Level<Buffer, Buffer> & {
@@ -279,17 +280,10 @@ async function syncLogFiles(location: string): Promise<void> {
 
 /** The file may be missing, because LevelDB removes it when a table holds its contents. */
 async function syncIfThere(file: string): Promise<void> {
-  let handle: fs.FileHandle
   try {
-    handle = await fs.open(file, 'r+')
+    await syncPath(file, { flags: fs.constants.O_RDWR, call: 'fdatasync' })
   } catch (error) {
-    if ((error as { code?: unknown }).code === 'ENOENT') return
-    throw error
-  }
-  try {
-    await handle.datasync()
-  } finally {
-    await handle.close()
+    if ((error as { code?: unknown }).code !== 'ENOENT') throw error
   }
 }
 

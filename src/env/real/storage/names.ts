@@ -7,6 +7,7 @@
 
 import { constants, promises as fs } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
+import { syncPath } from './sync-path.ts'
 
 /** Codes that Node gives to "access denied" and "sharing violation". */
 const IN_USE: ReadonlySet<string | undefined> = new Set(['EPERM', 'EACCES', 'EBUSY'])
@@ -29,12 +30,7 @@ export async function syncDirectory(path: string): Promise<void> {
     await fs.access(path)
     return
   }
-  const directory = await fs.open(path, constants.O_RDONLY | constants.O_DIRECTORY)
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
-  }
+  await syncPath(path, { flags: constants.O_RDONLY | constants.O_DIRECTORY, call: 'fsync' })
 }
 
 async function whenFree(change: () => Promise<void>): Promise<void> {
