@@ -3,8 +3,8 @@ import fs, { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { fullDiskCode, RealKvStore } from '../../src/env/real/storage/kv.ts'
-import { sharedPool } from '../../src/env/real/storage/pool.ts'
+import { fullDiskCode, RealKvStore } from '../../../src/env/real/storage/kv.ts'
+import { sharedPool } from '../../../src/env/real/storage/pool.ts'
 
 const PUT = [{ type: 'put', key: Buffer.from('k'), value: Buffer.from('v') }] as const
 let folder: string
