@@ -61,11 +61,11 @@ test.runIf(existsSync('/dev/full')).each([
   ['win32', false, 'EIO'],
   ['linux', true, 'EIO'],
 ] as const)('on %s, an error with an unknown text, disk full: %s, is %s (needs /dev/full)', async (platform, isFull, code) => {
-  // LevelDB cannot read a folder, and the file with which the store probes the disk cannot be written.
-  mkdirSync(join(folder, 'CURRENT'))
+  // LevelDB cannot create its first file, and the file with which the store probes the disk cannot be written.
+  mkdirSync(join(folder, 'MANIFEST-000001'))
   if (isFull) symlinkSync('/dev/full', join(folder, '000000.dbtmp'))
   await expect(new RealKvStore(sharedPool(), platform).open(folder)).rejects.toMatchObject({
     code,
-    message: expect.stringContaining('CURRENT'),
+    message: expect.stringContaining('MANIFEST-000001'),
   })
 })
