@@ -94,6 +94,11 @@ export const TIME = {
   login: { size: 30_000, per: 'client connection', whenUsedUp: 'the connection is closed' },
   /** Requests in progress when the node closes. */
   requestsAtEnd: { size: 5000, per: 'node', whenUsedUp: 'the connections are closed' },
+  /**
+   * After the lease of a leader has ended, as it does while a new controller is elected: the wait for its renewal. Batches of idempotent
+   * producers that are in the log wait, and so do requests to coordinators.
+   */
+  endedLease: { size: 2000, per: 'request', whenUsedUp: 'the client is sent to look for another leader or coordinator' },
   /** Passing leaderships to other nodes, while the controller answers. */
   handingOver: { size: 30_000, per: 'node', whenUsedUp: 'the node stops, and the controller elects new leaders afterwards' },
 } as const satisfies Record<string, Budget>

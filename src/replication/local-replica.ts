@@ -1,5 +1,6 @@
 // This broker's copy of one partition: its log, its state as leader or follower, and the requests that wait for it.
 import { type Clock, isFullDisk, type Timer } from '../env/env.ts'
+import { TIME } from '../limits/budgets.ts'
 import type { ProduceRoom } from '../limits/disk-room.ts'
 import type { LeaderAppend } from '../log/append/append.ts'
 import { rejected } from '../log/append/append-result.ts'
@@ -345,7 +346,16 @@ export class LocalReplica implements FetchSource {
     if (this.#leader !== undefined) this.#world.leaseRenewed(this)
   }
 
-  /** The lease is over: another broker may lead by now, and waiting clients are told to look for it. */
+  get isLeaseOver(): boolean {
+    return this.#world.clock.now() > this.#world.leaseUntil()
+  }
+
+  /** The lease is over for so long that clients must look for another leader. */
+  get isLeaseLongOver(): boolean {
+    return this.#world.clock.now() > this.#world.leaseUntil() + TIME.endedLease.size
+  }
+
+  /** The lease is over: another broker may lead by now, and the requests that wait for other replicas are told so. */
   leaseEnded(): void {
     if (this.#leader === undefined || this.#leader.followers.size === 0) return
     this.highWatermarkWaits.leaseEnded()
@@ -376,14 +386,14 @@ export class LocalReplica implements FetchSource {
 
   /**
    * The same for acks=all. If no such append may begin, a batch that is in the log already still counts as appended: after a refusal the
-   * producer might send it again under another producer epoch. Without the lease this holds only below the high watermark, because another
-   * replica may lead by now.
+   * producer might send it again under another producer epoch. The caller waits for the high watermark, which does not move without the
+   * lease. When the lease is long over, only a batch below the high watermark counts, because another replica may lead by now.
    */
   appendForAll(b: Buffer, unpacking?: UnpackBudget, lease?: Lease): AppendResult {
     const refusal = this.acksAllRefusal
     if (refusal === NONE) return this.append(b, unpacking, lease)
     const stored = findStored(this.log, b)
-    if (stored?.ok === true && (refusal === NOT_ENOUGH_REPLICAS || stored.lastOffset < this.highWatermark)) return stored
+    if (stored?.ok === true && (!this.isLeaseLongOver || stored.lastOffset < this.highWatermark)) return stored
     return rejected(refusal, errorMessage(refusal))
   }
 

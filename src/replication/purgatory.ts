@@ -1,9 +1,10 @@
 // Requests that wait for a partition. Only events of the partition wake them: nothing here polls, and the only timers are the clients'
-// deadlines.
+// deadlines and the wait for a lease that has ended.
 // Facts: org.apache.kafka.server.purgatory.{DelayedProduce,DelayedFetch}. Where we differ from Kafka: a parked fetch counts the bytes that
 // became visible (replica.visibleBytes), and reads only once, when it is answered.
 
 import type { Clock, Timer } from '../env/env.ts'
+import { TIME } from '../limits/budgets.ts'
 import { NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
 
 // ------------------------------------------------------------------------------------------------------------------------------ produce
@@ -64,18 +65,30 @@ export class OffsetWaits {
   }
 }
 
+/** Lets batches of a produce request wait for the renewal of a lease that has ended. */
+export interface LeasePatience {
+  readonly clock: Clock
+  /** Whether the batch of this slot waits. Otherwise it fails when the lease ends. */
+  waits(slot: number): boolean
+  isLeaseOver(slot: number): boolean
+}
+
 /** One produce request whose partitions are appended and not yet acknowledged. Slots are numbered by the caller. */
 export class PendingProduce implements OffsetWaiter {
   readonly #open: boolean[] = []
   #openCount = 0
   readonly #settled: (slot: number, errorCode: number) => void
   readonly #done: () => void
+  readonly #patience: LeasePatience | undefined
+  /** Set while batches wait for the renewal of the lease. */
+  #leaseTimer: Timer | undefined
   #finished = false
 
   /** `settled` is called once per slot, `done` once after the last of them (or when the request is abandoned). */
-  constructor(settled: (slot: number, errorCode: number) => void, done: () => void) {
+  constructor(settled: (slot: number, errorCode: number) => void, done: () => void, patience?: LeasePatience) {
     this.#settled = settled
     this.#done = done
+    this.#patience = patience
   }
 
   add(slot: number): void {
@@ -91,8 +104,16 @@ export class PendingProduce implements OffsetWaiter {
     if (this.#openCount === 0) this.#finish()
   }
 
+  /** A batch that waits on is settled by its partition: when the lease is renewed, or when another broker is known to lead. */
   leaseEnded(slot: number): void {
-    this.settle(slot, NOT_LEADER_OR_FOLLOWER)
+    const patience = this.#patience
+    if (patience === undefined || !patience.waits(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
+    else if (this.isOpen(slot)) this.#leaseTimer ??= patience.clock.setTimer(TIME.endedLease.size, () => this.#giveUpLease(patience))
+  }
+
+  #giveUpLease(patience: LeasePatience): void {
+    this.#leaseTimer = undefined
+    for (const slot of this.#open.keys()) if (this.isOpen(slot) && patience.isLeaseOver(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
   }
 
   isOpen(slot: number): boolean {
@@ -105,6 +126,7 @@ export class PendingProduce implements OffsetWaiter {
 
   #finish(): void {
     this.#finished = true
+    this.#leaseTimer?.cancel()
     this.#done()
   }
 }

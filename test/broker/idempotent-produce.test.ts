@@ -5,8 +5,6 @@ import { describe, expect, test } from 'vitest'
 import { noteRefusal, type RefusedBatches, refusedBefore, refusedElsewhere } from '../../src/broker/refused-batches.ts'
 import { sleep } from '../../src/env/env.ts'
 import type { Producer } from '../../src/log/producers/producer-state.ts'
-import { Produce } from '../../src/protocol/api/00-produce.ts'
-import { CreateTopics } from '../../src/protocol/api/19-create-topics.ts'
 import {
   KAFKA_STORAGE_ERROR,
   NONE,
@@ -17,39 +15,8 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../src/protocol/errors.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'
-import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
-import { createTopic, fetchFrom, produce, RawClient, records, withNode } from '../node/test-node.ts'
-
-/** A batch with one record. */
-const numbered = (baseSequence: number, producerEpoch = 0) =>
-  encodeBatch({ records: records(`record ${baseSequence}`), codec: 0, producerId: 7, producerEpoch, baseSequence })
-
-/** Error code and base offset of an answer. */
-async function send(client: RawClient, b: Buffer, timeoutMs = 10_000): Promise<readonly [number, number]> {
-  const topicData = [{ name: 't', partitionData: [{ index: 0, records: b }] }]
-  const { responses } = await client.ask(Produce, 9, { acks: -1, timeoutMs, topicData })
-  const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
-  return [errorCode, baseOffset]
-}
-
-/** The topic has replicas on two brokers that are not voters, and needs both of them in sync. */
-async function onTwoBrokers(body: (cluster: TestCluster, client: RawClient) => Promise<void>): Promise<void> {
-  await withCluster(async cluster => {
-    await Promise.all([cluster.start(4), cluster.start(5)])
-    const client = await RawClient.connect(cluster.clientEnv, CLIENT_PORT, hostOf(4))
-    const assignments = [{ partitionIndex: 0, brokerIds: [4, 5] }]
-    const topic = {
-      name: 't',
-      numPartitions: -1,
-      replicationFactor: -1,
-      assignments,
-      configs: [{ name: 'min.insync.replicas', value: '2' }],
-    }
-    await client.ask(CreateTopics, 7, { topics: [topic], timeoutMs: 10_000 })
-    await body(cluster, client)
-    client.close()
-  })
-}
+import { createTopic, fetchFrom, produce, records, withNode } from '../node/test-node.ts'
+import { numbered, onTwoBrokers, send } from './idempotence/numbered-batches.ts'
 
 describe('with too few replicas in sync', () => {
   test('a stored batch waits for the high watermark, and batches behind a refused one get its error', async () => {

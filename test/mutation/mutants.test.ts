@@ -4,10 +4,12 @@ import { MUTANTS } from './mutants.ts'
 
 const root = new URL('../../', import.meta.url)
 
-describe.each(MUTANTS)('the planted bug "$name"', ({ file, text, replacement, caughtBy }) => {
+describe.each(MUTANTS)('the planted bug "$name"', ({ caughtBy, also = [], ...change }) => {
   test('its text occurs exactly once', () => {
-    expect(readFileSync(new URL(file, root), 'utf8').split(text)).toHaveLength(2)
-    expect(replacement).not.toBe(text)
+    for (const { file, text, replacement } of [change, ...also]) {
+      expect(readFileSync(new URL(file, root), 'utf8').split(text)).toHaveLength(2)
+      expect(replacement).not.toBe(text)
+    }
     expect(['seeds', 'cluster seeds'].includes(caughtBy) || existsSync(new URL(caughtBy, root))).toBe(true)
   })
 })

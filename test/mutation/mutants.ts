@@ -12,15 +12,21 @@ import { KV_MUTANTS } from './planted/kv.ts'
 import { LOG_MUTANTS } from './planted/log.ts'
 import { OPENING } from './planted/opening.ts'
 import { PERMISSION_MUTANTS } from './planted/permissions.ts'
+import { PRODUCERS } from './planted/producers.ts'
 import { PROMISES } from './planted/promises.ts'
 import { REPLICATION_MUTANTS } from './planted/replication.ts'
 import { TRANSACTIONS } from './planted/transactions.ts'
 
-export interface Mutant {
-  readonly name: string
+export interface Change {
   readonly file: string
   readonly text: string
   readonly replacement: string
+}
+
+export interface Mutant extends Change {
+  readonly name: string
+  /** Further changes, for a bug that the code prevents in several places. */
+  readonly also?: readonly Change[]
   /** The test file that must fail. `seeds`: a seed of the simulation must fail; `cluster seeds`: a seed of a whole cluster. */
   readonly caughtBy: string
   /** Seeds of whole clusters that also catch it. They are tried before all others. */
@@ -30,6 +36,7 @@ export interface Mutant {
 export const MUTANTS: readonly Mutant[] = [
   ...COORDINATOR_RUNTIME,
   ...GROUPS,
+  ...PRODUCERS,
   ...OPENING,
   ...PROMISES,
   ...BORDER,

@@ -45,14 +45,16 @@ class Copy {
   }
 
   /** Runs `work` while the bug is planted. */
-  with<T>({ file, text, replacement, name }: Mutant, work: () => T): T {
+  with<T>({ also = [], ...mutant }: Mutant, work: () => T): T {
+    const { file, text, replacement, name } = mutant
+    const [next, ...rest] = also
     const path = join(this.folder, file)
     const sound = readFileSync(path, 'utf8')
     const parts = sound.split(text)
     if (parts.length !== 2) throw new Error(`"${name}": its text stands ${parts.length - 1} times in ${file}`)
     writeFileSync(path, parts.join(replacement))
     try {
-      return work()
+      return next === undefined ? work() : this.with({ ...mutant, ...next, also: rest }, work)
     } finally {
       writeFileSync(path, sound)
     }

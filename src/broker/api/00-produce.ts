@@ -5,7 +5,8 @@
 //   first yields, and once a request waits for other brokers, later ones wait behind it
 // - acks=0: there is no answer; an error closes the connection
 // - acks=1: waits for the leader's ackable offset (flushed by default)
-// - acks=all: waits for the high watermark
+// - acks=all: waits for the high watermark. If the lease ends meanwhile, the batch of an idempotent producer waits for at most two seconds
+//   until it is renewed or lost: after an error the producer may store it again under another epoch. Other batches fail at once
 // - transactions: the coordinator is asked before the first batch of a transaction is appended (src/broker/transactions/verification.ts).
 //   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client reports at once and
 //   does not retry
@@ -44,7 +45,15 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
 import type { Broker } from '../broker.ts'
 import { type Answer, CloseConnection, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
-import { noteRefusal, type RefusedBatches, refusedBefore, refusedElsewhere } from '../refused-batches.ts'
+import {
+  type BatchPlace,
+  noteRefusal,
+  noteStored,
+  type RefusedBatches,
+  refusedAsFirst,
+  refusedBefore,
+  refusedElsewhere,
+} from '../refused-batches.ts'
 import { type FirstBatch, type Verified, verifyAll } from '../transactions/verification.ts'
 
 type Request = RequestOf<typeof Produce>
@@ -66,6 +75,8 @@ interface Appended {
 
 /** Bytes that the batches of one request may unpack to, beyond a multiple of their size. The last batch may exceed it. */
 const UNPACKED_PER_REQUEST_BYTES = 8 * 1024 * 1024
+/** For this long after a change of leader, clients may still send to the former one: they renew their metadata every five minutes. */
+const TAKEOVER_MS = 300_000
 const NO_RECORD_ERRORS: PartitionAnswer['recordErrors'] = []
 /** Errors of a batch as a whole. Kafka sends no log start offset with them. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, KAFKA_STORAGE_ERROR])
@@ -181,12 +192,13 @@ function append(broker: Broker, request: Request, context: RequestContext, share
       const answer = newAnswer(index)
       partitionResponses.push(answer)
       const topicKey = byId ? topicId : name
-      const refusal = mayWrite
+      const outcome = mayWrite
         ? appendOne(broker, { topic, topicKey, byId, acks: request.acks, index, records, context, answer, unpacking, ...shared })
         : TOPIC_AUTHORIZATION_FAILED
-      if (refusal === NONE) continue
-      if (isRetriable(refusal) && hasHeader(records))
-        noteRefusal(context.session, { topic: topicKey, index, b: records, errorCode: refusal })
+      if (outcome === NONE) continue
+      if (typeof outcome === 'number' && isRetriable(outcome) && hasHeader(records))
+        noteRefusal(context.session, { topic: topicKey, index, b: records, errorCode: outcome })
+      const refusal = typeof outcome === 'number' ? outcome : refuseBehind(answer, outcome)
       answer.errorCode = refusal
       answer.errorMessage ??= errorMessage(refusal)
       if (refusal === NOT_LEADER_OR_FOLLOWER && topic !== undefined) nameLeader(answer, topic, leadersElsewhere)
@@ -219,8 +231,8 @@ interface OnePartition {
   readonly verified: ReadonlyMap<LocalReplica, Verified>
 }
 
-/** @returns the error code; NONE when the batch is in the log */
-function appendOne(broker: Broker, one: OnePartition): number {
+/** @returns NONE when the batch is in the log; else its error code, or the batches that must come before it */
+function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   const { topic, acks, index, answer, context } = one
   if (topic === undefined) return one.byId ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION
   if (topic.partitions[index] === undefined) return UNKNOWN_TOPIC_OR_PARTITION
@@ -232,22 +244,22 @@ function appendOne(broker: Broker, one: OnePartition): number {
   if (typeof replica === 'number') return replica
   const b = single.batch
   const place = { topic: one.topicKey, index, b }
-  const producer = replica.log.producers.producers.get(batch.producerId(b, 0))
-  const refused = refusedBefore(context.session, place)
-  if (refused !== undefined && producer === undefined) return refuseBehind(answer, refused)
+  const isFirst = wouldBeFirst(replica, b)
+  const refused = isFirst ? missingBeforeFirst(broker, replica, one, place) : refusedBefore(context.session, place)
+  if (refused !== undefined && isFirst) return refused
   if (beginsTransaction(replica, b)) {
     const unverified = unverifiedError(one.verified.get(replica))
     if (unverified !== NONE) return unverified
   }
 
   const result = acks === -1 ? replica.appendForAll(b, one.unpacking, context.lease) : replica.append(b, one.unpacking, context.lease)
-  if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER && producer !== undefined) {
-    const { epochStartOffset } = replica.leader!
-    const missing = refused ?? refusedElsewhere(context.session, { ...place, producer, epochStartOffset })
-    if (missing !== undefined) return refuseBehind(answer, missing)
+  if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER) {
+    const missing = refused ?? missingFromFormerLeader(broker, replica, one, place)
+    if (missing !== undefined) return missing
   }
   if (result.ok || !WITHOUT_LOG_START.has(result.errorCode)) answer.logStartOffset = replica.log.logStartOffset
   if (!result.ok) return refuse(answer, result)
+  noteStored(context.session, place)
   answer.baseOffset = result.baseOffset
   answer.logAppendTimeMs = result.logAppendTimeMs
   // A duplicate whose offset is no longer known. Clients take this code for a success without an offset. It waits for the replicas like any
@@ -260,6 +272,30 @@ function appendOne(broker: Broker, one: OnePartition): number {
   return NONE
 }
 
+/** Whether the batch is of an idempotent producer of which the log would take any sequence. */
+function wouldBeFirst({ log }: LocalReplica, b: Buffer): boolean {
+  const producerId = batch.producerId(b, 0)
+  return producerId >= 0 && log.producers.takesAnySequence(producerId, batch.producerEpoch(b, 0))
+}
+
+function missingBeforeFirst(broker: Broker, replica: LocalReplica, one: OnePartition, place: BatchPlace): RefusedBatches | undefined {
+  // Without an answer the producer would not send the batch again.
+  const takenOver = one.acks !== 0 && isTakenOver(broker, replica)
+  return refusedAsFirst(one.context.session, { ...place, leaderEpoch: replica.leaderEpoch, isTakenOver: takenOver })
+}
+
+function missingFromFormerLeader(broker: Broker, replica: LocalReplica, one: OnePartition, place: BatchPlace): RefusedBatches | undefined {
+  const producer = replica.log.producers.producers.get(batch.producerId(place.b, 0))!
+  const { epochStartOffset, highWatermark } = replica.leader!
+  const takenOver = isTakenOver(broker, replica) ? { highWatermark } : undefined
+  return refusedElsewhere(one.context.session, { ...place, producer, epochStartOffset, takenOver })
+}
+
+/** Whether another broker may have led the partition a short time ago. */
+function isTakenOver({ env, image }: Broker, { leader }: LocalReplica): boolean {
+  return leader!.leaderEpoch > 0 && image.brokers.size > 1 && env.clock.now() < leader!.epochStartMs + TAKEOVER_MS
+}
+
 /**
  * Why the batch cannot begin a transaction; NONE: it can. Without a valid answer the coordinator does not know of this transaction, or has
  * ended it.
@@ -270,8 +306,11 @@ function unverifiedError(verified: Verified | undefined): number {
   return verified.verification.isOver ? INVALID_TXN_STATE : NONE
 }
 
-function refuseBehind(answer: PartitionAnswer, { firstSequence, errorCode }: RefusedBatches): number {
-  answer.errorMessage = `The batch with sequence ${firstSequence} must come first. It was refused for a moment: send it again, then this one.`
+function refuseBehind(answer: PartitionAnswer, { firstSequence, errorCode, heldBack }: RefusedBatches): number {
+  answer.errorMessage =
+    heldBack?.sequence === firstSequence
+      ? 'The former leader may have refused earlier batches of this producer. Send all unacknowledged ones again, the oldest first.'
+      : `The batch with sequence ${firstSequence} must come first. It was refused for a moment: send it again, then this one.`
   return errorCode
 }
 
@@ -314,7 +353,8 @@ function acknowledged(
         else if (acks === -1 && !replica.hasMinIsr) fail(answer, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
         if (errorCode === NOT_LEADER_OR_FOLLOWER) nameLeader(answer, topic, leadersElsewhere)
         // A full disk or a new leader may discard the batch. Then later batches leave a gap.
-        if (errorCode !== NONE) noteRefusal(session, { topic: topicKey, index: answer.index, b, errorCode })
+        const { index, errorCode: answered = NONE } = answer
+        if (isRetriable(answered)) noteRefusal(session, { topic: topicKey, index, b, errorCode: answered })
       },
       () => {
         stopListening()
@@ -325,6 +365,11 @@ function acknowledged(
           resolve({ ...response, nodeEndpoints: broker.endpointsOf(leadersElsewhere, connection.listenerName) })
         }
       },
+      {
+        clock: broker.env.clock,
+        waits: slot => batch.producerId(appended[slot]!.batch, 0) >= 0,
+        isLeaseOver: slot => appended[slot]!.replica.isLeaseOver,
+      },
     )
     const stopListening = connection.onClose(() => pending.abandon())
     const timer = acks === -1 ? broker.env.clock.setTimer(Math.max(0, timeoutMs), () => timeOut(pending, appended)) : undefined
@@ -332,6 +377,8 @@ function acknowledged(
     appended.forEach(({ replica, requiredOffset }, slot) => {
       const waits = acks === -1 ? replica.highWatermarkWaits : replica.ackableWaits
       waits.add(requiredOffset, pending, slot)
+      // A batch that is sent again may arrive after the end of the lease.
+      if (acks === -1 && replica.isLeaseOver) pending.leaseEnded(slot)
     })
   })
 }

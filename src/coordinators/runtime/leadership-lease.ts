@@ -4,10 +4,11 @@
 // for their coordinator. No harm is done meanwhile: a new coordinator gives nothing to other members before a session has ended there,
 // which takes longer.
 import type { Clock, Timer } from '../../env/env.ts'
+import { TIME } from '../../limits/budgets.ts'
 import { NONE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
-const PATIENCE_MS = 2000
+const PATIENCE_MS = TIME.endedLease.size
 
 export class LeadershipLease {
   readonly #clock: Clock

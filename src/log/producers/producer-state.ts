@@ -120,6 +120,12 @@ export class ProducerState {
     return APPEND
   }
 
+  /** Whether no batch of this producer is known, so that a gap before its next one goes unnoticed. */
+  takesAnySequence(producerId: number, producerEpoch: number): boolean {
+    const producer = this.producers.get(producerId)
+    return producer === undefined || expectedSequence(producer, producerEpoch) === undefined
+  }
+
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
     const producer = this.producers.get(producerId)
     return producer !== undefined && producer.transactionFirstOffset >= 0 && producer.epoch === producerEpoch

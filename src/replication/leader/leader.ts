@@ -27,6 +27,8 @@ export interface LeaderReplica {
    * watermark.
    */
   epochStartOffset: number
+  /** The time when this leadership began, on the monotonic clock. */
+  readonly epochStartMs: number
   readonly lagTimeMaxMs: number
   partitionEpoch: number
   /** The committed in-sync replicas, the leader among them. */
@@ -156,6 +158,7 @@ export function becomeLeader(
     brokerEpoch: o.brokerEpoch,
     leaderEpoch: o.leaderEpoch,
     epochStartOffset: o.logEndOffset,
+    epochStartMs: now,
     lagTimeMaxMs: o.lagTimeMaxMs,
     partitionEpoch: o.partitionEpoch,
     isr: o.isr,

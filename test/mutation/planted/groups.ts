@@ -5,8 +5,8 @@ export const GROUPS: readonly Mutant[] = [
   {
     name: 'a batch that is already in the log is refused while too few replicas are in sync',
     file: 'src/replication/local-replica.ts',
-    text: 'if (stored?.ok === true && (refusal === NOT_ENOUGH_REPLICAS ||',
-    replacement: 'if (stored?.ok === true && (refusal === NONE ||',
+    text: 'if (stored?.ok === true && (!this.isLeaseLongOver ||',
+    replacement: 'if (stored?.ok === true && ((refusal !== NOT_ENOUGH_REPLICAS && !this.isLeaseLongOver) ||',
     caughtBy: 'test/broker/idempotent-produce.test.ts',
   },
   {
@@ -19,8 +19,8 @@ export const GROUPS: readonly Mutant[] = [
   {
     name: 'a producer that only has to send again is told that a sequence number is missing',
     file: 'src/broker/api/00-produce.ts',
-    text: 'if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER && producer !== undefined) {',
-    replacement: 'if (!result.ok && result.errorCode === NONE && producer !== undefined) {',
+    text: 'if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER) {',
+    replacement: 'if (!result.ok && result.errorCode === NONE) {',
     caughtBy: 'test/broker/idempotent-produce.test.ts',
     clusterSeeds: [90],
   },
