@@ -105,7 +105,7 @@ class Namespaces implements Network {
   }
 }
 
-class Loopback implements Network {
+export class Loopback implements Network {
   readonly cuts = false
   readonly #basePort: number
 

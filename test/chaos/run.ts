@@ -6,6 +6,8 @@ import { cacheDirectory } from '../compat/install.ts'
 import { addRun, type Ledger, readLedger, table, writeLedger } from './ledger.ts'
 import { runOperations, type StepReport } from './operations.ts'
 import { KINDS, type Kind, type RoundReport, runChaos } from './rounds.ts'
+import { runStorm } from './storm.ts'
+import { BASE_PORT } from './trial.ts'
 import type { Verdict } from './verdict.ts'
 import { WRITERS, type WriterName } from './writers/start-writer.ts'
 
@@ -14,6 +16,9 @@ const HELP = `npm run chaos [-- options]
                    (default: kill-leader=4,kill-leader-controller=2,kill-controller=2,pause=2,cut=2,cut-internal=1,roll=1)
   --nodes N        (default 3)
   --operations     no trouble, but what an operator does (operations.ts): 5 nodes, 100 partitions
+  --storm A..B     for each of these seeds: kills and pauses without a break (storm.ts), 5 nodes, librdkafka
+  --seconds N      of each storm (default 120)
+  --port N         the nodes of a storm listen on the 20 ports after this one (default ${BASE_PORT})
   --writers a,b    ${WRITERS.join(', ')} (default: ours, and librdkafka and java where they are installed)
   --kafka DIR      instead of Ottla: Apache Kafka, whose jars are in this folder
   --jars DIR       the jars of Apache Kafka's tools for the Java producer (default: --kafka, or those of npm run compat)
@@ -29,6 +34,9 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: DEFAULT_ROUNDS },
     nodes: { type: 'string', default: '3' },
     operations: { type: 'boolean', default: false },
+    storm: { type: 'string' },
+    seconds: { type: 'string', default: '120' },
+    port: { type: 'string', default: String(BASE_PORT) },
     writers: { type: 'string' },
     kafka: { type: 'string' },
     jars: { type: 'string' },
@@ -49,6 +57,8 @@ if (values.table) {
 
 const packages = join(cacheDirectory(), 'npm')
 const hasBinding = existsSync(join(packages, 'node_modules/@confluentinc/kafka-javascript/build/Release/confluent-kafka-javascript.node'))
+if (values.storm !== undefined) process.exit(await storms(values.storm))
+
 const compatJars = join(cacheDirectory(), 'kafka-4.3.1', 'libs')
 const jars = values.jars ?? values.kafka ?? compatJars
 const wanted = values.writers?.split(',') ?? ['ours', 'librdkafka', 'java']
@@ -115,11 +125,37 @@ async function operate(): Promise<number> {
   }
   const { verdicts, failures, refusals } = report
   for (const failure of [...failures, ...refusals.slice(0, 10).map(each => `given up: ${each}`)]) process.stdout.write(`${failure}\n`)
-  const counts = (['acked', 'lost', 'doubled', 'reordered', 'changed'] as const).map(
-    key => `${[...verdicts.values()].reduce((sum, verdict) => sum + verdict[key], 0)} ${key}`,
-  )
-  process.stdout.write(`${counts.join(', ')}, ${refusals.length} given up; never more than ${longest} ms without an ack\n`)
+  process.stdout.write(`${countsText([...verdicts.values()])}, ${refusals.length} given up; never more than ${longest} ms without an ack\n`)
   return failures.length + refusals.length === 0 ? 0 : 1
+}
+
+/** @returns the exit code */
+async function storms(range: string): Promise<number> {
+  const [, first, last = first] = /^(\d+)(?:\.\.(\d+))?$/.exec(range) ?? []
+  const [seconds, port] = [Number(values.seconds), Number(values.port)]
+  if (!(Number(first) <= Number(last))) throw new Error(`--storm takes a seed or a range of seeds such as 1..20, not ${range}`)
+  if (!(seconds > 0 && Number.isInteger(port) && port > 0)) throw new Error('--seconds and --port take a number above 0')
+  if (values.kafka !== undefined) throw new Error('--storm runs Ottla: leave --kafka out')
+  if (!hasBinding) throw new Error("--storm needs librdkafka's Node binding: npm run compat -- --install --only librdkafka")
+  const all: Verdict[] = []
+  const failed: number[] = []
+  for (let seed = Number(first); seed <= Number(last); seed++) {
+    const report = await runStorm({ seed, seconds, port, settings: values.set, packages }).catch((error: Error) => error)
+    const failures = report instanceof Error ? [report.message] : report.failures
+    if (failures.length > 0) failed.push(seed)
+    for (const failure of failures) process.stdout.write(`seed ${seed}: ${failure}\n`)
+    if (report instanceof Error) continue
+    all.push(...report.verdicts.values())
+    const faults = [...report.faults].map(([kind, count]) => `${count} × ${kind}`).join('; ')
+    process.stdout.write(`seed ${seed}: ${countsText([...report.verdicts.values()])} (${faults})\n`)
+  }
+  process.stdout.write(`${countsText(all)}; ${failed.length === 0 ? 'no seed failed' : `failed: ${failed.join(', ')}`}\n`)
+  return failed.length === 0 ? 0 : 1
+}
+
+function countsText(verdicts: readonly Verdict[]): string {
+  const keys = ['acked', 'lost', 'doubled', 'reordered', 'changed'] as const
+  return keys.map(key => `${verdicts.reduce((sum, verdict) => sum + verdict[key], 0)} ${key}`).join(', ')
 }
 
 /** Distributes the kinds of faults over the whole run. */

@@ -68,7 +68,6 @@ export async function runStorm({ seed, seconds, port, ...o }: StormOptions): Pro
       if (random.chance(0.5)) await preferLeaders(address)
       view = await newerView(trial, address, view)
     }
-    await trial.whole()
     await trial.acksSince(Date.now(), 'after the last fault')
   })
   return { ...report, faults }

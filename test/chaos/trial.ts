@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '../../src/index.ts'
-import { type Network, openNetwork } from './network.ts'
+import { Loopback, type Network, openNetwork } from './network.ts'
 import { Nodes } from './nodes.ts'
 import { type Contents, type ReaderPlace, read } from './reader.ts'
 import { judge, type Verdict } from './verdict.ts'
@@ -30,6 +30,8 @@ export interface TrialOptions {
   readonly kafka: string | undefined
   readonly packages: string
   readonly jars: string
+  /** Given: the nodes use the ports after this one on the loopback interface, and no network namespaces. */
+  readonly loopbackPort?: number
 }
 
 export interface ChaosReport {
@@ -38,28 +40,28 @@ export interface ChaosReport {
   readonly failures: readonly string[]
 }
 
-const BASE_PORT = 44_010
+export const BASE_PORT = 44_010
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const WHOLE_MS = 180_000
 const ACK_MS = 120_000
 
 /** Starts everything, runs `play`, stops everything, and checks the records. */
 export async function underLoad(o: TrialOptions, play: (trial: Trial) => Promise<void>): Promise<ChaosReport> {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-chaos-'))
-  const network = openNetwork(
-    Array.from({ length: o.nodes + o.spareNodes }, (_, i) => i + 1),
-    BASE_PORT,
-  )
+  const ids = Array.from({ length: o.nodes + o.spareNodes }, (_, i) => i + 1)
+  const network = o.loopbackPort === undefined ? openNetwork(ids, BASE_PORT) : new Loopback(o.loopbackPort)
   const nodes = new Nodes({ count: o.nodes, network, folder, settings: o.settings, kafka: o.kafka })
   const trial = new Trial(o, { folder, network, nodes })
   let clean = false
   // Network namespaces outlive the process that created them, so they are removed here.
-  const interrupted = async () => {
+  const interrupt = async () => {
     trial.killWriters()
     await nodes.close()
     network.close()
     process.exit(130)
   }
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void interrupted())
+  const interrupted = () => void interrupt()
+  for (const signal of SIGNALS) process.once(signal, interrupted)
   try {
     await trial.begin()
     await play(trial)
@@ -70,6 +72,7 @@ export async function underLoad(o: TrialOptions, play: (trial: Trial) => Promise
     trial.killWriters()
     await nodes.close()
     network.close()
+    for (const signal of SIGNALS) process.off(signal, interrupted)
     if (clean) rmSync(folder, { recursive: true, force: true })
     else process.stderr.write(`data and logs are left in ${folder}\n`)
   }

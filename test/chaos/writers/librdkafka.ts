@@ -15,6 +15,8 @@ interface RdKafka {
   Producer: new (conf: object, topicConf: object) => Producer
 }
 
+const CONNECT_TRIES = 20
+
 const [bootstrap, topic, partitions, paceMs, packages, ...settings] = process.argv.slice(2) as [
   string,
   string,
@@ -50,6 +52,15 @@ function fail(error: Error): never {
   process.exit(1)
 }
 
+/** The first request of a writer with a short timeout may fail on a busy machine, and the binding does not repeat it. */
+function connect(tries: number): void {
+  producer.connect({}, error => {
+    if (error) return tries > 1 ? void setTimeout(() => connect(tries - 1), 100) : fail(error)
+    producer.setPollInterval(5)
+    for (const partition of next.keys()) setInterval(() => write(partition), Number(paceMs))
+  })
+}
+
 function write(partition: number): void {
   if (stopping || underWay[partition]! >= MOST_IN_FLIGHT) return
   const sequence = next[partition]!++
@@ -64,8 +75,4 @@ producer.on('delivery-report', (error, report) => {
   underWay[report.partition]!--
   endWhenDone()
 })
-producer.connect({}, error => {
-  if (error) fail(error)
-  producer.setPollInterval(5)
-  for (const partition of next.keys()) setInterval(() => write(partition), Number(paceMs))
-})
+connect(CONNECT_TRIES)
