@@ -1,28 +1,25 @@
-// An idempotent producer that recovers as librdkafka does (rd_kafka_handle_Produce_error_idempotent, rd_kafka_idemp_drain_epoch_bump). When
-// a broker reports a missing sequence number, the producer waits for all requests in flight, gets a new producer id for all partitions,
-// and sends all unacknowledged records again with new numbers. Records that a broker had already stored are then in the log twice.
-// So brokers must not report a missing sequence number if the producer only has to send again.
-// Like librdkafka, it sends one batch per request and has several in flight. After a retriable error,
-// and before it changes to a new leader, it waits until no batch of the partition is in flight (rd_kafka_idemp_drain_toppar).
-// One gap remains, also in librdkafka: the thread for the new leader may send later batches after the thread for the old leader has counted
-// its last answer, and before that thread has returned the refused batch to the queue.
+// An idempotent producer that behaves as librdkafka does (rdkafka_request.c, rdkafka_broker.c, rdkafka_idempotence.c):
+// - It sends one batch per request and has several in flight, from its first batch on.
+// - After a retriable error, and before it changes to a new leader, it waits until no batch of the partition is in flight.
+// - When a batch succeeds, it takes all earlier ones in its queue for acknowledged, and never sends them again.
+// - It follows the leader that an answer names (KIP-951), and keeps its connection to the former one.
+// - It raises its epoch by itself, for all partitions, when all requests in flight are answered. Then it sends all unacknowledged records
+//   again with new numbers, and those that a broker had stored already are in the log twice.
+// - The thread for a new leader may send later batches after the thread for the former leader has counted its last answer, and before that
+//   thread has returned the refused batch to the queue.
+// librdkafka raises its epoch when a broker reports a missing sequence number. This producer never leaves a gap and writes only to topics
+// that lose nothing, so here such a report fails the seed at once, even if no record would be stored twice.
 import { askMetadata } from '../src/client/cluster/ask-metadata.ts'
 import { type Env, sleep } from '../src/env/env.ts'
 import type { SeededRandom } from '../src/env/sim/random.ts'
+import { TIME } from '../src/limits/budgets.ts'
 import { Connection } from '../src/net/kafka/connection.ts'
 import { Produce } from '../src/protocol/api/00-produce.ts'
 import { InitProducerId } from '../src/protocol/api/22-init-producer-id.ts'
 import { CODEC_NONE } from '../src/protocol/compression.ts'
-import {
-  DUPLICATE_SEQUENCE_NUMBER,
-  errorName,
-  INVALID_PRODUCER_EPOCH,
-  isRetriable,
-  NONE,
-  OUT_OF_ORDER_SEQUENCE_NUMBER,
-  UNKNOWN_PRODUCER_ID,
-} from '../src/protocol/errors.ts'
+import { DUPLICATE_SEQUENCE_NUMBER, errorName, isRetriable, NONE, NOT_LEADER_OR_FOLLOWER } from '../src/protocol/errors.ts'
 import { encodeBatch } from '../src/protocol/records.ts'
+import type { ResponseOut } from '../src/protocol/schema.ts'
 import { payloadOf, recordId } from './payload.ts'
 import type { TopicPlan } from './plan.ts'
 import { type Counts, mayWrite, type Stage } from './workloads.ts'
@@ -36,11 +33,16 @@ const RETRY_MS = 100
 const PAUSE_MS = 15
 const MAX_UNACKNOWLEDGED = 60
 const MAX_VALUE_BYTES = 100
-const MISSING_SEQUENCE: ReadonlySet<number> = new Set([OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH])
+/** Probability, in each round, that the producer begins to raise its epoch, as librdkafka does after a record that no broker takes. */
+const RAISE_CHANCE = 0.001
+/** Probability, after each batch, that the next one of its partition waits for a later round, as when a thread loses the processor. */
+const INTERRUPTION_CHANCE = 0.5
+
+type PartitionAnswer = ResponseOut<typeof Produce>['responses'][number]['partitionResponses'][number]
 
 interface Batch {
   readonly ids: readonly string[]
-  /** Sequence number; -1 if the batch has none for the current producer id. */
+  /** Sequence number; -1 if the batch was never sent. */
   sequence: number
   /** `read`: the answer is counted, but the batch is not in the queue again yet. */
   state: 'queued' | 'inFlight' | 'read'
@@ -56,11 +58,6 @@ interface Lane {
   /** Unacknowledged batches, oldest first. */
   readonly batches: Batch[]
   nextSequence: number
-  /**
-   * True if the partition has stored a batch of this producer id.
-   * Until then only one batch is in flight, because the broker would accept a later one as the first.
-   */
-  isKnown: boolean
   /** True if nothing is sent until all batches in flight are answered. */
   waits: boolean
 }
@@ -82,11 +79,12 @@ export class DrainingProducer {
   readonly #connecting = new Set<number>()
   readonly #load = new Map<number, number>()
   #producer = { producerId: -1, producerEpoch: -1 }
-  #isDraining = true
+  /** `draining`: no new batch is sent until all that have a number are acknowledged. Then the epoch is raised. */
+  #phase: 'without id' | 'sending' | 'draining' = 'without id'
   #isStale = true
   #isAsking = false
   #lastNumber = 0
-  /** Number of times that it needed a new producer id. */
+  /** Number of times that it raised its epoch. */
   drains = 0
 
   constructor(env: Env, stage: Stage, counts: Counts, random: SeededRandom) {
@@ -106,7 +104,6 @@ export class DrainingProducer {
         leaderEpoch: -1,
         batches: [],
         nextSequence: 0,
-        isKnown: false,
         waits: false,
       })),
     )
@@ -116,7 +113,8 @@ export class DrainingProducer {
   async run(): Promise<void> {
     while (this.#stage.running() || this.#unacknowledged > 0) {
       if (this.#stage.running() && this.#unacknowledged < MAX_UNACKNOWLEDGED) this.#write()
-      if (!this.#isAsking && (this.#isDraining ? this.#inFlightCount === 0 : this.#isStale)) void this.#ask()
+      if (!this.#isAsking && this.#isStale) void this.#ask()
+      this.#maybeRaiseEpoch()
       this.#sendReady()
       await sleep(this.#env.clock, this.#random.fraction() * 2 * PAUSE_MS + (this.#stage.restMs?.() ?? 0))
     }
@@ -127,8 +125,14 @@ export class DrainingProducer {
     return this.#lanes.reduce((sum, { batches }) => sum + batches.length, 0)
   }
 
-  get #inFlightCount(): number {
-    return this.#lanes.reduce((sum, { batches }) => sum + batches.filter(({ state }) => state !== 'queued').length, 0)
+  /** It waits for acknowledgements, where librdkafka waits only for answers: a record that it doubled otherwise is no fault of a broker. */
+  #maybeRaiseEpoch(): void {
+    if (this.#phase === 'sending' && this.#random.chance(RAISE_CHANCE)) this.#phase = 'draining'
+    if (this.#phase !== 'draining' || this.#lanes.some(({ batches }) => batches.some(({ sequence }) => sequence >= 0))) return
+    this.#producer = { ...this.#producer, producerEpoch: this.#producer.producerEpoch + 1 }
+    for (const lane of this.#lanes) lane.nextSequence = 0
+    this.#phase = 'sending'
+    this.drains++
   }
 
   /** Creates a few batches for one partition. */
@@ -149,30 +153,34 @@ export class DrainingProducer {
   // ------------------------------------------------------------------------------------------------------------------------------- batches
 
   #sendReady(): void {
-    if (this.#isDraining) return
+    if (this.#phase === 'without id') return
     for (const lane of this.#lanes) {
       for (;;) {
         const isInFlight = lane.batches.some(({ state }) => state === 'inFlight')
-        if (isInFlight && (lane.waits || !lane.isKnown)) break
+        if (isInFlight && lane.waits) break
         lane.waits = false
         const batch = lane.batches.find(({ state }) => state === 'queued')
         if (batch === undefined || batch.notBeforeMs > this.#env.clock.now()) break
+        const isNew = batch.sequence < 0
+        if (isNew && this.#phase === 'draining') break
         const connection = this.#connectionTo(lane.leaderId)
         const load = this.#load.get(lane.leaderId) ?? 0
         if (connection === undefined || load >= MAX_IN_FLIGHT) break
-        if (batch.sequence < 0) {
+        if (isNew) {
           batch.sequence = lane.nextSequence
           lane.nextSequence += batch.ids.length
         }
         batch.state = 'inFlight'
         this.#load.set(lane.leaderId, load + 1)
-        void this.#send(lane, batch, connection)
+        void this.#send(lane, batch, { connection, isNew })
+        if (this.#random.chance(INTERRUPTION_CHANCE)) break
       }
     }
   }
 
-  async #send(lane: Lane, batch: Batch, connection: Connection): Promise<void> {
-    const { topic, partition, leaderId } = lane
+  async #send(lane: Lane, batch: Batch, { connection, isNew }: { connection: Connection; isNew: boolean }): Promise<void> {
+    const { topic, partition, leaderId, leaderEpoch } = lane
+    const sentAt = this.#env.clock.now()
     const { requestTimeoutMs: timeoutMs } = this.#stage
     const records = encodeBatch({
       records: batch.ids.map(id => ({ key: null, value: payloadOf(id), timestamp: this.#env.clock.wallTime() })),
@@ -181,7 +189,7 @@ export class DrainingProducer {
       baseSequence: batch.sequence,
     })
     const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }]
-    let answer: { readonly errorCode: number; readonly baseOffset: number } | undefined
+    let answer: PartitionAnswer | undefined
     try {
       const request = { transactionalId: null, acks: -1, timeoutMs, topicData }
       const options = { version: PRODUCE_VERSION, timeoutMs: 2 * timeoutMs, heldBackMs: timeoutMs }
@@ -190,6 +198,11 @@ export class DrainingProducer {
       // The connection is lost. The next attempt shows whether the batch was stored.
       this.#isStale = true
     }
+    const named = answer?.errorCode === NOT_LEADER_OR_FOLLOWER ? answer.currentLeader : undefined
+    if (named !== undefined && isNew && this.#env.clock.now() - sentAt < TIME.endedLease.size) {
+      if (this.#stage.leadsWith?.({ topic, partition, leaderId, leaderEpoch }, records))
+        this.#stage.fail(`${topic}-${partition} stored sequence ${batch.sequence}, and refused it without waiting for the lease`)
+    }
     batch.state = 'read'
     this.#load.set(leaderId, this.#load.get(leaderId)! - 1)
     if (lane.leaderId !== leaderId && this.#random.chance(0.5)) this.#sendReady()
@@ -197,28 +210,26 @@ export class DrainingProducer {
     batch.state = 'queued'
     batch.notBeforeMs = this.#env.clock.now() + RETRY_MS
     if (answer !== undefined) this.#judge(lane, batch, answer)
+    if (named !== undefined && this.#addresses.has(named.leaderId)) follow(lane, named)
     this.#sendReady()
   }
 
-  #judge(lane: Lane, batch: Batch, { errorCode, baseOffset }: { readonly errorCode: number; readonly baseOffset: number }): void {
-    const isOldest = lane.batches[0] === batch
+  #judge(lane: Lane, batch: Batch, { errorCode, baseOffset }: PartitionAnswer): void {
     if (errorCode === NONE || errorCode === DUPLICATE_SEQUENCE_NUMBER) {
-      lane.isKnown = true
-      lane.batches.splice(lane.batches.indexOf(batch), 1)
-      this.#counts.acked += batch.ids.length
-      for (const [i, id] of batch.ids.entries())
-        this.#stage.history.add({ type: 'acked', id, offset: baseOffset < 0 ? -1 : baseOffset + i })
-    } else if (MISSING_SEQUENCE.has(errorCode)) {
-      // librdkafka treats this as a fatal error: its producer fails for good.
-      if (isOldest && errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER)
-        this.#stage.fail(
-          `${lane.topic}-${lane.partition} misses what comes before sequence ${batch.sequence}, and has acknowledged all of it`,
-        )
-      this.#isDraining = true
+      const earlier = errorCode === NONE ? lane.batches.slice(0, lane.batches.indexOf(batch)) : []
+      for (const passed of earlier) if (passed.state === 'queued') this.#acknowledge(lane, passed, -1)
+      this.#acknowledge(lane, batch, baseOffset)
     } else if (isRetriable(errorCode)) {
       lane.waits = true
       this.#isStale = true
     } else this.#stage.fail(`${lane.topic}-${lane.partition} refused sequence ${batch.sequence}: ${errorName(errorCode)}`)
+  }
+
+  /** @param baseOffset  -1: unknown */
+  #acknowledge({ batches }: Lane, batch: Batch, baseOffset: number): void {
+    batches.splice(batches.indexOf(batch), 1)
+    this.#counts.acked += batch.ids.length
+    for (const [i, id] of batch.ids.entries()) this.#stage.history.add({ type: 'acked', id, offset: baseOffset < 0 ? -1 : baseOffset + i })
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- brokers
@@ -247,13 +258,13 @@ export class DrainingProducer {
     return Connection.open(this.#env, { ...address, clientId: DRAINING_PRODUCER, timeoutMs })
   }
 
-  /** Asks any broker for what is needed next: a new producer id when no batch is in flight, or the current leaders. */
+  /** Asks any broker for what is needed next: a producer id, or the current leaders. */
   async #ask(): Promise<void> {
     this.#isAsking = true
     let connection: Connection | undefined
     try {
       connection = await this.#open(this.#random.pick(this.#servers))
-      if (this.#isDraining) await this.#renew(connection)
+      if (this.#phase === 'without id') await this.#getId(connection)
       else await this.#findLeaders(connection)
     } catch {
       // The next attempt uses another broker.
@@ -262,19 +273,13 @@ export class DrainingProducer {
     this.#isAsking = false
   }
 
-  async #renew(connection: Connection): Promise<void> {
+  async #getId(connection: Connection): Promise<void> {
     const { requestTimeoutMs: timeoutMs } = this.#stage
     const request = { transactionalId: null, transactionTimeoutMs: 60_000, ...this.#producer }
     const { errorCode, producerId, producerEpoch } = await connection.request(InitProducerId, request, { timeoutMs })
     if (errorCode !== NONE) return
-    if (this.#producer.producerId !== -1) this.drains++
     this.#producer = { producerId, producerEpoch }
-    for (const lane of this.#lanes) {
-      lane.nextSequence = 0
-      lane.isKnown = false
-      for (const batch of lane.batches) batch.sequence = -1
-    }
-    this.#isDraining = false
+    this.#phase = 'sending'
   }
 
   async #findLeaders(connection: Connection): Promise<void> {
@@ -284,11 +289,15 @@ export class DrainingProducer {
     for (const { nodeId, host, port } of brokers) this.#addresses.set(nodeId, { host, port })
     for (const lane of this.#lanes) {
       const found = topics.find(({ topic }) => topic.name === lane.topic)?.topic.partitions[lane.partition]
-      // A broker that lags behind may report a former leader.
-      if (found === undefined || found.leaderEpoch < lane.leaderEpoch) continue
-      if (found.leaderId !== lane.leaderId) lane.waits = true
-      Object.assign(lane, { leaderId: found.leaderId, leaderEpoch: found.leaderEpoch })
+      if (found !== undefined) follow(lane, found)
     }
     this.#isStale = this.#lanes.some(({ leaderId }) => leaderId < 0)
   }
+}
+
+function follow(lane: Lane, { leaderId, leaderEpoch }: { readonly leaderId: number; readonly leaderEpoch: number }): void {
+  // A broker that lags behind may report a former leader.
+  if (leaderEpoch < lane.leaderEpoch) return
+  if (leaderId !== lane.leaderId) lane.waits = true
+  Object.assign(lane, { leaderId, leaderEpoch })
 }

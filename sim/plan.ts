@@ -107,7 +107,17 @@ export type Trouble =
   | { readonly type: 'clockJump'; readonly aim: Aim; readonly offsetMs: number }
   /** This many writes to segment files find the disk full. The node must continue. */
   | { readonly type: 'fullDisk'; readonly aim: Aim; readonly writes: number }
+  | PartitionTrouble
   | DiskDamage
+
+/** Faults around partition 0 of a topic, which last for `ms` milliseconds. */
+export type PartitionTrouble = { readonly topic: string; readonly ms: number } & (
+  | /** The machine of the leader sleeps. */ { readonly type: 'endedLease' }
+  /** Two followers stand still together. The second one goes on `apartMs` after the first. */
+  | { readonly type: 'pausedFollowers'; readonly apartMs: number }
+  /** Another replica leads, and then the former leader again. */
+  | { readonly type: 'awayAndBack' }
+)
 
 /** The machine of a single broker stops, in order or not, and its disk is damaged before it starts again. */
 export type DiskDamage = { readonly clean: boolean; readonly downMs: number } & (
@@ -191,7 +201,7 @@ export interface Steady {
   readonly leases?: boolean
   /**
    * With rare metadata snapshots, and with backups only where the drawn topics allow them. Plans with lost leases keep the drawn network
-   * and have no offset readers.
+   * and have neither offset readers nor faults around a partition.
    */
   readonly storage?: boolean
   /** Without transactions. */

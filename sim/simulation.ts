@@ -17,6 +17,7 @@ import { restoreBackup } from './cluster/backups.ts'
 import { ClusterInvariants } from './cluster/cluster-invariants.ts'
 import { BROKER, CLIENT_PORT, ClusterNode, hostOf } from './cluster/cluster-node.ts'
 import { ClusterTroubles } from './cluster/cluster-troubles.ts'
+import { leadsWith } from './cluster/partition-troubles.ts'
 import { changeVoters, type QuorumWork, replaceDisks } from './cluster/quorum-operator.ts'
 import { Damages } from './damage.ts'
 import { DRAINING_PRODUCER, DrainingProducer } from './draining-producer.ts'
@@ -118,7 +119,7 @@ class Simulation {
   readonly failures: string[] = []
   /**
    * Counters for the summary:
-   * moves that were started or cancelled, upgrades of the whole cluster, producer ids that the draining producer requested, and so on.
+   * moves that were started or cancelled, upgrades of the whole cluster, epochs that the draining producer raised, and so on.
    */
   readonly operations = { moves: 0, upgrades: 0, 'voter changes': 0, 'new disks': 0, drains: 0, backups: 0, 'flipped bits': 0 }
   readonly nodes: readonly ClusterNode[]
@@ -170,6 +171,7 @@ class Simulation {
       topics: plan.topics,
       partitionCounts: new Map(plan.topics.map(({ name, partitions }) => [name, partitions])),
       ...(plan.isAlone ? {} : { topicIdOf: (name: string) => this.#invariants.newest?.topics.get(name)?.topicId }),
+      leadsWith: (leadership, b) => leadsWith(this.nodes, leadership, b),
       damages: plan.damages,
       restMs: () => (!plan.isAlone && this.#troubles.longOver ? REST_MS : 0),
       calm: () => this.#calm,

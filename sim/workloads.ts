@@ -31,6 +31,8 @@ export interface Stage {
   readonly partitionCounts: Map<string, number>
   /** Returns the topic's id according to the broker with the newest metadata. Absent if there is only one broker. */
   topicIdOf?(name: string): Uuid | undefined
+  /** True if this broker still leads the partition in this epoch, and has this batch of an idempotent producer in its log. */
+  leadsWith?(leadership: Leadership, b: Buffer): boolean
   /** True if bits of stored records are flipped. */
   readonly damages: boolean
   /** Returns an additional pause between two sends. Absent if there is none. */
@@ -39,6 +41,13 @@ export interface Stage {
   calm?(): Calm | undefined
   running(): boolean
   fail(reason: string): void
+}
+
+export interface Leadership {
+  readonly topic: string
+  readonly partition: number
+  readonly leaderId: number
+  readonly leaderEpoch: number
 }
 
 /** Administrators change nothing, and clients write only to the partitions named here, as `topic-0`. Undefined: to all. */

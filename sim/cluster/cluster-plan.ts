@@ -10,6 +10,7 @@ import {
   drawProducer,
   drawRefusedBatches,
   drawTopic,
+  type PartitionTrouble,
   type Plan,
   type ProducerPlan,
   type Steady,
@@ -41,13 +42,37 @@ export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
   const drawn = drawPlan(world.stream('plan'))
   const plan = steady.storage === true ? drawn : withTriedStorage(world.stream('tried storage'), drawn)
   const leased = steady.leases === true ? plan : withLostLeases(world.stream('leases'), plan)
-  const tried = steady.storage === true ? leased : withSlowNetwork(leased)
+  const tried = steady.storage === true ? leased : withPartitionTroubles(world.stream('partition'), withSlowNetwork(leased))
   return steady.transactions === true ? tried : withTransactions(world.stream('transactions'), tried, TRANSACTIONS_SHARE)
 }
 
 /** With a slow network, later batches are on their way when the producer learns that an earlier one was refused. */
 function withSlowNetwork(plan: Plan): Plan {
   return plan.drainingProducer ? { ...plan, world: { ...plan.world, latencyMs: [1, 20] }, offsetReaders: true } : plan
+}
+
+/**
+ * Begins the plans that have the producer of librdkafka's kind with faults around one of its partitions. They come first, because a
+ * broker's notes about refused batches last only as long as the connection.
+ * @param random  a separate stream, so that the rest of a seed's plan stays the same
+ */
+function withPartitionTroubles(random: SeededRandom, plan: Plan): Plan {
+  if (!plan.drainingProducer) return plan
+  const { name } = plan.topics.find(keepsAll)!
+  const troubles = Array.from({ length: random.integerBetween(10, 20) }, () => ({
+    afterEvents: random.integerBetween(300, 2000),
+    trouble: drawPartitionTrouble(random, name),
+  }))
+  // The first move may meet the first batches of the producer.
+  const first = { afterEvents: random.integer(100), trouble: { type: 'awayAndBack', topic: name, ms: random.integer(500) } } as const
+  return { ...plan, troubles: [first, ...troubles, ...plan.troubles] }
+}
+
+function drawPartitionTrouble(random: SeededRandom, topic: string): PartitionTrouble {
+  const way = random.fraction()
+  if (way < 0.65) return { type: 'endedLease', topic, ms: random.integerBetween(210, 350) }
+  if (way < 0.9) return { type: 'awayAndBack', topic, ms: random.integer(500) }
+  return { type: 'pausedFollowers', topic, ms: random.integerBetween(1000, 4000), apartMs: random.integer(1000) }
 }
 
 function drawPlan(random: SeededRandom): Plan {

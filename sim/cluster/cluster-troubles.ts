@@ -6,6 +6,7 @@ import type { SimWorld } from '../../src/env/sim/world.ts'
 import type { Damages } from '../damage.ts'
 import type { Aim, Parted, Plan, Trouble } from '../plan.ts'
 import type { ClusterNode } from './cluster-node.ts'
+import { strikePartition } from './partition-troubles.ts'
 
 /** Number of events after the last fault during which the load continues unchanged. */
 const AFTERMATH_EVENTS = 1000
@@ -111,6 +112,11 @@ export class ClusterTroubles {
         break
       case 'sleep':
         host.suspend(trouble.ms)
+        break
+      case 'endedLease':
+      case 'pausedFollowers':
+      case 'awayAndBack':
+        strikePartition({ world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed }, trouble)
         break
       case 'cut':
         this.#cut(victim, trouble)
