@@ -1,5 +1,5 @@
 // The errors of the REST API. Clients branch on the codes. Source: io.confluent.kafka.schemaregistry.rest.exceptions.Errors.
-import { KafkaError, MESSAGE_TOO_LARGE, NONE, REQUEST_TIMED_OUT } from '../protocol/errors.ts'
+import { KafkaError, MESSAGE_TOO_LARGE, NONE, RECORD_LIST_TOO_LARGE, REQUEST_TIMED_OUT } from '../protocol/errors.ts'
 
 /** A request that is refused. Its code begins with the HTTP status, unless the code is the status itself. */
 export class RegistryError extends Error {
@@ -73,5 +73,5 @@ export function refusalOf(error: unknown): RegistryError {
   const { message } = error as Error
   const code = error instanceof KafkaError ? error.code : NONE
   if (code === REQUEST_TIMED_OUT) return errors.timeout(message)
-  return code === MESSAGE_TOO_LARGE ? errors.tooLarge(message) : errors.store(message)
+  return code === MESSAGE_TOO_LARGE || code === RECORD_LIST_TOO_LARGE ? errors.tooLarge(message) : errors.store(message)
 }

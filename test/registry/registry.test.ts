@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Kafka, type RunningNode, type RunningSchemaRegistry, startNode, startSchemaRegistry } from '../../src/index.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
+import { ask, register } from './http-client.ts'
 import { person } from './memory-registry.ts'
 
 let node: RunningNode
@@ -11,24 +12,6 @@ beforeAll(async () => {
 afterAll(() => node.close())
 
 const start = () => startSchemaRegistry({ bootstrapServers: node.bootstrapServers, port: 0, logger: { log: () => {} } })
-
-interface Answer {
-  readonly status: number
-  readonly body: unknown
-}
-
-async function ask({ url }: RunningSchemaRegistry, request: string, body?: object): Promise<Answer> {
-  const [method, path] = request.split(' ')
-  const headers = { 'content-type': 'application/vnd.schemaregistry.v1+json' }
-  const answer = await fetch(`${url}${path}`, { method: method!, headers, ...(body && { body: JSON.stringify(body) }) })
-  return { status: answer.status, body: await answer.json() }
-}
-
-const register = async (registry: RunningSchemaRegistry, subject: string, schema: unknown): Promise<number> => {
-  const { status, body } = await ask(registry, `POST /subjects/${subject}/versions`, { schema: JSON.stringify(schema) })
-  expect({ status, body }).toMatchObject({ status: 200 })
-  return (body as { id: number }).id
-}
 
 test('a registry that starts later has the schemas', async () => {
   const first = await start()

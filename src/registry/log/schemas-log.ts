@@ -1,29 +1,28 @@
 // The topic `_schemas`, read and written. Several registries may use it at the same time, and none decides without knowing the writes of
-// the others. All write with the same transactional id, so Kafka lets only the one that began last commit. Before each decision, a registry
-// reads the topic to its end. If it is refused because another one has begun since, it begins anew, reads, and decides again.
+// the others. Kafka lets only the one write that began last (writer.ts). Before each decision, a registry reads the topic to its end. If
+// it is refused because another one has begun since, it begins anew, reads, and decides again.
 import type { Admin } from '../../client/admin/admin.ts'
 import type { Consumer } from '../../client/consumer/consumer.ts'
 import type { Kafka } from '../../client/kafka.ts'
-import type { Producer } from '../../client/producer/producer.ts'
 import { type NetworkEnv, sleep, type Timer, within } from '../../env/env.ts'
 import {
   INVALID_PRODUCER_EPOCH,
   INVALID_PRODUCER_ID_MAPPING,
   KafkaError,
   OFFSET_OUT_OF_RANGE,
+  OUT_OF_ORDER_SEQUENCE_NUMBER,
   PRODUCER_FENCED,
   REQUEST_TIMED_OUT,
+  UNKNOWN_PRODUCER_ID,
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { Decide } from '../decide/decision.ts'
-import { RegistryError } from '../errors.ts'
-import { decodeRecord, encodeRecord } from '../state/records.ts'
+import { decodeRecord, encodeRecord, type StoredRecord } from '../state/records.ts'
 import { apply, emptyState, type RegistryState } from '../state/state.ts'
-import { prepareTopic, TOPIC } from './topic.ts'
+import { PLACE, prepareTopic, TOPIC } from './topic.ts'
+import { Writer } from './writer.ts'
 
-const TRANSACTIONAL_ID = 'schema-registry'
-const PLACE = { topic: TOPIC, partition: 0 }
 const TIMEOUT_MS = 30_000
 const REFRESH_MS = 2000
 /** Transaction markers at the end of the topic move the position, but `poll` does not return for them. */
@@ -31,8 +30,14 @@ const SHORT_POLL_MS = 5
 const LONG_POLL_MS = 60_000
 const RETRY_MS = 1000
 
-/** Another registry has written since, or the coordinator has forgotten this one. */
-const TAKEN: ReadonlySet<number> = new Set([PRODUCER_FENCED, INVALID_PRODUCER_EPOCH, INVALID_PRODUCER_ID_MAPPING])
+/** Another registry has written since, or the brokers have forgotten this one. */
+const TAKEN: ReadonlySet<number> = new Set([
+  PRODUCER_FENCED,
+  INVALID_PRODUCER_EPOCH,
+  INVALID_PRODUCER_ID_MAPPING,
+  UNKNOWN_PRODUCER_ID,
+  OUT_OF_ORDER_SEQUENCE_NUMBER,
+])
 /** The longest pause before an attempt, doubled each time. Registries that write at the same time then do not interrupt each other for ever. */
 const FIRST_PAUSE_MS = 20
 const MOST_PAUSE_MS = 1000
@@ -51,7 +56,9 @@ export class SchemasLog {
   readonly #kafka: Kafka
   readonly #admin: Admin
   readonly #consumer: Consumer
-  #producer: Producer | undefined
+  readonly #writer: Writer
+  /** Records of the last decision that were not found in the topic yet, the next one at the end. */
+  #unread: StoredRecord[] = []
   #state = emptyState()
   /** Offset up to which the state has all records. */
   #position = 0
@@ -85,6 +92,8 @@ export class SchemasLog {
     this.#env = env
     this.#kafka = kafka
     this.#admin = kafka.admin({ timeoutMs: TIMEOUT_MS })
+    this.#writer = new Writer(kafka.openCluster({}), TIMEOUT_MS)
+    // Release 0.2.0 has left aborted decisions in the topic.
     this.#consumer = kafka.consumer({ isolationLevel: 'read_committed', operationTimeoutMs: TIMEOUT_MS })
   }
 
@@ -125,42 +134,26 @@ export class SchemasLog {
     const { clock, random } = this.#env
     const message = `the request has waited for ${TIMEOUT_MS} ms, because no broker has taken the one before`
     if (clock.now() - startMs > TIMEOUT_MS) throw new KafkaError(REQUEST_TIMED_OUT, message)
+    let doubtful: { readonly answer: T; readonly unread: readonly StoredRecord[] } | undefined
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, MOST_PAUSE_MS)) {
       try {
-        return await this.#attempt(decide)
+        await this.#writer.begin()
+        await this.#catchUp()
+        // The last attempt was written, and only its answer was lost. A second decision could delete another version.
+        if (doubtful?.unread.length === 0) return doubtful.answer
+        doubtful = undefined
+        const { records, answer } = decide(this.#state)
+        if (records.length === 0) return answer
+        const stored = records.map(encodeRecord)
+        const unread = (this.#unread = [...stored].reverse())
+        await this.#reached(await this.#writer.append(stored, () => void (doubtful = { answer, unread })))
+        return answer
       } catch (error) {
         const mayRepeat = error instanceof KafkaError && (TAKEN.has(error.code) || GONE.has(error.code))
-        if (!mayRepeat || this.#isClosed || clock.now() - startMs > TIMEOUT_MS) throw error
-        const former = this.#producer
-        this.#producer = undefined
-        await former?.close()
+        if (!mayRepeat || this.#isClosed) throw error
+        if (clock.now() - startMs > TIMEOUT_MS) throw new KafkaError(REQUEST_TIMED_OUT, error.message, { cause: error })
         await sleep(clock, random.integer(pauseMs))
       }
-    }
-  }
-
-  async #attempt<T>(decide: Decide<T>): Promise<T> {
-    this.#producer ??= this.#kafka.producer({ transactionalId: TRANSACTIONAL_ID, transactionTimeoutMs: TIMEOUT_MS })
-    const result = await this.#producer.transaction(async transaction => {
-      await this.#catchUp()
-      const decision = this.#decide(decide)
-      if (decision instanceof RegistryError || decision.records.length === 0) return { decision, endOffset: 0 }
-      const records = decision.records.map(record => ({ ...PLACE, ...encodeRecord(record) }))
-      const written = await transaction.sendBatch(records)
-      return { decision, endOffset: written.at(-1)!.offset + 1 }
-    })
-    if (result.decision instanceof RegistryError) throw result.decision
-    await this.#reached(result.endOffset)
-    return result.decision.answer
-  }
-
-  /** A refusal is a value here, because an error would abort the transaction, which costs a request. */
-  #decide<T>(decide: Decide<T>) {
-    try {
-      return decide(this.#state)
-    } catch (error) {
-      if (error instanceof RegistryError) return error
-      throw error
     }
   }
 
@@ -192,7 +185,7 @@ export class SchemasLog {
       const { signal } = this.#wake
       try {
         const records = await this.#consumer.poll({ maxWaitMs: this.#waiters.size > 0 ? SHORT_POLL_MS : LONG_POLL_MS, signal })
-        for (const { key, value } of records) this.#apply(key, value)
+        for (const { key, value } of records) if (key !== null) this.#apply(key.toString(), value?.toString() ?? null)
         this.#position = await this.#consumer.position(PLACE)
         this.#settle()
       } catch (error) {
@@ -201,13 +194,14 @@ export class SchemasLog {
     }
   }
 
-  #apply(key: Buffer | null, value: Buffer | null): void {
-    if (key === null) return
+  #apply(key: string, value: string | null): void {
+    const next = this.#unread.at(-1)
+    if (next?.key === key && next.value === value) this.#unread.pop()
     try {
-      const record = decodeRecord(key.toString(), value?.toString() ?? null)
+      const record = decodeRecord(key, value)
       if (record !== undefined) apply(this.#state, record)
     } catch (cause) {
-      this.#env.logger.log('warn', `a record of ${TOPIC} cannot be read`, { key: key.toString(), cause })
+      this.#env.logger.log('warn', `a record of ${TOPIC} cannot be read`, { key, cause })
     }
   }
 
@@ -241,6 +235,7 @@ export class SchemasLog {
     this.#isClosed = true
     this.#wake.abort()
     for (const waiter of this.#waiters) this.#giveUp(waiter, new Error('the schema registry is closed'))
+    this.#writer.close()
     await this.#kafka.close()
     await this.#reading
   }

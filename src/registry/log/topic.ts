@@ -4,6 +4,7 @@ import { KafkaError, TOPIC_ALREADY_EXISTS, UNKNOWN_TOPIC_OR_PARTITION } from '..
 
 /** As in Confluent's registry, whose data is in the same format. */
 export const TOPIC = '_schemas'
+export const PLACE = { topic: TOPIC, partition: 0 }
 const MOST_REPLICAS = 3
 
 /**

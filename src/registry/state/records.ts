@@ -59,7 +59,13 @@ export type RegistryRecord =
   /** Confluent's registry ignores the value. Here it keeps the highest id when its schema is deleted, so that the id is not given again. */
   | { readonly type: 'NOOP'; readonly value: { readonly maxId: number } | null }
 
-export function encodeRecord(record: RegistryRecord): { readonly key: string; readonly value: string | null } {
+/** A record as it stands in the topic. */
+export interface StoredRecord {
+  readonly key: string
+  readonly value: string | null
+}
+
+export function encodeRecord(record: RegistryRecord): StoredRecord {
   return { key: keyOf(record), value: record.value === null ? null : JSON.stringify(record.value) }
 }
 
