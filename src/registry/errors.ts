@@ -1,5 +1,6 @@
 // The errors of the REST API. Clients branch on the codes. Source: io.confluent.kafka.schemaregistry.rest.exceptions.Errors.
 import { KafkaError, MESSAGE_TOO_LARGE, NONE, RECORD_LIST_TOO_LARGE, REQUEST_TIMED_OUT } from '../protocol/errors.ts'
+import { MODES } from './state/records.ts'
 
 /** A request that is refused. Its code begins with the HTTP status, unless the code is the status itself. */
 export class RegistryError extends Error {
@@ -15,6 +16,8 @@ export class RegistryError extends Error {
     return this.code < 1000 ? this.code : Math.floor(this.code / 100)
   }
 }
+
+export const INVALID_SCHEMA = 42201
 
 const LEVELS = 'none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
 const make =
@@ -46,21 +49,20 @@ export const errors = {
     (subject: string, reasons: readonly string[]) =>
       `Schema being registered is incompatible with an earlier schema for subject "${subject}", details: [${reasons.join(', ')}]`,
   ),
-  invalidSchema: make(42201, (reason: string) => reason),
+  invalidSchema: make(INVALID_SCHEMA, (reason: string) => reason),
   invalidVersion: make(
     42202,
     (version: string) =>
       `The specified version '${version}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string "latest"`,
   ),
   invalidCompatibility: make(42203, () => `Invalid compatibility level. Valid values are ${LEVELS}`),
-  invalidMode: make(42204, () => 'Invalid mode. Valid values are READWRITE, READONLY, IMPORT'),
+  invalidMode: make(42204, () => `Invalid mode. Valid values are ${MODES.join(', ')}`),
   notPermitted: make(42205, (reason: string) => reason),
   referenceExists: make(
     42206,
     (subject: string, version: Version) =>
       `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`,
   ),
-  idDoesNotMatch: make(42207, (found: number, given: number) => `Schema already registered with id ${found} instead of input id ${given}`),
   invalidSubject: make(42208, (subject: string, reason: string) => `The specified subject '${subject}' is not valid: ${reason}`),
   tooLarge: make(42209, (reason: string) => `The schema is too large: ${reason}`),
   store: make(50001, (reason: string) => `Error in the backend data store: ${reason}`),

@@ -137,9 +137,7 @@ test('an id is never given twice, also if the log keeps only the last record of 
   await registry.register('a', two)
   await registry.ask('DELETE /subjects/a')
   await registry.ask('DELETE /subjects/a?permanent=true')
-  const compacted = new Map(registry.records.map(record => [record.key, record]))
-  const later = new MemoryRegistry([...compacted.values()].filter(({ value }) => value !== null))
-  expect(await later.register('a', one)).toBe(3)
+  expect(await registry.compacted().register('a', one)).toBe(3)
 })
 
 test('a deleted version comes back as a new one, with its id', async () => {
@@ -201,12 +199,68 @@ test('a subject uses the global level until it has its own', async () => {
   expect(await registry.ask('PUT /config', { alias: 'b' })).toEqual(refusal(422, 42205))
 })
 
-test('a subject that is deleted loses its settings', async () => {
+test.each(['/subjects/a', '/subjects/a/versions/1'])(
+  'after DELETE %s the subject keeps its settings, until it is removed for good',
+  async path => {
+    const registry = new MemoryRegistry()
+    await registry.register('a', one)
+    await registry.ask('PUT /config/a', { compatibility: 'NONE' })
+    await registry.ask('PUT /mode/a', { mode: 'READWRITE' })
+    await registry.ask(`DELETE ${path}`)
+    expect(await registry.ask('GET /config/a')).toEqual(ok({ compatibilityLevel: 'NONE' }))
+    expect(await registry.ask('GET /mode/a')).toEqual(ok({ mode: 'READWRITE' }))
+    await registry.ask(`DELETE ${path}?permanent=true`)
+    expect(await registry.ask('GET /config/a')).toEqual(refusal(404, 40408))
+    expect(await registry.ask('GET /mode/a')).toEqual(refusal(404, 40409))
+  },
+)
+
+test.each(['versions', 'versions/latest', 'versions/1'])(
+  'with verbose, a check of an invalid schema against %s gives the reason',
+  async path => {
+    const registry = new MemoryRegistry()
+    await registry.register('a', one)
+    const invalid = { schema: '{"type":"record"}' }
+    expect(await registry.ask(`POST /compatibility/subjects/a/${path}`, invalid)).toEqual(refusal(422, 42201))
+    expect(await registry.ask(`POST /compatibility/subjects/a/${path}?verbose=true`, invalid)).toEqual(
+      ok({ is_compatible: false, messages: [expect.stringContaining('Invalid schema of type AVRO')] }),
+    )
+  },
+)
+
+test('the global mode READONLY_OVERRIDE counts also for subjects with a mode of their own', async () => {
   const registry = new MemoryRegistry()
   await registry.register('a', one)
-  await registry.ask('PUT /config/a', { compatibility: 'NONE' })
-  await registry.ask('DELETE /subjects/a/versions/1')
-  expect(await registry.ask('GET /config/a')).toEqual(refusal(404, 40408))
+  await registry.ask('PUT /mode/a', { mode: 'READWRITE' })
+  expect(await registry.ask('PUT /mode', { mode: 'READONLY_OVERRIDE' })).toEqual(ok({ mode: 'READONLY_OVERRIDE' }))
+  expect(await registry.ask('GET /mode/a')).toEqual(ok({ mode: 'READONLY_OVERRIDE' }))
+  expect(await registry.ask('POST /subjects/a/versions', { schema: text(two) })).toEqual(refusal(422, 42205))
+  expect(await registry.ask('DELETE /subjects/a')).toEqual(refusal(422, 42205))
+  await registry.ask('PUT /mode', { mode: 'READONLY' })
+  expect(await registry.register('a', two)).toBe(2)
+})
+
+test('mode FORWARD takes given ids beside the schemas that are there', async () => {
+  const registry = new MemoryRegistry()
+  await registry.register('a', one)
+  expect(await registry.ask('PUT /mode', { mode: 'FORWARD' })).toEqual(ok({ mode: 'FORWARD' }))
+  expect(await registry.register('a', 'int', { id: 50, version: 5 })).toBe(50)
+  expect(await registry.ask('POST /subjects/b/versions', { schema: text(two) })).toEqual(refusal(422, 42205))
+})
+
+test('in mode IMPORT one schema may get two ids, and both find it', async () => {
+  const registry = new MemoryRegistry()
+  await registry.ask('PUT /mode', { mode: 'IMPORT' })
+  expect(await registry.register('a', one, { id: 100 })).toBe(100)
+  expect(await registry.register('b', one, { id: 7 })).toBe(7)
+  expect(await registry.register('b', one, { id: 7 })).toBe(7)
+  expect(await registry.register('b', one, { id: 100 })).toBe(100)
+  expect(await registry.ask('GET /subjects/b/versions')).toEqual(ok([1, 2]))
+  for (const id of [7, 100]) expect(await registry.ask(`GET /schemas/ids/${id}`)).toEqual(ok({ schema: text(one) }))
+  await registry.register('c', one, { id: 8 })
+  await registry.ask('PUT /mode', { mode: 'READWRITE' })
+  expect(await registry.register('a', one)).toBe(100)
+  expect(await registry.register('c', one)).toBe(8)
 })
 
 test('mode READONLY refuses changes', async () => {
@@ -229,7 +283,6 @@ test('mode IMPORT takes ids and versions as given', async () => {
   expect(await registry.register('a', two, { id: 100, version: 3 })).toBe(100)
   expect(await registry.ask('GET /subjects/a/versions/3')).toMatchObject(ok({ id: 100 }))
   expect(await registry.ask('POST /subjects/a/versions', { schema: '"int"', id: 100 })).toEqual(refusal(422, 42205))
-  expect(await registry.ask('POST /subjects/a/versions', { schema: text(two), id: 7 })).toEqual(refusal(422, 42207))
   expect(await registry.ask('POST /subjects/a/versions', { schema: '"int"' })).toEqual(refusal(422, 42205))
   expect(await registry.ask('PUT /mode?force=true', { mode: 'IMPORT' })).toEqual(ok({ mode: 'IMPORT' }))
   await registry.ask('PUT /mode/b', { mode: 'READWRITE' })

@@ -2,13 +2,8 @@
 import { registryApi } from '../../src/registry/api/api.ts'
 import type { Decide } from '../../src/registry/decide/decision.ts'
 import { type Inventory, inventoryOf, restore } from '../../src/registry/decide/restore.ts'
-import { decodeRecord, encodeRecord } from '../../src/registry/state/records.ts'
+import { decodeRecord, encodeRecord, type StoredRecord } from '../../src/registry/state/records.ts'
 import { apply, emptyState } from '../../src/registry/state/state.ts'
-
-export interface StoredRecord {
-  readonly key: string
-  readonly value: string | null
-}
 
 export interface Answer {
   readonly status: number
@@ -57,6 +52,12 @@ export class MemoryRegistry {
     return (body as { id: number }).id
   }
 
+  /** Returns a registry that starts after a compaction, which keeps the last record of each key unless that is a deletion. */
+  compacted(): MemoryRegistry {
+    const last = new Map(this.records.map(record => [record.key, record]))
+    return new MemoryRegistry(this.records.filter(record => last.get(record.key) === record && record.value !== null))
+  }
+
   inventory(): Inventory {
     return inventoryOf(this.#state)
   }
@@ -72,5 +73,14 @@ export function person(...fields: readonly string[]): object {
     type: 'record',
     name: 'Person',
     fields: fields.map(field => ({ name: field.replace(/[[\]]/g, ''), type: 'int', ...(field.startsWith('[') ? { default: 0 } : {}) })),
+  }
+}
+
+/** A version as it stands in the topic. A schema that is no text is written as JSON. */
+export function storedVersion(subject: string, version: number, id: number, schema: unknown, more: object = {}): StoredRecord {
+  const text = typeof schema === 'string' ? schema : JSON.stringify(schema)
+  return {
+    key: JSON.stringify({ keytype: 'SCHEMA', subject, version, magic: 1 }),
+    value: JSON.stringify({ subject, version, id, ...more, schema: text, deleted: false }),
   }
 }

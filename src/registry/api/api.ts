@@ -5,7 +5,7 @@ import { isObject } from '../../util/shape.ts'
 import type { Decide } from '../decide/decision.ts'
 import { RegistryError, refusalOf } from '../errors.ts'
 import type { SchemaValue } from '../state/records.ts'
-import type { RegistryState } from '../state/state.ts'
+import { contextsOf, type RegistryState } from '../state/state.ts'
 import { malformed } from './call.ts'
 import { PlainText, ROUTES } from './routes.ts'
 
@@ -78,7 +78,8 @@ async function act({ state, clusterId, former = [], write, refresh }: ApiParts, 
   if (found === undefined) throw new RegistryError(405, 'HTTP 405 Method Not Allowed')
   const { route, path } = found
   const takesNewFields = request.headers['confluent-accept-unknown-properties'] === 'true'
-  const call = { clusterId, former, path, query, body: bodyOf(request), takesNewFields }
+  const mayUse = (context: string) => 'read' in route && contextsOf(state()).includes(context)
+  const call = { clusterId, former, path, query, body: bodyOf(request), takesNewFields, mayUse }
   if ('write' in route) return write(latest => route.write(latest, call))
   try {
     return route.read(state(), call)

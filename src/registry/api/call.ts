@@ -4,6 +4,7 @@ import type { GivenSchema } from '../decide/register.ts'
 import { errors, RegistryError } from '../errors.ts'
 import type { SchemaType } from '../formats/format.ts'
 import { FORMATS } from '../formats/formats.ts'
+import { contextOf, DEFAULT_CONTEXT, storedName, withoutContext } from '../state/contexts.ts'
 import type { SchemaValue, SubjectVersion } from '../state/records.ts'
 import type { Which } from '../state/state.ts'
 
@@ -18,17 +19,19 @@ export interface Call {
   readonly body: Readonly<Record<string, unknown>>
   /** Whether the client allows fields that only newer registries have. */
   readonly takesNewFields: boolean
+  /** Whether the request may name this context beside the default one. */
+  readonly mayUse: (context: string) => boolean
 }
 
 const MOST_VERSION = 2 ** 31 - 1
-const DEFAULT_CONTEXT = ':.:'
+const ALL_CONTEXTS = ':*:'
 const RESERVED: ReadonlySet<string> = new Set(['__GLOBAL', '__EMPTY'])
 
-/** @throws RegistryError if the subject is in a context other than the default one */
-export function subjectOf({ path }: Call): string {
-  const given = path['subject']!
-  const subject = given.startsWith(DEFAULT_CONTEXT) ? given.slice(DEFAULT_CONTEXT.length) : given
-  if (/^:\.[^:]*:/.test(subject)) throw errors.invalidSubject(subject, 'contexts are not supported')
+/** @throws RegistryError if the subject is not valid */
+export function subjectOf({ path, mayUse }: Call): string {
+  const subject = storedName(path['subject']!)
+  if (contextOf(subject) !== DEFAULT_CONTEXT && !mayUse(contextOf(subject)))
+    throw errors.invalidSubject(subject, "contexts are not supported, except for reading those that Confluent's registry has written")
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters that are refused
   if (subject === '' || /[\0-\x1f\x7f]/.test(subject)) throw errors.invalidSubject(subject, 'it is empty, or has control characters')
   if (RESERVED.has(subject)) throw errors.invalidSubject(subject, 'it is reserved')
@@ -66,9 +69,19 @@ export function page<T>({ query }: Call, items: readonly T[]): readonly T[] {
   return items.slice(offset, limit > 0 ? offset + limit : undefined)
 }
 
-/** @returns the beginning of the wanted subjects, without a context */
-export function prefixOf({ query }: Call): string {
-  return (query.get('subjectPrefix') ?? '').replace(/^:(\*|\.):/, '')
+/**
+ * Returns the subjects that begin with `subjectPrefix`. It names a context, or `:*:` for all, or else means the default context.
+ * @param o.inAllContexts  the meaning of a request without the parameter
+ */
+export function withPrefix({ query }: Call, subjects: readonly string[], o: { readonly inAllContexts: boolean }): readonly string[] {
+  const prefix = query.get('subjectPrefix') ?? (o.inAllContexts ? ALL_CONTEXTS : '')
+  if (prefix.startsWith(ALL_CONTEXTS)) return subjects.filter(each => withoutContext(each).startsWith(prefix.slice(ALL_CONTEXTS.length)))
+  return subjects.filter(each => contextOf(each) === contextOf(prefix) && each.startsWith(storedName(prefix)))
+}
+
+/** Ids count in the context of the parameter `subject`. */
+export function contextOfId({ query }: Call): string {
+  return contextOf(query.get('subject') ?? '')
 }
 
 /** Reads a schema from the body. */

@@ -1,26 +1,28 @@
 // The REST API of Confluent's registry, versions 7 and 8: one table with the path and the action of each request.
-// Left out: contexts, and the keys of /config that config-request.ts names.
+// Left out: changes to contexts, paths that begin with /contexts/NAME, and the keys of /config that config-request.ts names.
 import type { Decision } from '../decide/decision.ts'
 import { deleteSubject, deleteVersion } from '../decide/delete.ts'
-import { lookUp, register } from '../decide/register.ts'
-import { parseSchema, parseStored, whyIncompatible, withVersions } from '../decide/schemas.ts'
+import { lookUp, readGiven, register, storedForm } from '../decide/register.ts'
+import { parseStored, whyIncompatible } from '../decide/schemas.ts'
 import { deleteConfig, deleteMode, setConfig, setMode, shownConfig } from '../decide/settings.ts'
-import { errors } from '../errors.ts'
+import { errors, INVALID_SCHEMA, RegistryError } from '../errors.ts'
 import { FORMATS } from '../formats/formats.ts'
+import { contextOf } from '../state/contexts.ts'
 import { guidOf } from '../state/guid.ts'
 import type { SchemaValue } from '../state/records.ts'
 import {
   compatibilityOf,
+  contextsOf,
   counts,
-  isNormalized,
   modeOf,
   type RegistryState,
   subjectsOf,
   usersOf,
   versionsOf,
   type Which,
+  withId,
 } from '../state/state.ts'
-import { type Call, flag, idOf, page, prefixOf, schemaOf, subjectOf, versionOf, whichOf } from './call.ts'
+import { type Call, contextOfId, flag, idOf, page, schemaOf, subjectOf, versionOf, whichOf, withPrefix } from './call.ts'
 import { configRequestOf } from './config-request.ts'
 
 /** An answer that is text in place of JSON. */
@@ -48,21 +50,16 @@ const writing = (method: Place['method'], path: string, write: Writing['write'])
 export const ROUTES: readonly (Reading | Writing)[] = [
   get('/', () => ({})),
   post('/', () => ({})),
-  get('/contexts', () => ['.']),
+  get('/contexts', contextsOf),
   get('/v1/metadata/id', (_, { clusterId }) => ({
     scope: { path: [], clusters: { 'kafka-cluster': clusterId, 'schema-registry-cluster': 'schema-registry' } },
     id: '',
   })),
 
-  get('/subjects', (state, call) =>
-    page(
-      call,
-      subjectsOf(state, whichOf(call)).filter(subject => subject.startsWith(prefixOf(call))),
-    ),
-  ),
+  get('/subjects', (state, call) => page(call, withPrefix(call, subjectsOf(state, whichOf(call)), { inAllContexts: true }))),
   post('/subjects/{subject}', (state, call) => {
     const subject = subjectOf(call)
-    const options = { normalize: normalizes(state, subject, call), which: flag(call, 'deleted') ? 'all' : 'present' } as const
+    const options = { normalize: flag(call, 'normalize'), which: flag(call, 'deleted') ? 'all' : 'present' } as const
     return shown(state, lookUp(state, subject, schemaOf(call), options), call)
   }),
   writing('DELETE', '/subjects/{subject}', (state, call) => deleteSubject(state, subjectOf(call), flag(call, 'permanent'))),
@@ -75,7 +72,7 @@ export const ROUTES: readonly (Reading | Writing)[] = [
     )
   }),
   writing('POST', '/subjects/{subject}/versions', (state, call) => {
-    const options = { normalize: normalizes(state, subjectOf(call), call) }
+    const options = { normalize: flag(call, 'normalize') }
     const { records, answer } = register(state, subjectOf(call), schemaOf(call), options)
     const { id, version } = answer
     // Without the text. Clients would keep it for the schema in the format in which they have sent it, such as a serialized descriptor.
@@ -104,9 +101,8 @@ export const ROUTES: readonly (Reading | Writing)[] = [
 
   get('/schemas', (state, call) => {
     const which = whichOf(call)
-    const values = subjectsOf(state, which)
-      .filter(subject => subject.startsWith(prefixOf(call)))
-      .flatMap(subject => versionsOf(state, subject, which).slice(flag(call, 'latestOnly') ? -1 : 0))
+    const subjects = withPrefix(call, subjectsOf(state, which), { inAllContexts: false })
+    const values = subjects.flatMap(subject => versionsOf(state, subject, which).slice(flag(call, 'latestOnly') ? -1 : 0))
     return page(call, values).map(value => shown(state, value, call))
   }),
   get('/schemas/types', () => Object.keys(FORMATS)),
@@ -118,8 +114,8 @@ export const ROUTES: readonly (Reading | Writing)[] = [
     return { guid: call.path['guid'], ...contentOf(state, value!, call) }
   }),
   get('/schemas/guids/{guid}/ids', (state, call) => {
-    const ids = new Set(withGuid(state, call).map(({ id }) => id))
-    return [...ids].map(id => ({ context: '.', id }))
+    const places = withGuid(state, call).map(({ subject, id }) => ({ context: contextOf(subject), id }))
+    return [...new Map(places.map(place => [JSON.stringify(place), place])).values()]
   }),
   get('/schemas/ids/{id}/schema', (state, call) => new PlainText(textOf(state, schemaWithId(state, call), call))),
   get('/schemas/ids/{id}/subjects', (state, call) => page(call, [...new Set(placesOf(state, call).map(({ subject }) => subject))])),
@@ -154,16 +150,13 @@ export const ROUTES: readonly (Reading | Writing)[] = [
   writing('DELETE', '/mode', state => deleteMode(state, null)),
   get('/mode/{subject}', (state, call) => {
     const subject = subjectOf(call)
-    if (!state.modes.has(subject) && !flag(call, 'defaultToGlobal')) throw errors.noMode(subject)
+    const hasMode = state.modes.has(subject) || modeOf(state, null) === 'READONLY_OVERRIDE'
+    if (!hasMode && !flag(call, 'defaultToGlobal')) throw errors.noMode(subject)
     return { mode: modeOf(state, subject) }
   }),
   writing('PUT', '/mode/{subject}', (state, call) => setMode(state, subjectOf(call), modeRequestOf(call))),
   writing('DELETE', '/mode/{subject}', (state, call) => deleteMode(state, subjectOf(call))),
 ]
-
-function normalizes(state: RegistryState, subject: string, call: Call): boolean {
-  return call.query.has('normalize') ? flag(call, 'normalize') : isNormalized(state, subject)
-}
 
 function modeRequestOf(call: Call) {
   const { mode } = call.body
@@ -183,15 +176,15 @@ function found(state: RegistryState, call: Call, which: Which = flag(call, 'dele
 }
 
 /** Returns the versions with the id of the path, also deleted ones: old records still need the schema. */
-function withId(state: RegistryState, call: Call): readonly SchemaValue[] {
-  const values = state.byId.get(idOf(call))
-  if (values === undefined) throw errors.schemaNotFound(idOf(call))
-  return [...values]
+function versionsWithId(state: RegistryState, call: Call): readonly SchemaValue[] {
+  const values = withId(state, idOf(call), contextOfId(call))
+  if (values.length === 0) throw errors.schemaNotFound(idOf(call))
+  return values
 }
 
 function schemaWithId(state: RegistryState, call: Call): SchemaValue {
-  const former = call.former.find(({ id }) => id === idOf(call))
-  return former ?? withId(state, call)[0]!
+  const former = call.former.find(({ subject, id }) => id === idOf(call) && contextOf(subject) === contextOfId(call))
+  return former ?? versionsWithId(state, call)[0]!
 }
 
 function withGuid(state: RegistryState, { path }: Call): readonly SchemaValue[] {
@@ -201,7 +194,7 @@ function withGuid(state: RegistryState, { path }: Call): readonly SchemaValue[] 
 }
 
 function placesOf(state: RegistryState, call: Call): readonly SchemaValue[] {
-  const values = withId(state, call).filter(value => counts(value, flag(call, 'deleted') ? 'all' : 'present'))
+  const values = versionsWithId(state, call).filter(value => counts(value, flag(call, 'deleted') ? 'all' : 'present'))
   return values.sort((a, b) => (a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1))
 }
 
@@ -213,14 +206,7 @@ function shown(state: RegistryState, value: SchemaValue, call: Call) {
 
 /** A schema as clients see it, without its places. */
 function contentOf(state: RegistryState, value: SchemaValue, call: Call) {
-  const { schemaType, references, metadata, ruleSet } = value
-  return {
-    ...(schemaType === undefined || schemaType === 'AVRO' ? {} : { schemaType }),
-    ...(references === undefined || references.length === 0 ? {} : { references }),
-    ...(metadata == null ? {} : { metadata }),
-    ...(ruleSet == null ? {} : { ruleSet }),
-    schema: textOf(state, value, call),
-  }
+  return { ...storedForm(value), schema: textOf(state, value, call) }
 }
 
 function textOf(state: RegistryState, value: SchemaValue, { query }: Call): string {
@@ -232,11 +218,20 @@ function textOf(state: RegistryState, value: SchemaValue, { query }: Call): stri
 }
 
 function compare(state: RegistryState, call: Call, earlier: readonly SchemaValue[]): unknown {
+  const messages = whyRefused(state, call, earlier)
+  return { is_compatible: messages.length === 0, ...(flag(call, 'verbose') ? { messages } : {}) }
+}
+
+/** With `verbose=true`, a schema that is not valid is a reason like others. Without it, the request is refused. */
+function whyRefused(state: RegistryState, call: Call, earlier: readonly SchemaValue[]): readonly string[] {
   const subject = subjectOf(call)
-  const { references = [], ...given } = schemaOf(call)
-  const parsed = parseSchema(state, { ...given, references: withVersions(state, references) })
-  const reasons = whyIncompatible(state, { subject, schemaType: given.schemaType, parsed }, earlier)
-  return { is_compatible: reasons.length === 0, ...(flag(call, 'verbose') ? { messages: reasons } : {}) }
+  try {
+    const { content, parsed } = readGiven(state, subject, schemaOf(call), { normalize: false })
+    return whyIncompatible(state, { subject, schemaType: content.schemaType, parsed }, earlier)
+  } catch (error) {
+    if (flag(call, 'verbose') && error instanceof RegistryError && error.code === INVALID_SCHEMA) return [error.message]
+    throw error
+  }
 }
 
 /** Whether the metadata have the properties that the query names in `key` and `value`. */

@@ -1,9 +1,10 @@
-// Deletes subjects and versions. The first deletion hides them (soft), and a second one with `permanent=true` removes them.
+// Deletes subjects and versions. The first deletion hides them (soft), and a second one with `permanent=true` removes them. A subject
+// keeps its settings until its last version is removed.
 import { errors } from '../errors.ts'
 import type { RegistryRecord } from '../state/records.ts'
 import { type RegistryState, usersOf, versionsOf } from '../state/state.ts'
 import type { Decision } from './decision.ts'
-import { removal } from './removal.ts'
+import { removal, settingRemoval } from './removal.ts'
 import { refuseReadOnly } from './settings.ts'
 
 /** The answer has the numbers of the deleted versions. */
@@ -19,7 +20,7 @@ export function deleteSubject(state: RegistryState, subject: string, permanent: 
   const last = deleted.at(-1)!.version
   const records: readonly RegistryRecord[] = permanent
     ? [...removal(state, deleted), ...withoutSettings(state, subject)]
-    : [{ type: 'DELETE_SUBJECT', subject, value: { subject, version: last } }, ...withoutSettings(state, subject)]
+    : [{ type: 'DELETE_SUBJECT', subject, value: { subject, version: last } }]
   return { records, answer: deleted.map(({ version }) => version) }
 }
 
@@ -34,9 +35,10 @@ export function deleteVersion(state: RegistryState, subject: string, version: nu
   if (!permanent && found.deleted) throw errors.versionSoftDeleted(subject, found.version)
   checkUnused(state, subject, found.version, permanent)
   if (permanent && !found.deleted) throw errors.versionNotSoftDeleted(subject, found.version)
-  if (permanent) return { records: removal(state, [found]), answer: found.version }
-  const deletion = { type: 'SCHEMA', subject, version: found.version, value: { ...found, deleted: true } } as const
-  return { records: [deletion, ...(present.length === 1 ? withoutSettings(state, subject) : [])], answer: found.version }
+  const records: readonly RegistryRecord[] = permanent
+    ? [...removal(state, [found]), ...(all.length === 1 ? withoutSettings(state, subject) : [])]
+    : [{ type: 'SCHEMA', subject, version: found.version, value: { ...found, deleted: true } }]
+  return { records, answer: found.version }
 }
 
 /** A schema that is deleted, but not permanently, may come back: it still needs those that it uses. */
@@ -45,9 +47,6 @@ function checkUnused(state: RegistryState, subject: string, version: number, per
   if (users.some(user => user.subject !== subject)) throw errors.referenceExists(subject, version)
 }
 
-function withoutSettings({ configs, modes }: RegistryState, subject: string): readonly RegistryRecord[] {
-  return [
-    ...(modes.has(subject) ? [{ type: 'MODE', subject, value: null } as const] : []),
-    ...(configs.has(subject) ? [{ type: 'CONFIG', subject, value: null } as const] : []),
-  ]
+function withoutSettings(state: RegistryState, subject: string): readonly RegistryRecord[] {
+  return [...settingRemoval(state, 'MODE', subject), ...settingRemoval(state, 'CONFIG', subject)]
 }

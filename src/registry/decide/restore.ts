@@ -2,7 +2,7 @@
 import { encodeRecord, type RegistryRecord, type SchemaValue } from '../state/records.ts'
 import { type RegistryState, versionsOf } from '../state/state.ts'
 import type { Decision } from './decision.ts'
-import { removal } from './removal.ts'
+import { removal, settingRemoval } from './removal.ts'
 
 /** The records that a state amounts to, by their keys. */
 export type Inventory = ReadonlyMap<string, RegistryRecord>
@@ -23,6 +23,8 @@ export function restore(state: RegistryState, kept: Inventory): Decision<readonl
   const added = [...present].filter(([key]) => !kept.has(key)).map(([, record]) => record)
   const changed = [...kept].filter(([key, { value }]) => present.get(key)?.value !== value).map(([, record]) => record)
   const schemas = added.flatMap(record => (record.type === 'SCHEMA' && record.value !== null ? [record.value] : []))
-  const settings = added.flatMap(record => (record.type === 'CONFIG' || record.type === 'MODE' ? [{ ...record, value: null }] : []))
+  const settings = added.flatMap(record =>
+    record.type === 'CONFIG' || record.type === 'MODE' ? settingRemoval(state, record.type, record.subject) : [],
+  )
   return { records: [...removal(state, schemas), ...settings, ...changed], answer: schemas }
 }

@@ -2,6 +2,7 @@
 import { errors } from '../errors.ts'
 import { InvalidSchemaError, type ParsedSchema, type Reference } from '../formats/format.ts'
 import { FORMATS } from '../formats/formats.ts'
+import { contextOf, DEFAULT_CONTEXT, storedName } from '../state/contexts.ts'
 import type { Content } from '../state/guid.ts'
 import type { Compatibility, SchemaValue, SubjectVersion } from '../state/records.ts'
 import { compatibilityOf, type RegistryState, versionsOf } from '../state/state.ts'
@@ -9,12 +10,16 @@ import { compatibilityOf, type RegistryState, versionsOf } from '../state/state.
 /** Reading takes time, and a stored schema never changes. */
 const parsedSchemas = new WeakMap<SchemaValue, ParsedSchema>()
 
-/** @throws RegistryError if the schema is not valid, or uses one that does not exist */
-export function parseSchema(state: RegistryState, { schemaType = 'AVRO', schema, references = [] }: Content): ParsedSchema {
+/**
+ * @param context  that of the references, unless they name one
+ * @throws RegistryError if the schema is not valid, or uses one that does not exist
+ */
+export function parseSchema(state: RegistryState, content: Content, context = DEFAULT_CONTEXT): ParsedSchema {
+  const { schemaType = 'AVRO', schema, references = [] } = content
   const format = FORMATS[schemaType]
   if (format === undefined) throw errors.invalidSchema(`Invalid schema type ${schemaType}`)
   if (schema.trim() === '') throw errors.invalidSchema('Empty schema')
-  const used = resolve(state, references, new Map())
+  const used = resolve(state, references, context, new Map())
   try {
     return format.parse(schema, used)
   } catch (error) {
@@ -24,7 +29,7 @@ export function parseSchema(state: RegistryState, { schemaType = 'AVRO', schema,
 }
 
 export function parseStored(state: RegistryState, value: SchemaValue): ParsedSchema {
-  const parsed = parsedSchemas.get(value) ?? parseSchema(state, value)
+  const parsed = parsedSchemas.get(value) ?? parseSchema(state, value, contextOf(value.subject))
   parsedSchemas.set(value, parsed)
   return parsed
 }
@@ -33,22 +38,24 @@ export function parseStored(state: RegistryState, value: SchemaValue): ParsedSch
 function resolve(
   state: RegistryState,
   references: readonly SubjectVersion[],
+  context: string,
   known: Map<SchemaValue, readonly Reference[]>,
 ): readonly Reference[] {
   return references.map(({ name, subject, version }) => {
-    const found = state.subjects.get(subject)?.get(version)
+    const found = state.subjects.get(storedName(subject, context))?.get(version)
     if (found === undefined) throw errors.invalidSchema(`No schema reference found for subject "${subject}" and version ${version}`)
-    const inner = known.get(found) ?? resolve(state, found.references ?? [], known)
+    const inner = known.get(found) ?? resolve(state, found.references ?? [], contextOf(found.subject), known)
     known.set(found, inner)
     return { name, schema: found.schema, references: inner }
   })
 }
 
 /** A reference to version -1 means the latest one. */
-export function withVersions(state: RegistryState, references: readonly SubjectVersion[]): readonly SubjectVersion[] {
-  return references.map(reference =>
-    reference.version === -1 ? { ...reference, version: versionsOf(state, reference.subject).at(-1)?.version ?? -1 } : reference,
-  )
+export function withVersions(state: RegistryState, references: readonly SubjectVersion[], context: string): readonly SubjectVersion[] {
+  return references.map(reference => {
+    if (reference.version !== -1) return reference
+    return { ...reference, version: versionsOf(state, storedName(reference.subject, context)).at(-1)?.version ?? -1 }
+  })
 }
 
 export interface NewSchema {

@@ -1,9 +1,10 @@
 // The compatibility level and the mode, of a subject or of all those without their own (subject null).
 import { errors } from '../errors.ts'
+import { contextOf, DEFAULT_CONTEXT } from '../state/contexts.ts'
 import { COMPATIBILITIES, type ConfigValue, MODES, type ModeValue } from '../state/records.ts'
 import { modeOf, type RegistryState, versionsOf } from '../state/state.ts'
 import type { Decision } from './decision.ts'
-import { removal } from './removal.ts'
+import { removal, settingRemoval } from './removal.ts'
 
 export interface ConfigRequest {
   readonly compatibility?: string
@@ -11,7 +12,8 @@ export interface ConfigRequest {
 }
 
 export function refuseReadOnly(state: RegistryState, subject: string | null): void {
-  if (modeOf(state, subject) === 'READONLY') throw errors.notPermitted(`Subject ${subject} is in read-only mode`)
+  const mode = modeOf(state, subject)
+  if (mode === 'READONLY' || mode === 'READONLY_OVERRIDE') throw errors.notPermitted(`Subject ${subject} is in read-only mode`)
 }
 
 export function setConfig(state: RegistryState, subject: string | null, request: ConfigRequest): Decision<ConfigRequest> {
@@ -35,7 +37,7 @@ export function deleteConfig(state: RegistryState, subject: string | null): Deci
   const value = state.configs.get(subject)
   if (value === undefined && subject !== null) throw errors.subjectNotFound(subject)
   refuseReadOnly(state, subject)
-  return { records: value === undefined ? [] : [{ type: 'CONFIG', subject, value: null }], answer: shownConfig(value ?? {}) }
+  return { records: settingRemoval(state, 'CONFIG', subject), answer: shownConfig(value ?? {}) }
 }
 
 /** The configuration as clients see it. */
@@ -58,7 +60,7 @@ export function setMode(
   const change = { type: 'MODE', subject, value } as const
   const answer = { mode: wanted }
   if (wanted !== 'IMPORT' || state.modes.get(subject)?.mode === 'IMPORT' || force) return { records: [change], answer }
-  const subjects = subject === null ? [...state.subjects.keys()] : [subject]
+  const subjects = subject === null ? [...state.subjects.keys()].filter(each => contextOf(each) === DEFAULT_CONTEXT) : [subject]
   if (subjects.some(each => versionsOf(state, each).length > 0)) throw errors.notPermitted('Cannot import since found existing subjects')
   const deleted = subjects.flatMap(each => versionsOf(state, each, 'deleted'))
   return { records: [...removal(state, deleted), change], answer }
@@ -68,5 +70,5 @@ export function setMode(
 export function deleteMode(state: RegistryState, subject: string | null): Decision<ModeValue> {
   const value = state.modes.get(subject)
   if (value === undefined && subject !== null) throw errors.subjectNotFound(subject)
-  return { records: value === undefined ? [] : [{ type: 'MODE', subject, value: null }], answer: { mode: value?.mode ?? 'READWRITE' } }
+  return { records: settingRemoval(state, 'MODE', subject), answer: { mode: value?.mode ?? 'READWRITE' } }
 }

@@ -41,6 +41,10 @@ class AvroSchema implements ParsedSchema {
     return normalizedAvro(this.#type, this.#references)
   }
 
+  get meaning(): string {
+    return normalizedAvro(this.#type)
+  }
+
   whyUnreadable(writer: ParsedSchema): readonly string[] {
     return whyUnreadable(this.#type, (writer as AvroSchema).#type)
   }

@@ -22,6 +22,11 @@ export interface ParsedSchema {
   /** The text by which schemas are compared with `normalize=true`. It is the same for schemas with the same meaning. */
   readonly normalizedText: string
   /**
+   * The text by which schemas are always compared, for a kind whose clients write the same schema in several ways. It has the content of
+   * the references.
+   */
+  readonly meaning?: string
+  /**
    * Compares this schema as that of a reader with the one of a writer.
    * @param writer  a schema of the same kind
    * @returns a sentence for each reason why data of the writer cannot be read; empty if it can

@@ -13,6 +13,8 @@ export interface SchemaValue {
   readonly subject: string
   readonly version: number
   readonly id: number
+  /** Only in records of Confluent's registry. */
+  readonly guid?: string
   /** Missing: AVRO. */
   readonly schemaType?: SchemaType
   readonly references?: readonly SubjectVersion[]
@@ -44,11 +46,16 @@ export const COMPATIBILITIES = [
   'FULL_TRANSITIVE',
 ] as const
 export type Compatibility = (typeof COMPATIBILITIES)[number]
-export const MODES = ['READWRITE', 'READONLY', 'IMPORT'] as const
+export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const
 export type Mode = (typeof MODES)[number]
 
+export type RegistryRecord = Change & {
+  /** The key in the topic, if it is written in another way than `keyOf` writes it. */
+  readonly otherKey?: string
+}
+
 /** A value of null deletes what the key stands for. A subject of null stands for all subjects. */
-export type RegistryRecord =
+type Change =
   | { readonly type: 'SCHEMA'; readonly subject: string; readonly version: number; readonly value: SchemaValue | null }
   | { readonly type: 'CONFIG'; readonly subject: string | null; readonly value: ConfigValue | null }
   | { readonly type: 'MODE'; readonly subject: string | null; readonly value: ModeValue | null }
@@ -66,18 +73,23 @@ export interface StoredRecord {
 }
 
 export function encodeRecord(record: RegistryRecord): StoredRecord {
-  return { key: keyOf(record), value: record.value === null ? null : JSON.stringify(record.value) }
+  return { key: record.otherKey ?? keyOf(record), value: record.value === null ? null : JSON.stringify(record.value) }
 }
 
-function keyOf(record: RegistryRecord): string {
+export function keyOf(record: RegistryRecord): string {
   const { type: keytype } = record
   if (record.type === 'NOOP') return JSON.stringify({ keytype, magic: 0 })
   if (record.type === 'SCHEMA') return JSON.stringify({ keytype, subject: record.subject, version: record.version, magic: 1 })
-  return JSON.stringify({ keytype, subject: record.subject, magic: 0 })
+  return JSON.stringify({ keytype, subject: record.subject ?? undefined, magic: 0 })
 }
 
 /** Returns undefined for records of other kinds, such as CONTEXT. */
 export function decodeRecord(key: string, value: string | null): RegistryRecord | undefined {
+  const change = decodeChange(key, value)
+  return change === undefined || keyOf(change) === key ? change : { ...change, otherKey: key }
+}
+
+function decodeChange(key: string, value: string | null): Change | undefined {
   const { keytype: type, subject, version } = JSON.parse(key)
   const content = value === null ? null : JSON.parse(value)
   switch (type) {
@@ -89,7 +101,7 @@ export function decodeRecord(key: string, value: string | null): RegistryRecord 
       return { type, subject: subject ?? null, value: content }
     case 'DELETE_SUBJECT':
     case 'CLEAR_SUBJECT':
-      return content === null ? undefined : { type, subject, value: content }
+      return content === null ? undefined : { type, subject: subject ?? null, value: content }
     case 'NOOP':
       return { type, value: content }
     default:

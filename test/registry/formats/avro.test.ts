@@ -204,3 +204,30 @@ test('the normal form does not depend on how a schema is written', () => {
   expect(one).toBe(two)
   expect(AVRO.parse(one!, []).text).toBe(AVRO.parse(forms[0]!, []).text)
 })
+
+// The normal forms are those of Confluent's client for Java, 7.5.
+test.each([
+  [
+    'a record',
+    '{"fields":[{"type":{"z":1,"connect.name":"d","logicalType":"date","type":"int"},"z":{"b":1,"a":[{"d":1,"c":2}]},"name":"a","aliases":["y","x"],"b":1,"doc":"A"}],"doc":"D","z":1,"aliases":["m.Z","B"],"a":2,"name":"n.R","type":"record"}',
+    '{"type":"record","name":"R","namespace":"n","doc":"D","fields":[{"name":"a","type":{"type":"int","logicalType":"date","connect.name":"d","z":1},"doc":"A","aliases":["x","y"],"b":1,"z":{"a":[{"c":2,"d":1}],"b":1}}],"a":2,"z":1,"aliases":["m.Z","B"]}',
+  ],
+  [
+    'a decimal',
+    '{"type":"bytes","scale":2,"a":1,"precision":5,"logicalType":"decimal"}',
+    '{"type":"bytes","logicalType":"decimal","precision":5,"scale":2,"a":1}',
+  ],
+  [
+    'a decimal without a scale',
+    '{"type":"fixed","name":"F","size":8,"doc":"","scale":0,"q":1,"a":1,"precision":5,"logicalType":"decimal"}',
+    '{"type":"fixed","name":"F","size":8,"logicalType":"decimal","precision":5,"a":1,"q":1,"scale":0}',
+  ],
+  ['an unknown logical type', '{"type":"string","logicalType":"own","a":1}', '{"type":"string","a":1,"logicalType":"own"}'],
+  [
+    'nested types',
+    '{"type":"record","name":"n.R","fields":[{"name":"m","order":"descending","default":{"b":1,"a":2},"type":{"type":"map","z":1,"values":"int","a":1}},{"name":"e","type":{"default":"A","symbols":["B","A"],"type":"enum","name":"o.E"}},{"name":"f","type":["null","o.E","R"],"default":null},{"name":"d","type":"double","default":1.5}]}',
+    '{"type":"record","name":"R","namespace":"n","fields":[{"name":"m","type":{"type":"map","values":"int","a":1,"z":1},"default":{"a":2,"b":1},"order":"descending"},{"name":"e","type":{"type":"enum","name":"E","namespace":"o","symbols":["B","A"],"default":"A"}},{"name":"f","type":["null","o.E","R"],"default":null},{"name":"d","type":"double","default":1.5}]}',
+  ],
+])('the normal form of %s sorts only what Avro does not define', (_, text, normalized) => {
+  expect(AVRO.parse(text, []).normalizedText).toBe(normalized)
+})

@@ -61,16 +61,19 @@ option java_package = "com.example.shop";
 message Order {
   reserved 8, 10 to 12;
   reserved "total";
+
   string id = 1;
   google.protobuf.Timestamp created_at = 2;
   repeated Line lines = 3;
   map<string, string> labels = 4;
   optional string note = 5 [(confluent.field_meta) = { tags: "PII" }];
   State state = 9;
+
   oneof payment {
     Card card = 6;
     string invoice = 7;
   }
+
   message Line {
     string sku = 1;
     int32 quantity = 2;
@@ -82,11 +85,47 @@ message Order {
     SHIPPED = 2 [deprecated = true];
   }
 }
-
 message Card {
   string number = 1;
 }
 `)
+  })
+
+  test('has blank lines between kinds of elements alone', () => {
+    const text = `syntax = "proto2";
+
+message Empty {}
+message A {
+  option deprecated = true;
+
+  optional int32 a = 1;
+
+  extensions 10 to 20;
+
+  message B {
+    optional int32 b = 1;
+
+    message C {}
+  }
+}
+enum E {
+  reserved 5;
+  option deprecated = true;
+  X = 0;
+}
+
+extend A {
+  optional int32 more = 10;
+}
+
+service S {
+  option deprecated = true;
+
+  rpc Get (Empty) returns (A);
+}
+service T {}
+`
+    expect(parse(text.replace(/\s+/g, ' ')).text).toBe(text)
   })
 
   test('is a schema with the same text', () => {
@@ -374,7 +413,13 @@ const CHANGES: readonly [change: string, writer: string, reader: string, verdict
   ['a message is renamed', 'message A {} message B {}', 'message A {} message C {}', 'The message "B" was removed.'],
   ['a nested message is removed', 'message A { message B {} }', 'message A {}', 'The message "A.B" was removed.'],
   ['messages change their order', 'message A {} message B {}', 'message B {} message A {}', READABLE],
-  ['the package changes', 'package a; message A { B b = 1; } message B {}', 'package b; message A { B b = 1; } message B {}', READABLE],
+  [
+    'the package changes',
+    'package a; message A { B b = 1; } message B {}',
+    'package b; message A { B b = 1; } message B {}',
+    'The package was "a" and is "b".',
+  ],
+  ['a package is added', 'message A {}', 'package b; message A {}', 'The package was "" and is "b".'],
   [
     'a field gets another message',
     'message A { B a = 1; } message B {} message C {}',

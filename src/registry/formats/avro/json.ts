@@ -42,15 +42,19 @@ export function isObject(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !(value instanceof JsonNumber) && !Array.isArray(value)
 }
 
-/**
- * Returns compact JSON.
- * @param o.sorted  true: the fields of objects are in the order of their names
- */
-export function jsonText(value: Json, o: { readonly sorted: boolean } = { sorted: false }): string {
+/** Returns compact JSON. */
+export function jsonText(value: Json): string {
   if (value instanceof JsonNumber) return value.text
-  if (Array.isArray(value)) return `[${value.map(item => jsonText(item, o)).join()}]`
+  if (Array.isArray(value)) return `[${value.map(jsonText).join()}]`
   if (!isObject(value)) return JSON.stringify(value)
-  const fields = Object.entries(value)
-  if (o.sorted) fields.sort(([a], [b]) => (a < b ? -1 : 1))
-  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${jsonText(field, o)}`).join()}}`
+  const fields = Object.entries(value).map(([name, field]) => `${JSON.stringify(name)}:${jsonText(field)}`)
+  return `{${fields.join()}}`
+}
+
+/** Returns a copy in which the fields of all objects are in the order of their names. */
+export function sortedJson<T extends Json>(value: T): T {
+  if (Array.isArray(value)) return value.map(sortedJson) as Json as T
+  if (!isObject(value)) return value
+  const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.fromEntries(fields.map(([name, field]) => [name, sortedJson(field)])) as T
 }

@@ -1,8 +1,8 @@
 // Whether data of one Protobuf schema can be read with another one, by the rules of Confluent's server.
 // - Fields are matched by number, and their names do not matter. Fields may come and go, unless they are required.
 // - A type may change only to one with the same encoding: see `encodingOf`.
-// - A message that is removed or renamed cannot be read any more. The package and the order of messages may change: a record names its
-//   message by an index into the schema that wrote it.
+// - A message that is removed or renamed cannot be read any more. The same holds for another package, because readers look messages up by
+//   their full names. The order of messages may change: a record names its message by an index into the schema that wrote it.
 // - A oneof keeps one of its fields only. So fields that could be set together must not get into one, and no field may leave it alone.
 // Sources: https://protobuf.dev/programming-guides/proto3/#updating, Confluent's ProtobufSchema diff.
 import { type DescField, type DescFile, type DescMessage, type DescOneof, type FileRegistry, ScalarType } from '@bufbuild/protobuf'
@@ -22,13 +22,14 @@ interface Pair {
 
 /** @returns a sentence for each reason */
 export function whyUnreadable(reader: LinkedSchema, writer: LinkedSchema): readonly string[] {
-  const reasons: string[] = []
+  const [now, before] = [reader.file.proto.package, writer.file.proto.package]
+  const reasons: string[] = now === before ? [] : [`The package was "${before}" and is "${now}".`]
   const pairs: Pair[] = []
   const open: DescMessage[] = [...writer.file.messages]
   for (const message of open) {
     open.push(...message.nestedMessages.filter(({ proto }) => proto.options?.mapEntry !== true))
     const name = localName(message, writer)
-    const found = reader.registry.getMessage(join(reader.file.proto.package, name)) ?? reader.registry.getMessage(message.typeName)
+    const found = reader.registry.getMessage(join(now, name)) ?? reader.registry.getMessage(message.typeName)
     if (found === undefined) reasons.push(`The message "${name}" was removed.`)
     else pairs.push({ reader: found, writer: message })
   }

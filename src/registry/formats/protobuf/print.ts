@@ -1,5 +1,5 @@
 // Writes a file descriptor as source text. Like Confluent's server it leaves out comments and puts elements of one kind together, so that a
-// file and its descriptor give the same text.
+// file and its descriptor give the same text. A blank line stands between kinds of elements, and none between elements of one kind.
 import type { DescMessage, Registry } from '@bufbuild/protobuf'
 import { reflect } from '@bufbuild/protobuf/reflect'
 import {
@@ -58,19 +58,18 @@ class Printer {
       const kind = file.publicDependency.includes(index) ? 'public ' : file.weakDependency.includes(index) ? 'weak ' : ''
       return `import ${kind}${quote(path)};`
     })
-    const blocks: Block[] = [
+    const lines = sections(
       head,
       this.#order([...imports, ...file.optionDependency.map(path => `import option ${quote(path)};`)]),
       this.#options(file.options, FileOptionsSchema),
-      ...withoutGroups(file.messageType, file.extension).map(message => this.#message(message)),
-      ...this.#named(file.enumType).map(type => this.#enum(type)),
-      ...this.#extensions(file.extension, byName(file.messageType)),
-      ...this.#named(file.service).map(service => this.#service(service)),
-    ]
-    return blocks
-      .filter(lines => lines.length > 0)
-      .map(lines => `${lines.join('\n')}\n`)
-      .join('\n')
+      [
+        ...withoutGroups(file.messageType, file.extension).flatMap(message => this.#message(message)),
+        ...this.#named(file.enumType).flatMap(type => this.#enum(type)),
+      ],
+      this.#extensions(file.extension, byName(file.messageType)),
+      this.#named(file.service).flatMap(service => this.#service(service)),
+    )
+    return `${lines.join('\n')}\n`
   }
 
   #syntax(): string {
@@ -78,7 +77,7 @@ class Printer {
   }
 
   #message(message: DescriptorProto): Block {
-    return [`${visibility(message)}message ${message.name} {`, ...indent(this.#messageBody(message)), '}']
+    return braced(`${visibility(message)}message ${message.name}`, this.#messageBody(message))
   }
 
   #messageBody(message: DescriptorProto): Block {
@@ -93,20 +92,22 @@ class Printer {
     }
     const oneofs = message.oneofDecl.flatMap((oneof, index): Block[] => {
       if (members[index]!.length === 0) return []
-      return [[`oneof ${oneof.name} {`, ...indent([...this.#options(oneof.options, OneofOptionsSchema), ...members[index]!]), '}']]
+      return [braced(`oneof ${oneof.name}`, sections(this.#options(oneof.options, OneofOptionsSchema), members[index]!))]
     })
-    return [
-      ...this.#reserved(message.reservedRange, message.reservedName, MAX_FIELD_NUMBER, 1),
-      ...this.#options(message.options, MessageOptionsSchema),
-      ...plain,
-      ...(this.#settings.sorted ? oneofs.sort((a, b) => (a[0]! < b[0]! ? -1 : 1)) : oneofs).flat(),
-      ...this.#extensionRanges(message),
-      ...withoutGroups(message.nestedType, [...message.field, ...message.extension])
-        .filter(nested => nested.options?.mapEntry !== true)
-        .flatMap(nested => this.#message(nested)),
-      ...this.#named(message.enumType).flatMap(type => this.#enum(type)),
-      ...this.#extensions(message.extension, beside).flat(),
-    ]
+    return sections(
+      this.#reserved(message.reservedRange, message.reservedName, MAX_FIELD_NUMBER, 1),
+      this.#options(message.options, MessageOptionsSchema),
+      plain,
+      (this.#settings.sorted ? oneofs.sort((a, b) => (a[0]! < b[0]! ? -1 : 1)) : oneofs).flat(),
+      this.#extensionRanges(message),
+      [
+        ...withoutGroups(message.nestedType, [...message.field, ...message.extension])
+          .filter(nested => nested.options?.mapEntry !== true)
+          .flatMap(nested => this.#message(nested)),
+        ...this.#named(message.enumType).flatMap(type => this.#enum(type)),
+      ],
+      this.#extensions(message.extension, beside),
+    )
   }
 
   #field(field: FieldDescriptorProto, beside: Beside): Block {
@@ -121,7 +122,7 @@ class Printer {
     const lines = this.#declaration(`${this.#label(field)}${type} ${name} = ${field.number}`, field)
     const body = field.type === Type.GROUP ? beside.get(typeName) : undefined
     if (body === undefined) return lines
-    return [...lines.slice(0, -1), `${lines.at(-1)!.slice(0, -1)} {`, ...indent(this.#messageBody(body)), '}']
+    return [...lines.slice(0, -1), ...braced(lines.at(-1)!.slice(0, -1), this.#messageBody(body))]
   }
 
   #label(field: FieldDescriptorProto): string {
@@ -182,14 +183,14 @@ class Printer {
   }
 
   /** Extensions of one message stand together. */
-  #extensions(fields: readonly FieldDescriptorProto[], beside: Beside): Block[] {
+  #extensions(fields: readonly FieldDescriptorProto[], beside: Beside): Block {
     const byExtendee = new Map<string, string[]>()
     for (const field of this.#settings.sorted ? [...fields].sort((a, b) => a.number - b.number) : fields) {
       const lines = byExtendee.get(field.extendee) ?? []
       byExtendee.set(field.extendee, lines)
       lines.push(...this.#field(field, beside))
     }
-    return this.#order([...byExtendee.keys()]).map(extendee => [`extend ${extendee} {`, ...indent(byExtendee.get(extendee)!), '}'])
+    return this.#order([...byExtendee.keys()]).flatMap(extendee => braced(`extend ${extendee}`, byExtendee.get(extendee)!))
   }
 
   #enum(type: EnumDescriptorProto): Block {
@@ -200,11 +201,7 @@ class Printer {
       this.#withOptions(`${value.name} = ${value.number}`, this.#optionPairs(value.options, EnumValueOptionsSchema)),
     )
     const reserved = this.#reserved(type.reservedRange, type.reservedName, MAX_INT32, 0)
-    return [
-      `${visibility(type)}enum ${type.name} {`,
-      ...indent([...reserved, ...this.#options(type.options, EnumOptionsSchema), ...values]),
-      '}',
-    ]
+    return braced(`${visibility(type)}enum ${type.name}`, [...reserved, ...this.#options(type.options, EnumOptionsSchema), ...values])
   }
 
   #service(service: ServiceDescriptorProto): Block {
@@ -213,9 +210,9 @@ class Printer {
       const output = `${method.serverStreaming ? 'stream ' : ''}${method.outputType}`
       const start = `rpc ${method.name} (${input}) returns (${output})`
       const options = this.#options(method.options, MethodOptionsSchema)
-      return options.length === 0 ? [`${start};`] : [`${start} {`, ...indent(options), '}']
+      return options.length === 0 ? [`${start};`] : braced(start, options)
     })
-    return [`service ${service.name} {`, ...indent([...this.#options(service.options, ServiceOptionsSchema), ...methods]), '}']
+    return braced(`service ${service.name}`, sections(this.#options(service.options, ServiceOptionsSchema), methods))
   }
 
   #order(texts: readonly string[]): readonly string[] {
@@ -268,6 +265,15 @@ function quote(text: string): string {
   return quoteBytes(Buffer.from(text, 'utf8').toString('latin1'))
 }
 
+/** Puts a blank line between the blocks that are not empty. */
+function sections(...blocks: readonly Block[]): Block {
+  return blocks.filter(lines => lines.length > 0).flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
+}
+
+function braced(start: string, body: Block): Block {
+  return body.length === 0 ? [`${start} {}`] : [`${start} {`, ...indent(body), '}']
+}
+
 function indent(lines: Block): Block {
-  return lines.map(line => `  ${line}`)
+  return lines.map(line => (line === '' ? '' : `  ${line}`))
 }
