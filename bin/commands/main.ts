@@ -2,6 +2,8 @@
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
 import { explain, OK, USAGE } from './failure.ts'
+import { allowHost } from './http/allowed-hosts.ts'
+import { addConsole, addSchemaRegistry } from './http/definitions.ts'
 import { finish, warn } from './output.ts'
 import { version } from './version.ts'
 
@@ -43,8 +45,8 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addQuota(ottla)
   addCluster(ottla)
   addQuorum(ottla)
-  addConsole(ottla)
-  addSchemaRegistry(ottla)
+  addConsole(ottla, client)
+  addSchemaRegistry(ottla, client, logLevel())
   addChaos(ottla)
   addCompletion(ottla)
   return ottla
@@ -117,6 +119,7 @@ function addStart(ottla: Command, forked: readonly ChildProcess[]): void {
       'for tests: keep all data in memory, and serve an HTTP API that causes faults and shows what clients asked',
     )
     .option('--schema-registry <[host:]port>', "also serve clients of Confluent's Schema Registry; 8081 is their default port")
+    .addOption(allowHost('--http, --control and --schema-registry'))
     .option('--from <file>', 'with --control: begin with the topics, records and groups of a snapshot, which GET /snapshot returns')
     .addOption(new Option('--member <id>').hideHelp())
     .addOption(new Option('--breakable').hideHelp())
@@ -387,13 +390,6 @@ function addCluster(ottla: Command): void {
     .action(async options => (await import('./quorum/upgrade.ts')).upgrade(options))
 }
 
-function addConsole(ottla: Command): void {
-  client(ottla.command('console'))
-    .description('Show topics, records and groups in a browser on this machine. Records can be written there, too.')
-    .option('-p, --port <n>', 'port on 127.0.0.1; 0 takes any free one', '8080')
-    .action(async options => (await import('./console.ts')).webConsole(options))
-}
-
 function addQuorum(ottla: Command): void {
   const quorum = ottla.command('quorum').description('Show and change the nodes that vote on the metadata.')
   client(quorum.command('describe'))
@@ -486,17 +482,6 @@ function addQuota(ottla: Command): void {
   clients(quota.command('remove'))
     .description('Remove the quotas of these clients.')
     .action(async options => (await import('./access/quota.ts')).remove(options))
-}
-
-function addSchemaRegistry(ottla: Command): void {
-  client(ottla.command('schema-registry'))
-    .description(
-      "Serve clients of Confluent's Schema Registry. The schemas are in the topic _schemas of any Kafka cluster. Ctrl-C stops it.",
-    )
-    .option('-p, --port <n>', 'port for HTTP, 0 for any free port', '8081')
-    .option('--host <address>', 'address to listen on; 0.0.0.0 accepts connections from other machines', '127.0.0.1')
-    .addOption(logLevel())
-    .action(async options => (await import('./schema-registry.ts')).schemaRegistry(options))
 }
 
 function logLevel(): Option {

@@ -6,10 +6,11 @@ import type { ClearableSchemaRegistry } from '../../src/index/registry/schema-re
 import type { KafkaOptions, LogLevel } from '../../src/index.ts'
 import { type ClientOptions, withKafka } from './connection.ts'
 import { UsageError, whole } from './failure.ts'
+import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'
 import { outliveOutput, print, printJson } from './output.ts'
 import { loggerTo, signalled } from './start/start.ts'
 
-export interface SchemaRegistryOptions extends ClientOptions {
+export interface SchemaRegistryOptions extends ClientOptions, AllowHostOption {
   readonly host: string
   readonly port: string
   readonly logLevel: LogLevel
@@ -17,7 +18,7 @@ export interface SchemaRegistryOptions extends ClientOptions {
 
 export async function schemaRegistry(options: SchemaRegistryOptions): Promise<void> {
   outliveOutput()
-  const address = { host: options.host, port: whole('--port', options.port, 0, 65_535) }
+  const address = { host: options.host, port: whole('--port', options.port, 0, 65_535), allowedHosts: allowedHosts(options) }
   const signal = signalled()
   await withKafka(options, async (_kafka, _admin, connection) => {
     const registry = await serveRegistry(address, connection, options)
@@ -42,7 +43,7 @@ export function addressOf(option: string, text: string): { readonly host: string
 }
 
 export async function serveRegistry(
-  address: { readonly host: string; readonly port: number },
+  address: { readonly host: string; readonly port: number; readonly allowedHosts: readonly string[] },
   connection: KafkaOptions,
   { logLevel, json }: { readonly logLevel: LogLevel; readonly json?: true },
 ): Promise<ClearableSchemaRegistry> {

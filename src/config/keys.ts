@@ -11,7 +11,7 @@
 import { MEMORY } from '../limits/budgets.ts'
 import { MECHANISMS, SCRAM_MECHANISMS } from '../security/sasl/mechanisms.ts'
 import { whyNoUsers } from '../security/sasl/users.ts'
-import { parseServiceAddress } from '../util/address.ts'
+import { parseServiceAddress, whyNoHostName } from '../util/address.ts'
 import { isUuid } from '../util/uuid.ts'
 import { whyNoAuthorizer, whyNoPrincipals } from './authorizer.ts'
 import { type ConfigValue, type Dynamic, type KeyDefinition, LONG_MAX, parseOverrides, type Scope, type ValueType } from './values.ts'
@@ -156,6 +156,7 @@ export const KEYS = {
   'cluster.secret': password('broker', 'A secret that shows that nodes belong to the same cluster: the same text on each of them.', { check: (secret: string) => (secret.length < 8 ? 'It must have at least 8 characters' : undefined) }),
   'cluster.secret.file': text('broker', null, 'A file with the cluster secret, instead of cluster.secret.'),
   'http.listener': text('broker', null, 'An address for monitors, as PORT or HOST:PORT: metrics for Prometheus at /metrics, and health checks at /health/live and /health/ready. Without a host, only programs on this machine can connect. It has no login.', { check: (address: string) => (parseServiceAddress(address) === undefined ? 'Expected PORT or HOST:PORT' : undefined) }),
+  'http.allowed.hosts': list('broker', [], 'Names with a dot by which http.listener may be called, and the schema registry and the control API of `ottla start`: those of a proxy, a tunnel or /etc/hosts. Other such names are refused, because a web page could point its own name at this machine.', { check: (names: readonly string[]) => names.map(whyNoHostName).find(why => why !== undefined) }),
   'gossip.enable': bool('broker', true, 'Nodes in separate processes send each other hints: their addresses, the leader, their load. Without them, a node may notice a change later.'),
   'gossip.port': int('broker', 0, 'The port for gossip between nodes; 0: any free port, which the other nodes are given.', { min: 0, max: 65_535 }),
   'broker.heartbeat.interval.ms': int('broker', 400, 'How often a broker tells the controller that it is alive, at least twice in broker.session.timeout.ms.', { min: 1 }),

@@ -12,8 +12,8 @@ import { RequestCounters } from './request-counters.ts'
 
 interface ConsoleOptions {
   readonly readProcess: () => ProcessReading
-  /** True if only programs of this machine can connect. A browser there could be led here by a page of the web. */
-  readonly isLocal: boolean
+  /** Public names by which the node may be called. Undefined: it has a public address, and serves every request. */
+  readonly hosts: readonly string[] | undefined
 }
 
 type State = 'starting' | 'in service' | 'out of service' | 'stopping' | 'failed'
@@ -45,7 +45,7 @@ export class Console {
   }
 
   readonly answer = async (request: HttpRequest): Promise<HttpAnswer> => {
-    const stranger = this.#o.isLocal ? whyForeign(request, []) : undefined
+    const stranger = this.#o.hosts && whyForeign(request, this.#o.hosts)
     if (stranger !== undefined) return text(403, stranger)
     if (request.method !== 'GET' && request.method !== 'HEAD') return text(405, 'Only GET is served.', { allow: 'GET, HEAD' })
     const path = request.url.replace(/\?.*$/, '')

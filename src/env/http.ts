@@ -1,4 +1,5 @@
 // HTTP requests and answers as plain data. A handler knows nothing of sockets; src/env/real/http/server.ts serves it.
+import { isLoopback } from '../util/address.ts'
 import { plainText } from '../util/quote.ts'
 
 export interface HttpRequest {
@@ -8,6 +9,8 @@ export interface HttpRequest {
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
   readonly body: string
+  /** Address of the client, and the port that it has reached. Undefined: the request came by no socket. */
+  readonly arrival?: { readonly from: string; readonly port: number }
 }
 
 export interface HttpAnswer {
@@ -16,15 +19,36 @@ export interface HttpAnswer {
   readonly body: string
 }
 
-/** Never rejects. */
+/** Never rejects. It answers HEAD as GET, and the server leaves out the body. */
 export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>
 
+interface Route {
+  readonly method: string
+  /** Names in braces stand for any value: `/nodes/{id}/kill`. */
+  readonly path: string
+}
+
+export type Routing<R> =
+  | { readonly route: R; readonly values: Readonly<Record<string, string>> }
+  /** `methods`: those that the path takes; empty if there is no such path. */
+  | { readonly route: undefined; readonly methods: readonly string[] }
+
 /**
- * Compares a path with that of a route, such as `/nodes/{id}/kill`.
+ * Finds the route of a request, and the values of the names in its path. HEAD takes the route of GET.
  * @param segments  parts of the path between the slashes
- * @returns the values of the names in braces; undefined if the path is another one
  */
-export function valuesIn(route: string, segments: readonly string[]): Record<string, string> | undefined {
+export function findRoute<R extends Route>(routes: readonly R[], method: string, segments: readonly string[]): Routing<R> {
+  const methods: string[] = []
+  for (const route of routes) {
+    const values = valuesIn(route.path, segments)
+    if (values === undefined) continue
+    methods.push(...(route.method === 'GET' ? ['GET', 'HEAD'] : [route.method]))
+    if (methods.includes(method)) return { route, values }
+  }
+  return { route: undefined, methods }
+}
+
+function valuesIn(route: string, segments: readonly string[]): Record<string, string> | undefined {
   const wanted = route.split('/')
   if (wanted.length !== segments.length) return undefined
   const values: Record<string, string> = {}
@@ -36,24 +60,51 @@ export function valuesIn(route: string, segments: readonly string[]): Record<str
 }
 
 /**
+ * Returns the `hosts` of a server for `whyForeign`. At a public address it cannot know its names, unless its owner gives them.
+ * @param listening  name or address at which the server listens
+ */
+export function hostsOf(listening: string, allowed: readonly string[]): readonly string[] | undefined {
+  return isLoopback(listening) || allowed.length > 0 ? [listening, ...allowed] : undefined
+}
+
+/**
  * Only programs may use the HTTP interfaces of a node, never a page of another origin in a browser on the same machine:
- * - A browser names the page in `Origin`, which must then be the address of the interface itself.
- * - A page could have its own domain name point to this machine (DNS rebinding), so `Host` must not be a public name.
+ * - A browser names the page in `Origin`, which must then be the address of the interface itself, or of a proxy with TLS in front of it.
+ * - A page could have its own domain name point to this machine (DNS rebinding). So a public name in `Host` must be one that the owner
+ *   allows, unless a proxy on this machine passes on the request of a program.
  *
  * A link on another page may lead here, because that page cannot read the answer. So GET must change nothing.
  *
  * A form cannot send JSON, so a handler that changes something must also refuse bodies of other types, and send no CORS headers.
- * @param hosts  public names by which programs may call, in lower case
+ * @param hosts  public names by which the interface may be called; undefined: any
  * @returns the reason for an answer with status 403; undefined if the request may be served
  */
-export function whyForeign({ method, headers }: HttpRequest, hosts: readonly string[]): string | undefined {
-  const host = String(headers['host'] ?? '')
-  const name = host.replace(/:\d+$/, '').toLowerCase()
-  if (!isPrivateName(name) && !hosts.includes(name)) return `The Host ${plainText(host)} is not allowed: call this API by its IP address.`
+export function whyForeign(request: HttpRequest, hosts: readonly string[] | undefined): string | undefined {
+  const { method, headers } = request
+  const host = String(headers['host'] ?? '').toLowerCase()
+  const name = host.replace(/:\d+$/, '')
+  const isAllowed = hosts === undefined || isPrivateName(name) || (name !== '' && hosts.some(each => each.toLowerCase() === name))
+  if (!isAllowed && !isProgramBehindProxy(request, host))
+    return `The Host ${plainText(host)} is not allowed: call this API by its IP address, or allow the name with --allow-host.`
   const { origin, 'sec-fetch-site': site, 'sec-fetch-mode': mode } = headers
   const isLink = method === 'GET' && mode === 'navigate'
-  const isForeign = origin !== undefined ? origin !== `http://${host}` : !isLink && (site === 'cross-site' || site === 'same-site')
+  const isOwn = origin === `http://${host}` || origin === `https://${host}`
+  const isForeign = origin !== undefined ? !isOwn : !isLink && (site === 'cross-site' || site === 'same-site')
   return isForeign ? 'Pages of other origins may not use this API.' : undefined
+}
+
+const HEADERS_OF_PROXIES = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip']
+
+/**
+ * A page can set most headers of proxies itself, so they prove nothing alone. But it cannot remove those of its browser, and if it reaches
+ * the server directly, `Host` has the port of the server.
+ */
+function isProgramBehindProxy({ headers, arrival }: HttpRequest, host: string): boolean {
+  const has = (name: string) => headers[name] !== undefined
+  // Browsers send Sec-Fetch-Site only to secure addresses, but always a language. Node's fetch sends a language with Sec-Fetch-Mode.
+  const isBrowser = has('origin') || has('sec-fetch-site') || (has('accept-language') && !has('sec-fetch-mode'))
+  const isLocalProxy = arrival === undefined || (isLoopback(arrival.from) && !host.endsWith(`:${arrival.port}`))
+  return HEADERS_OF_PROXIES.some(has) && isLocalProxy && !isBrowser
 }
 
 /** True for names that no page of the public web can have: addresses, names without a dot, and names reserved for private use. */

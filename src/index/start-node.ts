@@ -164,7 +164,7 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
   const served =
     config['http.listener'] === null
       ? undefined
-      : await (await import('./http/node-console.ts')).openConsole(env.clock, config['http.listener'])
+      : await (await import('./http/node-console.ts')).openConsole(env.clock, config['http.listener'], config['http.allowed.hosts'])
   const node = await Node.open(inFront(env), {
     config,
     ...(served === undefined ? {} : { intercept: served.console.requests.inFrontOf() }),

@@ -54,3 +54,8 @@ export function isLoopback(host: string): boolean {
 export function plainHost(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/, '')
 }
+
+/** Returns undefined for a name of a host, such as `registry.example`. */
+export function whyNoHostName(name: string): string | undefined {
+  return /^[\w.-]+$/.test(name) ? undefined : 'Expected a name such as registry.example, without scheme, port or wildcard'
+}

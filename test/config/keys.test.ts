@@ -60,6 +60,7 @@ const NOT_KAFKAS = new Set([
   'controller.quorum.accept.old.copy',
   'gossip.enable',
   'http.listener',
+  'http.allowed.hosts',
   'gossip.port',
   // Settings of Kafka's authorizer, not of its broker.
   'super.users',

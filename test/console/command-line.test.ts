@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ottla, whileServing } from '../cli/processes.ts'
+import { askAs } from '../env/http/request.ts'
 
 interface Ready {
   readonly bootstrap: string
@@ -43,4 +44,25 @@ test('an address that is none is refused, and one that is in use is named', asyn
     expect([second.code, second.err]).toEqual([1, expect.stringContaining(`127.0.0.1:${port}`)])
     expect(second.err).not.toContain('--port')
   })
+})
+
+test('--allow-host lets every HTTP server of a command be called by this name, and by no other public one', async () => {
+  const allow = ['--allow-host', 'other.test', '--allow-host', 'kafka.test']
+  const check = async (url: string) => {
+    const statuses = await Promise.all(
+      ['kafka.test', 'shop.example'].map(async host => (await askAs(host, url, { method: 'HEAD' })).status),
+    )
+    expect(statuses, url).toEqual([200, 403])
+  }
+  type Served = Ready & { readonly schemaRegistry: string; readonly control: string; readonly url: string }
+  await whileServing<Served>([...START, '--control', '0', ...allow], ({ control }) => check(`${control}/status`))
+  await whileServing<Served>([...START, '--memory', '--http', '0', '--schema-registry', '0', ...allow], async ready => {
+    await check(`${ready.nodes[0]!.http}/health/live`)
+    await check(ready.schemaRegistry)
+    const client = ['-b', ready.bootstrap, '--port', '0', '--json', ...allow]
+    await whileServing<Served>(['console', ...client], ({ url }) => check(url))
+    await whileServing<Served>(['schema-registry', ...client], ({ schemaRegistry }) => check(schemaRegistry))
+  })
+  const wrong = await ottla(['console', '--allow-host', 'https://kafka.test'])
+  expect([wrong.code, wrong.err]).toEqual([2, expect.stringContaining('without scheme, port or wildcard')])
 })

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Kafka, type RunningNode, type RunningSchemaRegistry, startNode, startSchemaRegistry } from '../../src/index.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
+import { askAs } from '../env/http/request.ts'
 import { ask, register } from './http-client.ts'
 import { person } from './memory-registry.ts'
 
@@ -132,7 +133,20 @@ test('the data of a registry can be copied to another cluster', async () => {
   expect(await register(target, 'after-the-copy', person('unknown'))).toBeGreaterThan(id)
 })
 
+test('it answers HEAD, a proxy on this machine, and the names that its owner allows', async () => {
+  await using registry = await startSchemaRegistry({ bootstrapServers: node.bootstrapServers, port: 0, allowedHosts: ['kafka.test'] })
+  const status = async (host: string, o = {}) => (await askAs(host, `${registry.url}/subjects`, o)).status
+  const forwarded = { headers: { 'x-forwarded-proto': 'https' } }
+  expect(await status('localhost', { method: 'HEAD' })).toBe(200)
+  expect(await status(`kafka.test:${registry.port}`)).toBe(200)
+  expect(await status('registry.example', forwarded)).toBe(200)
+  expect(await status(`registry.example:${registry.port}`, forwarded)).toBe(403)
+})
+
 test('options are checked', async () => {
+  await expect(startSchemaRegistry({ bootstrapServers: 'localhost:1', allowedHosts: ['https://a.example'] })).rejects.toThrow(
+    'allowedHosts[0]',
+  )
   await expect(startSchemaRegistry({ bootstrapServers: 'localhost:1', port: -1 })).rejects.toThrow('port')
   await expect(startSchemaRegistry({} as never)).rejects.toThrow('bootstrapServers')
 })

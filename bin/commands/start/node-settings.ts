@@ -1,8 +1,10 @@
 // Combines the settings of a node from a file, the environment and the command line. Later sources override earlier ones.
+
 import { existsSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { Property } from '../../../src/index/settings.ts'
 import { UsageError } from '../failure.ts'
+import { allowedHosts } from '../http/allowed-hosts.ts'
 import { DEFAULT_DIRECTORY } from '../local/cluster-file.ts'
 import { warn } from '../output.ts'
 import { usersSetting } from '../typed/credentials.ts'
@@ -44,6 +46,7 @@ export async function givenSettings(options: {
   readonly set: readonly string[]
   readonly user?: readonly string[]
   readonly http?: string
+  readonly allowHost?: readonly string[]
   readonly json?: true
   readonly inImage?: string
   readonly replaced?: readonly string[]
@@ -58,6 +61,7 @@ export async function givenSettings(options: {
     ...settingsWithUnits('-X', options.set),
     ...usersSetting(options.user),
     ...(options.http === undefined ? {} : { 'http.listener': options.http }),
+    ...(options.allowHost === undefined ? {} : { 'http.allowed.hosts': allowedHosts(options).join() }),
   }
   const inFile = Object.fromEntries([...file].map(([key, { value }]) => [key, value]))
   const forImages = kafkaVariables(process.env, keys, {

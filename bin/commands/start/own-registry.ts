@@ -2,6 +2,7 @@
 import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema-registry.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { UsageError } from '../failure.ts'
+import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import { addressOf, serveRegistry } from '../schema-registry.ts'
 import { type OwnBrokers, ownConnection } from './own-connection.ts'
 import type { StartOptions } from './start.ts'
@@ -16,7 +17,7 @@ export async function startOwnRegistry(options: StartOptions, brokers: OwnBroker
   if (options.schemaRegistry === undefined) return undefined
   if (brokers.bootstrapServers === '')
     throw new UsageError('--schema-registry needs a broker, and this node is a controller: leave it out, or start `ottla schema-registry`')
-  const address = addressOf('--schema-registry', options.schemaRegistry)
+  const address = { ...addressOf('--schema-registry', options.schemaRegistry), allowedHosts: allowedHostsIn(brokers.config) }
   try {
     return await serveRegistry(address, await ownConnection(brokers), options)
   } catch (error) {

@@ -4,6 +4,7 @@ import { writeToStderr } from '../../../src/index/own-output.ts'
 import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema-registry.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { settings, UsageError, whole } from '../failure.ts'
+import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import { splitByNode } from '../local/local-cluster.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
 import { addressOf } from '../schema-registry.ts'
@@ -66,7 +67,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
     registry = await startOwnRegistry(options, { bootstrapServers, listener, config: given.config })
     const api = new ControlApi(cluster, {
       version: version(),
-      hosts: [control.host, ...(options.host === undefined ? [] : [options.host])],
+      hosts: [control.host, ...(options.host === undefined ? [] : [options.host]), ...allowedHostsIn(given.config)],
       registry,
     })
     const server = await serve(api, control)

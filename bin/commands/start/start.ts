@@ -38,6 +38,8 @@ export interface StartOptions extends PlaceOptions {
   readonly user?: readonly string[]
   /** Port, or host and port, for monitors. */
   readonly http?: string
+  /** Public names by which the HTTP servers may be called. */
+  readonly allowHost?: readonly string[]
   readonly logLevel: LogLevel
   readonly json?: true
   /** Set by the entry point of Ottla's image: the default data directory. The node then listens on all interfaces by default. */

@@ -23,14 +23,19 @@ const HEADERS = {
 
 export class WebConsole {
   readonly #cluster: ShownCluster
+  readonly #hosts: readonly string[]
 
-  /** @param kafka  closes the clients of the pages when it is closed */
-  constructor(clock: Clock, kafka: KafkaClient) {
+  /**
+   * @param kafka  closes the clients of the pages when it is closed
+   * @param hosts  public names by which browsers may call the pages
+   */
+  constructor(clock: Clock, kafka: KafkaClient, hosts: readonly string[] = []) {
+    this.#hosts = hosts
     this.#cluster = { clock, kafka, admin: kafka.admin({ timeoutMs: PATIENCE_MS }) }
   }
 
   readonly answer = async (request: HttpRequest): Promise<HttpAnswer> => {
-    const stranger = whyForeign(request, [])
+    const stranger = whyForeign(request, this.#hosts)
     if (stranger !== undefined) return shown(403, problemPage(stranger))
     try {
       return await this.#route(request)

@@ -1,10 +1,10 @@
 // Serves the console of a node over HTTP, if `http.listener` is set.
-import type { Config } from '../../config/config.ts'
 import { Console } from '../../console/console.ts'
 import type { Clock } from '../../env/env.ts'
+import { hostsOf } from '../../env/http.ts'
 import { type HttpServer, serveHttp } from '../../env/real/http/server.ts'
 import { processReadings } from '../../env/real/process.ts'
-import { isLoopback, parseServiceAddress } from '../../util/address.ts'
+import { parseServiceAddress } from '../../util/address.ts'
 
 export interface ServedConsole {
   readonly console: Console
@@ -12,10 +12,10 @@ export interface ServedConsole {
 }
 
 /** @throws EnvError if the address cannot be used */
-export async function openConsole(clock: Clock, address: NonNullable<Config['http.listener']>): Promise<ServedConsole> {
+export async function openConsole(clock: Clock, address: string, allowedHosts: readonly string[] = []): Promise<ServedConsole> {
   const place = parseServiceAddress(address)!
   const readings = processReadings()
-  const console = new Console(clock, { readProcess: readings.take, isLocal: isLoopback(place.host) })
+  const console = new Console(clock, { readProcess: readings.take, hosts: hostsOf(place.host, allowedHosts) })
   const server = await serveHttp(console.answer, place).catch(error => {
     readings.end()
     throw error

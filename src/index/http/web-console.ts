@@ -5,6 +5,6 @@ import { RealClock } from '../../env/real/clock.ts'
 import { type HttpServer, serveHttp } from '../../env/real/http/server.ts'
 
 /** @throws EnvError if the port cannot be used */
-export function serveWebConsole(kafka: KafkaClient, port: number): Promise<HttpServer> {
-  return serveHttp(new WebConsole(new RealClock(), kafka).answer, { host: '127.0.0.1', port })
+export function serveWebConsole(kafka: KafkaClient, port: number, hosts: readonly string[] = []): Promise<HttpServer> {
+  return serveHttp(new WebConsole(new RealClock(), kafka, hosts).answer, { host: '127.0.0.1', port })
 }

@@ -2,8 +2,9 @@
 import { KAFKA_OPTIONS } from '../../client/input.ts'
 import { Kafka, type KafkaSettings } from '../../client/kafka.ts'
 import type { Logger } from '../../env/env.ts'
-import { isLoopback } from '../../util/address.ts'
-import { nullable, objectOf, readInput, text, whole } from '../../util/shape.ts'
+import { hostsOf } from '../../env/http.ts'
+import { whyNoHostName } from '../../util/address.ts'
+import { listOf, matching, nullable, objectOf, readInput, text, whole } from '../../util/shape.ts'
 import { tellUnknownTo } from '../../util/tell-unknown.ts'
 
 /** Options of `startSchemaRegistry`: where it listens, and how it connects to Kafka, as for `new Kafka()`. */
@@ -15,6 +16,11 @@ export interface SchemaRegistryOptions extends KafkaSettings {
   readonly host?: string
   /** Port for HTTP, 0 to 65535; 0 takes any free port. Default: 8081. */
   readonly port?: number
+  /**
+   * Names with a dot by which it may be called, such as that of a proxy: `['registry.example']`. Others are refused, because a web page
+   * could point its own name at this machine. Default: none; with a `host` that other machines reach, any.
+   */
+  readonly allowedHosts?: readonly string[]
   /** Receives log lines. Default: warnings and errors go to stderr. */
   readonly logger?: Logger
 }
@@ -34,7 +40,12 @@ export interface ClearableSchemaRegistry extends RunningSchemaRegistry {
   clear(): Promise<void>
 }
 
-const ADDRESS = objectOf<Pick<SchemaRegistryOptions, 'host' | 'port'>>({ host: nullable(text), port: nullable(whole(0, 65_535)) })
+const HOST_NAME = matching("a name such as 'registry.example'", name => typeof name === 'string' && whyNoHostName(name) === undefined)
+const ADDRESS = objectOf<Pick<SchemaRegistryOptions, 'host' | 'port' | 'allowedHosts'>>({
+  host: nullable(text),
+  port: nullable(whole(0, 65_535)),
+  allowedHosts: nullable(listOf(HOST_NAME)),
+})
 const DEFAULT_PORT = 8081
 
 /**
@@ -57,9 +68,9 @@ export function startSchemaRegistry(options: SchemaRegistryOptions): Promise<Run
 export async function startClearableRegistry(options: SchemaRegistryOptions): Promise<ClearableSchemaRegistry> {
   const call = 'startSchemaRegistry'
   const tell = tellUnknownTo(options?.logger)
-  const { host: givenHost, port: givenPort, ...others } = options ?? {}
+  const { host: givenHost, port: givenPort, allowedHosts: givenNames, ...others } = options ?? {}
   const { logger, ...settings } = readInput({ call }, KAFKA_OPTIONS, others, tell)
-  const { host, port } = readInput({ call }, ADDRESS, { host: givenHost, port: givenPort }, tell)
+  const { host, port, allowedHosts } = readInput({ call }, ADDRESS, { host: givenHost, port: givenPort, allowedHosts: givenNames }, tell)
   const [{ Registry }, { serveHttp }, { realNetworkEnv }, { realLogger }, { holdProcess }] = await Promise.all([
     import('../../registry/registry.ts'),
     import('../../env/real/http/server.ts'),
@@ -70,8 +81,7 @@ export async function startClearableRegistry(options: SchemaRegistryOptions): Pr
   const env = realNetworkEnv({ logger: logger ?? realLogger({ level: 'warn' }) })
   const address = { host: host ?? '127.0.0.1', port: port ?? DEFAULT_PORT }
   const kafka = new Kafka(env, { clientId: 'schema-registry', ...settings }, holdProcess, tell)
-  // Behind a public address, the registry cannot know the names by which programs call it.
-  const registry = await Registry.open(env, kafka, { hosts: isLoopback(address.host) ? [] : undefined })
+  const registry = await Registry.open(env, kafka, { hosts: hostsOf(address.host, allowedHosts ?? []) })
   try {
     const server = await serveHttp(registry.answer, address)
     const close = async () => {

@@ -1,5 +1,5 @@
 // Answers HTTP requests as Confluent's registry does. It knows nothing of sockets and of Kafka.
-import { type HttpAnswer, type HttpHandler, type HttpRequest, valuesIn, whyForeign } from '../../env/http.ts'
+import { findRoute, type HttpAnswer, type HttpHandler, type HttpRequest, whyForeign } from '../../env/http.ts'
 import { plainText } from '../../util/quote.ts'
 import { isObject } from '../../util/shape.ts'
 import type { Decide } from '../decide/decision.ts'
@@ -33,7 +33,8 @@ export function registryApi(parts: ApiParts): HttpHandler {
   return async request => {
     const type = typeFor(request)
     try {
-      refuseForeign(request, parts.hosts)
+      const stranger = whyForeign(request, parts.hosts)
+      if (stranger !== undefined) throw new RegistryError(403, stranger)
       if (type === undefined) throw new RegistryError(406, 'HTTP 406 Not Acceptable')
       const result = await act(parts, request)
       return answer(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
@@ -48,15 +49,6 @@ function answer(status: number, type: string, body: string): HttpAnswer {
   return { status, headers: { 'content-type': type, 'cache-control': 'no-store' }, body }
 }
 
-/** A page of another origin in a browser may not use the API. */
-function refuseForeign(request: HttpRequest, hosts: readonly string[] | undefined): void {
-  const own = String(request.headers['host'] ?? '')
-    .replace(/:\d+$/, '')
-    .toLowerCase()
-  const stranger = whyForeign(request, hosts ?? [own])
-  if (stranger !== undefined) throw new RegistryError(403, stranger)
-}
-
 /** Returns undefined if the client accepts none of the types. */
 function typeFor({ headers }: HttpRequest): string | undefined {
   const accepted = String(headers['accept'] ?? '*/*')
@@ -68,15 +60,10 @@ function typeFor({ headers }: HttpRequest): string | undefined {
 async function act({ state, clusterId, former = [], write, refresh }: ApiParts, request: HttpRequest): Promise<unknown> {
   const [pathname = '', search] = request.url.split('?')
   const query = new URLSearchParams(search)
-  const segments = segmentsOf(pathname)
-  const fitting = ROUTES.flatMap(route => {
-    const path = valuesIn(route.path, segments)
-    return path === undefined ? [] : [{ route, path }]
-  })
-  if (fitting.length === 0) throw new RegistryError(404, 'HTTP 404 Not Found')
-  const found = fitting.find(({ route }) => route.method === request.method)
-  if (found === undefined) throw new RegistryError(405, 'HTTP 405 Method Not Allowed')
-  const { route, path } = found
+  const found = findRoute(ROUTES, request.method, segmentsOf(pathname))
+  if (found.route === undefined)
+    throw found.methods.length === 0 ? new RegistryError(404, 'HTTP 404 Not Found') : new RegistryError(405, 'HTTP 405 Method Not Allowed')
+  const { route, values: path } = found
   const takesNewFields = request.headers['confluent-accept-unknown-properties'] === 'true'
   const mayUse = (context: string) => 'read' in route && contextsOf(state()).includes(context)
   const call = { clusterId, former, path, query, body: bodyOf(request), takesNewFields, mayUse }
@@ -104,7 +91,7 @@ function segmentsOf(path: string): readonly string[] {
 }
 
 function bodyOf({ method, headers, body }: HttpRequest): Readonly<Record<string, unknown>> {
-  if (method === 'GET' || method === 'DELETE' || body.trim() === '') return {}
+  if ((method !== 'POST' && method !== 'PUT') || body.trim() === '') return {}
   const type = String(headers['content-type'] ?? TYPES[0])
     .split(';')[0]!
     .trim()

@@ -1,5 +1,5 @@
 // Answers the requests of the control API. It knows nothing of sockets: `ottla start --control` serves it over HTTP.
-import { type HttpAnswer, type HttpRequest, valuesIn, whyForeign } from '../../env/http.ts'
+import { findRoute, type HttpAnswer, type HttpRequest, whyForeign } from '../../env/http.ts'
 import { AssertionError } from '../../util/assert.ts'
 import { nearestName } from '../../util/nearest.ts'
 import { plainText } from '../../util/quote.ts'
@@ -59,18 +59,14 @@ export class ControlApi {
 
   async #act({ method, url, headers, body }: HttpRequest): Promise<unknown> {
     const { pathname, searchParams } = new URL(url, 'http://localhost')
-    if (pathname === '/openapi.json' && method === 'GET') return this.#description
-    const fitting = ROUTES.flatMap(route => {
-      const path = valuesIn(route.path, pathname.split('/'))
-      return path === undefined ? [] : [{ route, path }]
-    })
-    if (fitting.length === 0) throw new Refusal(404, `There is no ${plainText(pathname)}: GET /openapi.json describes the API.`)
-    const found = fitting.find(({ route }) => route.method === method)
-    if (found === undefined) {
-      const allowed = fitting.map(({ route }) => route.method).join(', ')
+    if (pathname === '/openapi.json' && (method === 'GET' || method === 'HEAD')) return this.#description
+    const found = findRoute(ROUTES, method, pathname.split('/'))
+    if (found.route === undefined) {
+      const allowed = found.methods.join(', ')
+      if (allowed === '') throw new Refusal(404, `There is no ${plainText(pathname)}: GET /openapi.json describes the API.`)
       throw new Refusal(405, `${pathname} takes ${allowed}, not ${plainText(method)}.`, { allow: allowed })
     }
-    const { route, path } = found
+    const { route, values: path } = found
     const query = Object.fromEntries(searchParams)
     refuseUnknown(query, route.query ?? {}, 'parameter')
     return route.act({

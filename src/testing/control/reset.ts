@@ -1,4 +1,4 @@
-// Makes a running cluster empty again, for the next test: no faults, all nodes running, no topics, groups, offsets or schemas.
+// Makes a running cluster empty again, for the next test: no faults, all nodes running, no topics, groups, offsets, schemas or requests.
 import { memoryEnv } from '../../env/memory/env.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
@@ -40,4 +40,5 @@ export async function reset(cluster: Cluster, registry: UsedRegistry | undefined
     if (failed !== undefined) throw new Error(`topic ${failed.name}: ${failed.errorMessage ?? errorMessage(failed.errorCode)}`)
   })
   await registry?.clear()
+  cluster.forgetRequests()
 }

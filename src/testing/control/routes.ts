@@ -194,7 +194,7 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/reset',
     summary:
-      'Makes the cluster empty for the next test: ends all faults, starts nodes that are down, removes all topics, groups, offsets and schemas',
+      'Makes the cluster empty for the next test: ends all faults, starts nodes that are down, removes all topics, groups, offsets and schemas, and empties GET /requests',
     answer: STATUS,
     async act(call) {
       await reset(call.cluster, call.registry)

@@ -66,6 +66,7 @@ test('reset leaves an empty cluster whose nodes all run, and whose clients go on
   await ask('POST /faults', { api: 'Metadata', error: 'LEADER_NOT_AVAILABLE' })
   const { status, json } = await ask('POST /reset')
   expect({ status, ...json }).toMatchObject({ status: 200, faults: [], nodes: [1, 2, 3].map(id => ({ id, state: 'running' })) })
+  for (const name of ['Produce', 'DeleteTopics']) expect((await ask(`GET /requests?api=${name}`)).json).toEqual([])
   expect(await kafka.admin().listTopics()).toEqual([])
   expect(await kafka.admin().listGroups()).toEqual([])
 })
@@ -95,6 +96,10 @@ test('the description has each route, and each route of the description answers'
     Object.values(methods).map(({ operationId }) => operationId),
   )
   expect(new Set(ids).size).toBe(ids.length)
+})
+
+test.each(['/status', '/openapi.json'])('HEAD %s is answered as GET is', async path => {
+  expect((await ask(`HEAD ${path}`)).status).toBe(200)
 })
 
 describe('a mistake is answered with what is right', () => {

@@ -6,6 +6,11 @@ import type { HttpAnswer, HttpHandler } from '../../http.ts'
 import { envError } from '../errors.ts'
 
 const MOST_BODY_BYTES = 1024 * 1024
+/**
+ * Proxies keep idle connections for 60 s (nginx, AWS), 90 s (Traefik) or 120 s (Caddy). If the server ends one first, a request may cross
+ * with that end and gets no answer.
+ */
+const KEEP_ALIVE_MS = 130_000
 
 export interface HttpServer {
   /** `http://HOST:PORT` with the bound address. */
@@ -29,6 +34,7 @@ export interface ServeOptions {
  */
 export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<HttpServer> {
   const server = createServer((request, response) => void answer(handler, request, response))
+  server.keepAliveTimeout = KEEP_ALIVE_MS
   if (o.keepsProcess === false) server.unref().on('connection', socket => socket.unref())
   await new Promise<void>((resolve, reject) => {
     server.once('error', error => reject(envError(error, `listen for HTTP on ${formatAddress(o)}`)))
@@ -50,13 +56,15 @@ export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<
 }
 
 async function answer(handler: HttpHandler, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const arrival = { from: request.socket.remoteAddress ?? '', port: request.socket.localPort ?? 0 }
   const body = await bodyOf(request).catch(() => undefined)
   const { method = 'GET', url = '/', headers } = request
   const result: HttpAnswer =
     body === undefined
       ? { status: 413, headers: { connection: 'close' }, body: '{"error":"The body is larger than 1 MiB."}\n' }
-      : await handler({ method, url, headers, body })
-  response.writeHead(result.status, result.headers).end(result.body)
+      : await handler({ method, url, headers, body, arrival })
+  // Node leaves out the body of an answer to HEAD, which so has the same headers as one to GET.
+  response.writeHead(result.status, { ...result.headers, 'content-length': Buffer.byteLength(result.body) }).end(result.body)
 }
 
 /** Undefined if the body is too large. */
