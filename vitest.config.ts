@@ -11,6 +11,7 @@ const EXAMS = [
   'test/cli/records/consume-without-broker.test.ts',
   'test/cli/records/everyday.test.ts',
   'test/cli/records/pipes.test.ts',
+  'test/cli/records/set-aside.test.ts',
   'test/cli/schema-registry.test.ts',
   'test/cli/start/kafka-sets.test.ts',
   'test/cli/start/local-cluster.test.ts',

@@ -5,6 +5,7 @@ import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addSchemaRegistry } from './http/definitions.ts'
 import { finish, warn } from './output.ts'
+import { addSetAside } from './set-aside/definitions.ts'
 import { version } from './version.ts'
 
 const EXIT_CODES = `
@@ -47,6 +48,7 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addQuorum(ottla)
   addConsole(ottla, client)
   addSchemaRegistry(ottla, client, logLevel())
+  addSetAside(ottla)
   addChaos(ottla)
   addCompletion(ottla)
   return ottla

@@ -5,11 +5,8 @@
 import type { DiskFile } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from '../../protocol/batch.ts'
-import { headerFault } from './walk.ts'
+import { findHeader } from './walk.ts'
 
-const CHUNK_BYTES = 1024 * 1024
-/** Position of the magic byte in a batch. */
-const MAGIC_AT = 16
 /** The offsets of one segment differ by less. */
 const MAX_OFFSET_DELTA = 2 ** 31
 /** The checksum of a batch whose length is damaged is tried up to this size. */
@@ -21,17 +18,8 @@ const MAX_GUESSED_BYTES = 128 * 1024 * 1024
  */
 export async function holdsBatch(file: DiskFile, damage: { readonly position: number; readonly offset: number }): Promise<boolean> {
   if (await isDamagedBatch(file, damage)) return true
-  for (let from = damage.position + 1; from + BATCH_HEADER_BYTES <= file.size; from += CHUNK_BYTES) {
-    const chunk = await file.read(from, CHUNK_BYTES + BATCH_HEADER_BYTES)
-    for (let at = chunk.indexOf(BATCH_MAGIC, MAGIC_AT); at !== -1; at = chunk.indexOf(BATCH_MAGIC, at + 1)) {
-      const p = at - MAGIC_AT
-      if (p + BATCH_HEADER_BYTES > chunk.length) break
-      if (headerFault(chunk, p) !== undefined || from + p + batch.batchSize(chunk, p) > file.size) continue
-      const delta = batch.baseOffset(chunk, p) - damage.offset
-      if (delta > 0 && delta < MAX_OFFSET_DELTA) return true
-    }
-  }
-  return false
+  const follows = (baseOffset: number) => baseOffset > damage.offset && baseOffset - damage.offset < MAX_OFFSET_DELTA
+  return (await findHeader(file, damage.position + 1, follows)) !== undefined
 }
 
 async function isDamagedBatch(file: DiskFile, { position, offset }: { position: number; offset: number }): Promise<boolean> {

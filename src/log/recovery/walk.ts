@@ -143,4 +143,24 @@ export async function walkFile(
   return { position, fault: undefined }
 }
 
+/** Position of the magic byte in a batch. */
+const MAGIC_AT = 16
+
+/**
+ * Searches byte by byte for a valid header of a batch that ends within the file. Its checksum is not checked.
+ * @returns its position; undefined if there is none
+ */
+export async function findHeader(file: DiskFile, from: number, fits: (baseOffset: number) => boolean): Promise<number | undefined> {
+  for (; from + BATCH_HEADER_BYTES <= file.size; from += CHUNK_BYTES) {
+    const chunk = await file.read(from, CHUNK_BYTES + BATCH_HEADER_BYTES)
+    for (let at = chunk.indexOf(BATCH_MAGIC, MAGIC_AT); at !== -1; at = chunk.indexOf(BATCH_MAGIC, at + 1)) {
+      const p = at - MAGIC_AT
+      if (p + BATCH_HEADER_BYTES > chunk.length) break
+      const isWhole = headerFault(chunk, p) === undefined && from + p + batch.batchSize(chunk, p) <= file.size
+      if (isWhole && fits(batch.baseOffset(chunk, p))) return from + p
+    }
+  }
+  return undefined
+}
+
 const EMPTY = Buffer.alloc(0)
