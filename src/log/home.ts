@@ -139,11 +139,36 @@ export class LogHome implements SegmentPlace {
     return 'ours'
   }
 
-  /** Sets aside a folder of another topic that has this log's folder name. */
+  /**
+   * Repairs the identity file if one of its bytes is wrong. Topic ids are random, so that of another topic differs in more.
+   * @returns whether the folder belongs to this log now
+   */
+  async repairIdentity(): Promise<boolean> {
+    const [found, wanted] = [await identityIn(this.disk, this.directory), this.#identityBytes]
+    if (found?.length !== wanted.length || wanted.filter((byte, i) => byte !== found[i]).length > 1) return false
+    const file = await this.disk.open(`${this.directory}/${IDENTITY_FILE}`, 'readWrite')
+    try {
+      await writeFile(file, wanted, 0)
+      await flushFile(file)
+    } finally {
+      await file.close()
+    }
+    this.#folder = 'ours'
+    this.logger.log('warn', 'repaired the damaged topic id of a log', { ...this.name, file: IDENTITY_FILE })
+    return true
+  }
+
+  get #identityBytes(): Buffer {
+    return Buffer.from(`version: 0\ntopic_id: ${this.topicId}\n`)
+  }
+
+  /** Sets aside a folder that has this log's folder name, but not its topic id. */
   async setAsideFolder(): Promise<void> {
+    const isOfOther = (await readIdentity(this.disk, this.directory)) !== undefined
     const to = await this.setAside.moveDirectory(this.directory)
     this.#folder = 'missing'
-    this.logger.log('warn', 'set aside a folder of another topic', { ...this.name, to })
+    const event = isOfOther ? 'set aside a folder of another topic' : `set aside a folder whose ${IDENTITY_FILE} is missing or damaged`
+    this.logger.log('warn', event, { ...this.name, to })
   }
 
   /** Creates the folder and its identity file, not durably yet. */
@@ -155,7 +180,7 @@ export class LogHome implements SegmentPlace {
     const path = `${this.directory}/${IDENTITY_FILE}`
     const file = await this.disk.open(path, 'create')
     try {
-      await writeFile(file, Buffer.from(`version: 0\ntopic_id: ${this.topicId}\n`))
+      await writeFile(file, this.#identityBytes)
     } catch (error) {
       // On a full disk the file can be created, but not written. It is deleted, so that the next try can create it.
       await file.close()
@@ -194,16 +219,18 @@ async function entriesIn(disk: Disk, directory: string): Promise<readonly Direct
 
 /** Reads the topic id from a log's folder; undefined when it is missing or unreadable. */
 export async function readIdentity(disk: Disk, directory: string): Promise<Uuid | undefined> {
-  let text: string
+  const id = /^version: 0\ntopic_id: (.+)\n$/.exec((await identityIn(disk, directory))?.toString('latin1') ?? '')?.[1]
+  return id !== undefined && isUuid(id) ? id : undefined
+}
+
+async function identityIn(disk: Disk, directory: string): Promise<Buffer | undefined> {
   try {
     const file = await disk.open(`${directory}/${IDENTITY_FILE}`, 'read')
-    text = (await file.read(0, Math.min(file.size, MAX_IDENTITY_BYTES)).finally(() => file.close())).toString('latin1')
+    return await file.read(0, Math.min(file.size, MAX_IDENTITY_BYTES)).finally(() => file.close())
   } catch (error) {
     if (isMissing(error) || isOfOtherKind(error)) return undefined
     throw error
   }
-  const id = /^version: 0\ntopic_id: (.+)\n$/.exec(text)?.[1]
-  return id !== undefined && isUuid(id) ? id : undefined
 }
 
 /** Whether the error means a file where a folder was expected, or a folder where a file was expected. */
@@ -215,8 +242,8 @@ export function isMissing(error: unknown): boolean {
   return error instanceof EnvError && error.code === 'ENOENT'
 }
 
-export function writeFile(file: DiskFile, bytes: Buffer): Promise<void> {
-  return new Promise((resolve, reject) => file.write([bytes], file.size, error => (error === undefined ? resolve() : reject(error))))
+export function writeFile(file: DiskFile, bytes: Buffer, position: number = file.size): Promise<void> {
+  return new Promise((resolve, reject) => file.write([bytes], position, error => (error === undefined ? resolve() : reject(error))))
 }
 
 export function flushFile(file: DiskFile): Promise<void> {

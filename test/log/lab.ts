@@ -21,6 +21,7 @@ export interface LabOptions {
   /** With 1, index.interval.bytes alone decides. */
   readonly minIndexIntervalBytes?: number
   readonly maxIdleFiles?: number
+  readonly maxSetAsideBytes?: number
   readonly maxFiles?: number
 }
 
@@ -71,6 +72,7 @@ export class Lab {
         ...(hotTailBytes === undefined ? {} : { hotTailBytes }),
         ...(maxIdleFiles === undefined ? {} : { maxIdleFiles }),
         maxFiles,
+        maxSetAsideBytes: this.#o.maxSetAsideBytes,
       },
     )
   }

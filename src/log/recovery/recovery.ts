@@ -245,7 +245,7 @@ class Recovery {
   async #openFolder(): Promise<readonly string[]> {
     const home = this.#home
     const found = await home.identify()
-    if (found === 'ours') {
+    if (found === 'ours' || (found === 'foreign' && this.#state.marks.has('created') && (await home.repairIdentity()))) {
       for (const name of home.folderNames) await this.#setAsideFolder(name)
       return finishSwaps(home.disk, home.directory, home.fileNames ?? [])
     }
@@ -372,8 +372,8 @@ class Recovery {
     if (damage !== undefined) verdict = this.#isTorn(damage, bytesBehind) ? 'torn' : 'corrupt'
     else if (nothingThere) verdict = 'new'
     if (this.#lost !== undefined) verdict = 'corrupt'
-    const { segment, position, reason } = damage ?? {}
-    const fields = { ...this.#home.name, segment: segment?.baseOffset, position, reason: this.#lost ?? reason, bytes: bytesBehind }
+    const place = damage && { segment: damage.segment.baseOffset, position: damage.position, bytes: bytesBehind }
+    const fields = { ...this.#home.name, reason: this.#lost ?? damage?.reason ?? 'its end is missing', ...place }
     const isDoubtful = verdict !== 'corrupt' && (await this.#mayLackAcknowledged())
     if (verdict === 'corrupt') {
       this.#home.logger.log('error', 'found a corrupt log', fields)

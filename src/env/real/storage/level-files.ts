@@ -37,8 +37,8 @@ export async function findDamage(location: string, o: { readonly inLog: boolean 
   const read = (name: string) => fs.readFile(path.join(location, name))
   const logs = names.filter(name => /^\d+\.log$/.test(name))
   if (!names.includes('CURRENT')) return logs.length > 0 || names.some(isTable) ? 'CURRENT is missing' : undefined
-  const manifestName = (await read('CURRENT')).toString('latin1').slice(0, -1)
-  if (!names.includes(manifestName) || !manifestName.startsWith('MANIFEST-')) return 'CURRENT names no manifest that is there'
+  const [, manifestName = ''] = /^(MANIFEST-\d+)\n$/.exec((await read('CURRENT')).toString('latin1')) ?? []
+  if (!names.includes(manifestName)) return 'CURRENT names no manifest that is there'
   const edits = readLog(await read(manifestName))
   if (edits.damagedAt !== undefined) return `${manifestName} is damaged at byte ${edits.damagedAt}`
   const { logNumber, tables } = manifestOf(edits.records)
