@@ -59,7 +59,7 @@ function flipOne(storage: SimStorage, topics: readonly string[], random: SeededR
   if (files.length === 0) return undefined
   const { topic, partition, path, node } = random.pick(files)
   const stored = node.bytes.read(0, node.bytes.size)
-  const batches = [...batchesOf(stored)]
+  const batches = batchPositions(stored)
   if (batches.length === 0) return undefined
   // Recovery reads the last batches of a log, but not the first ones.
   const index = random.chance(0.3) ? batches.length - 1 : random.integer(batches.length)
@@ -70,12 +70,15 @@ function flipOne(storage: SimStorage, topics: readonly string[], random: SeededR
   const ids = new Set(idsIn(bytes, 0))
   const at = random.integer(random.chance(0.3) ? BATCH_HEADER_BYTES : size)
   bytes[at]! ^= 1 << random.integer(8)
-  const mayPass = at >= LEADER_EPOCH_AT && at < MAGIC_AT && isPossibleEpoch(stored, batches, index)
+  const mayPass = isInLeaderEpoch(at) && isPossibleEpoch(stored, batches, index)
   const changed = bytes.subarray(at, at + 1)
   node.bytes.write(changed, position + at)
   storage.fileHistory(node).durable.write(changed, position + at)
   return { topic, partition, path, node, position, bytes: Buffer.from(bytes), baseOffset, lastOffset, ids, mayPass }
 }
+
+/** @param at  a position in a batch */
+export const isInLeaderEpoch = (at: number): boolean => at >= LEADER_EPOCH_AT && at < MAGIC_AT
 
 /** True if the leader epoch fits between those of the neighbouring batches in the segment. */
 function isPossibleEpoch(stored: Buffer, batches: readonly number[], index: number): boolean {
@@ -86,20 +89,12 @@ function isPossibleEpoch(stored: Buffer, batches: readonly number[], index: numb
   return epoch >= earliest && epoch <= latest
 }
 
-interface NotedFlip {
-  readonly flip: Flip
-  /** True if the broker had closed in order. None of its data may then be treated as a torn end. */
-  readonly clean: boolean
-  /** Number of events in the history before the flip. */
-  readonly eventCount: number
-}
-
 export class Damages {
   readonly #node: ClusterNode
   readonly #history: History
   readonly #topics: readonly string[]
   readonly #random: SeededRandom
-  #flips: NotedFlip[] = []
+  readonly #flips: Flip[] = []
   /** Content of the index database at each fault so far. */
   readonly #indexes: (readonly (readonly [key: Buffer, value: Buffer])[])[] = []
 
@@ -129,11 +124,9 @@ export class Damages {
 
   #damage(damage: DiskDamage): void {
     if (damage.type === 'flippedBits') {
-      for (let i = 0; i < damage.count; i++) this.#flip(damage.clean)
+      for (let i = 0; i < damage.count; i++) this.#flip()
       return
     }
-    // Without the index, a log has no checkpoint, and cannot distinguish damage near its end from an end that was not flushed.
-    this.#flips = this.#flips.map(noted => ({ ...noted, clean: false, eventCount: this.#history.events.length }))
     const index = this.#index()
     if (index === undefined) return
     if (damage.type === 'oldIndex') {
@@ -145,10 +138,10 @@ export class Damages {
     else index.loseKeys(() => this.#random.chance(damage.share))
   }
 
-  #flip(clean: boolean): void {
+  #flip(): void {
     const flip = flipOne(this.#node.host.storage, this.#topics, this.#random)
     if (flip === undefined) return
-    this.#flips.push({ flip, clean, eventCount: this.#history.events.length })
+    this.#flips.push(flip)
     this.#history.add({ type: 'damaged', topic: flip.topic, partition: flip.partition })
   }
 
@@ -166,7 +159,7 @@ export class Damages {
     const { storage } = this.#node.host
     const { events } = this.#history
     const finals = new Map(events.filter(event => event.type === 'final').map(final => [nameOf(final), final]))
-    const wrong = this.#flips.map(({ flip }) => judgeFlip(storage, flip, finals.get(nameOf(flip))!)).filter(fault => fault !== undefined)
+    const wrong = this.#flips.map(flip => judgeFlip(storage, flip, finals.get(nameOf(flip))!)).filter(fault => fault !== undefined)
     return [...wrong, ...this.#losses(events, { finals, setAside: idsSetAside(storage), flushesFirst })]
   }
 
@@ -175,37 +168,23 @@ export class Damages {
     events: readonly HistoryEvent[],
     o: { finals: Map<string, Final>; setAside: Set<string>; flushesFirst: (topic: string) => boolean },
   ): string[] {
-    const hit = new Set(this.#flips.flatMap(({ flip }) => [...flip.ids]))
+    const hit = new Set(this.#flips.flatMap(flip => [...flip.ids]))
     const there = new Set([...o.finals.values()].flatMap(({ records }) => records.map(({ id }) => id)))
-    const sent = new Map<string, { sent: Sent; index: number }>()
+    const sent = new Map<string, Sent>()
     const lost: string[] = []
-    for (const [index, event] of events.entries()) {
-      if (event.type === 'sent') sent.set(event.id, { sent: event, index })
+    for (const event of events) {
+      if (event.type === 'sent') sent.set(event.id, event)
       if (event.type !== 'acked') continue
       const { id, offset } = event
-      const {
-        sent: { topic, partition, acks },
-        index: sentAt,
-      } = sent.get(id)!
+      const { topic, partition, acks } = sent.get(id)!
       const final = o.finals.get(nameOf({ topic, partition }))
       if (acks === 0 || !o.flushesFirst(topic) || final === undefined || (offset >= 0 && offset < final.logStartOffset)) continue
-      if (hit.has(id) || there.has(id) || o.setAside.has(id) || this.#isTorn(topic, partition, { offset, sentAt })) continue
+      if (hit.has(id) || there.has(id) || o.setAside.has(id)) continue
       lost.push(
         `${id}, acknowledged at offset ${offset} of ${topic}-${partition}, is neither in the log nor set aside, and was not damaged`,
       )
     }
     return lost
-  }
-
-  /**
-   * True if a damage came together with a power loss, and the record follows it in a part that may not have been flushed.
-   * Then nobody can tell what was acknowledged there. The acknowledgement may arrive later.
-   */
-  #isTorn(topic: string, partition: number, { offset, sentAt }: { offset: number; sentAt: number }): boolean {
-    return this.#flips.some(
-      ({ flip, clean, eventCount }) =>
-        !clean && flip.topic === topic && flip.partition === partition && sentAt < eventCount && (offset < 0 || offset >= flip.baseOffset),
-    )
   }
 }
 
@@ -240,8 +219,11 @@ function idsSetAside(storage: SimStorage): Set<string> {
   return ids
 }
 
-function* batchesOf(bytes: Buffer): Iterable<number> {
-  for (let p = 0; p + BATCH_HEADER_BYTES <= bytes.length && isWhole(bytes, p); p += batch.batchSize(bytes, p)) yield p
+/** Returns the positions of the batches up to the first damage. */
+export function batchPositions(bytes: Buffer): number[] {
+  const positions: number[] = []
+  for (let p = 0; p + BATCH_HEADER_BYTES <= bytes.length && isWhole(bytes, p); p += batch.batchSize(bytes, p)) positions.push(p)
+  return positions
 }
 
 function isWhole(b: Buffer, p: number): boolean {

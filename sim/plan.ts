@@ -165,6 +165,8 @@ export interface Plan {
   readonly quorum: 'as it is' | 'changes' | 'new disks'
   /** True if all nodes stop once, and one starts again from a backup. */
   readonly backups: boolean
+  /** Number of disks that are damaged one after the other when all faults are over (cluster/bad-disks.ts). Default: 0. */
+  readonly badDisks?: number
   /** Consumer groups. None if bits are flipped. */
   readonly groups: readonly GroupPlan[]
   readonly transactions?: TransactionsPlan
@@ -200,8 +202,8 @@ export interface Steady {
   /** Without machines that sleep, and without the producer that recovers as librdkafka does. */
   readonly leases?: boolean
   /**
-   * With rare metadata snapshots, and with backups only where the drawn topics allow them. Plans with lost leases keep the drawn network
-   * and have neither offset readers nor faults around a partition.
+   * Without bad disks, with rare metadata snapshots, and with backups only where the drawn topics allow them. Plans with lost leases keep
+   * the drawn network and have neither offset readers nor faults around a partition.
    */
   readonly storage?: boolean
   /** Without transactions. */
@@ -214,8 +216,13 @@ const TRANSACTIONS_SHARE = 0.15
 /** Returns the plan of a seed for a single broker. */
 export function brokerPlanOf(seed: number, steady: Pick<Steady, 'transactions'> = {}): Plan {
   const world = new SimWorld(seed)
-  const plan = drawBrokerPlan(world.stream('plan'))
+  const plan = withBadDisks(world.stream('bad disk count'), drawBrokerPlan(world.stream('plan')))
   return steady.transactions === true ? plan : withTransactions(world.stream('transactions'), plan, TRANSACTIONS_SHARE)
+}
+
+/** @param random  a separate stream, so that the rest of a seed's plan stays the same */
+export function withBadDisks(random: SeededRandom, plan: Plan): Plan {
+  return { ...plan, badDisks: random.pick([0, 0, 1, 3]) }
 }
 
 function drawBrokerPlan(random: SeededRandom): Plan {

@@ -14,6 +14,7 @@ import { NEXT_LEVEL, NEXT_RELEASE, RELEASE_BEFORE } from '../src/testing/next-re
 import { uuidFromBytes } from '../src/util/uuid.ts'
 import { churn, createTopics, movePartitions, operate } from './administration.ts'
 import { restoreBackup } from './cluster/backups.ts'
+import { damageDisk } from './cluster/bad-disks.ts'
 import { ClusterInvariants } from './cluster/cluster-invariants.ts'
 import { BROKER, CLIENT_PORT, ClusterNode, hostOf } from './cluster/cluster-node.ts'
 import { ClusterTroubles } from './cluster/cluster-troubles.ts'
@@ -121,7 +122,16 @@ class Simulation {
    * Counters for the summary:
    * moves that were started or cancelled, upgrades of the whole cluster, epochs that the draining producer raised, and so on.
    */
-  readonly operations = { moves: 0, upgrades: 0, 'voter changes': 0, 'new disks': 0, drains: 0, backups: 0, 'flipped bits': 0 }
+  readonly operations = {
+    moves: 0,
+    upgrades: 0,
+    'voter changes': 0,
+    'new disks': 0,
+    drains: 0,
+    backups: 0,
+    'flipped bits': 0,
+    'bad disks': 0,
+  }
   readonly nodes: readonly ClusterNode[]
   readonly transactions: Transactions | undefined
   readonly #world: SimWorld
@@ -252,6 +262,11 @@ class Simulation {
       await this.#within(this.#healMs, this.#whole(admin), missing)
     }
     if (this.#plan.upgrades) await this.#within(this.#healMs, this.#upgrade(admin), 'the upgrade to the next release')
+    const disks = this.#workOn('bad disks')
+    for (let left = this.#plan.badDisks ?? 0; left > 0; left--) {
+      await damageDisk(admin, this.#stage, disks)
+      await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync after a bad disk: ${this.#whatIsMissing()}`)
+    }
     await sleep(admin.clock, 100 + this.#random.integer(400))
     this.#running = false
     await this.#within(this.#healMs, Promise.all(this.#actors.values()), () => `${[...this.#actors.keys()].join(', ')} to finish`)
@@ -301,7 +316,7 @@ class Simulation {
   #workOn(counted: keyof typeof this.operations): QuorumWork {
     return {
       nodes: this.nodes,
-      random: this.#world.stream(counted === 'backups' ? 'backups' : 'quorum'),
+      random: this.#world.stream(counted === 'backups' || counted === 'bad disks' ? counted : 'quorum'),
       whatIsMissing: () => this.#whatIsMissing(),
       isHealed: () => this.#troubles.healed,
       keepCalm: calm => void (this.#calm = calm),

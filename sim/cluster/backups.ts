@@ -9,7 +9,7 @@ import type { ClusterNode } from './cluster-node.ts'
 import { canSpare, isHeldByTwo, type QuorumWork } from './quorum-operator.ts'
 
 /** Time until a new high watermark is on every disk of normal speed (src/replication/high-watermarks.ts). */
-const REMEMBERED_MS = 1500
+export const REMEMBERED_MS = 1500
 /** Time until every voter knows which metadata entries the others have (src/raft/core/acknowledged.ts). */
 const TOLD_MS = 150
 const MAX_TRIES = 6

@@ -11,6 +11,7 @@ import type { LocalReplica } from '../../src/replication/local-replica.ts'
 import { Invariants, type Leaders } from '../../src/testing/invariants.ts'
 import { AssertionError } from '../../src/util/assert.ts'
 import { crc32c } from '../../src/util/crc32c.ts'
+import { keepsAll } from '../draining-producer.ts'
 import type { Plan, TopicPlan } from '../plan.ts'
 import { firstDifference, storedBatches } from '../stored-batches.ts'
 import type { ClusterNode } from './cluster-node.ts'
@@ -176,6 +177,9 @@ export class ClusterInvariants {
         if (endOffset > log.logStartOffset) broken(`broker ${id} is in sync for ${topic}-${partition} and has no log of it`)
         continue
       }
+      // As a leader it would make the others delete the records before its start.
+      if (copy !== undefined && copy.log.logStartOffset > 0 && this.#topics.some(plan => plan.name === topic && keepsAll(plan)))
+        broken(`broker ${id} is in sync for ${topic}-${partition}, but its log starts at ${copy.log.logStartOffset}`)
       const logStartOffset = copy?.log.logStartOffset ?? firstOffset(storedBatches(diskOf(member), topic, partition)!)
       const difference = firstDifference({ batches, logStartOffset: log.logStartOffset }, { batches: theirs, logStartOffset }, endOffset)
       if (difference !== undefined)

@@ -8,6 +8,7 @@ import { type Release, THIS_RELEASE } from '../../src/metadata/image/release.ts'
 import type { Voter } from '../../src/node/directory/identity.ts'
 import { Node } from '../../src/node/node.ts'
 import { prepareDirectory } from '../../src/node/prepare.ts'
+import { RELEASE_BEFORE } from '../../src/testing/next-release.ts'
 import type { Uuid } from '../../src/util/uuid.ts'
 import type { DiskFault, RefusedBatches } from '../plan.ts'
 
@@ -61,7 +62,7 @@ export class ClusterNode {
   directory = '/data'
   /** Directory id of the previous disk, as it was registered. */
   lostDirectoryId: Uuid | undefined
-  /** True if a backup replaced the node's data. Until the node has caught up, it has fewer records than the others assume. */
+  /** True if a backup replaced the node's data, or a log was damaged. Until the node has caught up, it has fewer records than the others assume. */
   isRestored = false
   /** Number of the current process, or of the next one if the node is down; counts the starts. */
   life = 0
@@ -145,7 +146,9 @@ export class ClusterNode {
     const env = life === 1 ? world.env(this.name) : world.restart(this.name)
     this.#closing = undefined
     this.release = this.#o.release()
-    Node.open(env, { config: this.#config, directory: this.directory, release: this.release }).then(
+    // Earlier releases keep no copy of `meta`, like a node in memory.
+    const ofRelease = this.release === RELEASE_BEFORE ? { ...env, isInMemory: true } : env
+    Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release }).then(
       node => {
         if (this.life !== life || !this.host.running) return
         this.#node = node

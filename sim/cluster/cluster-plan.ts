@@ -16,6 +16,7 @@ import {
   type Steady,
   type TopicPlan,
   type Trouble,
+  withBadDisks,
   withRefusedBatches,
 } from '../plan.ts'
 import { withTransactions } from '../transactions/transactions-plan.ts'
@@ -42,7 +43,8 @@ export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
   const drawn = drawPlan(world.stream('plan'))
   const plan = steady.storage === true ? drawn : withTriedStorage(world.stream('tried storage'), drawn)
   const leased = steady.leases === true ? plan : withLostLeases(world.stream('leases'), plan)
-  const tried = steady.storage === true ? leased : withPartitionTroubles(world.stream('partition'), withSlowNetwork(leased))
+  const troubled = () => withPartitionTroubles(world.stream('partition'), withSlowNetwork(leased))
+  const tried = steady.storage === true ? leased : withBadDisks(world.stream('bad disk count'), troubled())
   return steady.transactions === true ? tried : withTransactions(world.stream('transactions'), tried, TRANSACTIONS_SHARE)
 }
 

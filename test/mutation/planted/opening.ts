@@ -1,4 +1,4 @@
-// Bugs in opening logs on a full disk.
+// Bugs in opening data: on a full disk, and after damage.
 import type { Mutant } from '../mutants.ts'
 
 export const OPENING: readonly Mutant[] = [
@@ -29,5 +29,54 @@ export const OPENING: readonly Mutant[] = [
     text: "    this.#state.marks.add('damaged')\n",
     replacement: '',
     caughtBy: 'test/log/recovery/recovery.test.ts',
+  },
+  {
+    name: 'damage: nothing shows that the end of meta is missing',
+    file: 'src/node/directory/meta/open-meta.ts',
+    text: 'if (number !== undefined) return number <= copy.number',
+    replacement: 'if (number !== undefined) return number === 0 || number === copy.number',
+    caughtBy: 'seeds',
+  },
+  {
+    name: 'damage: a copy that an older release left stale replaces meta',
+    file: 'src/node/directory/meta/open-meta.ts',
+    text: 'if (isLost && (await fitsVote(env.disk, directory, copy.entries))) return true',
+    replacement: 'if (isLost || copy.number > 0) return true',
+    caughtBy: 'cluster seeds',
+  },
+  {
+    name: 'damage: intact batches behind a flipped bit are deleted as a torn end',
+    file: 'src/log/recovery/recovery.ts',
+    text: "keepsRest: verdict === 'corrupt' || isDoubtful",
+    replacement: "keepsRest: verdict === 'corrupt'",
+    caughtBy: 'seeds',
+  },
+  {
+    name: 'damage: a replica that may have lost acknowledged records leads before the others',
+    file: 'src/log/recovery/recovery.ts',
+    text: "      await this.#mark('loose')\n",
+    replacement: '',
+    caughtBy: 'cluster seeds',
+  },
+  {
+    name: 'damage: a follower that lost its first segment keeps the later start',
+    file: 'src/log/partition-log.ts',
+    text: 'if (log.hasLostStart && o.follows === true) await',
+    replacement: 'if (log.hasLostStart && o.follows === undefined) await',
+    caughtBy: 'cluster seeds',
+  },
+  {
+    name: 'damage: batches of an epoch that the metadata have lost count as a torn end',
+    file: 'src/log/recovery/recovery.ts',
+    text: 'const MAX_LOST_EPOCHS = 2 ** 16',
+    replacement: 'const MAX_LOST_EPOCHS = 0',
+    caughtBy: 'test/log/recovery/other-damage.test.ts',
+  },
+  {
+    name: 'damage: the tables of LevelDB are believed',
+    file: 'src/env/real/storage/level-files.ts',
+    text: 'blocksIn(bytes, list).find(block => !isBlock(bytes, block))',
+    replacement: 'blocksIn(bytes, list).find(block => block.at < 0)',
+    caughtBy: 'test/node/directory/meta/level-files.test.ts',
   },
 ]
