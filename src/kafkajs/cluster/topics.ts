@@ -16,9 +16,20 @@ export const NEW_TOPIC_MS = UNKNOWN_GRACE_MS
  *   of one request
  * @throws KafkaJSProtocolError UNKNOWN_TOPIC_OR_PARTITION … after `timeoutMs`; KafkaJSNonRetriableError at once if waiting is of no use
  */
-export async function topicsOf(cluster: Cluster, names: readonly string[], timeoutMs: number): Promise<TopicMetadata[]> {
+export function topicsOf(cluster: Cluster, names: readonly string[], timeoutMs: number): Promise<TopicMetadata[]> {
   const { topics, topicErrors } = cluster.metadata
-  for (const name of names) cluster.want(name)
+  const known: TopicMetadata[] = []
+  for (const name of names) {
+    cluster.want(name)
+    const topic = topics.get(name)
+    if (topic !== undefined && !topicErrors.has(name)) known.push(topic)
+  }
+  // Each `send` comes here.
+  return known.length === names.length ? Promise.resolve(known) : waitForTopics(cluster, names, timeoutMs)
+}
+
+async function waitForTopics(cluster: Cluster, names: readonly string[], timeoutMs: number): Promise<TopicMetadata[]> {
+  const { topics, topicErrors } = cluster.metadata
   const look = () => {
     for (const name of names) {
       const refusal = topicErrors.get(name)

@@ -89,7 +89,8 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
         throw failure(error)
       }
     }
-    const send = (record: ProducerRecord) => sendBatch({ ...record, topicMessages: [record] })
+    const send = (record: ProducerRecord) =>
+      sendBatch({ acks: record.acks, compression: record.compression, topicMessages: [record] } as ProducerBatch)
     return { send, sendBatch }
   }
 
