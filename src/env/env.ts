@@ -102,6 +102,8 @@ export interface ConnectOptions {
   readonly timeoutMs: number
   /** Undefined: the connection is not encrypted. */
   readonly tls?: ClientTls | undefined
+  /** Gets a function that ends the attempt with an error. Called by networks whose attempts keep the process alive. */
+  readonly onCancelable?: ((cancel: (error: Error) => void) => void) | undefined
 }
 
 /** Keys of one end of a TLS connection, and the authorities that it trusts. All certificates and keys are PEM text. */

@@ -71,8 +71,8 @@ interface Slot {
   /** Pending while connecting. All callers share the promise, so they continue in the order of their calls. */
   opened: Promise<Connection> | undefined
   connection: Connection | undefined
-  /** The latest connection, also while it reads the API versions and logs in. */
-  latest?: Connection
+  /** Ends the latest attempt to connect, which would keep the process alive until its time is over. */
+  cancel?: (error: Error) => void
   failures: number
   notBeforeMs: number
 }
@@ -289,10 +289,10 @@ export class Cluster {
     this.#timer?.cancel()
     this.#listeners.clear()
     for (const waiter of [...this.#waiters]) waiter.reject(closedError())
-    for (const { giveUp, connection, latest } of this.#slots.values()) {
+    for (const { giveUp, connection, cancel } of this.#slots.values()) {
       giveUp?.(closedError())
       if (connection !== undefined) connection.close()
-      else latest?.abandon(closedError())
+      else cancel?.(closedError())
     }
     this.#slots.clear()
   }
@@ -340,8 +340,8 @@ export class Cluster {
       startedAtMs = clock.now()
       const { clientId, connectTimeoutMs, tls, observe, rewriter } = this.options
       const onSilence = () => this.stale()
-      const onConnected = (connection: Connection) => (this.#closed ? connection.abandon(closedError()) : void (slot.latest = connection))
-      const hooks = { onSilence, onConnected, observe, rewriter }
+      const onCancelable = (cancel: (error: Error) => void) => (this.#closed ? cancel(closedError()) : void (slot.cancel = cancel))
+      const hooks = { onSilence, onCancelable, observe, rewriter }
       const versions = this.#versionsFor(slot)
       const opening = this.#openAndLogIn({ ...address, ...hooks, tls, clientId, timeoutMs: connectTimeoutMs, versions })
       const connection = await this.#unlessGivenUp(slot, opening)

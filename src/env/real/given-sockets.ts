@@ -3,7 +3,7 @@ import { connect as connectTcp, isIP, type Socket as NodeSocket } from 'node:net
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import type { Address } from '../../util/address.ts'
 import { connectError, connectTimeout } from '../connect-error.ts'
-import type { Clock, Net, Socket } from '../env.ts'
+import type { Clock, ConnectOptions, Net, Socket } from '../env.ts'
 import { codeOf, messageOf } from './errors.ts'
 import { HIGH_WATER_BYTES, RealSocket, SOCKET_OPTIONS } from './net.ts'
 import { clearTimeout, setTimeout } from './time.ts'
@@ -17,7 +17,7 @@ export function netWithSockets(base: Net, clock: Clock, open: OpenSocket): Net {
     maxFiles: base.maxFiles,
     listen: options => base.listen(options),
     certificateOf: keys => base.certificateOf(keys),
-    connect: ({ host, port, timeoutMs }) => connect({ host, port }, { clock, timeoutMs, open }),
+    connect: ({ host, port, timeoutMs, onCancelable }) => connect({ host, port }, { clock, timeoutMs, open, onCancelable }),
   }
 }
 
@@ -33,13 +33,13 @@ export function nodeSocket(o: Address & { readonly ssl?: ConnectionOptions | und
   return connectTls({ ...options, ...(isIP(host) === 0 ? { servername: host } : {}), ...ssl }, onConnect)
 }
 
-interface ConnectFacts {
+interface ConnectFacts extends Pick<ConnectOptions, 'onCancelable'> {
   readonly clock: Clock
   readonly timeoutMs: number
   readonly open: OpenSocket
 }
 
-function connect(address: Address, { clock, timeoutMs, open }: ConnectFacts): Promise<Socket> {
+function connect(address: Address, { clock, timeoutMs, open, onCancelable }: ConnectFacts): Promise<Socket> {
   return new Promise((resolve, reject) => {
     let socket: NodeSocket | undefined
     const settle = (act: () => void) => {
@@ -61,6 +61,7 @@ function connect(address: Address, { clock, timeoutMs, open }: ConnectFacts): Pr
       const ready = () => clock.turn(() => settle(() => resolve(new RealSocket(socket!, { clock, highWaterBytes: HIGH_WATER_BYTES }))))
       socket = open(address, ready)
       socket.on('error', failed).on('close', closed)
+      onCancelable?.(failWith)
     } catch (error) {
       clock.turn(() => failed(error))
     }

@@ -163,6 +163,7 @@ export class RealNet implements Net {
         reject(dial?.failed(error) ?? failed(error))
       }
       socket.once('error', refused)
+      options.onCancelable?.(refused)
       socket.once(dial === undefined ? 'connect' : 'secureConnect', () => {
         clearTimeout(timer)
         const open = new RealSocket(socket, { reader, clock: this.#clock, highWaterBytes: HIGH_WATER_BYTES, peerSubject: dial?.subject() })

@@ -36,8 +36,8 @@ export interface ConnectionOptions {
   readonly versions?: ApiVersionTable | undefined
   /** Called about every 500 ms while the connection is silent. The broker may have disappeared without closing it. */
   readonly onSilence?: () => void
-  /** Called before the broker is asked for its API versions, so that the owner can abandon the connection meanwhile. */
-  readonly onConnected?: (connection: Connection) => void
+  /** Called for each step of opening, with a function that ends the connection. The last one stays valid during a login. */
+  readonly onCancelable?: (cancel: (error: Error) => void) => void
   readonly observe?: RequestObserver | undefined
   readonly rewriter?: BodyRewriter | undefined
 }
@@ -121,10 +121,10 @@ export class Connection {
    */
   static async open(env: NetworkEnv, options: ConnectionOptions): Promise<Connection> {
     const startedAt = env.clock.now()
-    const { host, port, timeoutMs, tls } = options
-    const socket = await env.net.connect({ host, port, timeoutMs, tls })
+    const { host, port, timeoutMs, tls, onCancelable } = options
+    const socket = await env.net.connect({ host, port, timeoutMs, tls, onCancelable })
     const connection = new Connection(env, socket, options)
-    options.onConnected?.(connection)
+    onCancelable?.(error => connection.abandon(error))
     if (options.versions !== undefined) return connection
     try {
       await connection.#negotiate(Math.max(1, Math.ceil(startedAt + options.timeoutMs - env.clock.now())))

@@ -110,6 +110,28 @@ describe.concurrent('if the broker is silent,', () => {
   })
 })
 
+test('closing ends an attempt to connect, which would keep the process alive', async () => {
+  const silent = createServer(socket => socket.on('error', () => undefined).resume())
+  await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
+  const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`
+  // Without TLS the attempt waits for the API versions, and with it for the handshake.
+  const program = `
+    const own = require(${JSON.stringify(join(ROOT, 'dist/client.cjs'))})
+    const { Kafka } = require(${JSON.stringify(join(ROOT, 'dist/kafkajs.cjs'))})
+    for (const tls of [false, true]) {
+      const kafka = new own.Kafka({ bootstrapServers: '${address}', tls, connectTimeoutMs: 600_000 })
+      kafka.admin().listTopics({ timeoutMs: 200 }).catch(() => kafka.close())
+      const admin = new Kafka({ brokers: ['${address}'], ssl: tls, connectionTimeout: 600_000 }).admin()
+      admin.connect().catch(() => undefined)
+      admin.disconnect()
+    }`
+  try {
+    await promisify(execFile)(process.execPath, ['--eval', program], { timeout: 25_000 })
+  } finally {
+    silent.close()
+  }
+})
+
 test('if nothing listens, each awaited call ends before the process does', async () => {
   const node = await startNode({ memory: true })
   await node.close()
