@@ -75,7 +75,8 @@ export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: 
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   if (!granted && hearOfLeader(step, leaderId, from)) return
-  if (state.role !== 'prospective') return
+  // This node may have learned during the round that it has an old copy.
+  if (state.role !== 'prospective' || hasLostEntries(state)) return
   if (count(state, from, granted) === 'won') becomeCandidate(step)
   else backOffWhenLost(step)
 }
@@ -102,7 +103,7 @@ export function onVoteAnswer(step: Step, { from, epoch, granted, leaderId }: Vot
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   if (!granted && hearOfLeader(step, leaderId, from)) return
-  if (state.role !== 'candidate' || state.granted.size === 0) return
+  if (state.role !== 'candidate' || state.granted.size === 0 || hasLostEntries(state)) return
   if (count(state, from, granted) === 'won') becomeLeader(step)
   else backOffWhenLost(step)
 }
