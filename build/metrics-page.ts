@@ -43,6 +43,8 @@ scrape_configs:
 | \`sum(kafka_controller_kafkacontroller_activecontrollercount) != 1\` | the cluster has no controller |
 | \`kafka_consumergroup_lag_sum > 10000\` | a group does not keep up |
 | \`ottla_disk_free_bytes < 1e9\` | the disk is nearly full |
+| \`ottla_disk_slow == 1\` | a slow disk delays the partitions that have a replica on it |
+| \`ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400\` | a certificate ends within two weeks |
 
 ## All metrics
 `

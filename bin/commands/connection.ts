@@ -1,11 +1,13 @@
 // Creates the client of a command, and closes it however the command ends.
+
 import { readFileSync } from 'node:fs'
 import type { ClientSecurity } from '../../src/index/command-line/client-security.ts'
 import type { Admin, Connectivity, Kafka, KafkaOptions } from '../../src/index.ts'
-import { UsageError } from './failure.ts'
+import { UNREACHABLE, UsageError } from './failure.ts'
 import { DEFAULT_DIRECTORY, runningBootstrap } from './local/cluster-file.ts'
 import { localSecurity } from './local/local-tls.ts'
 import { warn } from './output.ts'
+import { noneServes } from './status/waiting.ts'
 import { credentials, isOnThisMachine, isRefusedLogin, loginsOf } from './typed/credentials.ts'
 
 export interface ClientOptions {
@@ -65,13 +67,20 @@ export async function withKafka<T>(
         (cause: Error) => cause,
       )
       if (failure === undefined) return await use(kafka, admin, { bootstrapServers, ...security, ...login })
-      if (!isRefusedLogin(failure)) throw new Error(`no broker answers at ${bootstrapServers}`, { cause: failure })
+      if (!isRefusedLogin(failure)) throw await whyUnreachable(bootstrapServers, security, failure)
       if (i === logins.length - 1) throw failure
     } finally {
       await kafka.close()
     }
   }
   throw new Error('unreachable')
+}
+
+async function whyUnreachable(bootstrapServers: string, security: ClientSecurity, cause: Error): Promise<Error> {
+  const { waitingNodes } = await import('../../src/index/command-line/waiting-nodes.ts')
+  const waiting = await waitingNodes(bootstrapServers.split(/[,\s]+/), security)
+  if (waiting.length === 0) return new Error(`no broker answers at ${bootstrapServers}`, { cause })
+  return Object.assign(new Error(`no broker serves at ${bootstrapServers}.\n${noneServes(waiting)}`), { exitCode: UNREACHABLE })
 }
 
 /** Undefined if no option says anything about it. */

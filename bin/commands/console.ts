@@ -4,7 +4,7 @@ import { type ClientOptions, withKafka } from './connection.ts'
 import { whole } from './failure.ts'
 import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'
 import { outliveOutput, print, printJson } from './output.ts'
-import { signalled } from './start/start.ts'
+import { signalled } from './start/signals.ts'
 
 export interface ConsoleOptions extends ClientOptions, AllowHostOption {
   readonly port: string

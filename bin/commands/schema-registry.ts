@@ -8,7 +8,8 @@ import { type ClientOptions, withKafka } from './connection.ts'
 import { UsageError, whole } from './failure.ts'
 import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'
 import { outliveOutput, print, printJson } from './output.ts'
-import { loggerTo, signalled } from './start/start.ts'
+import { signalled } from './start/signals.ts'
+import { loggerTo } from './start/start.ts'
 
 export interface SchemaRegistryOptions extends ClientOptions, AllowHostOption {
   readonly host: string

@@ -1,4 +1,5 @@
 // The parts of the node that handlers use. Handlers keep no state of their own.
+
 import type { Config } from '../config/config.ts'
 import type { GroupCoordinator } from '../coordinators/group/coordinator.ts'
 import type { TransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
@@ -8,6 +9,7 @@ import type { ReadMemory } from '../limits/read-memory.ts'
 import type { Answer, ControllerOperations } from '../metadata/controller/controller.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { SupportedFeature } from '../metadata/image/records.ts'
+import type { NodeReport } from '../metrics/node-report.ts'
 import type { Replicas } from '../replication/replicas.ts'
 import type { Departures } from './departures.ts'
 import type { AnswerRoom } from './fetch/answer-room.ts'
@@ -58,6 +60,8 @@ export interface Broker {
   readonly topicCreation: TopicCreation
   /** The node is closing, so requests must not wait any more. */
   readonly closing: boolean
+  /** The facts about this node that only Ottla reports. */
+  report(): NodeReport
   /** Settles with the controller's response when this broker has applied the decision. */
   agreed<T>(answer: Promise<Answer<T>>): Promise<T>
   /** Includes fenced brokers. Undefined when the broker is not registered or has no such listener. */

@@ -408,6 +408,7 @@ export const ADMIN_CALLS: Calls<Admin> = {
   describeFeatures: rejecting({ brokerId: nodeId, options }),
   upgradeFeatures: rejecting({ levels: mapOf(whole(0, INT16_MAX)), options: changeOptions }),
   describeLogDirs: rejecting({ brokerId: nodeId, options }),
+  describeNode: rejecting({ brokerId: nodeId, options }),
   describeConfigs: rejecting({ resources: listOf(objectOf<ConfigResource>({ ...resource, keys: nullable(names) })), options }),
   incrementalAlterConfigs: rejecting({
     updates: listOf(

@@ -1,6 +1,10 @@
 // The page with all metrics of a node.
+
 import { type Clock, sleep } from '../env/env.ts'
+import { VERSION } from '../env/version.ts'
+import type { CertificateEnd } from '../metrics/node-report.ts'
 import { MetricsPage } from '../metrics/page.ts'
+import type { FlushTimes } from '../node/health/flush-times.ts'
 import type { Node } from '../node/node.ts'
 import { putCluster, putQuorum } from './cluster-metrics.ts'
 import { putGroups } from './group-metrics.ts'
@@ -43,6 +47,7 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     const { freeBytes, totalBytes } = await broker.diskRoom.measure()
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
+    putCertificates(page, broker.report().certificates)
   }
   // As in Kafka, a node that is only a broker reports nothing about the cluster.
   if (node.quorum.voters.some(({ nodeId }) => nodeId === node.nodeId)) {
@@ -50,6 +55,8 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     isr.putCluster(page)
   }
   putQuorum(page, node.quorum)
+  putFlushes(page, node.flushes, clock.now())
+  page.put('ottla_build_info', 1, { version: VERSION })
   putProcess(page, readProcess())
   return page.toString()
 }
@@ -64,6 +71,20 @@ export function serviceOf({ image, nodeId, brokerEpoch }: Node): 'in service' | 
 
 /** Kafka's numbers. */
 const BROKER_STATES = { 'out of service': 2, 'in service': 3, stopping: 6 } as const
+
+function putCertificates(page: MetricsPage, certificates: readonly CertificateEnd[]): void {
+  const name = 'ottla_certificate_expiry_timestamp_seconds'
+  page.put(name, Math.min(...certificates.map(({ endsAt }) => endsAt)) / 1000)
+  for (const { listener, endsAt } of certificates) page.put(name, endsAt / 1000, { listener })
+}
+
+const FLUSH_QUANTILES = [0.5, 0.99, 1]
+
+function putFlushes(page: MetricsPage, { durations, slowMs }: FlushTimes, now: number): void {
+  const quantiles = Object.fromEntries(durations.quantiles(FLUSH_QUANTILES, now).map((ms, i) => [FLUSH_QUANTILES[i], ms / 1000]))
+  page.putSummary('ottla_disk_flush_seconds', { count: durations.count, sum: durations.sumMs / 1000, quantiles }, {})
+  page.put('ottla_disk_slow', Number(slowMs > 0))
+}
 
 function putProcess(page: MetricsPage, { cpuMs, residentBytes, startedAt, loopDelay }: ProcessReading): void {
   page.put('process_cpu_seconds_total', cpuMs / 1000)

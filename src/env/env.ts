@@ -94,6 +94,8 @@ export interface CertificateNames {
   readonly subject: string
   /** The subject alternative names, such as "DNS:localhost". */
   readonly alternatives: readonly string[]
+  /** Milliseconds since 1970. Simulated certificates have no dates. */
+  readonly validity?: { readonly startsAt: number; readonly endsAt: number }
 }
 
 export interface ConnectOptions {

@@ -24,6 +24,8 @@ import type { ClientTraffic } from './broker/load-meter.ts'
 import { refuseForeignDirectory } from './directory/identity.ts'
 import { openMeta } from './directory/meta/open-meta.ts'
 import { whyUnusable } from './directory/unusable-directory.ts'
+import { FlushTimes } from './health/flush-times.ts'
+import { WaitingListeners } from './health/waiting-listeners.ts'
 import { Lifetime } from './lifetime.ts'
 import type { KnownAddress } from './membership/formation.ts'
 import { type GossipDoor, Gossiping } from './membership/gossiping.ts'
@@ -63,6 +65,7 @@ export class Node {
   readonly listeners: readonly ListenerAddress[]
   /** The address for other nodes; null on a node alone. */
   readonly internalListener: InternalListener | null
+  readonly flushes: FlushTimes
   readonly #lifetime: Lifetime
   readonly #member: Member
   readonly #role: BrokerRole | undefined
@@ -95,12 +98,19 @@ export class Node {
   }
 
   /** @internal */
-  constructor(o: { member: Member; role: BrokerRole | undefined; gossiping: Gossiping | undefined; lifetime: Lifetime }) {
+  constructor(o: {
+    member: Member
+    role: BrokerRole | undefined
+    gossiping: Gossiping | undefined
+    lifetime: Lifetime
+    flushes: FlushTimes
+  }) {
     this.nodeId = o.member.identity.nodeId
     this.clusterId = o.member.identity.clusterId
     this.internalListener = o.member.internalListener
     this.brokerEpoch = o.role?.brokerEpoch ?? -1
     this.listeners = o.role?.listeners ?? []
+    this.flushes = o.flushes
     this.#member = o.member
     this.#role = o.role
     this.#gossiping = o.gossiping
@@ -149,12 +159,18 @@ export class Node {
   }
 }
 
-async function openNode(env: Env, options: NodeOptions, lifetime: Lifetime): Promise<Node> {
+async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): Promise<Node> {
   const { config, directory, reserveBytes = 0, addresses, release = THIS_RELEASE, intercept } = options
   const { hasSharedThread = intercept !== undefined } = options
+  const flushes = new FlushTimes(doors, directory)
+  lifetime.owns('flush times', async () => flushes.close())
+  const { env } = flushes
   const listeners = clientListeners(config)
   const isUsed = await refuseForeignDirectory(env.disk, directory)
   const listenerKeys = await ListenerKeys.open(env, { config, listeners, expectsSettings: isUsed && hasRole(config, 'broker') })
+  lifetime.owns('listener keys', async () => listenerKeys.close())
+  const waiting = new WaitingListeners(env, { listeners: hasRole(config, 'broker') ? listeners : [], keys: listenerKeys })
+  lifetime.owns('waiting listeners', () => waiting.close())
   await makeRoomToStart(env, directory)
   const floorBytes = config['log.dir.free.bytes.min']
   const diskRoom = new DiskRoom(env, { directory, floorBytes, reserveBytes, fail: lifetime.fail, isClosing: () => lifetime.closing })
@@ -162,9 +178,10 @@ async function openNode(env: Env, options: NodeOptions, lifetime: Lifetime): Pro
     throw await whyUnusable(env.disk, directory, error)
   })
   lifetime.owns('meta', () => meta.close())
-  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskRoom, release })
+  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskRoom, release, waits: waiting.waits })
   const gossiping = startGossip(env, options, member, lifetime)
   await catchUp(env, member)
+  await waiting.close()
   const role = hasRole(config, 'broker')
     ? await openBrokerRole(env, {
         config,
@@ -175,6 +192,7 @@ async function openNode(env: Env, options: NodeOptions, lifetime: Lifetime): Pro
         listeners,
         listenerKeys,
         diskRoom,
+        flushes,
         intercept,
         hasSharedThread,
         signedTokens: options.signedTokens,
@@ -189,7 +207,7 @@ async function openNode(env: Env, options: NodeOptions, lifetime: Lifetime): Pro
     clusterId: member.identity.clusterId,
     ...(role === undefined ? {} : { brokerEpoch: role.brokerEpoch }),
   })
-  return new Node({ member, role, gossiping, lifetime })
+  return new Node({ member, role, gossiping, lifetime, flushes })
 }
 
 /** Gossip starts before the node has caught up, because it may help to find the other nodes. */

@@ -375,8 +375,9 @@ export class RaftDriver implements Quorum {
       hadOffset: this.#state.lostOffset,
       effect: 'this node does not vote before it has caught up with the other voters',
       advice:
-        'start the other voters. Only if those with newer data are lost for good, start this one with ' +
-        '-X controller.quorum.accept.old.copy=true: changes committed after the copy was made are then lost',
+        'start the other voters. If most voters are old copies, they elect no controller: keep the voter with the newest data running, ' +
+        'and start just enough of the copies for a majority (one, of three voters) with -X controller.quorum.accept.old.copy=true. ' +
+        'That loses nothing. Without the newest voter, changes committed after the copy was made are lost',
     })
   }
 

@@ -1,6 +1,7 @@
 // `ottla start -n 3`: runs a cluster on this machine. This process is the parent: it gives each node its settings,
 // starts it in its own process, passes its log on, and carries out the requests of `ottla node …`, until a signal ends it.
 // If a node dies, this is reported and the other nodes continue.
+
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
@@ -30,7 +31,8 @@ import { dataDirectory, givenSettings, withEnvironment } from './node-settings.t
 import { type OwnBrokers, ownConnection } from './own-connection.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { LISTENER_KEYS } from './place.ts'
-import { type StartOptions, trustText } from './start.ts'
+import { signalled } from './signals.ts'
+import { endLogger, type StartOptions, trustText } from './start.ts'
 
 const HOST = '127.0.0.1'
 const DEFAULT_PORT = 9092
@@ -71,11 +73,11 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   await refuseRunning(directory, found)
 
   const say = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
-  const signal = signalled()
   const breakable = options.breakable === true
   if (breakable) endWithOwner()
   const cluster = new LocalCluster({ directory, nodeCount, forked, json: options.json === true, breakable, say })
-  signal.onSecond(() => cluster.killAll())
+  // The cluster of `chaos run` shares its terminal.
+  const signal = signalled({ ...(breakable ? {} : { logger: endLogger(options) }), onSecond: () => cluster.killAll() })
   const token = randomBytes(16).toString('hex')
   const control = await serveControl(token, request => cluster.control(request))
   let registry: RunningSchemaRegistry | undefined
@@ -105,12 +107,12 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
     if (found?.formed !== true) await form(directory, { clusterId, ports, before: found })
     cluster.plan({ clusterId, ports, running, settingsOf }, true)
     const wasFormed = found?.formed === true
-    if (!(await started(cluster, { mayLack: wasFormed, signal: signal.first }))) return
+    if (!(await started(cluster, { mayLack: wasFormed, signal }))) return
     const brokers = brokersOf(cluster, { directory, isEncrypted: options.tls === true, config: given.config })
     if (given.createTopics !== undefined) await createTopicsIn(brokers, given.createTopics, given.remark)
     registry = await startOwnRegistry(options, brokers)
     await announce(cluster, options, { directory, clusterId, registry })
-    const reason = await Promise.race([signal.first, cluster.abandoned.then(() => 'abandoned' as const)])
+    const reason = await Promise.race([signal, cluster.abandoned.then(() => 'abandoned' as const)])
     if (reason === 'abandoned') throw new Error('no node is running any more: see their output above. The same command starts them again.')
   } finally {
     await registry?.close()
@@ -313,29 +315,4 @@ function endWithOwner(): void {
   outliveReader()
   // Not `process.kill`, which ends a process on Windows at once.
   process.once('disconnect', () => process.emit('SIGTERM'))
-}
-
-/** `first` resolves at the first signal. The second signal calls `act`, to end what does not end by itself. */
-function signalled(): { readonly first: Promise<void>; onSecond(act: () => void): void } {
-  let act = () => {}
-  const first = new Promise<void>(resolve => {
-    let count = 0
-    for (const [signal, code] of [
-      ['SIGINT', 130],
-      ['SIGTERM', 143],
-      ['SIGHUP', 129],
-    ] as const) {
-      process.on(signal, () => {
-        if (++count === 1) return resolve()
-        act()
-        process.exit(code)
-      })
-    }
-  })
-  return {
-    first,
-    onSecond(kill) {
-      act = kill
-    },
-  }
 }

@@ -1,4 +1,5 @@
 // `ottla start --control`: runs a cluster for tests in this process, with its data in memory, and serves the control API over HTTP.
+
 import { type Cluster, ControlApi, type HttpServer, Snapshot, serveHttp, startCluster } from '../../../src/index/chaos.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
 import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema-registry.ts'
@@ -12,7 +13,8 @@ import { version } from '../version.ts'
 import { givenSettings, withEnvironment } from './node-settings.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { placeOf } from './place.ts'
-import { loggerTo, MOST_NODES, type StartOptions, signalled } from './start.ts'
+import { signalled } from './signals.ts'
+import { endLogger, loggerTo, MOST_NODES, type StartOptions } from './start.ts'
 
 const HOST = '127.0.0.1'
 const DEFAULT_PORT = 9092
@@ -45,7 +47,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
   const given = await givenSettings({ ...typed, set: all })
   const options = withEnvironment(typed, given)
   const { knownSettings } = await import('../../../src/index/cluster-directories.ts')
-  const signal = signalled()
+  const signal = signalled({ logger: endLogger(options) })
   const cluster = await start(() => {
     const config = Object.fromEntries(
       Object.entries(knownSettings(given.config, given.onUnknownKey)).filter(([key]) => !OWN_KEYS.includes(key)),

@@ -16,6 +16,7 @@ import { joinParent } from '../local/member.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
 import { dataDirectory, type GivenSettings, givenSettings, withEnvironment } from './node-settings.ts'
 import { LISTENER_KEYS, type PlaceOptions, placeOf } from './place.ts'
+import { signalled } from './signals.ts'
 
 export interface StartOptions extends PlaceOptions {
   readonly data?: string
@@ -70,7 +71,7 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
   // Checked before any data is written: the data of a node that never served would prevent a later `start -n` in this directory.
   if (port !== undefined && port > 0) await (await import('../local/ports.ts')).refuseTaken(port)
   // Listens for signals before the ready line is printed, so that a signal right after it is not missed.
-  const signal = signalled()
+  const signal = signalled({ logger: endLogger(options) })
   await runNode({
     start: {
       ...(options.memory ? { memory: true } : { dataDirectory: directory }),
@@ -207,23 +208,9 @@ function defaultPort(config: Readonly<Record<string, string>>): number | undefin
   return config['listeners'] === undefined ? 9092 : undefined
 }
 
-/**
- * Resolves at the first SIGINT or SIGTERM.
- * The second one ends the process without waiting for the disk; the next start then recovers as after a crash.
- */
-export function signalled(): Promise<void> {
-  return new Promise(resolve => {
-    let count = 0
-    for (const [signal, code] of [
-      ['SIGINT', 130],
-      ['SIGTERM', 143],
-    ] as const) {
-      process.on(signal, () => {
-        if (++count > 1) process.exit(code)
-        resolve()
-      })
-    }
-  })
+/** The logger for the end of the process. Its lines are shown at the default level too, because an operator looks for them. */
+export function endLogger({ logLevel, json }: Pick<StartOptions, 'logLevel' | 'json'>): Logger {
+  return loggerTo(writeToStderr, logLevel === 'warn' ? 'info' : logLevel, json === true)
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']

@@ -1,11 +1,14 @@
 // `ottla cluster …`
+
 import { formatAddress } from '../../../src/index/address.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
+import { waitingNodes } from '../../../src/index/command-line/waiting-nodes.ts'
+import { type ClientOptions, withAdmin, withKafka } from '../connection.ts'
 import { counted } from '../group.ts'
 import { print, printJson, table } from '../output.ts'
 import { askFacts, askLoads, askSettings, NO_SETTINGS } from './facts.ts'
 import { statusOf } from './status.ts'
 import { statusText } from './text.ts'
+import { waitingText } from './waiting.ts'
 
 export async function describe(options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
@@ -50,15 +53,18 @@ const TOPICS_SHOWN = 50
 /** Prints the status. Nodes that do not answer in time do not delay it. */
 export async function status(options: ClientOptions): Promise<void> {
   const patience = { timeoutMs: LOOK_TIMEOUT_MS }
-  await withAdmin(
+  await withKafka(
     options,
-    async admin => {
+    async (_, admin, connection) => {
       const facts = await askFacts(admin, patience)
       const [settings, loads] = await Promise.all([
         askSettings(admin, facts, patience).catch(() => NO_SETTINGS),
         askLoads(admin, facts, patience),
       ])
-      const found = statusOf(facts, settings, loads)
+      const known = statusOf(facts, settings, loads)
+      const absent = facts.brokers.filter(({ nodeId, isFenced }) => isFenced || loads.get(nodeId) === null)
+      const waiting = await waitingNodes(absent.map(formatAddress), connection)
+      const found = { ...known, warnings: [...waiting.map(waitingText), ...known.warnings] }
       if (options.json) await printJson(found)
       else await print(statusText(found, { topicCount: TOPICS_SHOWN }))
     },

@@ -68,11 +68,19 @@ export interface Load {
   readonly sizeBytes: number
   /** Free bytes; null if the broker does not report them. */
   readonly usableBytes: number | null
+  /** Undefined if the broker is not Ottla. */
+  readonly report?: NodeReport | undefined
 }
+
+export type NodeReport = NonNullable<Awaited<ReturnType<Admin['describeNode']>>>
 
 /** @throws if the broker does not answer in time */
 export async function askLoad(admin: Admin, brokerId: number, options: { readonly timeoutMs: number }): Promise<Load> {
-  return loadOf(await admin.describeLogDirs(brokerId, options))
+  const [directories, report] = await Promise.all([
+    admin.describeLogDirs(brokerId, options),
+    admin.describeNode(brokerId, options).catch(() => undefined),
+  ])
+  return { ...loadOf(directories), report }
 }
 
 export function loadOf(directories: readonly LogDirDescription[]): Load {

@@ -62,10 +62,10 @@ const DIM = 2
 /** Colours for lines that match a pattern. */
 const PAINTS: readonly (readonly [RegExp, number])[] = [
   [/^(NODE|TOPIC|LATELY)\b/, BOLD],
-  [/^(Without a leader|Below min|no broker answers)/, RED],
+  [/^(Without a leader|Without a majority|Below min|no broker answers)/, RED],
   [/^ *\d+ .* (down|silent) /, RED],
   [/(is down|does not answer|no leader)/, RED],
-  [/^(Not all replicas|Quorum: no answer|New topics get|Kept on one|Node \d+ came back)/, YELLOW],
+  [/^(Not all replicas|Quorum: no answer|New topics get|Kept on one|Node \d+ came back|The disk of|The certificate of)/, YELLOW],
   [/^\d\d:.* (is out of sync|leads)/, YELLOW],
   [/^\d\d:.* (in sync again|is up)/, GREEN],
   [/^All replicas are in sync/, GREEN],

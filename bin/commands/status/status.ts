@@ -1,5 +1,7 @@
 // Derives the status of a cluster from the answers of its brokers. Does no I/O.
+
 import type { Facts, Loads, Settings } from './facts.ts'
+import { WITHOUT_MAJORITY } from './waiting.ts'
 
 export interface ClusterStatus {
   readonly clusterId: string | null
@@ -49,6 +51,8 @@ export interface NodeStatus {
   /** Null if the broker did not report it. */
   readonly sizeBytes: number | null
   readonly usableBytes: number | null
+  /** As `ottla --version` prints it; undefined if no broker reported it. */
+  readonly release?: string | undefined
 }
 
 export interface TopicStatus {
@@ -98,7 +102,12 @@ export function statusOf(facts: Facts, settings: Settings, loads: Loads): Cluste
       ({ topic, leader, isr, replicas }) => leader >= 0 && isr.length < Math.min(settings.minInsync.get(topic) ?? 1, replicas.length),
     ),
     underReplicated: named(({ isr, replicas }) => isr.length < replicas.length),
-    warnings: [...clockWarnings(facts), ...warningsOf(nodes, topics, settings)],
+    warnings: [
+      ...majorityWarnings(facts, loads),
+      ...reportWarnings(loads),
+      ...clockWarnings(facts),
+      ...warningsOf(nodes, topics, settings),
+    ],
   }
 }
 
@@ -126,8 +135,15 @@ function nodesOf(facts: Facts, topics: readonly TopicStatus[], loads: Loads): No
       outOfSync: replicas.filter(({ isr }) => !isr.includes(id)).length,
       sizeBytes: loads.get(id)?.sizeBytes ?? null,
       usableBytes: loads.get(id)?.usableBytes ?? null,
+      release: releaseOf(id, loads),
     }
   })
+}
+
+/** A node knows its own release best. */
+function releaseOf(id: number, loads: Loads): string | undefined {
+  const told = [loads.get(id), ...loads.values()].flatMap(load => load?.report?.releases ?? [])
+  return told.find(({ nodeId }) => nodeId === id)?.release
 }
 
 type Member = Pick<NodeStatus, 'role' | 'lostVote' | 'metadataLag' | 'silentMs'>
@@ -158,7 +174,8 @@ function warningsOf(nodes: readonly NodeStatus[], topics: readonly TopicStatus[]
   const wanted = Math.min(WANTED_REPLICAS, brokers)
   const warnings: string[] = []
   const factor = settings.defaultReplicationFactor
-  if (factor !== null && factor < wanted)
+  // With fewer running brokers, the advice would make the creation of topics fail.
+  if (factor !== null && factor < wanted && nodes.filter(({ state }) => state === 'up').length >= wanted)
     warnings.push(
       `New topics get ${counted(factor, 'replica')} (default.replication.factor), although there are ${brokers} brokers.\n  ${remedy(wanted, settings)}`,
     )
@@ -168,6 +185,30 @@ function warningsOf(nodes: readonly NodeStatus[], topics: readonly TopicStatus[]
     )
   const single = topics.filter(({ replicationFactor }) => replicationFactor === 1).map(({ name }) => name)
   if (wanted > 1 && single.length > 0) warnings.push(`Kept on one broker only, and unavailable without it: ${some(single)}`)
+  return warnings
+}
+
+/** The advice is for Ottla, and only brokers of Ottla send reports. */
+function majorityWarnings({ quorum }: Facts, loads: Loads): string[] {
+  return quorum === null && [...loads.values()].some(load => load?.report !== undefined) ? [WITHOUT_MAJORITY] : []
+}
+
+function reportWarnings(loads: Loads): string[] {
+  const warnings: string[] = []
+  for (const [id, load] of [...loads].sort(([a], [b]) => a - b)) {
+    const { slowFlushMs = 0, certificates = [] } = load?.report ?? {}
+    if (slowFlushMs > 0)
+      warnings.push(
+        `The disk of node ${id} is slow: flushes took up to ${(slowFlushMs / 1000).toFixed(1)} s in the last 30 s. Partitions with a replica there wait for them.\n  Check that disk, and the other programs that use it.`,
+      )
+    for (const { listener, endsAt, state } of certificates.filter(each => each.state !== 'valid')) {
+      const date = `${new Date(endsAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+      const fact = state === 'ended' ? `ended on ${date}: clients refuse it` : `ends on ${date}`
+      warnings.push(
+        `The certificate of node ${id} (listener ${listener}) ${fact}.\n  Replace its file; the node reads it again without a restart.`,
+      )
+    }
+  }
   return warnings
 }
 

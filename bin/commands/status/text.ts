@@ -56,6 +56,8 @@ function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {
   const racks = nodes.some(({ rack }) => rack !== null)
   const head = ['NODE', 'ADDRESS', ...(racks ? ['RACK'] : []), 'STATE', 'QUORUM']
   head.push('LEADS', 'IN SYNC', 'DATA', 'FREE', ...(rates === undefined ? [] : ['RECORDS/S']))
+  const releases = nodes.some(({ release }) => release !== undefined)
+  if (releases) head.push('RELEASE')
   const rows = nodes.map(node => [
     String(node.id),
     node.host === null || node.port === null ? '' : formatAddress({ host: node.host, port: node.port }),
@@ -67,6 +69,7 @@ function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {
     sizeText(node.sizeBytes),
     sizeText(node.usableBytes),
     ...(rates === undefined ? [] : [rateText(rates.brokers.get(node.id))]),
+    ...(releases ? [node.release ?? ''] : []),
   ])
   return table(head, rows)
 }

@@ -3,6 +3,7 @@
 // - a node has one log directory, so `offsetLag` is always 0 and `isFutureKey` always false
 // - topics null: all logs; an empty list: only the directory itself
 // - a requested partition without a log on this node is left out
+// - only in Ottla: a client can ask for a report on the node
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
@@ -11,7 +12,7 @@ import type { Broker } from '../broker.ts'
 import { handler } from '../handler.ts'
 
 export const describeLogDirs = handler(DescribeLogDirs, {
-  async answer(broker, { topics }, context) {
+  async answer(broker, { topics, wantsReport }, context) {
     requireOnCluster(context, 'DESCRIBE')
     const { totalBytes, freeBytes } = await broker.diskRoom.measure()
     const directory = {
@@ -22,7 +23,7 @@ export const describeLogDirs = handler(DescribeLogDirs, {
       usableBytes: freeBytes,
       isCordoned: false,
     }
-    return { errorCode: NONE, results: [directory] }
+    return { errorCode: NONE, results: [directory], ...(wantsReport ? { reports: [broker.report()] } : {}) }
   },
   failed: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })

@@ -1,6 +1,7 @@
 // Requests of the admin client about the cluster itself: the metadata quorum, brokers (fenced ones too) and log directories.
 // Facts: KIP-595, KIP-836 and KIP-853 (DescribeQuorum; every broker forwards it to the leader of the metadata log), KIP-700 and KIP-1073
 // (DescribeCluster, fenced brokers from version 2 on), KIP-113 and KIP-827 (DescribeLogDirs, which asks one broker at a time).
+import { type NodeReport, olderRelease } from '../../metrics/node-report.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
@@ -12,6 +13,7 @@ import type { ResponseOut } from '../../protocol/schema.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import type { BrokerEndpoint } from '../cluster/metadata.ts'
 import { refusal } from '../cluster/operation.ts'
+import { askForFeatures } from './features.ts'
 
 /** The metadata quorum: its leader, and how far each node has followed the metadata log. */
 export interface QuorumDescription {
@@ -189,4 +191,13 @@ export async function askForLogDirs(connection: Connection, options: AskOptions)
       })),
     ),
   }))
+}
+
+/** Returns the report of the broker at the other end of the connection; undefined if it is not Ottla. */
+export async function askForNodeReport(connection: Connection, nodeId: number, options: AskOptions): Promise<NodeReport | undefined> {
+  const { errorCode, reports } = await connection.request(DescribeLogDirs, { topics: [], wantsReport: true }, options)
+  if (errorCode !== NONE) throw refusal(errorCode, 'the node', null)
+  if (reports.length > 0) return reports[0]
+  const formats = (await askForFeatures(connection, options)).find(({ name }) => name === 'ottla.version')
+  return formats && { releases: [{ nodeId, release: olderRelease(formats.maxLevel) }], slowFlushMs: 0, certificates: [] }
 }

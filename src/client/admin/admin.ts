@@ -21,16 +21,8 @@ import { type FoundOffset, type IsolationLevel, lookUpOffsets, type OffsetSpec }
 import type { TopicPartition } from '../group/assignment.ts'
 import type { CommittedOffset, OffsetToCommit } from '../group/offsets.ts'
 import { AclAdmin, type AskAny } from './admin-access.ts'
-import {
-  askForFencedBrokers,
-  askForLogDirs,
-  askForQuorum,
-  askToChangeVoters,
-  type ClusterDescription,
-  type LogDirDescription,
-  type QuorumDescription,
-  type RaftVoter,
-} from './admin-cluster.ts'
+import type { ClusterDescription, LogDirDescription, QuorumDescription, RaftVoter } from './admin-cluster.ts'
+import { askForFencedBrokers, askForLogDirs, askForNodeReport, askForQuorum, askToChangeVoters } from './admin-cluster.ts'
 import {
   ANY_NODE,
   type ConfigDescription,
@@ -305,6 +297,11 @@ export class Admin {
    */
   describeLogDirs(brokerId: number, options: AdminOptions = {}): Promise<LogDirDescription[]> {
     return this.#askBroker(brokerId, options, askForLogDirs)
+  }
+
+  /** @internal For `ottla cluster status`. */
+  describeNode(brokerId: number, options: AdminOptions = {}): ReturnType<typeof askForNodeReport> {
+    return this.#askBroker(brokerId, options, (connection, ask) => askForNodeReport(connection, brokerId, ask))
   }
 
   /**

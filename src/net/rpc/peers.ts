@@ -167,6 +167,11 @@ export class Peers {
     this.#hungUpListeners.push(listener)
   }
 
+  /** True if a control connection to the node is open. */
+  isConnected(nodeId: number): boolean {
+    return this.#peers.get(nodeId)?.lanes.control.peer !== undefined
+  }
+
   onLost(listener: (nodeId: number, why: LossReason) => void): void {
     this.#lostListeners.push(listener)
   }
@@ -276,7 +281,7 @@ export class Peers {
   }
 
   #opened(peer: Peer, lane: Lane, opened: DialledPeer): void {
-    const { clusterId, nodeId, directoryId, incarnationId, formats } = opened
+    const { clusterId, nodeId, directoryId, incarnationId, formats, release } = opened
     this.#refusals.forget(nameOf(peer))
     const isNews = peer.incarnationId !== incarnationId
     const isRestarted = peer.incarnationId !== undefined && isNews && !peer.isGone
@@ -289,7 +294,8 @@ export class Peers {
     if (peer.isWatched) peer.lanes.control.ensure()
     if (isRestarted) this.#lost(peer, 'restarted')
     if (!isNews && lane !== 'control') return
-    for (const listener of this.#connectedListeners) listener(peer.nodeId, { clusterId, nodeId, directoryId, incarnationId, formats })
+    for (const listener of this.#connectedListeners)
+      listener(peer.nodeId, { clusterId, nodeId, directoryId, incarnationId, formats, release })
   }
 
   #hungUp(peer: Peer): void {

@@ -118,6 +118,9 @@ export class DialledPeer implements RpcSender {
   get formats(): Formats {
     return this.#theirs.formats
   }
+  get release(): string | undefined {
+    return this.#theirs.release
+  }
   get remoteHost(): string {
     return this.#link.remoteHost
   }

@@ -39,9 +39,18 @@ export interface Hellos {
  * @param o.acceptsTls  the sender is a listener that also accepts encrypted connections
  */
 export function encodeHello(identity: RpcIdentity, nonce: Uint8Array, o: { readonly acceptsTls: boolean }): Buffer {
-  const { clusterId, nodeId, directoryId, incarnationId, formats } = identity
+  const { clusterId, nodeId, directoryId, incarnationId, formats, release } = identity
   const levels = [formats.level, formats.min, formats.max]
-  return pack(HELLO, VERSION, [clusterId, nodeId, directoryId, incarnationId, nonce, levels, o.acceptsTls])
+  return pack(HELLO, VERSION, [
+    clusterId,
+    nodeId,
+    directoryId,
+    incarnationId,
+    nonce,
+    levels,
+    o.acceptsTls,
+    ...(release === undefined ? [] : [release]),
+  ])
 }
 
 /** @param hello  a hello that `decodeHello` accepts */
@@ -61,7 +70,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     throw new ProtocolError(
       `it speaks version ${version} of the internal protocol, this node version ${VERSION}: run one release everywhere`,
     )
-  const [clusterId, nodeId, directoryId, incarnationId, nonce, levels] = fields
+  const [clusterId, nodeId, directoryId, incarnationId, nonce, levels, , release] = fields
   const formats = readFormats(levels)
   const texts = [clusterId, directoryId, incarnationId]
   const isWhole =
@@ -77,6 +86,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     directoryId: directoryId as string,
     incarnationId: incarnationId as string,
     formats,
+    ...(typeof release === 'string' && release.length <= MAX_ID_LENGTH ? { release } : {}),
   }
 }
 

@@ -13,6 +13,8 @@ export interface RpcIdentity {
   /** Identifies the process. It changes at every start. */
   readonly incarnationId: string
   readonly formats: Formats
+  /** As `ottla --version` prints it. Releases before 0.3.0 do not send it. */
+  readonly release?: string | undefined
 }
 
 /** Versions of the formats in which nodes write data for each other (ottla.version, src/metadata/image/release.ts). */

@@ -44,6 +44,8 @@ import type { ReplicationWorld } from '../../replication/replication-world.ts'
 import { fullHost } from '../../util/address.ts'
 import { DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
 import { markClean } from '../directory/identity.ts'
+import type { FlushTimes } from '../health/flush-times.ts'
+import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import { openAuthorizer } from './authorizer.ts'
@@ -80,6 +82,7 @@ export interface BrokerRoleOptions {
   readonly listeners: readonly ListenerConfig[]
   readonly listenerKeys: ListenerKeys
   readonly diskRoom: DiskRoom
+  readonly flushes: FlushTimes
   readonly intercept: Interceptor | undefined
   readonly hasSharedThread: boolean
   /** Undefined: signed tokens are refused. */
@@ -228,7 +231,7 @@ async function yieldLeadership(env: Env, { lifetime, member }: BrokerRoleOptions
 
 function openBroker(
   env: Env,
-  { directory, lifetime, member, diskRoom }: BrokerRoleOptions,
+  { directory, lifetime, member, diskRoom, flushes, listenerKeys }: BrokerRoleOptions,
   replication: Replication,
   certificates: NodeCertificates,
 ): Serving {
@@ -252,6 +255,11 @@ function openBroker(
     directory,
     lifetime,
     epoch: () => registration.brokerEpoch,
+    report: () => ({
+      releases: releasesOf({ nodeId: identity.nodeId, image: publisher.image, met: member.met }),
+      slowFlushMs: flushes.slowMs,
+      certificates: listenerKeys.ends.all,
+    }),
     unsentBytes: () => unsent.bytes,
   })
   serveCoordinators(member, broker, { transactions, shareStates })
@@ -379,7 +387,7 @@ async function register(
     previousBrokerEpoch: identity.previousBrokerEpoch,
     rack: config['broker.rack'],
     listeners: advertised(listeners, server),
-    features: release.features,
+    features: [...release.features, RELEASE_FEATURE],
     internalListener: member.internalListener,
     partitions: verdicts,
   })

@@ -1,5 +1,6 @@
 // The certificates and keys of the listeners for clients. They are read again when their files or the dynamic settings change:
 // new connections then use the new certificate, and open ones continue. Settings and files that cannot be used change nothing.
+
 import {
   type Config,
   ConfigError,
@@ -12,6 +13,7 @@ import {
   withCertificateSettings,
 } from '../../config/config.ts'
 import { type Disk, type Env, EnvError, type ServerTls, type Timer, type TlsKeys } from '../../env/env.ts'
+import { CertificateEnds } from '../health/certificate-ends.ts'
 
 /** Time between two looks at the files. */
 const LOOK_MS = 5000
@@ -31,6 +33,7 @@ interface Reading {
 }
 
 export class ListenerKeys {
+  readonly ends: CertificateEnds
   readonly #env: Env
   readonly #atStart: Config
   /** Those with TLS. */
@@ -65,6 +68,7 @@ export class ListenerKeys {
 
   private constructor(env: Env, { config, listeners }: { config: Config; listeners: readonly ListenerConfig[] }) {
     this.#env = env
+    this.ends = new CertificateEnds(env)
     this.#atStart = config
     this.#config = config
     this.#listeners = listeners.filter(usesTls)
@@ -81,6 +85,7 @@ export class ListenerKeys {
     for (const listener of this.#listeners) {
       // It throws the reason why there are none.
       if (!this.#keys.has(listener.name)) this.#keys.set(listener.name, await this.#read(listener, readingOf(this.#atStart)))
+      await this.#noteEnd(listener.name)
     }
   }
 
@@ -122,6 +127,7 @@ export class ListenerKeys {
 
   close(): void {
     this.#isClosed = true
+    this.ends.close()
     this.#timer?.cancel()
   }
 
@@ -181,8 +187,19 @@ export class ListenerKeys {
       this.#use?.(name, keys)
       this.#keys.set(name, keys)
       this.#env.logger.log('info', 'changed certificates', { listener: name })
+      await this.#noteEnd(name)
     } catch (error) {
       this.#env.logger.log('warn', 'kept old certificates', { listener: name, reason: (error as Error).message })
+    }
+  }
+
+  async #noteEnd(listener: string): Promise<void> {
+    try {
+      const { validity } = await this.#env.net.certificateOf(this.#keys.get(listener)!)
+      if (validity !== undefined) this.ends.set(listener, validity)
+    } catch (error) {
+      // The listener reports keys that cannot be used when it opens.
+      if (!(error instanceof EnvError)) throw error
     }
   }
 

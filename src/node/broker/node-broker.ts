@@ -23,6 +23,7 @@ import type { Answer, ControllerOperations } from '../../metadata/controller/con
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
+import type { NodeReport } from '../../metrics/node-report.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { Uuid } from '../../util/uuid.ts'
@@ -52,6 +53,7 @@ export class NodeBroker implements Broker {
   readonly certificates: Certificates
   readonly directory: string
   readonly topicCreation: TopicCreation
+  readonly report: () => NodeReport
   readonly #transactions: TransactionCoordinator
   readonly #shares: ShareSessions
   readonly #publisher: MetadataPublisher
@@ -78,6 +80,7 @@ export class NodeBroker implements Broker {
       directory: string
       lifetime: Lifetime
       epoch: () => number
+      report: () => NodeReport
       /** Returns the bytes of responses that clients have not read. */
       unsentBytes: () => number
     },
@@ -103,6 +106,7 @@ export class NodeBroker implements Broker {
     this.departures = new Departures(env, () => o.replicas.allSettled())
     this.supportedFeatures = o.supportedFeatures
     this.directory = o.directory
+    this.report = o.report
     this.#publisher = o.publisher
     this.#lifetime = o.lifetime
     this.#config = o.config

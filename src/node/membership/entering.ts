@@ -2,8 +2,10 @@
 //   openSelf: the identity in the data directory → openOthers: the internal listener and the addresses of the other nodes →
 //   enterCluster: a blank node finds or forms its cluster → member.ts: the metadata log and the controller.
 // A node alone needs only the first of them.
+
 import { type Config, type InternalListener, internalListener, isAlone, quorumVoters } from '../../config/config.ts'
 import type { Env, Kv } from '../../env/env.ts'
+import { VERSION } from '../../env/version.ts'
 import type { DiskRoom } from '../../limits/disk-room.ts'
 import { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import { formatsOf, type Release } from '../../metadata/image/release.ts'
@@ -26,6 +28,8 @@ export interface MemberOptions {
   /** Called with the address of this node's internal listener. Returns those of the other nodes, which override the configuration. */
   readonly addresses: ((own: KnownAddress) => Promise<readonly KnownAddress[]>) | undefined
   readonly release: Release
+  /** Called when the node begins to wait for other nodes. `reason` returns a sentence without a full stop. */
+  readonly waits: (reason: () => string) => void
 }
 
 /** This node as other nodes see it. */
@@ -79,6 +83,7 @@ export async function openOthers(env: Env, { config, meta, lifetime }: MemberOpt
       directoryId,
       incarnationId,
       formats: formats(),
+      release: VERSION,
     }),
   })
   lifetime.owns('network', () => network.close())
@@ -95,7 +100,7 @@ export async function openOthers(env: Env, { config, meta, lifetime }: MemberOpt
 
 /** Settles when `self.identity` belongs to a cluster, and that is on disk. */
 export async function enterCluster(env: Env, o: MemberOptions, self: Self, { network, book, own }: Others): Promise<void> {
-  const { directory, meta, config, lifetime } = o
+  const { directory, meta, config, lifetime, waits } = o
   const { peers } = network
   if (o.addresses !== undefined) book.tell(await o.addresses(own))
   if (self.identity.clusterId !== '') {
@@ -104,7 +109,7 @@ export async function enterCluster(env: Env, o: MemberOptions, self: Self, { net
     return
   }
   const isClosing = () => lifetime.closing
-  const joined = await joinCluster(env, self.identity, { directory, meta, config, addresses: book.all(), peers, isClosing })
+  const joined = await joinCluster(env, self.identity, { directory, meta, config, addresses: book.all(), peers, isClosing, waits })
   self.identity = joined.identity
   const known = new Set(book.all().map(({ nodeId }) => nodeId))
   book.tell(joined.addresses.filter(({ nodeId }) => !known.has(nodeId)))

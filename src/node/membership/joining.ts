@@ -30,6 +30,8 @@ export interface JoiningOptions {
   readonly addresses: readonly KnownAddress[]
   readonly peers: Peers
   readonly isClosing: () => boolean
+  /** As in MemberOptions. */
+  readonly waits: (reason: () => string) => void
 }
 
 interface Question {
@@ -59,6 +61,7 @@ export async function joinCluster(
   const questions = questionsOf(o, nodeId)
   const pause = new GrowingPause({ ...PAUSE, firstMs: FIRST_PAUSE_MS })
   let sayAt = env.clock.now() + PATIENCE_MS
+  o.waits(() => `node ${nodeId} has an empty data directory and looks for its cluster${unanswered(failures)}`)
   while (!o.isClosing()) {
     await Promise.all(questions.map(question => ask(o.peers, question, answers, failures)))
     // All nodes may have the same bootstrap servers, so this node may have asked itself.
@@ -71,7 +74,7 @@ export async function joinCluster(
       return { identity: await becomeMember(env, o, identity, conclusion.membership), addresses }
     }
     if (env.clock.now() >= sayAt) {
-      env.logger.log('warn', 'waited for the other voters', waitingFor(seeker, conclusion, failures))
+      env.logger.log('warn', 'waited for the other voters', waitingFor(seeker, conclusion, { answers, failures }))
       sayAt = env.clock.now() + PATIENCE_MS
     }
     await sleep(env.clock, pause.next())
@@ -158,13 +161,22 @@ async function ask(peers: Peers, { nodeId, address }: Question, answers: Map<num
   }
 }
 
+function unanswered(failures: ReadonlyMap<string, Error>): string {
+  return failures.size === 0 ? '' : `; no node answers at ${[...failures.keys()].sort().join(', ')}`
+}
+
+const ALL_ARE_BLANK = 'only nodes that are in their controller.quorum.voters form a new cluster'
+const NOBODY_TO_JOIN =
+  'no node answers at the address to join. It must be the internal port of a running node, by default its client port + 1000. ' +
+  'A node that was started as plain `ottla start` has no internal port: start it again with --cluster-secret-file and the same secret'
+
 function waitingFor(
   { configured }: Seeker,
   { missing, disagreeing }: Extract<Conclusion, { type: 'wait' }>,
-  failures: ReadonlyMap<string, Error>,
+  { answers, failures }: { readonly answers: ReadonlyMap<number, NodeFacts>; readonly failures: ReadonlyMap<string, Error> },
 ) {
   return {
-    ...(configured.length > 0 ? {} : { hint: 'only nodes that are in their controller.quorum.voters form a new cluster' }),
+    ...(configured.length > 0 ? {} : { hint: answers.size > 0 ? ALL_ARE_BLANK : NOBODY_TO_JOIN }),
     ...(missing.length > 0 ? { missing } : {}),
     ...(disagreeing.length > 0 ? { otherVotersConfigured: disagreeing } : {}),
     ...Object.fromEntries([...failures].map(([where, error]) => [where, error.message])),

@@ -3,13 +3,15 @@
 //   openController: this node's own controller, and the way to the active one → connect: requests of other nodes are answered →
 //   catchUp: everything agreed on so far is applied here.
 // A node alone goes through the same stages without a listener.
+
 import { type Config, hasRole } from '../../config/config.ts'
 import { type Env, EnvError } from '../../env/env.ts'
 import { Controller, type ControllerOperations } from '../../metadata/controller/controller.ts'
 import { answerOperation, ControllerRouter } from '../../metadata/controller/router.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
 import { bootstrapRecords } from '../../metadata/image/bootstrap.ts'
-import type { FormatRange } from '../../metadata/image/release.ts'
+import type { Peers } from '../../net/rpc/peers.ts'
+import type { RpcIdentity } from '../../net/rpc/rpc.ts'
 import { RPC_CLUSTER_INFO, RPC_CONTROLLER, RPC_RAFT } from '../../net/rpc/rpc-methods.ts'
 import { KafkaError, NOT_CONTROLLER } from '../../protocol/errors.ts'
 import { RaftDriver } from '../../raft/driver.ts'
@@ -35,6 +37,8 @@ export interface Member extends Readonly<Self> {
   readonly metadataEndOffset: number
   /** The active controller, on any node. */
   readonly controller: ControllerOperations
+  /** The other nodes as they said who they are when they were last connected, by id. */
+  readonly met: ReadonlyMap<number, RpcIdentity>
   /** True if half of the voters or more are known to have ended, so that nothing can be agreed on. */
   isHopeless(): boolean
 }
@@ -43,8 +47,8 @@ export interface Member extends Readonly<Self> {
 interface Controllers {
   readonly local: Controller
   readonly router: ControllerRouter
-  /** Formats that the other nodes can read, by node id. `connect` fills it. */
-  readonly formatsOfOthers: Map<number, FormatRange>
+  /** As in Member. `connect` fills it. */
+  readonly met: Map<number, RpcIdentity>
 }
 
 /** Settles when the node belongs to a cluster. Call `catchUp` next. */
@@ -62,8 +66,10 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
   const { identity, alone } = self
   checkVoters(env, o.config, { identity, voters: quorum.voters, alone }, o.directory)
   const ended = others === undefined ? new Set<number>() : connect(self, others, quorum, controllers)
+  if (others !== undefined) o.waits(() => whyNoController(identity, quorum, { met: controllers.met, peers: others.network.peers }))
   return {
     ...self,
+    met: controllers.met,
     others,
     internalListener: others === undefined ? null : { host: others.own.host, port: others.own.port },
     quorum,
@@ -88,6 +94,19 @@ export async function catchUp(env: Env, { publisher, quorum, controller, others 
   }
   await patiently(env, appliesAll(), 'waited for the metadata log')
   others.book.caughtUp()
+}
+
+function whyNoController({ nodeId }: Identity, quorum: RaftDriver, { met, peers }: { met: Member['met']; peers: Peers }): string {
+  const others = quorum.voters.filter(voter => voter.nodeId !== nodeId)
+  const silent = others.filter(voter => !peers.isConnected(voter.nodeId))
+  const replaced = others.filter(voter => !silent.includes(voter) && met.get(voter.nodeId)?.directoryId !== voter.directoryId)
+  return [
+    `node ${nodeId} waits for a controller`,
+    `the voters are ${idsOf(quorum.voters).join(', ')}`,
+    ...(silent.length > 0 ? [`no answer from ${idsOf(silent).join(', ')}`] : []),
+    ...(replaced.length > 0 ? [`another data directory, and so no vote, on ${idsOf(replaced).join(', ')}`] : []),
+    ...(quorum.lostOffset > quorum.logEndOffset ? ['its own data directory is an old copy, and its log says what to do'] : []),
+  ].join('; ')
 }
 
 /** The answer to a node that looks for its cluster. While this node opens its metadata log, the answer waits. */
@@ -134,7 +153,7 @@ async function openQuorum(env: Env, o: MemberOptions, self: Self, others: Others
 function openController(env: Env, o: MemberOptions, self: Self, others: Others | undefined, quorum: RaftDriver): Controllers {
   const { config, diskRoom, lifetime } = o
   const { identity, incarnationId, publisher, release } = self
-  const formatsOfOthers = new Map<number, FormatRange>()
+  const met = new Map<number, RpcIdentity>()
   const local = new Controller(env, {
     quorum,
     publisher,
@@ -142,7 +161,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     clusterId: identity.clusterId,
     bootstrap: bootstrapRecords(config, { voters: identity.voters.length, features: release.features }),
     release,
-    formatsOf: id => formatsOfOthers.get(id),
+    formatsOf: id => met.get(id)?.formats,
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),
     diskRoom,
     fail: lifetime.fail,
@@ -167,14 +186,14 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     publisher.close()
     await quorum.close()
   })
-  return { local, router, formatsOfOthers }
+  return { local, router, met }
 }
 
 /**
  * From now on, requests of other nodes are answered, and the quorum and the controller learn which nodes come and go.
  * @returns the nodes whose process is known to have ended. The set changes
  */
-function connect(self: Self, others: Others, quorum: RaftDriver, { local, formatsOfOthers }: Controllers): ReadonlySet<number> {
+function connect(self: Self, others: Others, quorum: RaftDriver, { local, met }: Controllers): ReadonlySet<number> {
   const { network, book } = others
   const ended = new Set<number>()
   self.publisher.subscribe({ applied: changes => book.applied(changes) })
@@ -187,7 +206,7 @@ function connect(self: Self, others: Others, quorum: RaftDriver, { local, format
   })
   network.peers.onConnected((id, peer) => {
     ended.delete(id)
-    formatsOfOthers.set(id, peer.formats)
+    met.set(id, peer)
     quorum.peerConnected(id)
     local.peerConnected(id, peer.incarnationId)
   })

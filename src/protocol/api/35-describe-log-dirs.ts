@@ -1,9 +1,13 @@
 // DescribeLogDirs (35): log directories, their space and the size of their partitions. KIP-113, KIP-827, KIP-1066 (cordoned, 5).
-import { api, arr, bool, i16, i32, i64, str } from '../schema.ts'
+import { api, arr, bool, FIRST_OWN_TAG, i16, i32, i64, str } from '../schema.ts'
 
 export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
   flex: 2,
-  request: { topics: arr({ topic: str, partitions: arr(i32) }).null() },
+  request: {
+    topics: arr({ topic: str, partitions: arr(i32) }).null(),
+    /** Only in Ottla. */
+    wantsReport: bool.tag(FIRST_OWN_TAG, '2+'),
+  },
   response: {
     throttleTimeMs: i32.def(0),
     errorCode: i16.in('3+'),
@@ -18,5 +22,11 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
       usableBytes: i64.in('4+', -1),
       isCordoned: bool.in('5+'),
     }),
+    /** Only in Ottla: one report if the request wants it (src/metrics/node-report.ts). */
+    reports: arr({
+      releases: arr({ nodeId: i32, release: str }),
+      slowFlushMs: i64,
+      certificates: arr({ listener: str, endsAt: i64, state: str }),
+    }).tag(FIRST_OWN_TAG, '2+', []),
   },
 })

@@ -34,7 +34,8 @@ export function namesOf(keys: TlsKeys): CertificateNames {
   if (keys.cert === undefined) throw new EnvError('EINVAL', 'there is no certificate')
   secureOptions(keys)
   const certificate = new X509Certificate(keys.cert)
-  return { subject: subjectOf(certificate), alternatives: certificate.subjectAltName?.split(', ') ?? [] }
+  const validity = { startsAt: Date.parse(certificate.validFrom), endsAt: Date.parse(certificate.validTo) }
+  return { subject: subjectOf(certificate), alternatives: certificate.subjectAltName?.split(', ') ?? [], validity }
 }
 
 export function subjectOf({ raw }: Pick<X509Certificate, 'raw'>): string {

@@ -1,0 +1,162 @@
+// Measures how long the flushes of a node take, those of files and those of its databases, and names a slow disk in the log.
+// A disk is slow if it was slow again and again. One long flush says little: the process may have been paused meanwhile.
+import type { Disk, DiskFile, Env, Kv, KvStore, Timer } from '../../env/env.ts'
+import { Durations } from '../../metrics/durations.ts'
+
+/** A healthy disk flushes within a few milliseconds. */
+const SLOW_FLUSH_MS = 500
+/** The disk is slow if at least two slow flushes in a row took SLOW_TOTAL_MS within WINDOW_MS, and until a window has none. */
+const SLOW_TOTAL_MS = 2000
+const WINDOW_MS = 30_000
+/** Time between two looks for a flush that does not end. */
+const LOOK_MS = 5000
+
+interface Flush {
+  readonly startedAt: number
+  /** True if it was under way at the last look. */
+  wasSeen: boolean
+}
+
+export class FlushTimes {
+  readonly durations = new Durations()
+  /** The same interfaces, with flushes that are measured. */
+  readonly env: Env
+  readonly #directory: string
+  /** Oldest first. */
+  readonly #underWay = new Set<Flush>()
+  /** Slow flushes that did not overlap, oldest first. */
+  #slow: { readonly endedAt: number; readonly tookMs: number }[] = []
+  #isToldSlow = false
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(env: Env, directory: string) {
+    const begin = () => this.#begin()
+    this.env = { ...env, userFiles: env.userFiles ?? env.disk, disk: measuredDisk(env.disk, begin), kv: measuredStore(env.kv, begin) }
+    this.#directory = directory
+  }
+
+  /** The longest recent flush in milliseconds, one that has not ended included; 0 if the disk is not slow. */
+  get slowMs(): number {
+    const now = this.env.clock.now()
+    const [oldest] = this.#underWay
+    const stuckMs = oldest !== undefined && now - oldest.startedAt > LOOK_MS && oldest.wasSeen ? now - oldest.startedAt : 0
+    const recent = this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS).map(({ tookMs }) => tookMs)
+    const isSlow = this.#isToldSlow || (recent.length >= 2 && recent.reduce((sum, ms) => sum + ms) >= SLOW_TOTAL_MS)
+    return Math.round(Math.max(stuckMs, ...(isSlow ? recent : [])))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  /** @returns the function to call when the flush has ended */
+  #begin(): () => void {
+    const flush = { startedAt: this.env.clock.now(), wasSeen: false }
+    this.#underWay.add(flush)
+    this.#lookLater()
+    return () => this.#end(flush)
+  }
+
+  #end(flush: Flush): void {
+    const now = this.env.clock.now()
+    const tookMs = now - flush.startedAt
+    this.#underWay.delete(flush)
+    this.durations.add(tookMs, now)
+    if (tookMs < SLOW_FLUSH_MS || flush.startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
+    this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs }]
+    this.#tell()
+  }
+
+  #lookLater(): void {
+    if (this.#timer !== undefined || this.#isClosed) return
+    this.#timer = this.env.clock.setTimer(LOOK_MS, () => {
+      this.#timer = undefined
+      this.#tell()
+      for (const flush of this.#underWay) flush.wasSeen = true
+      if (this.#underWay.size > 0 || this.#isToldSlow) this.#lookLater()
+    })
+  }
+
+  #tell(): void {
+    const flushMs = this.slowMs
+    if (flushMs > 0 === this.#isToldSlow) return
+    this.#isToldSlow = flushMs > 0
+    const directory = this.#directory
+    if (flushMs === 0) this.env.logger.log('info', 'found the disk fast again', { directory })
+    else
+      this.env.logger.log('warn', 'found a slow disk', {
+        directory,
+        flushMs,
+        effect: 'records of partitions with a replica here are acknowledged that late',
+        advice: 'check the disk, and the other programs that use it',
+      })
+  }
+}
+
+type Begin = () => () => void
+
+function measuredDisk(disk: Disk, begin: Begin): Disk {
+  return {
+    open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : disk.open(path, mode).then(file => new MeasuredFile(file, begin))),
+    size: path => disk.size(path),
+    list: path => disk.list(path),
+    makeDirectory: path => disk.makeDirectory(path),
+    rename: (from, to) => disk.rename(from, to),
+    remove: path => disk.remove(path),
+    syncDirectory: path => disk.syncDirectory(path),
+    space: path => disk.space(path),
+  }
+}
+
+class MeasuredFile implements DiskFile {
+  readonly #file: DiskFile
+  readonly #begin: Begin
+
+  constructor(file: DiskFile, begin: Begin) {
+    this.#file = file
+    this.#begin = begin
+  }
+
+  get size(): number {
+    return this.#file.size
+  }
+  flush(done: Parameters<DiskFile['flush']>[0]): void {
+    const end = this.#begin()
+    this.#file.flush(error => {
+      end()
+      done(error)
+    })
+  }
+  write(chunks: readonly Uint8Array[], position: number, done: Parameters<DiskFile['write']>[2]): void {
+    this.#file.write(chunks, position, done)
+  }
+  read(position: number, length: number, into?: Buffer): Promise<Buffer> {
+    return this.#file.read(position, length, into)
+  }
+  truncate(size: number): Promise<void> {
+    return this.#file.truncate(size)
+  }
+  close(): Promise<void> {
+    return this.#file.close()
+  }
+}
+
+function measuredStore(store: KvStore, begin: Begin): KvStore {
+  const measured = (kv: Kv): Kv => ({
+    get: key => kv.get(key),
+    batch: (operations, options) => {
+      const written = kv.batch(operations, options)
+      if (options.sync) {
+        const end = begin()
+        written.then(end, end)
+      }
+      return written
+    },
+    entries: range => kv.entries(range),
+    clear: range => kv.clear(range),
+    close: () => kv.close(),
+  })
+  return { open: (path, options) => store.open(path, options).then(measured) }
+}
