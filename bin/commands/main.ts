@@ -5,6 +5,7 @@ import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addSchemaRegistry } from './http/definitions.ts'
 import { finish, warn } from './output.ts'
+import { addQuorum } from './quorum/definitions.ts'
 import { addSetAside } from './set-aside/definitions.ts'
 import { version } from './version.ts'
 
@@ -45,7 +46,7 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addAcl(ottla)
   addQuota(ottla)
   addCluster(ottla)
-  addQuorum(ottla)
+  addQuorum(ottla, client)
   addConsole(ottla, client)
   addSchemaRegistry(ottla, client, logLevel())
   addSetAside(ottla)
@@ -390,23 +391,6 @@ function addCluster(ottla: Command): void {
     .description('Switch to the formats of a newer release after all nodes run it. Only shows the changes without --execute.')
     .option('--execute', 'make the change; after it no node can return to the previous release')
     .action(async options => (await import('./quorum/upgrade.ts')).upgrade(options))
-}
-
-function addQuorum(ottla: Command): void {
-  const quorum = ottla.command('quorum').description('Show and change the nodes that vote on the metadata.')
-  client(quorum.command('describe'))
-    .description('Show the leader, the voters and the followers of the metadata log, and how far behind each of them is.')
-    .action(async options => (await import('./quorum/quorum.ts')).describe(options))
-  client(quorum.command('add <id>'))
-    .description('Make a node a voter while the cluster stays in service. Only shows the change without --execute.')
-    .option('--execute', 'do it')
-    .action(async (id, options) => (await import('./quorum/quorum-voters.ts')).change('add', id, options))
-  client(quorum.command('remove <id>'))
-    .description(
-      'Remove a node, or a disk that is gone, from the voters while the cluster stays in service. Only shows the change without --execute.',
-    )
-    .option('--execute', 'do it')
-    .action(async (id, options) => (await import('./quorum/quorum-voters.ts')).change('remove', id, options))
 }
 
 function addConfig(ottla: Command): void {

@@ -58,6 +58,7 @@ const NOT_KAFKAS = new Set([
   'cluster.secret',
   'cluster.secret.file',
   'controller.quorum.accept.old.copy',
+  'controller.quorum.rejoin',
   'gossip.enable',
   'http.listener',
   'http.allowed.hosts',

@@ -9,7 +9,7 @@ import { BufferPool } from '../../util/buffer-pool.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { DIAL_SPACING_MS, PeerLane, sizeOf } from './peer-lane.ts'
 import type { RpcHandler, RpcIdentity } from './rpc.ts'
-import { DialledPeer, type LeasedAnswer } from './rpc-dialled.ts'
+import { DialledPeer, type LeasedAnswer, type ShutOut } from './rpc-dialled.ts'
 import { RefusalLog } from './rpc-refusals.ts'
 
 /** Large transfers (replica fetches) have a lane of their own, so that they never delay raft, heartbeats and the controller. */
@@ -31,6 +31,7 @@ export interface PeersOptions {
   readonly secret: Uint8Array
   /** Receives notices that come over a connection that we opened. */
   readonly handler: Pick<RpcHandler, 'notice'>
+  readonly shutOut?: ShutOut | undefined
   readonly connectTimeoutMs: number
   /** A longer response ends its connection. */
   readonly maxFrameBytes: number
@@ -151,9 +152,9 @@ export class Peers {
   ): Promise<{ readonly identity: RpcIdentity; readonly payload: Buffer }> {
     const peer = await DialledPeer.dial(this.#env, { ...address, ...this.#common(), timeoutMs: options.timeoutMs })
     try {
-      const { clusterId, nodeId, directoryId, incarnationId, formats } = peer
+      const { clusterId, nodeId, directoryId, incarnationId, formats, recovery } = peer
       const answer = await peer.request(method, payload, options)
-      return { identity: { clusterId, nodeId, directoryId, incarnationId, formats }, payload: answer }
+      return { identity: { clusterId, nodeId, directoryId, incarnationId, formats, recovery }, payload: answer }
     } finally {
       void peer.end(new EnvError('ECANCELED', 'the response has arrived'))
     }
@@ -276,8 +277,8 @@ export class Peers {
   }
 
   #common() {
-    const { self, secret, maxFrameBytes, handler } = this.#options
-    return { self, secret, maxFrameBytes, handler, frames: this.#frames }
+    const { self, secret, maxFrameBytes, handler, shutOut } = this.#options
+    return { self, secret, maxFrameBytes, handler, shutOut, frames: this.#frames }
   }
 
   #opened(peer: Peer, lane: Lane, opened: DialledPeer): void {

@@ -16,6 +16,8 @@ import {
   NOBODY,
   newNonce,
   proofOf,
+  type Recovery,
+  recoveryMismatch,
   WRONG_SECRET,
 } from './rpc-handshake.ts'
 import { RpcLink } from './rpc-link.ts'
@@ -78,6 +80,9 @@ export class AcceptedPeer implements RpcSender {
   }
   get formats(): Formats {
     return this.#theirs.formats
+  }
+  get recovery(): Recovery | undefined {
+    return this.#theirs.recovery
   }
   get remoteHost(): string {
     return this.#link.remoteHost
@@ -150,7 +155,10 @@ export class AcceptedPeer implements RpcSender {
 
   #judge(proof: Buffer): void {
     const knowsSecret = isProof(proof, this.#options.secret, 'dialler', this.#hellos!)
-    const reason = knowsSecret ? (mismatch(this.#ours, this.#theirs) ?? this.#options.admit(this)) : WRONG_SECRET
+    const stranger = knowsSecret ? mismatch(this.#ours, this.#theirs) : WRONG_SECRET
+    const apart = stranger === undefined ? recoveryMismatch(this.#ours, this.#theirs) : undefined
+    if (apart !== undefined && diallerProvesFirst(this.#ours, this.#theirs)) this.#prove()
+    const reason = stranger ?? apart ?? this.#options.admit(this)
     if (reason !== undefined) {
       this.#refuse(reason)
       return

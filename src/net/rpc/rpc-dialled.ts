@@ -15,11 +15,14 @@ import {
   diallerProvesFirst,
   encodeHello,
   type Hellos,
+  isLater,
   isProof,
   mismatch,
   NOBODY,
   newNonce,
   proofOf,
+  type Recovery,
+  recoveryMismatch,
   WRONG_SECRET,
 } from './rpc-handshake.ts'
 import { RpcLink } from './rpc-link.ts'
@@ -39,7 +42,11 @@ export interface DialOptions {
   readonly handler: Pick<RpcHandler, 'notice'>
   /** Pool for the memory of long responses. */
   readonly frames: BufferPool
+  readonly shutOut?: ShutOut | undefined
 }
+
+/** Called when the other node has proven that it belongs to a later recovery of the cluster than this one. */
+export type ShutOut = (by: { readonly nodeId: number; readonly recovery: Recovery }) => void
 
 /** A response whose memory is reused after its lease is released. */
 export interface LeasedAnswer {
@@ -120,6 +127,9 @@ export class DialledPeer implements RpcSender {
   }
   get release(): string | undefined {
     return this.#theirs.release
+  }
+  get recovery(): Recovery | undefined {
+    return this.#theirs.recovery
   }
   get remoteHost(): string {
     return this.#link.remoteHost
@@ -220,13 +230,20 @@ export class DialledPeer implements RpcSender {
 
   #judge(proof: Buffer): void {
     const knowsSecret = isProof(proof, this.#options.secret, 'listener', this.#hellos!)
-    const reason = knowsSecret ? (this.#mismatch() ?? this.#whyUnsafe()) : WRONG_SECRET
+    const reason = knowsSecret ? (this.#mismatch() ?? this.#whyApart() ?? this.#whyUnsafe()) : WRONG_SECRET
     if (reason !== undefined) {
       this.#refuse(reason)
       return
     }
     if (!diallerProvesFirst(this.#ours, this.#theirs)) this.#prove()
     this.#state = 'waiting'
+  }
+
+  #whyApart(): string | undefined {
+    const reason = recoveryMismatch(this.#ours, this.#theirs)
+    const { nodeId, recovery } = this.#theirs
+    if (reason !== undefined && isLater(recovery, this.#ours.recovery)) this.#options.shutOut?.({ nodeId, recovery: recovery! })
+    return reason
   }
 
   #whyUnsafe(): string | undefined {

@@ -10,7 +10,7 @@
 // Every release must be able to read a hello. So new fields are only added at its end, and older releases ignore them.
 import { ProtocolError } from '../../protocol/errors.ts'
 import { equalInConstantTime, hmacSha256 } from '../../util/hmac.ts'
-import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
+import { type Packable, PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
 import type { Formats, RpcIdentity } from './rpc.ts'
 
 const HELLO = 1
@@ -26,6 +26,13 @@ const DIALLER_FIRST_LEVEL = 3
 /** Identity of a node that has not sent its hello yet. */
 export const NOBODY: RpcIdentity = { clusterId: '', nodeId: -1, directoryId: '', incarnationId: '', formats: FIRST_FORMATS }
 
+/** The last time that a cluster went on without the majority of its voters (src/node/recovery/recover.ts). */
+export interface Recovery {
+  readonly id: string
+  /** The offset at which its metadata log begins. A later recovery has a higher one. */
+  readonly offset: number
+}
+
 export type Role = 'dialler' | 'listener'
 
 /** The bytes of both hellos, exactly as they were sent. */
@@ -39,18 +46,10 @@ export interface Hellos {
  * @param o.acceptsTls  the sender is a listener that also accepts encrypted connections
  */
 export function encodeHello(identity: RpcIdentity, nonce: Uint8Array, o: { readonly acceptsTls: boolean }): Buffer {
-  const { clusterId, nodeId, directoryId, incarnationId, formats, release } = identity
+  const { clusterId, nodeId, directoryId, incarnationId, formats, release, recovery } = identity
   const levels = [formats.level, formats.min, formats.max]
-  return pack(HELLO, VERSION, [
-    clusterId,
-    nodeId,
-    directoryId,
-    incarnationId,
-    nonce,
-    levels,
-    o.acceptsTls,
-    ...(release === undefined ? [] : [release]),
-  ])
+  const later = release === undefined && recovery === undefined ? [] : [release ?? null, packRecovery(recovery)]
+  return pack(HELLO, VERSION, [clusterId, nodeId, directoryId, incarnationId, nonce, levels, o.acceptsTls, ...later])
 }
 
 /** @param hello  a hello that `decodeHello` accepts */
@@ -71,6 +70,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
       `it speaks version ${version} of the internal protocol, this node version ${VERSION}: run one release everywhere`,
     )
   const [clusterId, nodeId, directoryId, incarnationId, nonce, levels, , release] = fields
+  const recovery = readRecovery(fields[8])
   const formats = readFormats(levels)
   const texts = [clusterId, directoryId, incarnationId]
   const isWhole =
@@ -87,7 +87,38 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     incarnationId: incarnationId as string,
     formats,
     ...(typeof release === 'string' && release.length <= MAX_ID_LENGTH ? { release } : {}),
+    ...(recovery === undefined ? {} : { recovery }),
   }
+}
+
+export function packRecovery(recovery: Recovery | undefined): Packable {
+  return recovery === undefined ? null : [recovery.id, recovery.offset]
+}
+
+/** Undefined if there is none, or if `packRecovery` did not make the value. */
+export function readRecovery(value: Unpacked | undefined): Recovery | undefined {
+  const [id, offset] = Array.isArray(value) ? value : []
+  return typeof id === 'string' && id.length <= MAX_ID_LENGTH && Number.isSafeInteger(offset) ? { id, offset } : undefined
+}
+
+/** True if `a` came after `b`. Undefined stands for the time before all recoveries. */
+export function isLater(a: Recovery | undefined, b: Recovery | undefined): boolean {
+  return a !== undefined && (b === undefined || a.offset > b.offset)
+}
+
+type Side = Pick<RpcIdentity, 'clusterId' | 'nodeId' | 'recovery'>
+
+/**
+ * The reason why two nodes of one cluster must not talk to each other; undefined if they may. It is checked after both proofs, because a
+ * node stops when it learns of a later recovery. The message must be correct on both sides.
+ */
+export function recoveryMismatch(ours: Side, theirs: Side): string | undefined {
+  if (ours.clusterId === '' || theirs.clusterId === '' || ours.recovery?.id === theirs.recovery?.id) return undefined
+  const [later, earlier] = isLater(theirs.recovery, ours.recovery) ? [theirs, ours] : [ours, theirs]
+  return (
+    `the cluster was recovered (ottla quorum recover), and the data directory of node ${earlier.nodeId} is not part of the recovery ` +
+    `that node ${later.nodeId} belongs to: start node ${earlier.nodeId} with an empty one`
+  )
 }
 
 function readFormats(levels: Unpacked | undefined): Formats | undefined {

@@ -1,8 +1,10 @@
 // The internal listener for messages between the nodes of a cluster. Both sides must know the cluster secret
 // (src/net/rpc/rpc-handshake.ts). Responses come in any order, so a fetch request that waits for records does not delay the others.
+
 import { type Env, EnvError, type NetListener, type Socket } from '../../env/env.ts'
 import { AcceptedPeer } from './rpc-accepted.ts'
 import { listenerTls } from './rpc-encryption.ts'
+import type { Recovery } from './rpc-handshake.ts'
 import { RefusalLog } from './rpc-refusals.ts'
 
 /** The identity that a node sends. It is evaluated at each handshake, because the cluster id is '' until the cluster is formed. */
@@ -15,6 +17,8 @@ export interface RpcIdentity {
   readonly formats: Formats
   /** As `ottla --version` prints it. Releases before 0.3.0 do not send it. */
   readonly release?: string | undefined
+  /** Undefined if the node's cluster was never recovered. */
+  readonly recovery?: Recovery | undefined
 }
 
 /** Versions of the formats in which nodes write data for each other (ottla.version, src/metadata/image/release.ts). */

@@ -37,6 +37,8 @@ export interface Identity {
   readonly formatted: boolean
 }
 
+export type StoredIdentity = Pick<Identity, 'clusterId' | 'voters' | 'nodeId' | 'directoryId'>
+
 /** Raised when earlier versions cannot read the directory. 2: the node belongs to a cluster of several nodes, or to none yet. */
 const FORMAT_VERSION = 2
 const ALONE_FORMAT = 1
@@ -161,8 +163,17 @@ export async function openIdentity(env: Env, o: IdentityOptions): Promise<Identi
   return becomeMember(env, o, identity, own)
 }
 
+/** Reads the identity and changes nothing. Undefined if the directory has none. */
+export async function peekIdentity(meta: Kv, directory: string): Promise<StoredIdentity | undefined> {
+  const stored = await meta.get(IDENTITY_KEY)
+  if (stored === undefined) return undefined
+  const ids = readIdentity(stored, directory)
+  return { ...ids, voters: await readVoters(meta, ids) }
+}
+
 /**
  * Makes the directory a member of this cluster, for good. Settles when that is on disk.
+ * @param more  written in the same batch
  * @returns the new identity
  */
 export async function becomeMember(
@@ -170,10 +181,11 @@ export async function becomeMember(
   o: { readonly directory: string; readonly meta: Kv },
   identity: Identity,
   { clusterId, voters }: Membership,
+  more: readonly KvOperation[] = [],
 ): Promise<Identity> {
   assert(identity.clusterId === '', `${o.directory} belongs to cluster ${identity.clusterId}, and cannot join ${clusterId}`)
   const member = { ...identity, clusterId, voters: inOrder(voters) }
-  await o.meta.batch(identityOperations(member), { sync: true })
+  await o.meta.batch([...more, ...identityOperations(member)], { sync: true })
   const voterIds = member.voters.map(({ nodeId }) => nodeId)
   env.logger.log('info', 'became member of a cluster', { directory: o.directory, clusterId, nodeId: identity.nodeId, voters: voterIds })
   return member
@@ -232,7 +244,8 @@ async function format(env: Env, o: IdentityOptions): Promise<Identity> {
   return { clusterId, voters, nodeId, directoryId, previousBrokerEpoch: -1, clean: false, formatted: true }
 }
 
-function identityOperations(identity: Pick<Identity, 'clusterId' | 'voters' | 'nodeId' | 'directoryId'>): KvOperation[] {
+/** The writes that store this identity in `meta`. */
+export function identityOperations(identity: StoredIdentity): KvOperation[] {
   const { clusterId, voters, nodeId, directoryId } = identity
   const alone = voters.length === 1 && isVoter(identity)
   const own = pack(IDENTITY, VERSION, [alone ? ALONE_FORMAT : FORMAT_VERSION, clusterId, nodeId, directoryId])

@@ -9,14 +9,16 @@ import { VERSION } from '../../env/version.ts'
 import type { DiskRoom } from '../../limits/disk-room.ts'
 import { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import { formatsOf, type Release } from '../../metadata/image/release.ts'
+import type { Recovery } from '../../net/rpc/rpc-handshake.ts'
 import type { RaftDriver } from '../../raft/driver.ts'
 import { type Uuid, uuidFromBytes } from '../../util/uuid.ts'
 import { type Identity, isVoter, openIdentity } from '../directory/identity.ts'
 import type { Lifetime } from '../lifetime.ts'
+import { recoveryAtStart, shutOut } from '../recovery/rejoin.ts'
 import { AddressBook } from './address-book.ts'
 import type { KnownAddress, NodeFacts } from './formation.ts'
 import { clusterSecret, InternalNetwork, warnOfShortSecret } from './internal-network.ts'
-import { checkWelcome, joinCluster, lookForOthers } from './joining.ts'
+import { checkWelcome, joinCluster, lookForOthers, rejoinCluster } from './joining.ts'
 import { readNetwork } from './known-nodes.ts'
 
 export interface MemberOptions {
@@ -34,8 +36,12 @@ export interface MemberOptions {
 
 /** This node as other nodes see it. */
 export interface Self {
-  /** Changes once if the node is blank: when it has joined a cluster. */
+  /** Changes once if the node is blank or must rejoin: when it has joined its cluster. */
   identity: Identity
+  /** Changes with `identity`. Undefined if the cluster was never recovered. */
+  recovery: Recovery | undefined
+  /** True if the directory is from before `recovery` when this process starts. */
+  readonly mustRejoin: boolean
   /** Id of this process. */
   readonly incarnationId: Uuid
   /** True if there is no other node, and none can join. */
@@ -58,7 +64,8 @@ export async function openSelf(env: Env, { config, directory, meta, lifetime, re
   const [nodeId, clusterId] = [config['node.id'], config['cluster.id'] ?? undefined]
   const identity = await openIdentity(env, { directory, meta, nodeId, clusterId, alone: isAlone(config) })
   const alone = isAlone(config) && identity.voters.length === 1 && isVoter(identity)
-  return { identity, incarnationId, alone, release, publisher: new MetadataPublisher({ fail: lifetime.fail, release }) }
+  const recovered = await recoveryAtStart({ directory, meta, identity, wanted: alone ? null : config['controller.quorum.rejoin'] })
+  return { identity, ...recovered, incarnationId, alone, release, publisher: new MetadataPublisher({ fail: lifetime.fail, release }) }
 }
 
 export async function openOthers(env: Env, { config, meta, lifetime }: MemberOptions, self: Self): Promise<Others> {
@@ -84,7 +91,9 @@ export async function openOthers(env: Env, { config, meta, lifetime }: MemberOpt
       incarnationId,
       formats: formats(),
       release: VERSION,
+      recovery: self.recovery,
     }),
+    shutOut: by => lifetime.giveUp(shutOut(nodeId, by)),
   })
   lifetime.owns('network', () => network.close())
   const own = { nodeId, host: listener.advertisedHost, port: network.port }
@@ -103,14 +112,18 @@ export async function enterCluster(env: Env, o: MemberOptions, self: Self, { net
   const { directory, meta, config, lifetime, waits } = o
   const { peers } = network
   if (o.addresses !== undefined) book.tell(await o.addresses(own))
-  if (self.identity.clusterId !== '') {
+  if (self.identity.clusterId !== '' && !self.mustRejoin) {
     // A program that starts all nodes together knows that they belong together.
     if (o.addresses === undefined) checkWelcome(self.identity, { addresses: book.all(), peers }).catch(error => lifetime.giveUp(error))
     return
   }
   const isClosing = () => lifetime.closing
-  const joined = await joinCluster(env, self.identity, { directory, meta, config, addresses: book.all(), peers, isClosing, waits })
+  const joining = { directory, meta, config, addresses: book.all(), peers, isClosing, waits }
+  const joined = await (self.mustRejoin
+    ? rejoinCluster(env, self.identity, self.recovery!.id, joining)
+    : joinCluster(env, self.identity, joining))
   self.identity = joined.identity
+  self.recovery = joined.recovery
   const known = new Set(book.all().map(({ nodeId }) => nodeId))
   book.tell(joined.addresses.filter(({ nodeId }) => !known.has(nodeId)))
 }

@@ -2,11 +2,13 @@
 // Pure functions over the answers of other nodes.
 //   - A member reports the id and the voters of its cluster. A blank node is a voter if it is listed there with its directory id.
 //     Any other blank node is an observer, for example one with an empty disk under the id of a former voter.
+//     Members from before a recovery of their cluster do not count if a member of the recovered cluster answers.
 //   - A new cluster is formed only if all configured voters report that they are blank and have the same voters configured.
 //     The voter with the lowest id forms it: it writes the list of voters to its disk before it reports it, and the others take it from
 //     there. So a list that was reported once is never replaced by another one.
 // No node votes before its own copy of the list is on disk.
 
+import { isLater, type Recovery } from '../../net/rpc/rpc-handshake.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
 import { isUuid, type Uuid } from '../../util/uuid.ts'
@@ -21,6 +23,8 @@ export interface NodeFacts extends Voter, Membership {
   readonly configured: readonly number[]
   /** Addresses of the internal listeners that it knows, including its own. */
   readonly addresses: readonly KnownAddress[]
+  /** From the hello of the connection. */
+  readonly recovery?: Recovery | undefined
 }
 
 export interface KnownAddress {
@@ -38,7 +42,7 @@ export interface Seeker extends Voter {
 }
 
 export type Conclusion =
-  | { readonly type: 'member'; readonly membership: Membership }
+  | { readonly type: 'member'; readonly membership: Membership; readonly recovery?: Recovery }
   /** Voters that have not answered (`missing`), or have other voters configured (`disagreeing`). */
   | { readonly type: 'wait'; readonly missing: readonly number[]; readonly disagreeing: readonly number[] }
   /** Waiting cannot help. The operator must change something. */
@@ -50,7 +54,9 @@ export type Conclusion =
  */
 export function conclude(seeker: Seeker, answers: Iterable<NodeFacts>, newClusterId: () => Uuid): Conclusion {
   const others = [...answers]
-  const members = others.filter(({ clusterId }) => clusterId !== '')
+  const isShutOut = (facts: NodeFacts) =>
+    others.some(other => other.clusterId === facts.clusterId && isLater(other.recovery, facts.recovery))
+  const members = others.filter(facts => facts.clusterId !== '' && !isShutOut(facts))
   const naming = members.filter(({ voters }) => voters.some(voter => isSame(voter, seeker)))
   const [first, ...rest] = naming.length > 0 ? naming : members
   if (first !== undefined) {
@@ -63,7 +69,8 @@ export function conclude(seeker: Seeker, answers: Iterable<NodeFacts>, newCluste
       const reason = `node ${first.nodeId} belongs to cluster ${first.clusterId}, but this node was started for cluster ${seeker.clusterId}`
       return { type: 'refused', reason }
     }
-    return { type: 'member', membership: { clusterId: first.clusterId, voters: first.voters } }
+    const { clusterId, voters, recovery } = first
+    return { type: 'member', membership: { clusterId, voters }, ...(recovery === undefined ? {} : { recovery }) }
   }
   const heard = new Map(others.map(facts => [facts.nodeId, facts]))
   const missing = seeker.configured.filter(id => id !== seeker.nodeId && !heard.has(id))

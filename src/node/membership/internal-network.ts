@@ -1,10 +1,13 @@
 // The connections between this node and the other nodes: its internal listener, the connections that it opens, and the table of handlers.
 // Requests without a handler are answered with NOT_CONTROLLER, and the sender repeats them.
+
 import type { Config, InternalListener } from '../../config/config.ts'
 import { ConfigError } from '../../config/config.ts'
 import { type Env, EnvError } from '../../env/env.ts'
 import { Peers } from '../../net/rpc/peers.ts'
 import { type RpcAnswer, type RpcHandler, type RpcIdentity, type RpcSender, RpcServer } from '../../net/rpc/rpc.ts'
+import type { ShutOut } from '../../net/rpc/rpc-dialled.ts'
+import { recoveryMismatch } from '../../net/rpc/rpc-handshake.ts'
 import { KafkaError, NOT_CONTROLLER, ProtocolError } from '../../protocol/errors.ts'
 import { readSettingFile } from '../setting-file.ts'
 
@@ -25,11 +28,11 @@ export class InternalNetwork {
   /** @throws EnvError EADDRINUSE, EACCES, EADDRNOTAVAIL */
   static async open(
     env: Env,
-    o: { readonly listener: InternalListener; readonly secret: string; readonly self: () => RpcIdentity },
+    o: { readonly listener: InternalListener; readonly secret: string; readonly self: () => RpcIdentity; readonly shutOut: ShutOut },
   ): Promise<InternalNetwork> {
-    const { self } = o
+    const { self, shutOut } = o
     const secret = Buffer.from(o.secret, 'utf8')
-    const table = new MethodTable()
+    const table = new MethodTable(self)
     const { host, port } = o.listener
     const server = await RpcServer.open(env, { host, port, secret, self, handler: table, maxFrameBytes: MAX_FRAME_BYTES }).catch(error => {
       if (!(error instanceof EnvError)) throw error
@@ -37,7 +40,14 @@ export class InternalNetwork {
         cause: error,
       })
     })
-    const peers = new Peers(env, { self, secret, handler: table, connectTimeoutMs: CONNECT_TIMEOUT_MS, maxFrameBytes: MAX_FRAME_BYTES })
+    const peers = new Peers(env, {
+      self,
+      secret,
+      handler: table,
+      shutOut,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      maxFrameBytes: MAX_FRAME_BYTES,
+    })
     return new InternalNetwork({ server, peers, table, secret })
   }
 
@@ -73,8 +83,16 @@ export class InternalNetwork {
 class MethodTable implements RpcHandler {
   readonly requests = new Map<number, RequestHandler>()
   readonly notices = new Map<number, NoticeHandler>()
+  readonly #self: () => RpcIdentity
+  /** Connections that were checked while this node belonged to its cluster. */
+  readonly #checked = new WeakSet<RpcSender>()
+
+  constructor(self: () => RpcIdentity) {
+    this.#self = self
+  }
 
   async request(method: number, payload: Buffer, from: RpcSender): Promise<RpcAnswer> {
+    this.#check(from)
     const handler = this.requests.get(method)
     if (handler === undefined) throw new KafkaError(NOT_CONTROLLER, 'The node is starting, or has another role.')
     return handler(payload, from)
@@ -82,7 +100,17 @@ class MethodTable implements RpcHandler {
 
   notice(method: number, payload: Buffer, from: RpcSender): void {
     if (payload.length === 0) throw new ProtocolError(`notice ${method} without content`)
+    this.#check(from)
     this.notices.get(method)?.(payload, from)
+  }
+
+  /** A blank node accepts every node. When it has joined a recovered cluster, connections of the nodes from before must end. */
+  #check(from: RpcSender): void {
+    if (this.#checked.has(from)) return
+    const self = this.#self()
+    const reason = recoveryMismatch(self, from)
+    if (reason !== undefined) throw new ProtocolError(reason)
+    if (self.clusterId !== '') this.#checked.add(from)
   }
 }
 

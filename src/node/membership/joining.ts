@@ -5,11 +5,15 @@ import { type Config, quorumVoters } from '../../config/config.ts'
 import { type Env, EnvError, type Kv, sleep } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import type { PeerAddress, Peers } from '../../net/rpc/peers.ts'
+import type { Recovery } from '../../net/rpc/rpc-handshake.ts'
 import { RPC_CLUSTER_INFO } from '../../net/rpc/rpc-methods.ts'
 import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import { formatAddress, parseAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { becomeMember, type Identity } from '../directory/identity.ts'
+import { patiently } from '../patience.ts'
+import { markOperation } from '../recovery/mark.ts'
+import { rejoin } from '../recovery/rejoin.ts'
 import { type Conclusion, conclude, decodeFacts, type KnownAddress, type NodeFacts, type Seeker } from './formation.ts'
 
 /** Pauses between two rounds of questions. */
@@ -34,6 +38,13 @@ export interface JoiningOptions {
   readonly waits: (reason: () => string) => void
 }
 
+export interface Joined {
+  readonly identity: Identity
+  readonly recovery: Recovery | undefined
+  /** The addresses that the other nodes reported. */
+  readonly addresses: readonly KnownAddress[]
+}
+
 interface Question {
   /** The node that must answer at this address; undefined if any may. */
   readonly nodeId: number | undefined
@@ -42,16 +53,11 @@ interface Question {
 
 /**
  * Settles when the node belongs to a cluster, and that is on disk.
- * @returns its identity, and the addresses that the other nodes reported
  * @throws EnvError
  *   EEXIST if the other nodes belong to several clusters, or to another one than configured;
  *   EACCES if they refuse this node; ECANCELED if the node is closing
  */
-export async function joinCluster(
-  env: Env,
-  identity: Identity,
-  o: JoiningOptions,
-): Promise<{ readonly identity: Identity; readonly addresses: readonly KnownAddress[] }> {
+export async function joinCluster(env: Env, identity: Identity, o: JoiningOptions): Promise<Joined> {
   const { nodeId, directoryId } = identity
   const configured = configuredVoters(o.config)
   const seeker = { nodeId, directoryId, clusterId: o.config['cluster.id'] ?? undefined, configured }
@@ -71,7 +77,9 @@ export async function joinCluster(
     if (conclusion.type === 'refused') throw new EnvError('EEXIST', `Node ${nodeId} cannot join: ${conclusion.reason}.`)
     if (conclusion.type === 'member') {
       const addresses = [...answers.values()].flatMap(facts => facts.addresses)
-      return { identity: await becomeMember(env, o, identity, conclusion.membership), addresses }
+      const { membership, recovery } = conclusion
+      const mark = markOperation(recovery && { recovery, unfinished: null })
+      return { identity: await becomeMember(env, o, identity, membership, [mark]), recovery, addresses }
     }
     if (env.clock.now() >= sayAt) {
       env.logger.log('warn', 'waited for the other voters', waitingFor(seeker, conclusion, { answers, failures }))
@@ -80,6 +88,29 @@ export async function joinCluster(
     await sleep(env.clock, pause.next())
   }
   throw new EnvError('ECANCELED', 'the node was closed before it found its cluster')
+}
+
+/**
+ * Settles when a directory from before the recovery with this id belongs to the recovered cluster, and that is on disk.
+ * @throws EnvError as `rejoin`; ECANCELED if the node is closing
+ */
+export async function rejoinCluster(env: Env, identity: Identity, recoveryId: string, o: JoiningOptions): Promise<Joined> {
+  const { nodeId } = identity
+  const failures = new Map<string, Error>()
+  const questions = everyQuestion(o, nodeId)
+  const pause = new GrowingPause({ ...PAUSE, firstMs: FIRST_PAUSE_MS })
+  o.waits(() => `node ${nodeId} looks for the cluster of recovery ${recoveryId} (controller.quorum.rejoin)${unanswered(failures)}`)
+  const search = async (): Promise<NodeFacts> => {
+    for (; !o.isClosing(); await sleep(env.clock, pause.next())) {
+      const answers = new Map<number, NodeFacts>()
+      await Promise.all(questions.map(question => ask(o.peers, question, answers, failures)))
+      const found = [...answers.values()].find(facts => facts.recovery?.id === recoveryId && facts.clusterId === identity.clusterId)
+      if (found !== undefined && !o.isClosing()) return found
+    }
+    throw new EnvError('ECANCELED', 'the node was closed before it found its cluster')
+  }
+  const { recovery, voters, addresses } = await patiently(env, search(), 'waited for a node of the recovery in controller.quorum.rejoin')
+  return { identity: await rejoin(env, o, identity, { recovery: recovery!, voters }), recovery, addresses }
 }
 
 /**
@@ -107,8 +138,7 @@ export async function lookForOthers(
     readonly found: (facts: NodeFacts) => void
   },
 ): Promise<void> {
-  const known = o.addresses.filter(address => address.nodeId !== nodeId).map(({ nodeId: id, ...address }) => ({ nodeId: id, address }))
-  const questions = [...known, ...bootstrapServers(o.config)]
+  const questions = everyQuestion(o, nodeId)
   const pause = new GrowingPause({ ...PAUSE, firstMs: CATCH_UP_MS })
   for (;;) {
     await sleep(env.clock, pause.next())
@@ -141,6 +171,12 @@ function questionsOf({ config, addresses }: JoiningOptions, ownId: number): read
   return bootstrapServers(config)
 }
 
+/** One for each known address of another node. */
+function everyQuestion({ config, addresses }: Pick<JoiningOptions, 'config' | 'addresses'>, ownId: number): readonly Question[] {
+  const known = addresses.filter(({ nodeId }) => nodeId !== ownId).map(({ nodeId, ...address }) => ({ nodeId, address }))
+  return [...known, ...bootstrapServers(config)]
+}
+
 function bootstrapServers(config: Config): readonly Question[] {
   return config['controller.quorum.bootstrap.servers'].map(text => ({ nodeId: undefined, address: parseAddress(text)! }))
 }
@@ -152,7 +188,7 @@ async function ask(peers: Peers, { nodeId, address }: Question, answers: Map<num
     const facts = decodeFacts(payload)
     if (facts.nodeId !== identity.nodeId || (nodeId !== undefined && facts.nodeId !== nodeId))
       throw new ProtocolError(`node ${identity.nodeId} is there${nodeId === undefined ? '' : `, not node ${nodeId}`}`)
-    answers.set(facts.nodeId, facts)
+    answers.set(facts.nodeId, { ...facts, recovery: identity.recovery })
     failures.delete(where)
   } catch (error) {
     if (!(error instanceof EnvError || error instanceof KafkaError || error instanceof ProtocolError)) throw error

@@ -63,8 +63,8 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
     lookAround(env, o, self, others, quorum).catch((error: Error) => o.lifetime.giveUp(error))
   const metadataEndOffset = quorum.logEndOffset
   const controllers = openController(env, o, self, others, quorum)
-  const { identity, alone } = self
-  checkVoters(env, o.config, { identity, voters: quorum.voters, alone }, o.directory)
+  const { identity } = self
+  checkVoters(env, o.config, { ...self, voters: quorum.voters }, o.directory)
   const ended = others === undefined ? new Set<number>() : connect(self, others, quorum, controllers)
   if (others !== undefined) o.waits(() => whyNoController(identity, quorum, { met: controllers.met, peers: others.network.peers }))
   return {
@@ -234,7 +234,7 @@ function idsOf(voters: readonly Voter[]): readonly number[] {
 function checkVoters(
   env: Env,
   config: Config,
-  { identity, voters, alone }: { readonly identity: Identity; readonly voters: readonly Voter[]; readonly alone: boolean },
+  { identity, voters, alone, recovery }: Self & { readonly voters: readonly Voter[] },
   directory: string,
 ): void {
   const [configured, agreed] = [configuredVoters(config), idsOf(voters)]
@@ -249,7 +249,8 @@ function checkVoters(
     env.logger.log('warn', 'kept the voters that the cluster agreed on', { voters: agreed, configured })
   const votes = isVoter({ ...identity, voters })
   const isController = hasRole(config, 'controller')
-  if (votes && isVoter(identity) && !isController)
+  // A recovery makes any node the first voter, whatever its roles.
+  if (votes && isVoter(identity) && !isController && recovery === undefined)
     throw new EnvError(
       'EEXIST',
       `${directory} is that of a voter of cluster ${identity.clusterId}, but process.roles is ${config['process.roles']}. ` +

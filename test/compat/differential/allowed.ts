@@ -188,8 +188,8 @@ export const ALLOWED: readonly Allowed[] = [
   described('sasl\\.server\\.max\\.receive\\.size', { reason: 'Before its login, a client may send 16 KiB (Kafka: 512 KiB).' }),
   {
     step: /^describe configs: a broker v/,
-    path: /^keys\.controller\.quorum\.accept\.old\.copy$/,
-    reason: 'controller.quorum.accept.old.copy exists only in Ottla: a voter whose data directory is an old copy does not vote.',
+    path: /^keys\.controller\.quorum\.(accept\.old\.copy|rejoin)$/,
+    reason: 'These keys exist only in Ottla: a data directory that is an old copy, or from before a recovery, does not vote.',
   },
   {
     step: /^describe configs: a broker v/,

@@ -1,0 +1,31 @@
+// Defines the commands `ottla quorum …` and their options.
+import { type Command, Option } from 'commander'
+
+/** @param client  adds the options of commands that talk to a broker */
+export function addQuorum(ottla: Command, client: (command: Command) => Command): void {
+  const quorum = ottla.command('quorum').description('Show and change the nodes that vote on the metadata.')
+  client(quorum.command('describe'))
+    .description('Show the leader, the voters and the followers of the metadata log, and how far behind each of them is.')
+    .action(async options => (await import('./quorum.ts')).describe(options))
+  client(quorum.command('add <id>'))
+    .description('Make a node a voter while the cluster stays in service. Only shows the change without --execute.')
+    .option('--execute', 'do it')
+    .action(async (id, options) => (await import('./quorum-voters.ts')).change('add', id, options))
+  client(quorum.command('remove <id>'))
+    .description(
+      'Remove a node, or a disk that is gone, from the voters while the cluster stays in service. Only shows the change without --execute.',
+    )
+    .option('--execute', 'do it')
+    .action(async (id, options) => (await import('./quorum-voters.ts')).change('remove', id, options))
+  quorum
+    .command('recover')
+    .description(
+      'When most voters are lost for good: make a stopped node the only voter. Only shows what may be missing without --execute.',
+    )
+    .addOption(new Option('-d, --data <dir>', 'data directory of the node that is left').default('./ottla-data').env('OTTLA_DATA'))
+    .option('--keep <ids>', 'other brokers that still have their data and will rejoin, such as 4,5')
+    .option('--start-empty', 'begin partitions without a remaining copy again, empty (default: they have no leader)')
+    .option('--execute', 'do it')
+    .option('--json', 'print JSON')
+    .action(async options => (await import('./recover.ts')).recover(options))
+}

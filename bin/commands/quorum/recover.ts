@@ -1,0 +1,93 @@
+// `ottla quorum recover`: makes a stopped node the only voter of its cluster.
+import { type Recovered, recoverDirectory } from '../../../src/index/command-line/recover-quorum.ts'
+import { UsageError, whole } from '../failure.ts'
+import { nodeDirectory, readClusterFile } from '../local/cluster-file.ts'
+import { print, printJson } from '../output.ts'
+import { counted } from '../status/status.ts'
+
+export interface RecoverOptions {
+  readonly data: string
+  /** Node ids, separated by commas. */
+  readonly keep?: string
+  readonly startEmpty?: true
+  readonly execute?: true
+  readonly json?: true
+}
+
+export async function recover(options: RecoverOptions): Promise<void> {
+  const { data: directory } = options
+  if (readClusterFile(directory) !== undefined)
+    throw new UsageError(
+      `${directory} holds a cluster. Name the directory of the node that is left, such as --data ${nodeDirectory(directory, 1)}`,
+    )
+  const keep = options.keep?.split(',').map(text => whole('--keep', text.trim(), 0)) ?? []
+  const executed = options.execute === true
+  const found = await recoverDirectory({ directory, keep, startsEmpty: options.startEmpty === true, executes: executed }).catch(error => {
+    throw error.code === 'ELOCKED' ? new Error(stillRuns(directory)) : error
+  })
+  if (options.json) await printJson({ executed, ...found })
+  else await print([nodesText(found), ...lossesOf(found), executed ? nextSteps(found) : NOT_DONE].map(part => `${part}\n`).join('\n'))
+}
+
+const NOT_DONE =
+  'If a majority of the voters can still be started with their data, do that instead: it loses nothing.\nNothing was changed. To do it, add --execute.'
+
+function stillRuns(directory: string): string {
+  return (
+    `the node with the data in ${directory} still runs. Stop it only when you are sure that most voters are lost for good:\n` +
+    'until it is recovered, it serves nothing after a restart.'
+  )
+}
+
+function nodesText({ clusterId, nodeId, metadata, lostVoters, keptBrokers, lostBrokers, settings, recoveryId }: Recovered): string {
+  const lowered = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
+  return [
+    `Node ${nodeId} ${recoveryId === null ? 'becomes' : 'is now'} the only voter of cluster ${clusterId}.`,
+    ...lostVoters.map(({ nodeId: id, addresses }) =>
+      addresses.length === 0
+        ? `Voter ${id} was not asked, because its address is not known. Make sure that it does not run.`
+        : `Voter ${id} does not answer with its data at ${addresses.join(', ')}.`,
+    ),
+    ...(lostBrokers.length === 0
+      ? []
+      : [`Brokers that lose their replicas: ${lostBrokers.join(', ')}. --keep names those that still have their data.`]),
+    ...(keptBrokers.length === 0 ? [] : [`Brokers that keep their replicas: ${keptBrokers.join(', ')}.`]),
+    ...(lowered.length === 0 ? [] : [`New defaults of all brokers: ${lowered.join(' ')}`]),
+    '',
+    `The metadata here end in epoch ${metadata.epoch} at offset ${metadata.endOffset}. If the other voters went on without this node, ` +
+      'their later changes are missing: topics, settings, users, ACLs, records and committed offsets.',
+  ].join('\n')
+}
+
+const FATES = {
+  'in sync': 'in sync at that point',
+  behind: 'OUT OF SYNC at that point, so acknowledged records may be missing',
+  empty: 'WITHOUT A COPY, and begun again empty',
+  offline: 'WITHOUT A COPY, and without a leader until a directory with a copy rejoins (--start-empty begins them again empty)',
+} as const
+
+function lossesOf({ partitions }: Recovered): string[] {
+  return Object.entries(FATES).flatMap(([fate, text]) => {
+    const found = partitions.filter(each => each.fate === fate)
+    const topics = [...new Set(found.map(({ topic }) => topic))].sort().map(topic => {
+      const numbers = found.filter(each => each.topic === topic).map(({ partition }) => partition)
+      const isWhole = numbers.length === partitions.filter(each => each.topic === topic).length
+      return `  ${topic}: ${isWhole ? `all of ${numbers.length}` : numbers.join(', ')}${fate === 'in sync' ? '' : (INTERNAL[topic] ?? '')}`
+    })
+    return found.length === 0 ? [] : [[`${counted(found.length, 'partition')} ${text}:`, ...topics].join('\n')]
+  })
+}
+
+const INTERNAL: Readonly<Record<string, string>> = Object.assign(Object.create(null), {
+  __consumer_offsets: ' (groups lose committed offsets)',
+  __transaction_state: ' (transactions may stay open: ottla transaction abort --help)',
+  __share_group_state: ' (share groups lose their progress)',
+})
+
+function nextSteps({ nodeId, recoveryId }: Recovered): string {
+  return [
+    `Start node ${nodeId} with its usual command. All other data directories of the cluster are shut out. To add a node:`,
+    `  start it with an empty directory, or with its old one and -X controller.quorum.rejoin=${recoveryId}`,
+    '  then: ottla quorum add ID --execute, and ottla partition reassign for more replicas',
+  ].join('\n')
+}

@@ -1,0 +1,198 @@
+// `ottla quorum recover`: makes a stopped node the only voter of its cluster, after the majority of the voters is lost for good.
+// Its metadata log is replaced by one snapshot (plan.ts) far beyond the old end, in a far higher epoch. The directory gets a mark with a new
+// id (mark.ts), which shuts out all directories from before until they rejoin (rejoin.ts).
+//
+// The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is
+// as before, recovered, or waits for the same command again.
+import { type Env, EnvError, type Kv } from '../../env/env.ts'
+import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
+import { rangeOf, readRecord, THIS_RELEASE } from '../../metadata/image/release.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../metadata/image/snapshot.ts'
+import { greet } from '../../net/rpc/rpc-greeting.ts'
+import { isLater, NOBODY, type Recovery } from '../../net/rpc/rpc-handshake.ts'
+import { voterSetsOf } from '../../raft/core/voter-sets.ts'
+import { type LoadedLog, QuorumStore } from '../../raft/store.ts'
+import type { Voter } from '../../raft/types.ts'
+import { encodeVoters, isQuorumsOwn, readVoters } from '../../raft/voter-entry.ts'
+import { formatAddress } from '../../util/address.ts'
+import { uuidFromBytes } from '../../util/uuid.ts'
+import { identityOperations, peekIdentity, refuseForeignDirectory, type StoredIdentity } from '../directory/identity.ts'
+import { type KnownNetwork, networkOperation, readNetwork } from '../membership/known-nodes.ts'
+import { markOperation, type RecoveryMark, readMark } from './mark.ts'
+import { type PartitionOutcome, planRecovery } from './plan.ts'
+
+/** More entries and elections than the lost voters can have had without this node. */
+const OFFSET_STEP = 100_000_000
+const EPOCH_STEP = 1_000_000
+const ANSWER_TIMEOUT_MS = 3000
+
+export interface RecoverOptions {
+  readonly directory: string
+  /** Ids of other brokers that still have their data, and will rejoin. Brokers without a vote that answer are kept too. */
+  readonly keep: readonly number[]
+  /** As in PlanOptions. */
+  readonly startsEmpty: boolean
+  /** False: nothing is changed. */
+  readonly executes: boolean
+}
+
+export interface Recovered {
+  readonly clusterId: string
+  readonly nodeId: number
+  /** The end of this node's metadata log before the recovery. Among several nodes, the highest epoch and then offset is the newest. */
+  readonly metadata: { readonly epoch: number; readonly endOffset: number }
+  /** The other voters, with the addresses at which they did not answer. */
+  readonly lostVoters: readonly { readonly nodeId: number; readonly addresses: readonly string[] }[]
+  readonly keptBrokers: readonly number[]
+  readonly lostBrokers: readonly number[]
+  readonly partitions: readonly PartitionOutcome[]
+  readonly settings: Readonly<Record<string, string>>
+  /** The value of controller.quorum.rejoin for the other directories; null if nothing was changed. */
+  readonly recoveryId: string | null
+}
+
+/** Everything that the directory knows about its cluster. */
+interface Survivor {
+  readonly identity: StoredIdentity
+  readonly mark: RecoveryMark | undefined
+  readonly network: KnownNetwork
+  readonly log: LoadedLog
+  readonly voters: readonly Voter[]
+  readonly image: MetadataImage
+}
+
+/** @throws EnvError ELOCKED while the node runs; EINVAL with the reason if the recovery is refused; ECORRUPT */
+export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recovered> {
+  const { directory } = o
+  if (!(await refuseForeignDirectory(env.disk, directory))) throw refusal(`${directory} is not the data directory of a node.`)
+  const meta = await env.kv.open(`${directory}/meta`)
+  try {
+    const identity = await peekIdentity(meta, directory)
+    if (identity === undefined || identity.clusterId === '') throw refusal(`${directory} belongs to no cluster.`)
+    const { store, log } = await QuorumStore.open(env.disk, { directory, meta })
+    try {
+      const voters = voterSetsOf(log.batches).at(-1)?.voters ?? readVoters(log.snapshot?.chunks[0]) ?? identity.voters
+      const survivor = { identity, log, voters, image: imageOf(log), mark: await readMark(meta), network: await readNetwork(meta) }
+      return await recover(env, survivor, { ...o, meta, store })
+    } finally {
+      await store.close()
+    }
+  } finally {
+    await meta.close()
+  }
+}
+
+async function recover(env: Env, survivor: Survivor, o: RecoverOptions & { meta: Kv; store: QuorumStore }): Promise<Recovered> {
+  const { identity, image, voters } = survivor
+  const { nodeId, clusterId } = identity
+  checkSurvivor(survivor, o)
+  const answering = await askOthers(env, survivor)
+  const keptBrokers = [...new Set([...o.keep, ...answering])].filter(id => id !== nodeId).sort((a, b) => a - b)
+  const remaining = [...(image.brokers.has(nodeId) ? [nodeId] : []), ...keptBrokers]
+  if (remaining.length === 0)
+    throw refusal(`Node ${nodeId} is no broker. Name the brokers that still have their data: --keep ${brokerIds(image).join(',')}`)
+  const { image: after, partitions, settings } = planRecovery(image, { remaining, startsEmpty: o.startsEmpty })
+  return {
+    clusterId,
+    nodeId,
+    metadata: { epoch: image.epoch, endOffset: image.offset },
+    lostVoters: voters
+      .filter(voter => voter.nodeId !== nodeId)
+      .map(voter => ({ nodeId: voter.nodeId, addresses: addressesOf(survivor, voter.nodeId).map(formatAddress) })),
+    keptBrokers,
+    lostBrokers: brokerIds(image).filter(id => !remaining.includes(id)),
+    partitions,
+    settings,
+    recoveryId: o.executes ? (await write(env, survivor, after, o)).id : null,
+  }
+}
+
+/** Applies the whole log. Its last entries may have been committed without this node knowing it. */
+function imageOf({ snapshot, batches, endOffset }: LoadedLog): MetadataImage {
+  const chunks = snapshot?.chunks.filter(chunk => !isQuorumsOwn(chunk)) ?? []
+  const image = snapshot === undefined ? emptyImage() : decodeSnapshot({ ...snapshot, chunks })
+  for (const { payloads } of batches)
+    for (const payload of payloads) if (!isQuorumsOwn(payload)) applyRecord(image, readRecord(THIS_RELEASE, payload))
+  image.offset = endOffset
+  image.epoch = batches.at(-1)?.epoch ?? image.epoch
+  return image
+}
+
+function checkSurvivor({ identity, image, voters, mark }: Survivor, { directory, keep }: RecoverOptions): void {
+  if (image.clusterId === '')
+    throw refusal(`${directory} has no metadata: its node never followed a controller. Recover on a node that served before the loss.`)
+  const isOnlyVoter = voters.every(({ directoryId }) => directoryId === identity.directoryId)
+  if (isOnlyVoter && mark?.unfinished !== 'recover')
+    throw refusal(`Node ${identity.nodeId} is the only voter of its cluster, so there is nothing to recover. Start it.`)
+  const unknown = keep.find(id => !image.brokers.has(id))
+  if (unknown !== undefined) throw refusal(`--keep: there is no broker ${unknown}. The brokers are ${brokerIds(image).join(', ')}.`)
+}
+
+/**
+ * @returns the brokers without a vote that answer with their registered directory
+ * @throws EnvError EINVAL if another voter may still run, or if the cluster was recovered on another node
+ */
+async function askOthers(env: Env, survivor: Survivor): Promise<number[]> {
+  const { identity, image, voters, mark } = survivor
+  const self = { ...NOBODY, ...identity, formats: { level: 0, ...rangeOf(THIS_RELEASE) } }
+  const ids = new Set([...voters.map(({ nodeId }) => nodeId), ...image.brokers.keys()].filter(id => id !== identity.nodeId))
+  const questions = [...ids].flatMap(id => addressesOf(survivor, id).map(address => ({ id, address })))
+  const answers = await Promise.all(questions.map(({ address }) => greet(env, { ...address, self, timeoutMs: ANSWER_TIMEOUT_MS })))
+  const brokers: number[] = []
+  for (const [i, { id, address }] of questions.entries()) {
+    const [answer, where] = [answers[i]!, formatAddress(address)]
+    if (answer === 'silent' && voters.some(({ nodeId }) => nodeId === id))
+      throw refusal(`Voter ${id} may still run: ${where} accepts connections, but does not answer. Resume that process, or end it.`)
+    if (typeof answer === 'string' || answer.clusterId !== identity.clusterId) continue
+    const { nodeId, directoryId, recovery } = answer
+    if (recovery !== undefined && recovery.id !== mark?.recovery.id && !isLater(mark?.recovery, recovery))
+      throw refusal(
+        `The cluster was recovered already: node ${nodeId} answers at ${where}. ` +
+          `To add this node to it, start it with -X controller.quorum.rejoin=${recovery.id}`,
+      )
+    if (voters.some(voter => voter.directoryId === directoryId))
+      throw refusal(
+        `Voter ${nodeId} answers at ${where}. If a majority of the voters (${voters.map(voter => voter.nodeId).join(', ')}) have their data, ` +
+          'start them, and nothing is lost. Otherwise stop them all, and recover on the one with the newest metadata.',
+      )
+    if (image.brokers.get(nodeId)?.directoryId === directoryId) brokers.push(nodeId)
+  }
+  return brokers
+}
+
+function addressesOf({ network, image, voters }: Survivor, id: number): { host: string; port: number }[] {
+  const known = [
+    network.addresses.find(({ nodeId }) => nodeId === id),
+    image.brokers.get(id)?.internalListener,
+    voters.find(({ nodeId }) => nodeId === id)?.address,
+  ].flatMap(address => (address == null || address.port === 0 ? [] : [{ host: address.host, port: address.port }]))
+  return [...new Map(known.map(address => [formatAddress(address), address])).values()]
+}
+
+async function write(
+  env: Env,
+  { identity, log, network }: Survivor,
+  image: MetadataImage,
+  { meta, store }: { readonly meta: Kv; readonly store: QuorumStore },
+): Promise<Recovery> {
+  const { nodeId, directoryId } = identity
+  const voters = [{ nodeId, directoryId }]
+  // A round number, so that two nodes that were recovered from the same cluster get the same one: neither recovery is the later one.
+  const endOffset = (Math.floor(log.endOffset / OFFSET_STEP) + 2) * OFFSET_STEP
+  const epoch = log.vote.epoch + EPOCH_STEP
+  const recovery = { id: uuidFromBytes(env.random.bytes(16)), offset: endOffset }
+  await meta.batch([markOperation({ recovery, unfinished: 'recover' })], { sync: true })
+  await store.write({ vote: { epoch, votedFor: -1 }, endOffset: log.endOffset })
+  await store.installSnapshot({ endOffset, epoch, chunks: [encodeVoters(voters), ...encodeSnapshot(image)], removed: [] })
+  const own = networkOperation({ ...network, addresses: network.addresses.filter(address => address.nodeId === nodeId) })
+  await meta.batch([...identityOperations({ ...identity, voters }), own, markOperation({ recovery, unfinished: null })], { sync: true })
+  return recovery
+}
+
+function brokerIds({ brokers }: MetadataImage): number[] {
+  return [...brokers.keys()].sort((a, b) => a - b)
+}
+
+function refusal(reason: string): EnvError {
+  return new EnvError('EINVAL', reason)
+}
