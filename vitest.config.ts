@@ -18,6 +18,7 @@ const EXAMS = [
   'test/cli/start/own-output.test.ts',
   'test/cli/start/start.test.ts',
   'test/cli/status/cluster.test.ts',
+  'test/cli/status/troubles.test.ts',
   'test/client/group/simulated/failover.test.ts',
   'test/coordinators/group/durability.test.ts',
   'test/crash/crash.test.ts',

@@ -1,4 +1,4 @@
-// The dates on which the certificates of the listeners for clients end. One that ends soon, or has ended, is named in the log: at the start,
+// The dates when the certificates of the listeners for clients end. One that ends soon, or has ended, is named in the log: at the start,
 // when it replaces another one, and then once a day.
 import type { CertificateNames, Env, Timer } from '../../env/env.ts'
 import type { CertificateEnd } from '../../metrics/node-report.ts'

@@ -1,5 +1,5 @@
 // `ottla quorum recover`: makes a stopped node the only voter of its cluster, after the majority of the voters is lost for good.
-// Its metadata log is replaced by one snapshot (plan.ts) far beyond the old end, in a far higher epoch. The directory gets a mark with a new
+// Its metadata log becomes one snapshot (plan.ts) far beyond the old end, in a far higher epoch. The directory gets a mark with a new
 // id (mark.ts), which shuts out all directories from before until they rejoin (rejoin.ts).
 //
 // The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is

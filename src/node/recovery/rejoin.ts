@@ -1,4 +1,4 @@
-// A data directory from before a recovery joins the recovered cluster (controller.quorum.rejoin). It gives up its vote and its metadata log,
+// A data directory from before a recovery joins the recovered cluster (controller.quorum.rejoin). It gives up its vote and metadata log,
 // which may have entries that the cluster never had, and keeps its records. The broker then treats them as always: logs of partitions that
 // it no longer has are set aside, and the others follow their leader, or lead if they are the only copy.
 import { type Env, EnvError, type Kv } from '../../env/env.ts'

@@ -9,7 +9,7 @@ import { Connection } from '../../../src/net/kafka/connection.ts'
 import { NOBODY } from '../../../src/net/rpc/rpc-handshake.ts'
 import { releasesOf } from '../../../src/node/health/releases.ts'
 import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
-import { CLIENT_PORT, hostOf, INTERNAL_PORT, type TestCluster, withCluster } from './test-cluster.ts'
+import { CLIENT_PORT, hostOf, INTERNAL_PORT, type TestCluster, withCluster } from '../cluster/test-cluster.ts'
 
 const linesWith = (cluster: TestCluster, id: number, text: string) =>
   cluster.world.host(hostOf(id)).lines.filter(line => line.includes(text))

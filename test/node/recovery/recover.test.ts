@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Env, type Kv, sleep } from '../../../src/env/env.ts'
 import { type RecoverOptions, recoverQuorum } from '../../../src/node/recovery/recover.ts'
-import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
+import { hostOf, type TestCluster, withCluster } from '../cluster/test-cluster.ts'
 
 function envOf({ world }: TestCluster, id: number): Env {
   const host = world.host(hostOf(id))
