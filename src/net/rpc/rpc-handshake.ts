@@ -29,7 +29,7 @@ export const NOBODY: RpcIdentity = { clusterId: '', nodeId: -1, directoryId: '',
 /** The last time that a cluster went on without the majority of its voters (src/node/recovery/recover.ts). */
 export interface Recovery {
   readonly id: string
-  /** The offset at which its metadata log begins. A later recovery has a higher one. */
+  /** The offset at which its metadata log begins. A later recovery has a higher one. 0: the node only seeks this recovery. */
   readonly offset: number
 }
 
@@ -103,7 +103,7 @@ export function readRecovery(value: Unpacked | undefined): Recovery | undefined 
 
 /** True if `a` came after `b`. Undefined stands for the time before all recoveries. */
 export function isLater(a: Recovery | undefined, b: Recovery | undefined): boolean {
-  return a !== undefined && (b === undefined || a.offset > b.offset)
+  return (a?.offset ?? 0) > (b?.offset ?? 0)
 }
 
 type Side = Pick<RpcIdentity, 'clusterId' | 'nodeId' | 'recovery'>

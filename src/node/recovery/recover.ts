@@ -4,6 +4,7 @@
 //
 // The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is
 // as before, recovered, or waits for the same command again.
+
 import { type Env, EnvError, type Kv } from '../../env/env.ts'
 import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
 import { rangeOf, readRecord, THIS_RELEASE } from '../../metadata/image/release.ts'
@@ -17,6 +18,7 @@ import { encodeVoters, isQuorumsOwn, readVoters } from '../../raft/voter-entry.t
 import { formatAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { identityOperations, peekIdentity, refuseForeignDirectory, type StoredIdentity } from '../directory/identity.ts'
+import { openMeta } from '../directory/meta/open-meta.ts'
 import { type KnownNetwork, networkOperation, readNetwork } from '../membership/known-nodes.ts'
 import { markOperation, type RecoveryMark, readMark } from './mark.ts'
 import { type PartitionOutcome, planRecovery } from './plan.ts'
@@ -65,7 +67,7 @@ interface Survivor {
 export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recovered> {
   const { directory } = o
   if (!(await refuseForeignDirectory(env.disk, directory))) throw refusal(`${directory} is not the data directory of a node.`)
-  const meta = await env.kv.open(`${directory}/meta`)
+  const meta = await openMeta(env, { directory })
   try {
     const identity = await peekIdentity(meta, directory)
     if (identity === undefined || identity.clusterId === '') throw refusal(`${directory} belongs to no cluster.`)
@@ -145,10 +147,10 @@ async function askOthers(env: Env, survivor: Survivor): Promise<number[]> {
       throw refusal(`Voter ${id} may still run: ${where} accepts connections, but does not answer. Resume that process, or end it.`)
     if (typeof answer === 'string' || answer.clusterId !== identity.clusterId) continue
     const { nodeId, directoryId, recovery } = answer
-    if (recovery !== undefined && recovery.id !== mark?.recovery.id && !isLater(mark?.recovery, recovery))
+    if (isLater(recovery, undefined) && recovery!.id !== mark?.recovery.id && !isLater(mark?.recovery, recovery))
       throw refusal(
         `The cluster was recovered already: node ${nodeId} answers at ${where}. ` +
-          `To add this node to it, start it with -X controller.quorum.rejoin=${recovery.id}`,
+          `To add this node to it, start it with -X controller.quorum.rejoin=${recovery!.id}`,
       )
     if (voters.some(voter => voter.directoryId === directoryId))
       throw refusal(

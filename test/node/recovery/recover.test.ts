@@ -241,6 +241,18 @@ describe('directories from before a recovery', () => {
     })
   })
 
+  test('are not stopped by a node that seeks a recovery which never was', async () => {
+    await withCluster(async cluster => {
+      await cluster.stop(1)
+      void cluster.start(1, { 'controller.quorum.rejoin': 'AAAAAAAAAAAAAAAAAAAAAQ' })
+      await sleep(cluster.clientEnv.clock, 10_000)
+      expect(cluster.nodes.map(({ nodeId }) => nodeId)).toEqual([2, 3])
+      cluster.kill(1)
+      await cluster.start(1)
+      expect(votersAt(cluster, 1)).toEqual([1, 2, 3])
+    })
+  })
+
   test('do not rejoin by the id of another recovery', async () => {
     await withCluster(async cluster => {
       await loseAllBut3(cluster)
