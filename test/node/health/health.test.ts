@@ -40,10 +40,12 @@ test('a slow disk is named once in the log of its node, and reported until it is
 
 test('a flush that does not end is named too', async () => {
   await withCluster(async cluster => {
-    cluster.world.host(hostOf(2)).diskSlowness = 1e6
-    await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[1]] }])
-    await cluster.until('it is named', () => linesWith(cluster, 2, 'found a slow disk').length > 0)
-    cluster.kill(2)
+    const controllerId = cluster.controllerId!
+    const stuck = (controllerId % 3) + 1
+    cluster.world.host(hostOf(stuck)).diskSlowness = 1e6
+    await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[controllerId]] }])
+    await cluster.until('it is named', () => linesWith(cluster, stuck, 'found a slow disk').length > 0)
+    cluster.kill(stuck)
   })
 })
 
