@@ -6,6 +6,7 @@ import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errorMessage, NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import { TOPIC as SCHEMAS_TOPIC } from '../../registry/log/topic.ts'
 import type { Cluster } from '../cluster.ts'
+import { forgetDeletions } from '../fixtures/clean-up.ts'
 import { askEach, membersLeave } from '../snapshot/members-leave.ts'
 
 const OPTIONS = { timeoutMs: 10_000 }
@@ -39,6 +40,7 @@ export async function reset(cluster: Cluster, registry: UsedRegistry | undefined
     const failed = responses.find(({ errorCode }) => errorCode !== NONE && errorCode !== UNKNOWN_TOPIC_OR_PARTITION)
     if (failed !== undefined) throw new Error(`topic ${failed.name}: ${failed.errorMessage ?? errorMessage(failed.errorCode)}`)
   })
+  await forgetDeletions(env.clock, cluster.brokers)
   await registry?.clear()
   cluster.forgetRequests()
 }

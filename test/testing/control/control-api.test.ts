@@ -1,4 +1,5 @@
 // The control API of `ottla start --control`, without its HTTP server.
+import { Kafka as KafkaJs, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Kafka } from '../../../src/index/kafka.ts'
 import { type Cluster, Snapshot, startCluster } from '../../../src/testing/cluster.ts'
@@ -69,6 +70,17 @@ test('reset leaves an empty cluster whose nodes all run, and whose clients go on
   for (const name of ['Produce', 'DeleteTopics']) expect((await ask(`GET /requests?api=${name}`)).json).toEqual([])
   expect(await kafka.admin().listTopics()).toEqual([])
   expect(await kafka.admin().listGroups()).toEqual([])
+})
+
+test('after reset, kafkajs subscribes again to a topic that nobody creates', async () => {
+  for (const _round of [1, 2]) {
+    const consumer = new KafkaJs({ brokers: cluster.bootstrapServers.split(','), logLevel: logLevel.NOTHING }).consumer({
+      groupId: 'billing',
+    })
+    await consumer.connect()
+    await consumer.subscribe({ topics: ['retry'] }).finally(() => consumer.disconnect())
+    expect((await ask('POST /reset')).status).toBe(200)
+  }
 })
 
 test('the snapshot of a cluster is a file that another one begins with', async () => {
