@@ -233,9 +233,9 @@ describe('state of the process', () => {
     expect([...allowed].filter(state => !found.includes(state))).toEqual([])
   })
 
-  test('only open-meta.ts opens a `meta` that has been used: a write that its copy lacks would be undone', () => {
+  test('a `meta` that has been used is opened with its copy, which would undo any other write', () => {
     const openers = sources.filter(path => /kv\.open\(`\$\{[\w.]+\}\/meta`/.test(text.get(path)!))
-    expect(openers).toEqual(['src/node/directory/meta/open-meta.ts', 'src/node/prepare.ts'])
+    expect(openers.filter(path => !path.startsWith('src/node/directory/meta/'))).toEqual(['src/node/prepare.ts'])
   })
 
   test('only environments read the total of decompressed bytes', () => {

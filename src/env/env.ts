@@ -288,6 +288,8 @@ export interface KvOpenOptions {
    * In both cases nothing shows that the last writes are missing altogether.
    */
   readonly checksLog?: boolean
+  /** The newest writes are dropped from their first damage on, so that the rest has no hole. */
+  readonly cutsLog?: boolean
   /** Bytes of writes that LevelDB collects in memory before it writes a table. Default: that of LevelDB, 4 MiB. */
   readonly writeBufferBytes?: number
   /**

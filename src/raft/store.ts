@@ -267,7 +267,7 @@ export class QuorumStore {
       `${this.#directory} is damaged: ${what}. This node does not start, because it might break its promises to the other voters. ` +
         'If it is the only node: restore the directory from a copy. In a cluster: move it away, start with an empty one and let the ' +
         'node vote again (ottla quorum remove, then add); do not use an older copy, because it lacks these promises too. ' +
-        'Data that only this node had is then lost.',
+        'Data that only this node had is then lost. If there is no copy and no other voter: ottla quorum recover',
     )
   }
 }

@@ -20,7 +20,7 @@ export function addQuorum(ottla: Command, client: (command: Command) => Command)
   quorum
     .command('recover')
     .description(
-      'When most voters are lost for good: make a stopped node the only voter. Only shows what may be missing without --execute.',
+      'When most voters are lost for good, or the metadata of a single node are damaged: make a stopped node the only voter. Only shows what may be missing without --execute.',
     )
     .addOption(new Option('-d, --data <dir>', 'data directory of the node that is left').default('./ottla-data').env('OTTLA_DATA'))
     .option('--keep <ids>', 'other brokers that still have their data and will rejoin, such as 4,5')

@@ -26,11 +26,27 @@ export async function recover(options: RecoverOptions): Promise<void> {
     throw error.code === 'ELOCKED' ? new Error(stillRuns(directory)) : error
   })
   if (options.json) await printJson({ executed, ...found })
+  else if (found.isSalvaged && found.lostVoters.length === 0) await print(salvageText(found, executed))
   else await print([nodesText(found), ...lossesOf(found), executed ? nextSteps(found) : NOT_DONE].map(part => `${part}\n`).join('\n'))
 }
 
 const NOT_DONE =
   'If a majority of the voters can still be started with their data, do that instead: it loses nothing.\nNothing was changed. To do it, add --execute.'
+
+/** For a node that was the only voter before. */
+function salvageText({ nodeId, metadata, partitions }: Recovered, executed: boolean): string {
+  const topics = [...new Set(partitions.map(({ topic }) => topic))].sort()
+  return [
+    `The metadata of node ${nodeId} are damaged. They are whole up to offset ${metadata.endOffset} in epoch ${metadata.epoch}.`,
+    'Later changes are missing: topics, settings, users and ACLs. An older retention setting may delete records again.',
+    `Topics that keep all their records: ${topics.join(', ') || 'none'}`,
+    'The records of other topics go to logs/set-aside at the next start (ottla set-aside list).',
+    '',
+    executed
+      ? 'The damaged files are kept as meta.damaged-N. Start the node with its usual command, and check its settings, users and ACLs.\n'
+      : 'A copy of the data directory may lose less. Nothing was changed. To go on with these metadata, add --execute.\n',
+  ].join('\n')
+}
 
 function stillRuns(directory: string): string {
   return (
@@ -39,10 +55,21 @@ function stillRuns(directory: string): string {
   )
 }
 
-function nodesText({ clusterId, nodeId, metadata, lostVoters, keptBrokers, lostBrokers, settings, recoveryId }: Recovered): string {
+function nodesText({
+  clusterId,
+  nodeId,
+  metadata,
+  lostVoters,
+  keptBrokers,
+  lostBrokers,
+  settings,
+  recoveryId,
+  isSalvaged,
+}: Recovered): string {
   const lowered = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
   return [
     `Node ${nodeId} ${recoveryId === null ? 'becomes' : 'is now'} the only voter of cluster ${clusterId}.`,
+    ...(isSalvaged ? ['Its metadata are damaged. Only those before the damage count.'] : []),
     ...lostVoters.map(({ nodeId: id, addresses }) =>
       addresses.length === 0
         ? `Voter ${id} was not asked, because its address is not known. Make sure that it does not run.`

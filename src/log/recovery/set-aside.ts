@@ -3,7 +3,7 @@
 
 import type { Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
-import { flushFile, isMissing } from '../home.ts'
+import { flushFile, isMissing, writeFile } from '../home.ts'
 import type { Segment } from '../segments/segment.ts'
 
 export const SET_ASIDE = 'set-aside'
@@ -50,7 +50,9 @@ export class SetAside {
       for (const segment of segments) {
         const from = fromOf(segment)
         const to = `${folder}/${segment.fileName}${segment === segments[0] ? `.from-${from}` : ''}`
-        await segment.use(file => this.#copy(file, from, to))
+        await segment.use(async file => {
+          if (file.size > from) await copyFile(this.#disk, file, { position: from, to })
+        })
       }
       await this.finish(folder)
     })
@@ -88,24 +90,6 @@ export class SetAside {
     await this.#syncNames(parentOf(folder))
   }
 
-  async #copy(file: DiskFile, position: number, to: string): Promise<void> {
-    if (file.size === position) return
-    const copy = await this.#disk.open(to, 'create')
-    try {
-      for (let at = position; at < file.size; ) {
-        const bytes = await file.read(at, COPY_BYTES)
-        if (bytes.length === 0) break
-        await new Promise<void>((resolve, reject) => {
-          copy.write([bytes], at - position, error => (error === undefined ? resolve() : reject(error)))
-        })
-        at += bytes.length
-      }
-      await flushFile(copy)
-    } finally {
-      await copy.close()
-    }
-  }
-
   /** Runs `work`, which fills the new folder `parent`. If the disk is full, the folder is deleted, and the next try makes another one. */
   async #wholeOrNothing(parent: string, work: () => Promise<void>): Promise<void> {
     try {
@@ -139,6 +123,22 @@ export async function setAsideDatabase(disk: Disk, directory: string, name: 'ind
   await disk.rename(`${directory}/${name}`, `${directory}/${name}.damaged-${number}`)
   await disk.syncDirectory(directory)
   return `${name}.damaged-${number}`
+}
+
+/** Copies a file from `position` on, and flushes the copy. */
+export async function copyFile(disk: Disk, file: DiskFile, { position, to }: { position: number; to: string }): Promise<void> {
+  const copy = await disk.open(to, 'create')
+  try {
+    for (let at = position; at < file.size; ) {
+      const bytes = await file.read(at, COPY_BYTES)
+      if (bytes.length === 0) break
+      await writeFile(copy, bytes)
+      at += bytes.length
+    }
+    await flushFile(copy)
+  } finally {
+    await copy.close()
+  }
 }
 
 /** Bytes of all files below the folder. Files that somebody deletes meanwhile do not count. */

@@ -1,6 +1,7 @@
 // `ottla quorum recover`: makes a stopped node the only voter of its cluster, after the majority of the voters is lost for good.
 // Its metadata log becomes one snapshot (plan.ts) far beyond the old end, in a far higher epoch. The directory gets a mark with a new
 // id (mark.ts), which shuts out all directories from before until they rejoin (rejoin.ts).
+// The same steps let a node go on whose own metadata have lost their end (../directory/meta/salvage.ts).
 //
 // The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is
 // as before, recovered, or waits for the same command again.
@@ -19,6 +20,7 @@ import { formatAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { identityOperations, peekIdentity, refuseForeignDirectory, type StoredIdentity } from '../directory/identity.ts'
 import { openMeta } from '../directory/meta/open-meta.ts'
+import { salvage } from '../directory/meta/salvage.ts'
 import { type KnownNetwork, networkOperation, readNetwork } from '../membership/known-nodes.ts'
 import { markOperation, type RecoveryMark, readMark } from './mark.ts'
 import { type PartitionOutcome, planRecovery } from './plan.ts'
@@ -51,6 +53,8 @@ export interface Recovered {
   readonly settings: Readonly<Record<string, string>>
   /** The value of controller.quorum.rejoin for the other directories; null if nothing was changed. */
   readonly recoveryId: string | null
+  /** True if the metadata were damaged, and only those before the damage count. */
+  readonly isSalvaged: boolean
 }
 
 /** Everything that the directory knows about its cluster. */
@@ -65,11 +69,30 @@ interface Survivor {
 
 /** @throws EnvError ELOCKED while the node runs; EINVAL with the reason if the recovery is refused; ECORRUPT */
 export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recovered> {
+  if (!(await refuseForeignDirectory(env.disk, o.directory))) throw refusal(`${o.directory} is not the data directory of a node.`)
+  try {
+    return await recoverIn(env, { ...o, isSalvaged: false })
+  } catch (error) {
+    if (!isDamage(error)) throw error
+  }
+  return salvage(env, o, directory => recoverIn(env, { ...o, directory, isSalvaged: true })).catch(error => {
+    const advice = 'Restore the directory from a copy. The records are still in its folder logs.'
+    throw isDamage(error)
+      ? new EnvError('ECORRUPT', `Too little is left of the metadata in ${o.directory}. ${advice}`, { cause: error })
+      : error
+  })
+}
+
+const isDamage = (error: unknown): boolean => error instanceof EnvError && error.code === 'ECORRUPT'
+
+type Attempt = RecoverOptions & Pick<Recovered, 'isSalvaged'>
+
+async function recoverIn(env: Env, o: Attempt): Promise<Recovered> {
   const { directory } = o
-  if (!(await refuseForeignDirectory(env.disk, directory))) throw refusal(`${directory} is not the data directory of a node.`)
   const meta = await openMeta(env, { directory })
   try {
     const identity = await peekIdentity(meta, directory)
+    if (identity === undefined && o.isSalvaged) throw new EnvError('ECORRUPT', 'the identity of the node is lost')
     if (identity === undefined || identity.clusterId === '') throw refusal(`${directory} belongs to no cluster.`)
     const { store, log } = await QuorumStore.open(env.disk, { directory, meta })
     try {
@@ -84,7 +107,7 @@ export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recove
   }
 }
 
-async function recover(env: Env, survivor: Survivor, o: RecoverOptions & { meta: Kv; store: QuorumStore }): Promise<Recovered> {
+async function recover(env: Env, survivor: Survivor, o: Attempt & { meta: Kv; store: QuorumStore }): Promise<Recovered> {
   const { identity, image, voters } = survivor
   const { nodeId, clusterId } = identity
   checkSurvivor(survivor, o)
@@ -105,6 +128,7 @@ async function recover(env: Env, survivor: Survivor, o: RecoverOptions & { meta:
     lostBrokers: brokerIds(image).filter(id => !remaining.includes(id)),
     partitions,
     settings,
+    isSalvaged: o.isSalvaged,
     recoveryId: o.executes ? (await write(env, survivor, after, o)).id : null,
   }
 }
@@ -120,11 +144,12 @@ function imageOf({ snapshot, batches, endOffset }: LoadedLog): MetadataImage {
   return image
 }
 
-function checkSurvivor({ identity, image, voters, mark }: Survivor, { directory, keep }: RecoverOptions): void {
+function checkSurvivor({ identity, image, voters, mark }: Survivor, { directory, keep, isSalvaged }: Attempt): void {
+  if (image.clusterId === '' && isSalvaged) throw new EnvError('ECORRUPT', 'the whole metadata log is lost')
   if (image.clusterId === '')
     throw refusal(`${directory} has no metadata: its node never followed a controller. Recover on a node that served before the loss.`)
   const isOnlyVoter = voters.every(({ directoryId }) => directoryId === identity.directoryId)
-  if (isOnlyVoter && mark?.unfinished !== 'recover')
+  if (isOnlyVoter && !isSalvaged && mark?.unfinished !== 'recover')
     throw refusal(`Node ${identity.nodeId} is the only voter of its cluster, so there is nothing to recover. Start it.`)
   const unknown = keep.find(id => !image.brokers.has(id))
   if (unknown !== undefined) throw refusal(`--keep: there is no broker ${unknown}. The brokers are ${brokerIds(image).join(', ')}.`)

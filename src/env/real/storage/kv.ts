@@ -11,7 +11,7 @@ import type { Level } from 'level'
 import { EnvError, isFullDisk, type Kv, type KvOpenOptions, type KvOperation, type KvRange, type KvStore } from '../../env.ts'
 import { type LevelDb, type LevelIterator, LevelKv } from '../../level-kv.ts'
 import { envError } from '../errors.ts'
-import { findDamage } from './level-files.ts'
+import { cutLogs, findDamage } from './level-files.ts'
 import { makeDirectory } from './make-directory.ts'
 import { syncDirectory } from './names.ts'
 import type { Lane, Pool } from './pool.ts'
@@ -45,6 +45,7 @@ export class RealKvStore implements KvStore {
     const { Level } = await import('level').catch(noBinary)
     const open = async (): Promise<Database> => {
       await makeDurableDirectory(location)
+      if (options.cutsLog === true) await cutLogs(location)
       await refuseDamage(Level, location, { inLog: options.checksLog === true })
       const database = new Level<Buffer, Buffer>(location, {
         keyEncoding: 'buffer',

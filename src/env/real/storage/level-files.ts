@@ -35,7 +35,7 @@ interface Manifest {
 export async function findDamage(location: string, o: { readonly inLog: boolean }): Promise<string | undefined> {
   const names = await fs.readdir(location)
   const read = (name: string) => fs.readFile(path.join(location, name))
-  const logs = names.filter(name => /^\d+\.log$/.test(name))
+  const logs = names.filter(isLog)
   if (!names.includes('CURRENT')) return logs.length > 0 || names.some(isTable) ? 'CURRENT is missing' : undefined
   const [, manifestName = ''] = /^(MANIFEST-\d+)\n$/.exec((await read('CURRENT')).toString('latin1')) ?? []
   if (!names.includes(manifestName)) return 'CURRENT names no manifest that is there'
@@ -56,6 +56,19 @@ export async function findDamage(location: string, o: { readonly inLog: boolean 
   return undefined
 }
 
+/** Cuts the log files before their first record that is not whole. */
+export async function cutLogs(location: string): Promise<void> {
+  let isCut = false
+  for (const name of (await fs.readdir(location)).filter(isLog).sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))) {
+    const bytes = await fs.readFile(path.join(location, name))
+    const sizeBytes: number = isCut ? 0 : readLog(bytes).wholeBytes
+    isCut ||= sizeBytes < bytes.length
+    if (isCut) await fs.truncate(path.join(location, name), sizeBytes)
+  }
+}
+
+const isLog = (name: string): boolean => /^\d+\.log$/.test(name)
+
 const isTable = (name: string): boolean => /^\d+\.ldb$/.test(name)
 
 const fileName = (number: number, ending: string): string => `${String(number).padStart(6, '0')}.${ending}`
@@ -63,7 +76,7 @@ const fileName = (number: number, ending: string): string => `${String(number).p
 // ------------------------------------------------------------------------------------------------------------------------------------ logs
 
 /** Reads a log file or a manifest up to its end, up to a write that a crash left unfinished, or up to damage. */
-function readLog(bytes: Buffer): { records: Buffer[]; damagedAt: number | undefined } {
+function readLog(bytes: Buffer): { records: Buffer[]; wholeBytes: number; damagedAt: number | undefined } {
   const records: Buffer[] = []
   let parts: Buffer[] = []
   for (let at = 0; at + RECORD_HEADER_BYTES <= bytes.length; ) {
@@ -73,14 +86,14 @@ function readLog(bytes: Buffer): { records: Buffer[]; damagedAt: number | undefi
       continue
     }
     const end = recordEnd(bytes, at)
-    if (!isRecord(bytes, at)) return { records, damagedAt: isUnfinished(bytes, at) ? undefined : at }
+    if (!isRecord(bytes, at)) return { records, wholeBytes: at, damagedAt: isUnfinished(bytes, at) ? undefined : at }
     const type = bytes[at + 6]
     if (type === RECORD.full || type === RECORD.first) parts = []
     parts.push(bytes.subarray(at + RECORD_HEADER_BYTES, end))
     if (type === RECORD.full || type === RECORD.last) records.push(parts.length === 1 ? parts[0]! : Buffer.concat(parts))
     at = end
   }
-  return { records, damagedAt: undefined }
+  return { records, wholeBytes: bytes.length, damagedAt: undefined }
 }
 
 const recordEnd = (bytes: Buffer, at: number): number => at + RECORD_HEADER_BYTES + bytes.readUInt16LE(at + 4)

@@ -63,8 +63,8 @@ async function setAside({ disk, logger }: Env, directory: string, cause: EnvErro
       'ECORRUPT',
       `The metadata of this node are damaged (${cause.message}), and ${directory}/${COPY_FILE} is ` +
         `${copy === undefined ? 'missing or damaged too' : 'older than they are'}. The node does not start, and no record was touched. ` +
-        'If it is the only node: restore the directory from a copy. In a cluster: move it away, start with an empty one and let the ' +
-        'node vote again (ottla quorum remove, then add).',
+        'If it is the only node: restore the directory from a copy, or go on with the metadata that are left (ottla quorum recover). ' +
+        'In a cluster: move it away, start with an empty one and let the node vote again (ottla quorum remove, then add).',
       { cause },
     )
   }
