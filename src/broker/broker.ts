@@ -61,7 +61,7 @@ export interface Broker {
   /** The node is closing, so requests must not wait any more. */
   readonly closing: boolean
   /** The facts about this node that only Ottla reports. */
-  report(): NodeReport
+  report(): Promise<NodeReport>
   /** Settles with the controller's response when this broker has applied the decision. */
   agreed<T>(answer: Promise<Answer<T>>): Promise<T>
   /** Includes fenced brokers. Undefined when the broker is not registered or has no such listener. */

@@ -47,7 +47,9 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     const { freeBytes, totalBytes } = await broker.diskRoom.measure()
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
-    putCertificates(page, broker.report().certificates)
+    const { certificates, setAsideBytes } = await broker.report()
+    page.put('ottla_set_aside_bytes', setAsideBytes)
+    putCertificates(page, certificates)
   }
   // As in Kafka, a node that is only a broker reports nothing about the cluster.
   if (node.quorum.voters.some(({ nodeId }) => nodeId === node.nodeId)) {

@@ -165,6 +165,11 @@ export class LogStore {
     return this.#logs.values()
   }
 
+  /** Size of `logs/set-aside`, from which the operator may delete at any time. */
+  setAsideBytes(): Promise<number> {
+    return this.#setAside.sizeBytes()
+  }
+
   /**
    * Opens a log, or creates it. Nothing is written for a new log before its first append.
    * @returns also the verdict of recovery/recovery.ts

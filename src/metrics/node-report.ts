@@ -7,6 +7,8 @@ export interface NodeReport {
   /** The longest recent flush in milliseconds; 0 if the disk is not slow. */
   readonly slowFlushMs: number
   readonly certificates: readonly CertificateEnd[]
+  /** Bytes in `logs/set-aside`. */
+  readonly setAsideBytes: number
 }
 
 export interface NodeRelease {

@@ -85,6 +85,7 @@ export const METRICS = {
 
   ottla_disk_free_bytes: gauge('Free space on the disk with the data directory'),
   ottla_disk_total_bytes: gauge('Size of the disk with the data directory'),
+  ottla_set_aside_bytes: gauge('Bytes of logs that were set aside after damage, until somebody empties logs/set-aside'),
   ottla_disk_flush_seconds: summary('Time of a flush of records or metadata, in the last one to two minutes'),
   ottla_disk_slow: gauge('1: flushes took 0.5 s or more again and again in the last 30 s, or one does not end'),
   ottla_certificate_expiry_timestamp_seconds: gauge('End of the certificate that a listener shows, in seconds since 1970. Without the label: the earliest of all, +Inf without TLS', 'listener'),

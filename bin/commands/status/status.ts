@@ -196,7 +196,11 @@ function majorityWarnings({ quorum }: Facts, loads: Loads): string[] {
 function reportWarnings(loads: Loads): string[] {
   const warnings: string[] = []
   for (const [id, load] of [...loads].sort(([a], [b]) => a - b)) {
-    const { slowFlushMs = 0, certificates = [] } = load?.report ?? {}
+    const { slowFlushMs = 0, certificates = [], setAsideBytes = 0 } = load?.report ?? {}
+    if (setAsideBytes > 0)
+      warnings.push(
+        `Node ${id} has set records aside, after damage or because no topic had them. They may be missing in their partitions.\n  On its machine: ottla set-aside list`,
+      )
     if (slowFlushMs > 0)
       warnings.push(
         `The disk of node ${id} is slow: flushes took up to ${(slowFlushMs / 1000).toFixed(1)} s in the last 30 s. Partitions with a replica there wait for them.\n  Check that disk, and the other programs that use it.`,

@@ -23,7 +23,7 @@ export const describeLogDirs = handler(DescribeLogDirs, {
       usableBytes: freeBytes,
       isCordoned: false,
     }
-    return { errorCode: NONE, results: [directory], ...(wantsReport ? { reports: [broker.report()] } : {}) }
+    return { errorCode: NONE, results: [directory], ...(wantsReport ? { reports: [await broker.report()] } : {}) }
   },
   failed: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })

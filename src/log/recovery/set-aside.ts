@@ -3,7 +3,7 @@
 
 import type { Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
-import { flushFile, isMissing, writeFile } from '../home.ts'
+import { flushFile, writeFile } from '../home.ts'
 import type { Segment } from '../segments/segment.ts'
 
 export const SET_ASIDE = 'set-aside'
@@ -24,6 +24,10 @@ export class SetAside {
     this.#maxBytes = maxBytes
   }
 
+  sizeBytes(): Promise<number> {
+    return sizeOfFolder(this.#disk, this.#root)
+  }
+
   /**
    * Copies the end of a log into a new folder: the first of these segments from `position` on, the others whole. The copy is durable when
    * this resolves. If the disk is full, nothing of it stays.
@@ -31,7 +35,7 @@ export class SetAside {
    * @returns the new folder
    */
   async copyEnd(name: string, segments: readonly Segment[], position: number): Promise<string> {
-    const heldBytes = await sizeOfFolder(this.#disk, this.#root)
+    const heldBytes = await this.sizeBytes()
     if (heldBytes >= this.#maxBytes) {
       const advice = 'Look at it with `ottla set-aside list`, and free it with `ottla set-aside empty`'
       throw new EnvError('EDQUOT', `${this.#root} holds ${heldBytes} bytes, and log.set.aside.max.bytes is ${this.#maxBytes}. ${advice}`)
@@ -141,15 +145,18 @@ export async function copyFile(disk: Disk, file: DiskFile, { position, to }: { p
   }
 }
 
-/** Bytes of all files below the folder. Files that somebody deletes meanwhile do not count. */
+/** Bytes of all files below the folder. Files that somebody deletes meanwhile, or that cannot be read, do not count. */
 export async function sizeOfFolder(disk: Disk, path: string): Promise<number> {
+  const orElse =
+    <T>(value: T) =>
+    (error: unknown): T => {
+      if (!(error instanceof EnvError)) throw error
+      return value
+    }
   let sizeBytes = 0
-  for (const { name, kind } of await listIfThere(disk, path)) {
+  for (const { name, kind } of await disk.list(path).catch(orElse([]))) {
     const below = `${path}/${name}`
-    sizeBytes += await (kind === 'directory' ? sizeOfFolder(disk, below) : disk.size(below)).catch(error => {
-      if (!isMissing(error)) throw error
-      return 0
-    })
+    sizeBytes += await (kind === 'directory' ? sizeOfFolder(disk, below) : disk.size(below).catch(orElse(0)))
   }
   return sizeBytes
 }

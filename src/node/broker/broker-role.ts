@@ -255,9 +255,10 @@ function openBroker(
     directory,
     lifetime,
     epoch: () => registration.brokerEpoch,
-    report: () => ({
+    report: async () => ({
       releases: releasesOf({ nodeId: identity.nodeId, image: publisher.image, met: member.met }),
       slowFlushMs: flushes.slowMs,
+      setAsideBytes: await replication.store.setAsideBytes(),
       certificates: listenerKeys.ends.all,
     }),
     unsentBytes: () => unsent.bytes,

@@ -53,7 +53,7 @@ export class NodeBroker implements Broker {
   readonly certificates: Certificates
   readonly directory: string
   readonly topicCreation: TopicCreation
-  readonly report: () => NodeReport
+  readonly report: () => Promise<NodeReport>
   readonly #transactions: TransactionCoordinator
   readonly #shares: ShareSessions
   readonly #publisher: MetadataPublisher
@@ -80,7 +80,7 @@ export class NodeBroker implements Broker {
       directory: string
       lifetime: Lifetime
       epoch: () => number
-      report: () => NodeReport
+      report: () => Promise<NodeReport>
       /** Returns the bytes of responses that clients have not read. */
       unsentBytes: () => number
     },

@@ -27,6 +27,7 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
       releases: arr({ nodeId: i32, release: str }),
       slowFlushMs: i64,
       certificates: arr({ listener: str, endsAt: i64, state: str }),
+      setAsideBytes: i64,
     }).tag(FIRST_OWN_TAG, '2+', []),
   },
 })

@@ -48,6 +48,10 @@ test('list names the log and its intact records, also in the directory of a clus
   expect(JSON.parse(out)).toMatchObject({ entry: 'node-1/1', topic: 'orders', partition: 0, records: 4, firstOffset: 2 })
 })
 
+test('cluster status leads to the list', async () => {
+  expect((await ottla(['cluster', 'status', '-b', node.bootstrap])).out).toMatch(/Node 1 has set records aside.*ottla set-aside list/s)
+})
+
 test('read prints intact records, and those of aborted transactions only if asked', async () => {
   const { out, err } = await setAside('read', '1')
   // The marker of the last transaction may not have been written when the node was closed.
