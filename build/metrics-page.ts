@@ -17,7 +17,8 @@ serves metrics for Prometheus at \`http://localhost:9644/metrics\`. With \`-n 3\
 | \`/health/live\` | status 200; 503 after the node has stopped because of a failure |
 | \`/health/ready\` | status 200 while clients can use the node, else 503 |
 
-- A port alone serves programs on the same machine. \`--http 0.0.0.0:9644\` serves all, without a login.
+- A port alone serves programs on the same machine. \`--http 0.0.0.0:9644\` serves all, without a login. A name with
+  a dot may have to be allowed: [Names and proxies](command-line.md#names-and-proxies).
 - The names are those under which Kafka's metrics reach Prometheus, by the JMX exporter with its usual rules and by
   kafka_exporter. So dashboards and alerts for Kafka find them.
 - As with Kafka, series without the label \`topic\` are the sums over all topics. Exclude them from a sum:
