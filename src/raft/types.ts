@@ -136,8 +136,10 @@ export interface ReplicaProgress {
   endOffset: number
   /** -Infinity if it has not fetched in this epoch. */
   lastFetchAt: number
-  /** Time of our last answer to a waiting fetch request, after which it can fetch again; -Infinity if there was none. */
+  /** Time of our last answer to a fetch request, after which it can fetch again; -Infinity if there was none. */
   releasedAt: number
+  /** Time at which it was last known to follow us: that of the election, or of a fetch request that did not wait out a pause of ours. */
+  followedAt: number
   lastCaughtUpAt: number
   /** How late its fetch requests came. */
   readonly lateness: Lateness

@@ -28,6 +28,7 @@ export function becomeLeader(step: Step): void {
   state.silenceCountsFrom = now
   state.replicas.clear()
   for (const voter of peersOf(state)) progressOf(state, voter).isVoter = true
+  for (const replica of state.replicas.values()) replica.followedAt = now
   // If this node is the only voter, everything on its disk is committed, because no other node could have committed anything.
   if (isOnlyVoter(state)) advanceHighWatermark(step, state.log.flushedOffset)
   else state.announceAt = now + announceEveryMs(state)
@@ -76,10 +77,14 @@ export function onFetch(step: Step, fetch: Fetch): void {
   replica.parked = undefined
   const verdict = compare(state, fetch)
   noteFetch(step, replica, fetchOffset)
+  // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
+  if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = now
   if (verdict !== 'agrees') return void send(step, from, { ...answerTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
-  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark) return void answer(step, from, fetch)
-  replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
+  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark) {
+    replica.releasedAt = now
+    answer(step, from, fetch)
+  } else replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
 }
 
 export function onFlushNews(step: Step, news: FlushNews): void {
@@ -167,7 +172,7 @@ export function silenceEndsAt(state: RaftState): number {
  * machine is busy, may have been replaced without knowing it.
  */
 export function isFollowed(state: RaftState, now: number): boolean {
-  return state.role === 'leader' && now < timeOfMajority(state, ({ lastFetchAt }) => lastFetchAt) + longestSilenceMs(state)
+  return state.role === 'leader' && now < timeOfMajority(state, ({ followedAt }) => followedAt) + longestSilenceMs(state)
 }
 
 function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {

@@ -17,6 +17,7 @@ export function progressOf(state: RaftState, o: { readonly nodeId: number; reado
     endOffset: -1,
     lastFetchAt: Number.NEGATIVE_INFINITY,
     releasedAt: Number.NEGATIVE_INFINITY,
+    followedAt: Number.NEGATIVE_INFINITY,
     lastCaughtUpAt: Number.NEGATIVE_INFINITY,
     lateness: newLateness(),
     endOffsetAtLastFetch: Number.POSITIVE_INFINITY,
