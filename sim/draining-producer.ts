@@ -3,12 +3,11 @@
 // - After a retriable error, and before it changes to a new leader, it waits until no batch of the partition is in flight.
 // - When a batch succeeds, it takes all earlier ones in its queue for acknowledged, and never sends them again.
 // - It follows the leader that an answer names (KIP-951), and keeps its connection to the former one.
-// - It raises its epoch by itself, for all partitions, when all requests in flight are answered. Then it sends all unacknowledged records
-//   again with new numbers, and those that a broker had stored already are in the log twice.
+// - It raises its epoch by itself, for all partitions at once, and numbers their batches from 0 again.
 // - The thread for a new leader may send later batches after the thread for the former leader has counted its last answer, and before that
 //   thread has returned the refused batch to the queue.
-// librdkafka raises its epoch when a broker reports a missing sequence number. This producer never leaves a gap and writes only to topics
-// that lose nothing, so here such a report fails the seed at once, even if no record would be stored twice.
+// When a broker reports a missing sequence number, librdkafka raises its epoch and sends all unacknowledged records again, also those that
+// are stored. This producer never leaves a gap and writes only to topics that lose nothing, so here such a report fails the seed at once.
 import { askMetadata } from '../src/client/cluster/ask-metadata.ts'
 import { type Env, sleep } from '../src/env/env.ts'
 import type { SeededRandom } from '../src/env/sim/random.ts'

@@ -3,7 +3,7 @@
 // its epoch or takes batches for acknowledged. The seed decides on the faults and their times; the processes run as the machine lets them.
 import { SeededRandom } from '../../src/env/sim/random.ts'
 import { type ChaosReport, pause, type Trial, underLoad } from './trial.ts'
-import { look, preferLeaders, type View } from './view.ts'
+import { look, preferLeaders, producerEpochs, type View } from './view.ts'
 
 export interface StormOptions {
   readonly seed: number
@@ -30,6 +30,7 @@ interface Moment {
 const NODES = 5
 const PARTITIONS = 6
 const PACE_MS = 30
+const EPOCH_TRIES = 20
 
 const FAULTS = {
   kill: async ({ trial, random }: Moment) => killAndStart(trial, random.pick(trial.nodes.ids), random.integerBetween(500, 2500)),
@@ -51,9 +52,14 @@ const FAULTS = {
 } as const
 
 export async function runStorm({ seed, seconds, port, ...o }: StormOptions): Promise<StormReport> {
-  const load = (['librdkafka', 'librdkafka-500'] as const).map(writer => ({ writer, partitions: PARTITIONS, paceMs: PACE_MS }))
+  const load = (['librdkafka-500', 'librdkafka-single'] as const).map(writer => ({
+    writer,
+    partitions: PARTITIONS,
+    paceMs: PACE_MS,
+  }))
   const random = new SeededRandom(seed, 'storm')
   const faults = new Map<string, number>()
+  const raised: string[] = []
   const options = { ...o, nodes: NODES, spareNodes: 0, load, kafka: undefined, jars: '', loopbackPort: port }
   const report = await underLoad(options, async trial => {
     let view = await trial.whole()
@@ -69,8 +75,23 @@ export async function runStorm({ seed, seconds, port, ...o }: StormOptions): Pro
       view = await newerView(trial, address, view)
     }
     await trial.acksSince(Date.now(), 'after the last fault')
+    for (const topic of trial.topics) {
+      const epoch = await epochOf(trial, topic)
+      if (epoch > 0) raised.push(`the writer of ${topic} has raised its epoch to ${epoch}: a broker has reported a gap to it`)
+    }
   })
-  return { ...report, faults }
+  return { ...report, failures: [...report.failures, ...raised], faults }
+}
+
+/** Records are doubled only with a new epoch, but not with each. So a new epoch shows the fault much sooner. */
+async function epochOf(trial: Trial, topic: string): Promise<number> {
+  for (let tries = 0; tries < EPOCH_TRIES; tries++) {
+    const partition = (await trial.whole()).partitions.find(each => each.topic === topic)!
+    const epochs = await producerEpochs(trial.nodes.address(partition.leader), partition).catch(() => [])
+    if (epochs.length > 0) return Math.max(...epochs)
+    await pause(500)
+  }
+  throw new Error(`no leader of ${topic} names its producers; ${trial.lastWords()}`)
 }
 
 async function killAndStart({ nodes }: Trial, id: number, downMs: number): Promise<void> {

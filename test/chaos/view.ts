@@ -4,6 +4,7 @@ import { Connection } from '../../src/net/kafka/connection.ts'
 import { Metadata } from '../../src/protocol/api/03-metadata.ts'
 import { ElectLeaders } from '../../src/protocol/api/43-elect-leaders.ts'
 import { DescribeQuorum } from '../../src/protocol/api/55-describe-quorum.ts'
+import { DescribeProducers } from '../../src/protocol/api/61-describe-producers.ts'
 
 const TIMEOUT_MS = 2000
 const POLL_MS = 20
@@ -74,6 +75,15 @@ export async function preferLeaders(address: string): Promise<void> {
   await talk(address, connection =>
     connection.request(ElectLeaders, { electionType: 0, topicPartitions: null, timeoutMs: TIMEOUT_MS }, { timeoutMs: TIMEOUT_MS }),
   ).catch(() => {})
+}
+
+/** Returns the epochs of the producers in a partition; none if this node does not lead it. */
+export function producerEpochs(address: string, { topic, partition }: PartitionView): Promise<number[]> {
+  return talk(address, async connection => {
+    const topics = [{ name: topic, partitionIndexes: [partition] }]
+    const answer = await connection.request(DescribeProducers, { topics }, { timeoutMs: TIMEOUT_MS })
+    return answer.topics[0]!.partitions[0]!.activeProducers.map(({ producerEpoch }) => producerEpoch)
+  })
 }
 
 async function talk<T>(address: string, use: (connection: Connection) => Promise<T>): Promise<T> {

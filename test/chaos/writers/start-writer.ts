@@ -6,8 +6,11 @@ import { createInterface } from 'node:readline'
 import { built } from '../../compat/root.ts'
 import { java } from '../nodes.ts'
 
-/** Writers with the ending `-500` have a request timeout of 500 ms, so that they give up a silent broker that soon. */
-export const WRITERS = ['ours', 'librdkafka', 'librdkafka-500', 'java', 'java-500'] as const
+/**
+ * Writers with the ending `-500` have a request timeout of 500 ms, so that they give up a silent broker that soon. With `-single` each
+ * record is a batch: librdkafka has several batches of a partition in flight only while they hold fewer than five records.
+ */
+export const WRITERS = ['ours', 'librdkafka', 'librdkafka-500', 'librdkafka-single', 'java', 'java-500'] as const
 export type WriterName = (typeof WRITERS)[number]
 
 export interface WriterPlace {
@@ -137,7 +140,7 @@ function commandOf(o: WriterPlace): [command: string, args: string[]] {
   const common = [o.bootstrap, o.topic, String(o.partitions), String(o.paceMs)]
   if (o.name === 'ours') return [process.execPath, [built('test/chaos/writers/ours.js'), ...common]]
   if (o.name.startsWith('librdkafka')) {
-    const settings = impatient ? ['socket.timeout.ms=500'] : []
+    const settings = impatient ? ['socket.timeout.ms=500'] : o.name.endsWith('-single') ? ['batch.num.messages=1', 'linger.ms=0'] : []
     return [process.execPath, [built('test/chaos/writers/librdkafka.js'), ...common, o.packages, ...settings]]
   }
   const file = join(o.folder, `${o.name}.properties`)
