@@ -158,6 +158,18 @@ export function isSetting(key: string): boolean {
   return isConfigKey(key) || listenerKeyOf(key) !== undefined || REFUSED.has(key)
 }
 
+/** True if the setting has no empty value, like a number. An empty list, such as that of super.users, is a value. */
+export function refusesEmpty(setting: string): boolean {
+  const key = isConfigKey(setting) ? setting : listenerKeyOf(setting)
+  try {
+    if (key !== undefined) parseBrokerValue(key, '')
+    return key === undefined
+  } catch (error) {
+    if (error instanceof ConfigError) return true
+    throw error
+  }
+}
+
 /** The only value that a broker key accepts; undefined if the key can be changed. */
 export function fixedValue(key: string): string | undefined {
   if (!isConfigKey(key) || !definitionOf(key).fixed) return undefined

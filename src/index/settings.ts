@@ -7,6 +7,7 @@ export {
   overriding,
   type Property,
   readProperties,
+  refusesEmpty,
   whyWithoutEffect,
 } from '../config/config.ts'
 export { RESOURCE_TYPES } from '../security/authorizer.ts'

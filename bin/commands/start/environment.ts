@@ -1,7 +1,7 @@
 // Reads a node's settings from environment variables: OTTLA_LOG_RETENTION_MS sets log.retention.ms.
 // Variables that name no setting are ignored with a remark, not refused:
 // Kubernetes sets variables such as OTTLA_PORT=tcp://… in every container if there is a Service called `ottla`.
-// An empty variable is not set: compose files and CI jobs replace a missing value by nothing.
+// Compose files and CI jobs replace a missing value by nothing. So an empty variable is not set, unless its setting has an empty value.
 
 export interface EnvironmentSettings {
   readonly config: Readonly<Record<string, string>>
@@ -21,12 +21,16 @@ interface Keys {
   readonly isSetting: (key: string) => boolean
   /** Returns a sentence about a key that is not a setting. */
   readonly explainUnknown: (key: string) => string
+  /** Default: no setting does. */
+  readonly refusesEmpty?: (key: string) => boolean
 }
 
 /** Variables for other purposes than the node's settings. */
 const NOT_SETTINGS = /^OTTLA_(BOOTSTRAP_SERVER|USER|PASSWORD|COMPAT_.*|BENCH_.*|TEST_.*)$/
 /** Settings that keep strangers out. An empty one is probably a secret that did not arrive. */
 const GUARDS = /^(users|cluster\.secret)(\.file)?$|^authorizer\./
+/** Its default lets clients in without a certificate, so an empty value must stop the start. */
+const CLIENT_AUTH = /ssl\.client\.auth$/
 /** Variables that Kubernetes sets for each Service and port. */
 const OF_KUBERNETES = /_SERVICE_(HOST|PORT)(_[A-Z0-9_]+)?$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/
 const ADDRESS_OF_KUBERNETES = /^(tcp|udp|sctp):\/\//
@@ -41,9 +45,10 @@ export function environmentSettings(env: Environment, keys: Keys): EnvironmentSe
   for (const [name, value] of Object.entries(env)) {
     if (!name.startsWith('OTTLA_') || value === undefined || NOT_SETTINGS.test(name)) continue
     const key = keyOf(name, 'OTTLA_')
-    if (value.trim() === '') {
-      if (GUARDS.test(key)) remarks.push(`the environment variable ${name} is empty, so it counts as not set`)
-    } else if (isOfKubernetes(name, value)) ofKubernetes.push(name)
+    const isEmpty = value.trim() === ''
+    if (isEmpty && GUARDS.test(key)) remarks.push(`the environment variable ${name} is empty`)
+    if (isEmpty && !takesEmpty(key, keys)) continue
+    if (isOfKubernetes(name, value)) ofKubernetes.push(name)
     else if (name === 'OTTLA_DATA') data = value
     else if (name === 'OTTLA_PORT' && /^\d+$/.test(value)) port = value
     else if (keys.isSetting(key)) {
@@ -56,6 +61,10 @@ export function environmentSettings(env: Environment, keys: Keys): EnvironmentSe
       `environment variables that Kubernetes sets for its Services are not settings and are ignored: ${ofKubernetes.sort().join(', ')}`,
     )
   return { config, names, data, port, remarks }
+}
+
+function takesEmpty(key: string, { isSetting, refusesEmpty }: Keys): boolean {
+  return isSetting(key) && !key.endsWith('.file') && (CLIENT_AUTH.test(key) || refusesEmpty?.(key) !== true)
 }
 
 /** True for a variable that Kubernetes sets for a Service, or Docker for a linked container. */

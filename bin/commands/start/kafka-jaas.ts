@@ -10,6 +10,8 @@ type Environment = Readonly<Record<string, string | undefined>>
 const JAVA_OPTIONS = ['JAVA_TOOL_OPTIONS', 'KAFKA_OPTS', 'EXTRA_ARGS']
 const OPTION = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|([^\s"']+))/g
 const SERVER = /^(?:(.+)\.)?KafkaServer$/
+/** A file that is left over from Kafka must not bring back users and passwords that these settings have replaced. */
+const OWN_USERS = ['users', 'users.file']
 const INSTEAD = 'Users can also be named by --user NAME:SECRET, OTTLA_USERS or OTTLA_USERS_FILE'
 
 export interface JaasFile {
@@ -54,7 +56,9 @@ export function jaasSettings(
     if (otherModules.length > 0) remarks.push(`${place}: ${otherModules.join(', ')} of ${name} is not supported. ${INSTEAD}`)
     if (entries === '') continue
     // Compose files often set this key only for the login of the broker itself.
-    if (/\buser_/.test(others[key] ?? '')) remarks.push(`${place}: ${name} has no effect, because ${key} names the users`)
+    const ofOttla = /\buser_/.test(entries) ? OWN_USERS.find(each => (others[each] ?? '') !== '') : undefined
+    const rival = /\buser_/.test(others[key] ?? '') ? key : ofOttla
+    if (rival !== undefined) remarks.push(`${place}: ${name} has no effect, because ${rival} names the users`)
     else config[key] = entries
   }
   return { config, remarks }

@@ -71,7 +71,7 @@ export async function givenSettings(options: {
     needsSecret: options.tls === true && options.clusterSecretFile === undefined && options.replaced?.includes('cluster.secret') !== true,
   })
   const ofImages = Object.fromEntries(Object.entries(forImages.config).filter(([key]) => options.replaced?.includes(key) !== true))
-  const jaas = jaasSettings(process.env, { ...inFile, ...ofImages })
+  const jaas = jaasSettings(process.env, { ...inFile, ...ofImages, ...fromEnvironment.config, ...typed })
   for (const text of [...fromEnvironment.remarks, ...forImages.remarks, ...jaas.remarks]) remark(text)
   for (const [key, { line, isLatin1 }] of file) {
     if (isLatin1)

@@ -3,7 +3,8 @@
 //   DEFAULT                           the subject as it is
 //   RULE:pattern/replacement/         $1 in the replacement is the first group of the pattern
 //   RULE:pattern/replacement/L or U   in lower or upper case
-// Differs from Kafka: the pattern is replaced once. There, RULE:.*/admin/ also fits the empty end, and names the user adminadmin.
+// Differs from Kafka: the whole subject is replaced, once. There, a pattern that ends in `.*?` keeps the rest of the subject in the name,
+// and RULE:.*/admin/ also fits the empty end, and names the user adminadmin.
 
 /** @returns undefined if no rule fits; the client is then refused */
 export type PrincipalMapping = (subject: string) => string | undefined
@@ -11,8 +12,6 @@ export type PrincipalMapping = (subject: string) => string | undefined
 interface Rule {
   /** Matches the whole subject. */
   readonly whole: RegExp
-  /** As in Kafka, only the text that the pattern finds is replaced. If it ends in `.*?`, the rest of the subject stays. */
-  readonly pattern: RegExp
   readonly replacement: string
   readonly letters: string
 }
@@ -34,13 +33,13 @@ export function principalMapping(rules: string): PrincipalMapping {
   return subject => {
     const rule = parsed.find(({ whole }) => whole.test(subject))
     if (rule === undefined) return undefined
-    const name = subject.replace(rule.pattern, rule.replacement)
+    const name = subject.replace(rule.whole, rule.replacement)
     return rule.letters === 'L' ? name.toLowerCase() : rule.letters === 'U' ? name.toUpperCase() : name
   }
 }
 
 function parseRule(text: string): Rule {
-  if (text === 'DEFAULT') return { whole: /^/, pattern: /^/, replacement: '$&', letters: '' }
+  if (text === 'DEFAULT') return { whole: /^/, replacement: '$&', letters: '' }
   const [, pattern, replacement, letters] = RULE.exec(text) ?? []
   if (pattern === undefined) throw new SyntaxError(`${text} is not a rule: expected DEFAULT or RULE:pattern/replacement/`)
   const foreign = pattern.match(/\\.|&&/g)?.find(part => ONLY_IN_JAVA.test(part))
@@ -49,7 +48,6 @@ function parseRule(text: string): Rule {
   const flags = source === pattern ? '' : 'i'
   return {
     whole: new RegExp(`^(?:${source})$`, flags),
-    pattern: new RegExp(source, flags),
     replacement: replacementOf(replacement!),
     letters: letters!,
   }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { environmentSettings } from '../../../bin/commands/start/environment.ts'
-import { explainUnknown, isSetting } from '../../../src/index/settings.ts'
+import { explainUnknown, isSetting, refusesEmpty } from '../../../src/index/settings.ts'
 
-const read = (env: Record<string, string>) => environmentSettings(env, { isSetting, explainUnknown })
+const read = (env: Record<string, string>) => environmentSettings(env, { isSetting, explainUnknown, refusesEmpty })
 
 /** Variables that Kubernetes sets in each container if there is a Service with one port. */
 const service = (name: string) => ({
@@ -64,7 +64,12 @@ describe('in Kubernetes', () => {
 })
 
 test('an empty variable is not set, and one that should keep strangers out is named', () => {
-  const { config, remarks } = read({ OTTLA_NUM_PARTITIONS: '', OTTLA_LISTENERS: ' ', OTTLA_USERS: '' })
-  expect(config).toEqual({})
-  expect(remarks).toEqual(['the environment variable OTTLA_USERS is empty, so it counts as not set'])
+  const { config, data, remarks } = read({ OTTLA_NUM_PARTITIONS: '', OTTLA_LISTENERS: ' ', OTTLA_DATA: '', OTTLA_USERS_FILE: '' })
+  expect([config, data]).toEqual([{}, undefined])
+  expect(remarks).toEqual(['the environment variable OTTLA_USERS_FILE is empty'])
+})
+
+test('an empty variable is passed on where that is a value, or where the default would let more clients in', () => {
+  const { config } = read({ OTTLA_LOG_CLEANUP_POLICY: '', OTTLA_SUPER_USERS: '', OTTLA_SSL_CLIENT_AUTH: '' })
+  expect(config).toEqual({ 'log.cleanup.policy': '', 'super.users': '', 'ssl.client.auth': '' })
 })

@@ -15,3 +15,12 @@ test.each([
 ])('the subject of %s.pem names the same user as in Kafka', (name, subject) => {
   expect(subjectOf(new X509Certificate(readFileSync(new URL(`subjects/${name}.pem`, import.meta.url))))).toBe(subject)
 })
+
+test.each([
+  ['T61String', 0x14, Buffer.from('Müller', 'latin1'), 'CN=Müller'],
+  ['BMPString', 0x1e, Buffer.from('Łukasz', 'utf16le').swap16(), 'CN=Łukasz'],
+])('a name in a %s keeps its letters, so that it is not that of another user', (_, tag, text, subject) => {
+  const der = (type: number, ...parts: Buffer[]) => Buffer.concat([Buffer.from([type, Buffer.concat(parts).length]), ...parts])
+  const name = der(0x30, der(0x31, der(0x30, der(0x06, Buffer.from([0x55, 4, 3])), der(tag, text))))
+  expect(subjectOf({ raw: der(0x30, der(0x30, der(0x02), der(0x30), der(0x30), der(0x30), name)) })).toBe(subject)
+})

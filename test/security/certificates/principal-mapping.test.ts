@@ -10,7 +10,7 @@ test.each([
   ['RULE:^CN=(.*?),OU=(.*?),O=(.*?),C=(.*?)$/$1@$2/L,RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/L,DEFAULT', 'kafka-server1@test'],
   ['RULE:^CN=(.*?),OU=X.*$/$1/', undefined],
   ['RULE:^CN=([^,]*),.*$/$1/U', 'KAFKA-SERVER1'],
-  ['RULE:^CN=(.*?),OU=(.*?)/$1/', 'kafka-server1TEST,O=Org,C=DE'],
+  ['RULE:^CN=(.*?),OU=(.*?)/$1/', 'kafka-server1'],
   ['RULE:^CN=([^,]*),.*$/team\\/$1/', 'team/kafka-server1'],
   ['RULE:(?i)^cn=([^,]*),ou=test.*/$1/,', 'kafka-server1'],
   ['RULE:^CN=.*/$0/L', SUBJECT.toLowerCase()],

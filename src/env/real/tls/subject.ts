@@ -1,5 +1,6 @@
 // The subject of a certificate as Java prints it (RFC 2253): "CN=alice,OU=Orders,C=DE". ACLs that were written for Kafka have this text.
 // Facts: javax.security.auth.x500.X500Principal.getName(). Node's own text has other names and escapes, and lacks the encoded values.
+import { isUtf8 } from 'node:buffer'
 import { X509Certificate } from 'node:crypto'
 import { type CertificateNames, EnvError, type TlsKeys } from '../../env.ts'
 import { secureOptions } from './keys.ts'
@@ -18,6 +19,7 @@ const NAMES: Readonly<Record<string, string>> = {
 }
 /** The tags of values that Java prints as text: UTF8String, PrintableString, T61String, IA5String, GeneralString, BMPString. */
 const TEXTS: readonly number[] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e]
+const BMP_STRING = 0x1e
 const VERSION_TAG = 0xa0
 /** After the version come the serial number, the algorithm, the issuer and the validity. */
 const SUBJECT_INDEX = 4
@@ -51,12 +53,16 @@ function attributeText(attribute: Element): string {
   const number = dottedNumber(type.content)
   const name = NAMES[number]
   if (name === undefined || !TEXTS.includes(value.encoded[0]!)) return `${name ?? number}=#${value.encoded.toString('hex')}`
-  // Java reads all kinds of text as UTF-8 here.
-  const text = value.content
-    .toString()
+  const text = textOf(value)
     .replace(/[,=+<>#;"\\]/g, '\\$&')
     .replaceAll('\0', '\\00')
   return `${name}=${text.replace(/^[ \r]+|[ \r]+$/g, blanks => blanks.replace(/[ \r]/g, '\\$&'))}`
+}
+
+/** Java 17 reads every kind of text as UTF-8. Then Müller and Möller in Latin-1 are the same user. */
+function textOf({ encoded, content }: Element): string {
+  if (encoded[0] === BMP_STRING && content.length % 2 === 0) return Buffer.from(content).swap16().toString('utf16le')
+  return content.toString(isUtf8(content) ? 'utf8' : 'latin1')
 }
 
 /** Each number has 7 bits a byte, and the first one holds two. */
