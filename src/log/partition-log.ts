@@ -276,10 +276,14 @@ export class PartitionLog {
    * The rest of a damaged log counts as the whole log from now on: the operator elected it, or a leader fills it up.
    * A leader fills up only the end. So a follower that has lost its first records sets the others aside, and fetches all of them again:
    * when it leads later, every other replica would delete the records before its start.
+   * @throws EnvError of a full disk; the call may be repeated
    */
   async acceptDamage(o: { readonly follows?: boolean } = {}): Promise<void> {
     const log = this.#log
-    if (log.hasLostStart && o.follows === true) await aloneAtRest(log, () => setAsideLog(log))
+    if (log.hasLostStart && o.follows === true) {
+      const to = await log.home.setAside.makeFolder(log.home.folderName)
+      await aloneAtRest(log, () => setAsideLog(log, to))
+    }
     log.hasLostStart = false
     await log.home.durable.clearDamage()
   }

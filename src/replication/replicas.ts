@@ -1,6 +1,6 @@
 // All partitions of this broker. Only committed changes of the metadata log open a log, give a replica its role, or delete it: lifecycle.ts
 // decides, and this file performs it. leader/ has the leader's side of a partition, follower/ the follower's.
-import { type Env, isFullDisk, type Timer } from '../env/env.ts'
+import { type Env, isFullDisk, sleep, type Timer } from '../env/env.ts'
 import { Turnstile } from '../env/turnstile.ts'
 import type { ProduceRoom } from '../limits/disk-room.ts'
 import { folderNameOf } from '../log/folder-names.ts'
@@ -68,6 +68,7 @@ export interface ReplicasOptions {
 }
 
 const OPENED_AT_ONCE = 32
+const FULL_DISK_REST_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
 
@@ -474,7 +475,11 @@ export class Replicas {
     // A full disk may refuse followed records that are not written yet. Followers that hold them would take them for the new leader's.
     if (state.leader === this.#options.nodeId && log.writtenOffset < log.logEndOffset) await log.flush().catch(() => {})
     if (acceptsDamage) {
-      await log.acceptDamage({ follows: state.leader !== this.#options.nodeId })
+      const follows = state.leader !== this.#options.nodeId
+      while (!(await hasSpace(log.acceptDamage({ follows })))) {
+        if (this.#closed) return { type: 'prepared' }
+        await sleep(this.#env.clock, FULL_DISK_REST_MS)
+      }
       slot.replica!.truncated()
       this.#env.logger.log('warn', 'accepted what is left of a corrupt log', { topic, partition, logEndOffset: log.logEndOffset })
     }
@@ -553,4 +558,12 @@ export class Replicas {
       replica.isrCommitted(life.wanted, this.#brokerStates(life.wanted), settings.minInsyncReplicas)
     }
   }
+}
+
+/** @returns false if the work met a full disk */
+function hasSpace(work: Promise<void>): Promise<boolean> {
+  return work.then(
+    () => true,
+    error => (isFullDisk(error) ? false : Promise.reject(error)),
+  )
 }

@@ -30,6 +30,9 @@ export async function recover(options: RecoverOptions): Promise<void> {
   else await print([nodesText(found), ...lossesOf(found), executed ? nextSteps(found) : NOT_DONE].map(part => `${part}\n`).join('\n'))
 }
 
+const NO_RETENTION =
+  'An old retention setting could delete records, so every topic gets retention.ms=-1 and retention.bytes=-1. Set them again afterwards.'
+
 const NOT_DONE =
   'If a majority of the voters can still be started with their data, do that instead: it loses nothing.\nNothing was changed. To do it, add --execute.'
 
@@ -38,7 +41,8 @@ function salvageText({ nodeId, metadata, partitions }: Recovered, executed: bool
   const topics = [...new Set(partitions.map(({ topic }) => topic))].sort()
   return [
     `The metadata of node ${nodeId} are damaged. They are whole up to offset ${metadata.endOffset} in epoch ${metadata.epoch}.`,
-    'Later changes are missing: topics, settings, users and ACLs. An older retention setting may delete records again.',
+    'Later changes are missing: topics, settings, users and ACLs.',
+    NO_RETENTION,
     `Topics that keep all their records: ${topics.join(', ') || 'none'}`,
     'The records of other topics go to logs/set-aside at the next start (ottla set-aside list).',
     '',
@@ -69,7 +73,7 @@ function nodesText({
   const lowered = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
   return [
     `Node ${nodeId} ${recoveryId === null ? 'becomes' : 'is now'} the only voter of cluster ${clusterId}.`,
-    ...(isSalvaged ? ['Its metadata are damaged. Only those before the damage count.'] : []),
+    ...(isSalvaged ? ['Its metadata are damaged. Only those before the damage count.', NO_RETENTION] : []),
     ...lostVoters.map(({ nodeId: id, addresses }) =>
       addresses.length === 0
         ? `Voter ${id} was not asked, because its address is not known. Make sure that it does not run.`

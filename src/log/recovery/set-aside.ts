@@ -65,8 +65,9 @@ export class SetAside {
 
   /** Makes a new folder for `moveFile`. @param name  of the log's folder */
   async makeFolder(name: string): Promise<string> {
-    const folder = `${await this.#number()}/${name}`
-    await this.#disk.makeDirectory(folder)
+    const parent = await this.#number()
+    const folder = `${parent}/${name}`
+    await this.#wholeOrNothing(parent, () => this.#disk.makeDirectory(folder))
     await this.finish(folder)
     return folder
   }

@@ -73,19 +73,16 @@ export async function keepTail(log: LogState, upTo: number): Promise<string | En
   }
 }
 
-/** Moves all segments to `set-aside`, the last one first. The log is then empty, and begins at offset 0. */
-export async function setAsideLog(log: LogState): Promise<void> {
+/** Moves all segments into this folder of `set-aside`, the last one first. The log is then empty, and begins at offset 0. */
+export async function setAsideLog(log: LogState, to: string): Promise<void> {
   const { home, segments } = log
   await atRest(log)
-  if (segments.length > 0) {
-    const to = await home.setAside.makeFolder(home.folderName)
-    for (const segment of segments.toReversed()) {
-      await segment.close()
-      await home.setAside.moveFile(segment.path, to)
-    }
-    await home.setAside.finish(to)
-    home.logger.log('warn', 'set aside a log that lacks its beginning, to fetch all of it again', { ...home.name, to })
+  for (const segment of segments.toReversed()) {
+    await segment.close()
+    await home.setAside.moveFile(segment.path, to)
   }
+  await home.setAside.finish(to)
+  home.logger.log('warn', 'set aside a log that lacks its beginning, to fetch all of it again', { ...home.name, to })
   await emptyLog(log, log.logEndOffset)
   await emptyLog(log, 0)
 }

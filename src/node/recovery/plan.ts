@@ -11,10 +11,12 @@ import {
   copyImage,
   type MetadataImage,
   type PartitionImage,
+  topicResource,
 } from '../../metadata/image/image.ts'
 
 const LEADER_EPOCH_STEP = 100_000
 const PRODUCER_ID_STEP = 100_000_000
+const RETENTION_KEYS = ['retention.ms', 'retention.bytes']
 const REPLICATION_KEYS = ['default.replication.factor', 'offsets.topic.replication.factor']
 
 /**
@@ -37,6 +39,8 @@ export interface PlanOptions {
   readonly remaining: readonly number[]
   /** True: all partitions without a remaining copy begin empty. Otherwise only those of internal topics do, because groups need them. */
   readonly startsEmpty: boolean
+  /** The settings may be old, so retention is switched off for every topic that is not internal. Default: it stays. */
+  readonly endsRetention?: boolean
 }
 
 export interface RecoveryPlan {
@@ -63,6 +67,8 @@ export function planRecovery(before: MetadataImage, options: PlanOptions): Recov
     if (needed.has(id)) image.brokers.set(id, { ...broker, fenced: true, shuttingDown: false })
     else image.brokers.delete(id)
   }
+  for (const name of options.endsRetention === true ? [...image.topics.keys()].filter(topic => !isInternalTopic(topic)) : [])
+    for (const key of RETENTION_KEYS) applyRecord(image, { type: 'configChanged', resource: topicResource(name), key, value: '-1' })
   image.nextProducerId += PRODUCER_ID_STEP
   const settings = loweredSettings(before, options.remaining.length)
   for (const [key, value] of Object.entries(settings)) applyRecord(image, { type: 'configChanged', resource: brokerResource(), key, value })

@@ -20,7 +20,7 @@ import { formatAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { identityOperations, peekIdentity, refuseForeignDirectory, type StoredIdentity } from '../directory/identity.ts'
 import { openMeta } from '../directory/meta/open-meta.ts'
-import { salvage } from '../directory/meta/salvage.ts'
+import { lastSetAside, salvage } from '../directory/meta/salvage.ts'
 import { type KnownNetwork, networkOperation, readNetwork } from '../membership/known-nodes.ts'
 import { markOperation, type RecoveryMark, readMark } from './mark.ts'
 import { type PartitionOutcome, planRecovery } from './plan.ts'
@@ -69,17 +69,21 @@ interface Survivor {
 
 /** @throws EnvError ELOCKED while the node runs; EINVAL with the reason if the recovery is refused; ECORRUPT */
 export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recovered> {
-  if (!(await refuseForeignDirectory(env.disk, o.directory))) throw refusal(`${o.directory} is not the data directory of a node.`)
-  try {
-    return await recoverIn(env, { ...o, isSalvaged: false })
-  } catch (error) {
-    if (!isDamage(error)) throw error
+  const isUsed = await refuseForeignDirectory(env.disk, o.directory)
+  const setAside = await lastSetAside(env.disk, o.directory)
+  if (!isUsed && setAside === undefined) throw refusal(`${o.directory} is not the data directory of a node.`)
+  const whole = await recoverIn(env, { ...o, isSalvaged: false }).catch(error => (isDamage(error) ? 'damaged' : Promise.reject(error)))
+  if (typeof whole === 'object') return whole
+  const source = whole === 'damaged' ? 'meta' : setAside
+  if (source === undefined) throw refusal(`${o.directory} belongs to no cluster.`)
+  const work = async (directory: string): Promise<Recovered> => {
+    const left = await recoverIn(env, { ...o, directory, isSalvaged: true })
+    if (left === 'empty') throw new EnvError('ECORRUPT', 'the identity of the node is lost')
+    return left
   }
-  return salvage(env, o, directory => recoverIn(env, { ...o, directory, isSalvaged: true })).catch(error => {
+  return salvage(env, { ...o, source }, work).catch(cause => {
     const advice = 'Restore the directory from a copy. The records are still in its folder logs.'
-    throw isDamage(error)
-      ? new EnvError('ECORRUPT', `Too little is left of the metadata in ${o.directory}. ${advice}`, { cause: error })
-      : error
+    throw isDamage(cause) ? new EnvError('ECORRUPT', `Too little is left of the metadata in ${o.directory}. ${advice}`, { cause }) : cause
   })
 }
 
@@ -87,13 +91,13 @@ const isDamage = (error: unknown): boolean => error instanceof EnvError && error
 
 type Attempt = RecoverOptions & Pick<Recovered, 'isSalvaged'>
 
-async function recoverIn(env: Env, o: Attempt): Promise<Recovered> {
+async function recoverIn(env: Env, o: Attempt): Promise<Recovered | 'empty'> {
   const { directory } = o
   const meta = await openMeta(env, { directory })
   try {
     const identity = await peekIdentity(meta, directory)
-    if (identity === undefined && o.isSalvaged) throw new EnvError('ECORRUPT', 'the identity of the node is lost')
-    if (identity === undefined || identity.clusterId === '') throw refusal(`${directory} belongs to no cluster.`)
+    if (identity === undefined) return 'empty'
+    if (identity.clusterId === '') throw refusal(`${directory} belongs to no cluster.`)
     const { store, log } = await QuorumStore.open(env.disk, { directory, meta })
     try {
       const voters = voterSetsOf(log.batches).at(-1)?.voters ?? readVoters(log.snapshot?.chunks[0]) ?? identity.voters
@@ -116,7 +120,7 @@ async function recover(env: Env, survivor: Survivor, o: Attempt & { meta: Kv; st
   const remaining = [...(image.brokers.has(nodeId) ? [nodeId] : []), ...keptBrokers]
   if (remaining.length === 0)
     throw refusal(`Node ${nodeId} is no broker. Name the brokers that still have their data: --keep ${brokerIds(image).join(',')}`)
-  const { image: after, partitions, settings } = planRecovery(image, { remaining, startsEmpty: o.startsEmpty })
+  const { image: after, partitions, settings } = planRecovery(image, { remaining, startsEmpty: o.startsEmpty, endsRetention: o.isSalvaged })
   return {
     clusterId,
     nodeId,

@@ -100,6 +100,8 @@ test.each([true, false])('a log without its first segment begins again at 0 if i
       await lab.env.disk.remove(`${FOLDER}/${first}`)
       await lab.open()
       await lab.crash({ power: true })
+      lab.world.host('a').storage.failNext({ operation: 'makeDirectory', path: 'set-aside', code: 'ENOSPC' })
+      if (follows) await expect(lab.log.acceptDamage({ follows })).rejects.toMatchObject({ code: 'ENOSPC' })
       await lab.log.acceptDamage({ follows })
       await lab.crash({ power: true })
       expect([lab.log.logStartOffset, lab.log.logEndOffset]).toEqual(follows ? [0, 0] : [start, 20])

@@ -61,8 +61,8 @@ export const OPENING: readonly Mutant[] = [
   {
     name: 'damage: a follower that lost its first segment keeps the later start',
     file: 'src/log/partition-log.ts',
-    text: 'if (log.hasLostStart && o.follows === true) await',
-    replacement: 'if (log.hasLostStart && o.follows === undefined) await',
+    text: 'if (log.hasLostStart && o.follows === true) {',
+    replacement: 'if (log.hasLostStart && o.follows === undefined) {',
     caughtBy: 'cluster seeds',
   },
   {

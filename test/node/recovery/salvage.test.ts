@@ -1,12 +1,12 @@
 // A single node on a real disk whose metadata are damaged and have no copy, as after a kill of release 0.2.0.
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { realEnv } from '../../../src/env/real/env.ts'
 import { startNode } from '../../../src/index/start-node.ts'
 import { recoverQuorum } from '../../../src/node/recovery/recover.ts'
-import { connect } from '../../promises/contents.ts'
+import { connect, readContents } from '../../promises/contents.ts'
 import { batchOf, createTopic, fetchFrom, produce, type RawClient } from '../test-node.ts'
 
 const logger = { log: () => {} }
@@ -60,6 +60,16 @@ test.each([
   })
   expect(existsSync(join(directory, keepsNew ? 'logs/new-0' : 'logs/set-aside/1/new-0'))).toBe(true)
   expect(readdirSync(directory).filter(name => /damaged|salvage/.test(name))).toEqual(['meta.damaged-1'])
+})
+
+test('recover switches retention off, and can be run again if it was interrupted after meta was set aside', async () => {
+  flip(metaFile('.log'), 20)
+  renameSync(join(directory, 'meta'), join(directory, 'meta.damaged-1'))
+  await recover(true)
+  await using node = await startNode({ dataDirectory: directory, port: 0, logger })
+  expect((await readContents(node.bootstrapServers)).topics).toMatchObject([
+    { name: 'old', configs: { 'retention.ms': '-1', 'retention.bytes': '-1' }, partitions: [{ endOffset: 2 }] },
+  ])
 })
 
 test('a damaged table is refused, and nothing is changed', async () => {

@@ -11,6 +11,8 @@ const SLACK_BYTES = 256 * 1024
 const FRAME_BYTES = 256 * 1024
 /** Time after a full disk until the next attempt. */
 const REST_MS = 10_000
+/** As `#leftBytes`: nothing may be appended, because the file does not hold what `meta` holds. */
+const OUTDATED = Number.NEGATIVE_INFINITY
 
 interface Waiting {
   readonly frame: Buffer
@@ -34,7 +36,7 @@ export class CopyWriter {
   readonly #queue: Waiting[] = []
   #file: DiskFile | undefined
   /** Bytes that may be appended before the file is written anew. Below 0, the next write does that. */
-  #leftBytes = -1
+  #leftBytes = OUTDATED
   #restsUntil = Number.NEGATIVE_INFINITY
   #running: Promise<void> | undefined
 
@@ -56,7 +58,7 @@ export class CopyWriter {
 
   /** The file has a write that `meta` refused, so the next write makes a new file. */
   outdate(): void {
-    this.#leftBytes = Number.NEGATIVE_INFINITY
+    this.#leftBytes = OUTDATED
   }
 
   async close(): Promise<void> {
@@ -81,7 +83,7 @@ export class CopyWriter {
   async #store(group: readonly Waiting[]): Promise<void> {
     if (this.#env.clock.now() < this.#restsUntil) return
     try {
-      await (this.#leftBytes < 0 ? this.#rewrite() : this.#add(group))
+      await (this.#leftBytes < 0 ? this.#rewrite(group) : this.#add(group))
     } catch (error) {
       if (!isFullDisk(error)) throw error
       await this.#giveUp(error)
@@ -97,8 +99,9 @@ export class CopyWriter {
   }
 
   /** The entries are those after the last write so far, so the new file holds every write that has waited. */
-  async #rewrite(): Promise<void> {
+  async #rewrite(group: readonly Waiting[]): Promise<void> {
     const { disk } = this.#env
+    const isLevel = this.#leftBytes !== OUTDATED
     const progress = this.#o.progress()
     this.#leftBytes = SLACK_BYTES
     const frames = await framesOf(this.#o.meta.entries({}))
@@ -112,7 +115,13 @@ export class CopyWriter {
     } finally {
       await file.close()
     }
-    await disk.rename(this.#path(UNFINISHED), this.#path(COPY_FILE))
+    try {
+      await disk.rename(this.#path(UNFINISHED), this.#path(COPY_FILE))
+    } catch (error) {
+      // Windows refuses it while another program, such as a backup, reads the old file. That one goes on for another while.
+      if (!isLevel || isFullDisk(error)) throw error
+      return this.#add(group)
+    }
     await disk.syncDirectory(this.#o.directory)
   }
 

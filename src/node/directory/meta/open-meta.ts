@@ -10,7 +10,7 @@ import { VOTE_KEY } from '../../../raft/store.ts'
 import { fitsVoteFile } from '../../../raft/vote-file.ts'
 import { CLEAN_KEY, decodeCleanMark, refuseLostIdentity } from '../identity.ts'
 import { CopiedMeta } from './copied-meta.ts'
-import { COPY_FILE, type Copy, type Entries, readCopy } from './copy-file.ts'
+import { COPY_FILE, type Copy, type Entries, isWhole, readCopy } from './copy-file.ts'
 
 export interface MetaOptions {
   /** The node's data directory. */
@@ -56,27 +56,32 @@ async function refuseMissingFolder({ disk }: Env, directory: string): Promise<vo
 }
 
 /** Moves the damaged files away, provided that the copy can take their place. */
-async function setAside({ disk, logger }: Env, directory: string, cause: EnvError): Promise<void> {
-  const copy = await readCopy(disk, directory)
-  if (copy === undefined || !(await fitsVote(disk, directory, copy.entries))) {
-    throw new EnvError(
-      'ECORRUPT',
-      `The metadata of this node are damaged (${cause.message}), and ${directory}/${COPY_FILE} is ` +
-        `${copy === undefined ? 'missing or damaged too' : 'older than they are'}. The node does not start, and no record was touched. ` +
-        'If it is the only node: restore the directory from a copy, or go on with the metadata that are left (ottla quorum recover). ' +
-        'In a cluster: move it away, start with an empty one and let the node vote again (ottla quorum remove, then add).',
-      { cause },
-    )
-  }
+async function setAside(env: Env, directory: string, cause: EnvError): Promise<void> {
+  const { disk, logger } = env
+  const copy = await readCopy(env, directory)
+  if (copy === undefined || !isWhole(copy)) throw refusal(directory, { damage: cause.message, copy: 'missing or damaged too' })
+  if (!(await fitsVote(disk, directory, copy.entries))) throw refusal(directory, { damage: cause.message, copy: 'older than they are' })
   const to = await setAsideDatabase(disk, directory, 'meta')
   logger.log('error', 'set aside damaged metadata', { cause: cause.message, to, advice: 'check the disk' })
 }
 
+function refusal(directory: string, { damage, copy }: { readonly damage: string; readonly copy: string }): EnvError {
+  return new EnvError(
+    'ECORRUPT',
+    `The metadata of this node are damaged (${damage}), and ${directory}/${COPY_FILE} is ${copy}. ` +
+      'The node does not start, and no record was touched. ' +
+      'If it is the only node: restore the directory from a copy, or go on with the metadata that are left (ottla quorum recover). ' +
+      'In a cluster: move it away, start with an empty one and let the node vote again (ottla quorum remove, then add).',
+  )
+}
+
 async function withCopy(env: Env, directory: string, meta: Kv): Promise<Kv> {
-  const [stored, copy] = await Promise.all([entriesOf(meta), readCopy(env.disk, directory)])
+  const [stored, copy] = await Promise.all([entriesOf(meta), readCopy(env, directory)])
   const { brokerEpoch, number } = markIn(stored)
-  const lastNumber = Math.max(number ?? 0, copy?.number ?? 0)
-  if (copy === undefined || !(await isCurrent(env, directory, { copy, stored })))
+  const lastNumber = Math.max(number ?? 0, copy?.number ?? 0, copy?.settled ?? 0)
+  if (copy !== undefined && !isWhole(copy) && number !== undefined && number < copy.settled)
+    throw refusal(directory, { damage: `${directory}/meta ends at write ${number} of ${copy.settled}`, copy: 'damaged too' })
+  if (copy === undefined || !isWhole(copy) || !(await isCurrent(env, directory, { copy, stored })))
     return new CopiedMeta(env, meta, { directory, lastNumber, cleanEpoch: brokerEpoch, found: undefined })
   const repairs = differences(stored, copy.entries)
   if (repairs.length > 0) {
@@ -84,7 +89,7 @@ async function withCopy(env: Env, directory: string, meta: Kv): Promise<Kv> {
     const fields = { directory, entries: repairs.length, lastWrite: number ?? 0, lastWriteOfCopy: copy.number }
     // After a crash the copy may have the writes that were under way.
     if (number !== undefined && number >= copy.settled) env.logger.log('info', 'completed the metadata from their copy', fields)
-    else env.logger.log('error', 'restored lost metadata from their copy', { ...fields, effect: 'nothing is lost' })
+    else env.logger.log('error', 'restored lost metadata from their copy', fields)
   }
   return new CopiedMeta(env, meta, { directory, lastNumber, cleanEpoch: markIn(copy.entries).brokerEpoch, found: copy })
 }

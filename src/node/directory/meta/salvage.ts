@@ -11,19 +11,20 @@ const FOLDER = '.salvage'
 
 /**
  * Calls `work` with a data directory that has only the metadata up to their first damage. The node must be stopped.
+ * @param o.source  `meta`, or the name under which it was set aside
  * @param o.executes  the metadata as `work` has left them take the place of the damaged ones
  * @throws EnvError ECORRUPT if a table of `meta` is damaged, because then none of its entries can be trusted
  */
 export async function salvage<T>(
   env: Env,
-  { directory, executes }: { readonly directory: string; readonly executes: boolean },
+  { directory, source, executes }: { readonly directory: string; readonly source: string; readonly executes: boolean },
   work: (directory: string) => Promise<T>,
 ): Promise<T> {
   const { disk } = env
   const folder = `${directory}/${FOLDER}`
   await disk.remove(folder)
   try {
-    await copyFolder(disk, { from: `${directory}/meta`, to: `${folder}/meta` })
+    await copyFolder(disk, { from: `${directory}/${source}`, to: `${folder}/meta` })
     await cutAtDamage(env, folder)
     const result = await work(folder)
     if (executes) await takePlace(disk, { folder, directory })
@@ -31,6 +32,12 @@ export async function salvage<T>(
   } finally {
     await disk.remove(folder)
   }
+}
+
+/** Returns the name of the `meta` that was set aside last; undefined if there is none. After an interrupted salvage it is the only one. */
+export async function lastSetAside(disk: Disk, directory: string): Promise<string | undefined> {
+  const numbers = (await listIfThere(disk, directory)).flatMap(({ name }) => /^meta\.damaged-(\d+)$/.exec(name)?.[1] ?? []).map(Number)
+  return numbers.length === 0 ? undefined : `meta.damaged-${Math.max(...numbers)}`
 }
 
 async function copyFolder(disk: Disk, { from, to }: { readonly from: string; readonly to: string }): Promise<void> {

@@ -122,6 +122,20 @@ describe('lost metadata', () => {
       await machine.expectWhole('t')
     }))
 
+  test.each(['damaged', 'without its end'])('stop the start if the copy is damaged too, and meta is %s', how =>
+    on(async machine => {
+      await machine.start()
+      await machine.write('old')
+      const [loseEnd, at] = [machine.rememberMeta(), machine.copy!.bytes.size]
+      for (const topic of ['newer', 'newest']) await machine.write(topic)
+      machine.kill()
+      machine.copy!.bytes.write(Buffer.from('damage'), at + 20)
+      if (how === 'damaged') machine.damageMeta()
+      else loseEnd()
+      await expect(machine.start()).rejects.toThrow(/meta\.copy is (missing or )?damaged too/)
+    }),
+  )
+
   test('stop the start if the folder meta is gone, until an empty one is made', () =>
     on(async machine => {
       await machine.start()
@@ -180,7 +194,7 @@ describe('the copy', () => {
   async function expectLevel({ world }: Machine, meta: Kv): Promise<void> {
     const entries = new Map<string, Buffer>()
     for await (const [key, value] of meta.entries({})) entries.set(key.toString('latin1'), value)
-    expect((await readCopy(world.env('broker').disk, directory))?.entries).toEqual(entries)
+    expect((await readCopy(world.env('broker'), directory))?.entries).toEqual(entries)
   }
 
   test.each([0.01, 0.3, 0.6, 0.99])('is made anew if it is damaged at %d of its length', share =>
@@ -198,6 +212,27 @@ describe('the copy', () => {
       await machine.expectWhole('t')
     }),
   )
+
+  test('is made anew if the disk cannot read it', () =>
+    on(async machine => {
+      await machine.start()
+      await machine.write('t')
+      machine.kill()
+      machine.host.storage.failNext({ operation: 'read', path: COPY, code: 'EIO' })
+      await machine.start()
+      await machine.expectWhole('t')
+      expect(machine.complaints).toEqual([expect.stringContaining('failed to read the copy')])
+    }))
+
+  test('goes on in the old file while a new one cannot take its place', () =>
+    on(async machine => {
+      const meta = await openMeta(machine.world.env('broker'), { directory })
+      await put(meta, 'a', Buffer.from('1'))
+      machine.host.storage.failNext({ operation: 'rename', path: 'meta.copy', code: 'EIO', count: 100 })
+      for (let i = 0; i < 10; i++) await put(meta, 'large', Buffer.alloc(100_000, i))
+      expect(machine.copy!.bytes.size).toBeGreaterThan(1_000_000)
+      await expectLevel(machine, meta)
+    }))
 
   test('does not grow with the number of writes', () =>
     on(async machine => {
