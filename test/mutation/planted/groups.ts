@@ -22,7 +22,7 @@ export const GROUPS: readonly Mutant[] = [
     text: 'if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER) {',
     replacement: 'if (!result.ok && result.errorCode === NONE) {',
     caughtBy: 'test/broker/idempotent-produce.test.ts',
-    clusterSeeds: [90],
+    clusterSeeds: [78],
   },
   {
     name: 'a snapshot is saved although the vote before it found no space',

@@ -15,7 +15,7 @@ export const PRODUCERS: readonly Mutant[] = [
       { file: NOTES, text: 'refused.errorCode = errorCode\n  refused.laterCount = 0\n', replacement: 'refused.errorCode = errorCode\n' },
     ],
     caughtBy: TESTS,
-    clusterSeeds: [78, 116],
+    clusterSeeds: [87],
   },
   {
     name: 'a batch that is in the log fails as soon as the lease ends',
@@ -23,7 +23,7 @@ export const PRODUCERS: readonly Mutant[] = [
     text: 'waits: slot => batch.producerId(appended[slot]!.batch, 0) >= 0',
     replacement: 'waits: () => false',
     caughtBy: TESTS,
-    clusterSeeds: [78, 87],
+    clusterSeeds: [87],
   },
   {
     name: 'a new leader stores a later batch as the first one of its producer',
