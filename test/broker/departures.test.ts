@@ -86,7 +86,8 @@ describe('when the leader is killed', () => {
       const clients = new Map<number, RawClient>()
       for (const id of others) clients.set(id, await RawClient.connect(cluster.clientEnv, CLIENT_PORT, hostOf(id)))
       cluster.kill(leader)
-      await sleep(cluster.clientEnv.clock, 1)
+      // The end of its connections takes up to 5 ms to arrive.
+      await sleep(cluster.clientEnv.clock, 5)
       const answer = await clients.get(others[0]!)!.ask(Metadata, 12, { topics: [{ name: 't' }] })
       const { leaderId, errorCode } = answer.topics[0]!.partitions[0]!
       expect({ leaderId, errorCode }).toEqual({ leaderId: expect.toBeOneOf(others), errorCode: 0 })
