@@ -55,7 +55,7 @@ export class Invariants {
     const isNew = this.#copiesMove && logEndOffset === 0
     if (isNew) this.#logStartOffsets.delete(key)
     const before = this.#logStartOffsets.get(key) ?? 0
-    if (logStartOffset < before && !this.#isLoose(replica.topic))
+    if (logStartOffset < before && !this.#mayGoBack(replica))
       broken(replica, `its log start went back from ${before} to ${logStartOffset} after a restart`)
     return { logStartOffset, leaderEpoch: -1, highWatermark: 0 }
   }
@@ -68,7 +68,7 @@ export class Invariants {
     if (writtenOffset > logEndOffset) broken(replica, `is written up to ${writtenOffset}, its end is ${logEndOffset}`)
     if (ackableOffset > writtenOffset) broken(replica, `may be acknowledged up to ${ackableOffset}, written up to ${writtenOffset}`)
     if (logStartOffset !== last.logStartOffset) {
-      if (logStartOffset < last.logStartOffset && !this.#isLoose(replica.topic))
+      if (logStartOffset < last.logStartOffset && !this.#mayGoBack(replica))
         broken(replica, `its log start went back from ${last.logStartOffset} to ${logStartOffset}`)
       last.logStartOffset = logStartOffset
       this.#logStartOffsets.set(`${replica.topicId} ${replica.partition}`, logStartOffset)
@@ -82,6 +82,11 @@ export class Invariants {
       broken(replica, `high watermark from ${last.highWatermark} to ${highWatermark} in epoch ${leaderEpoch}`)
     last.leaderEpoch = leaderEpoch
     last.highWatermark = highWatermark
+  }
+
+  /** A follower that has lost its first segments begins again, empty and at offset 0. */
+  #mayGoBack({ topic, leader, log }: LocalReplica): boolean {
+    return this.#isLoose(topic) || (leader === undefined && log.logEndOffset === 0)
   }
 
   #noteLeader(replica: LocalReplica, leaderEpoch: number, life: string): void {

@@ -99,6 +99,9 @@ test('the old coordinator answers waiting, new and leaving members with NOT_COOR
 
 test('if a lease ends for a moment, readers and members wait and are answered when it is renewed', () =>
   withGroup(async ({ cluster, old, oldId, member }) => {
+    cluster.node(oldId).quorum.resign()
+    await cluster.until('another node is the controller', () => ![-1, oldId].includes(cluster.node(oldId).quorum.leaderId))
+    await sleep(cluster.clientEnv.clock, 500)
     const reader = await connect(cluster, oldId)
     const committer = await connect(cluster, oldId)
     expect(await commit(old, 'g', { 'orders:0': 5 }, { member })).toEqual([NONE])

@@ -42,7 +42,7 @@ export const OPENING: readonly Mutant[] = [
     file: 'src/node/directory/meta/open-meta.ts',
     text: 'if (isLost && (await fitsVote(env.disk, directory, copy.entries))) return true',
     replacement: 'if (isLost || copy.number > 0) return true',
-    caughtBy: 'cluster seeds',
+    caughtBy: 'test/node/directory/meta/open-meta.test.ts',
   },
   {
     name: 'damage: intact batches behind a flipped bit are deleted as a torn end',
@@ -56,7 +56,7 @@ export const OPENING: readonly Mutant[] = [
     file: 'src/log/recovery/recovery.ts',
     text: "      await this.#mark('loose')\n",
     replacement: '',
-    caughtBy: 'cluster seeds',
+    caughtBy: 'test/log/recovery/other-damage.test.ts',
   },
   {
     name: 'damage: a follower that lost its first segment keeps the later start',
