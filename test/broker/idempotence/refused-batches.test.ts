@@ -168,12 +168,13 @@ describe('when the lease ends, a batch that is in the log', () => {
 
   test('waits too if it is sent again, while a new batch is refused', async () => {
     await onTwoBrokers(async (cluster, client) => {
-      await sendAcrossTheEnd(cluster, client, numbered(0))
+      const { answer } = await sendAcrossTheEnd(cluster, client, numbered(0))
       const another = await connect(cluster, 4)
       expect(await send(another, numbered(1))).toEqual(REFUSED)
       const again = send(another, numbered(0))
       await cluster.startAll()
       expect(await again).toEqual([NONE, 0])
+      expect(await answer).toEqual([NONE, 0])
     })
   })
 

@@ -27,6 +27,8 @@ export interface ShareReaderOptions {
   /** `name` is partition:offset. */
   readonly delivered: (name: string) => void
   readonly acknowledged: (name: string) => void
+  /** The acknowledgement failed or got no answer. It may have been stored all the same. */
+  readonly unsure?: (name: string) => void
 }
 
 export class ShareReader {
@@ -105,10 +107,15 @@ export class ShareReader {
         })),
       }))
       const request = { groupId, memberId, shareSessionEpoch, topics: [{ topicId, partitions: accepted }] }
-      const verdict = await client.ask(ShareAcknowledge, 2, request)
+      const unsure = (partitions: typeof found) => void partitions.flatMap(namesOf).map(name => this.#o.unsure?.(name))
+      const verdict = await client.ask(ShareAcknowledge, 2, request).catch(error => {
+        unsure(found)
+        throw error
+      })
       if (verdict.errorCode !== NONE) break
       shareSessionEpoch++
       const stored = verdict.responses.flatMap(response => response.partitions).filter(({ errorCode }) => errorCode === NONE)
+      unsure(found.filter(each => !stored.some(({ partitionIndex }) => partitionIndex === each.partitionIndex)))
       for (const { partitionIndex } of stored)
         namesOf(found.find(each => each.partitionIndex === partitionIndex)!).forEach(this.#o.acknowledged)
     }
