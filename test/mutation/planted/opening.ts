@@ -63,7 +63,7 @@ export const OPENING: readonly Mutant[] = [
     file: 'src/log/partition-log.ts',
     text: 'if (log.hasLostStart && o.follows === true) {',
     replacement: 'if (log.hasLostStart && o.follows === undefined) {',
-    caughtBy: 'cluster seeds',
+    caughtBy: 'test/log/recovery/other-damage.test.ts',
   },
   {
     name: 'damage: batches of an epoch that the metadata have lost count as a torn end',
