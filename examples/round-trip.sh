@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 ottla() { node dist/bin/ottla.js "$@"; }
 data=$(mktemp -d)
 broker=
-trap '[ -z "$broker" ] || kill "$broker" 2>/dev/null || true; wait 2>/dev/null || true; rm -rf "$data"' EXIT
+trap '[ -z "$broker" ] || kill -9 "$broker" 2>/dev/null || true; wait 2>/dev/null || true; rm -rf "$data"' EXIT
 
 start() {
   : >"$data/ready"
