@@ -15,7 +15,7 @@ export const PRODUCERS: readonly Mutant[] = [
       { file: NOTES, text: 'refused.errorCode = errorCode\n  refused.laterCount = 0\n', replacement: 'refused.errorCode = errorCode\n' },
     ],
     caughtBy: TESTS,
-    clusterSeeds: [87],
+    clusterSeeds: [78, 117, 121],
   },
   {
     name: 'a batch that is in the log fails as soon as the lease ends',
@@ -23,7 +23,7 @@ export const PRODUCERS: readonly Mutant[] = [
     text: 'waits: slot => batch.producerId(appended[slot]!.batch, 0) >= 0',
     replacement: 'waits: () => false',
     caughtBy: TESTS,
-    clusterSeeds: [87],
+    clusterSeeds: [78, 141, 184],
   },
   {
     name: 'a new leader stores a later batch as the first one of its producer',
