@@ -1,6 +1,6 @@
 // Fixtures, metrics and the console agree on the lag after transactions. The partitions have their leaders on three brokers.
 import { expect } from 'vitest'
-import { putGroups } from '../../src/console/group-metrics.ts'
+import { putGroups } from '../../src/console/monitoring/group-metrics.ts'
 import { WebConsole } from '../../src/console/web/web-console.ts'
 import { RealClock } from '../../src/env/real/clock.ts'
 import { kafkaTest } from '../../src/index/runners/vitest.ts'

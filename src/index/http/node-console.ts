@@ -1,5 +1,5 @@
 // Serves the console of a node over HTTP, if `http.listener` is set.
-import { Console } from '../../console/console.ts'
+import { Console } from '../../console/monitoring/console.ts'
 import type { Clock } from '../../env/env.ts'
 import { hostsOf } from '../../env/http.ts'
 import { type HttpServer, serveHttp } from '../../env/real/http/server.ts'

@@ -1,10 +1,10 @@
 // Metrics of the groups that this broker coordinates. Their lag needs the ends of partitions, which other brokers may lead.
-import type { Broker } from '../broker/broker.ts'
-import { lagsAt, latestOffsets } from '../broker/share/latest-offsets.ts'
-import { isGone } from '../coordinators/group/existing-partitions.ts'
-import type { Shard } from '../coordinators/group/shard.ts'
-import { within } from '../env/env.ts'
-import type { MetricsPage } from '../metrics/page.ts'
+import type { Broker } from '../../broker/broker.ts'
+import { lagsAt, latestOffsets } from '../../broker/share/latest-offsets.ts'
+import { isGone } from '../../coordinators/group/existing-partitions.ts'
+import type { Shard } from '../../coordinators/group/shard.ts'
+import { within } from '../../env/env.ts'
+import type { MetricsPage } from '../../metrics/page.ts'
 
 /** A monitor waits for 10 s by default, and one silent broker must not cost it all other metrics. */
 const PATIENCE_MS = 1000

@@ -1,6 +1,6 @@
 // Counts changes of in-sync replicas and unclean elections. Only changes since the start of the node are known.
-import type { ImageChange } from '../metadata/image/image.ts'
-import type { MetricsPage } from '../metrics/page.ts'
+import type { ImageChange } from '../../metadata/image/image.ts'
+import type { MetricsPage } from '../../metrics/page.ts'
 
 export class IsrCounters {
   readonly #nodeId: number

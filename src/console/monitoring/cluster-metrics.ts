@@ -1,7 +1,7 @@
 // Metrics of the cluster's metadata, as a controller reports them, and of the quorum that agrees on it.
-import type { MetadataImage } from '../metadata/image/image.ts'
-import type { MetricsPage } from '../metrics/page.ts'
-import type { RaftDriver } from '../raft/driver.ts'
+import type { MetadataImage } from '../../metadata/image/image.ts'
+import type { MetricsPage } from '../../metrics/page.ts'
+import type { RaftDriver } from '../../raft/driver.ts'
 
 export function putCluster(page: MetricsPage, { brokers, topics, offset }: MetadataImage, quorum: RaftDriver): void {
   const sums = { partitions: 0, offline: 0, imbalanced: 0 }

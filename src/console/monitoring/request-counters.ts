@@ -1,16 +1,16 @@
 // Counts the requests of clients. It stands in front of the handlers, so a node that serves no metrics does no work for them.
-import { type Answer, CloseConnection, type Interceptor, NO_RESPONSE } from '../broker/handler.ts'
-import type { Clock } from '../env/env.ts'
-import type { MetadataImage } from '../metadata/image/image.ts'
-import { Durations } from '../metrics/durations.ts'
-import { firstErrorIn } from '../metrics/first-error.ts'
-import type { MetricsPage } from '../metrics/page.ts'
-import { Produce } from '../protocol/api/00-produce.ts'
-import { Fetch } from '../protocol/api/01-fetch.ts'
-import { ShareFetch } from '../protocol/api/78-share-fetch.ts'
-import { recordCount } from '../protocol/batch.ts'
-import { errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../protocol/errors.ts'
-import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
+import { type Answer, CloseConnection, type Interceptor, NO_RESPONSE } from '../../broker/handler.ts'
+import type { Clock } from '../../env/env.ts'
+import type { MetadataImage } from '../../metadata/image/image.ts'
+import { Durations } from '../../metrics/durations.ts'
+import { firstErrorIn } from '../../metrics/first-error.ts'
+import type { MetricsPage } from '../../metrics/page.ts'
+import { Produce } from '../../protocol/api/00-produce.ts'
+import { Fetch } from '../../protocol/api/01-fetch.ts'
+import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
+import { recordCount } from '../../protocol/batch.ts'
+import { errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../../protocol/errors.ts'
+import type { Api, RequestOf, ResponseOf } from '../../protocol/schema.ts'
 
 /** Kafka's quantiles, written as in its metrics. */
 const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999']

@@ -1,9 +1,9 @@
 // Metrics of the partitions on this broker.
-import type { Broker } from '../broker/broker.ts'
-import { isMoving } from '../metadata/decide/moves.ts'
-import type { PartitionImage, TopicImage } from '../metadata/image/image.ts'
-import type { MetricsPage } from '../metrics/page.ts'
-import type { LocalReplica } from '../replication/local-replica.ts'
+import type { Broker } from '../../broker/broker.ts'
+import { isMoving } from '../../metadata/decide/moves.ts'
+import type { PartitionImage, TopicImage } from '../../metadata/image/image.ts'
+import type { MetricsPage } from '../../metrics/page.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
 
 /** @param pause  settles when other work had its turn */
 export async function putPartitions(page: MetricsPage, broker: Broker, pause: () => Promise<void>): Promise<void> {

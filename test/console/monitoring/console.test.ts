@@ -1,14 +1,14 @@
 // Metrics and health checks of nodes, as a monitor reads them.
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { putOffsets } from '../../src/console/group-metrics.ts'
-import { type Env, EnvError } from '../../src/env/env.ts'
-import { RealClock } from '../../src/env/real/clock.ts'
-import { openConsole } from '../../src/index/http/node-console.ts'
-import { startNodeBehind } from '../../src/index/start-node.ts'
-import { Kafka, type RunningNode, startNode } from '../../src/index.ts'
-import { MetricsPage } from '../../src/metrics/page.ts'
-import { METRICS } from '../../src/metrics/table.ts'
+import { putOffsets } from '../../../src/console/monitoring/group-metrics.ts'
+import { type Env, EnvError } from '../../../src/env/env.ts'
+import { RealClock } from '../../../src/env/real/clock.ts'
+import { openConsole } from '../../../src/index/http/node-console.ts'
+import { startNodeBehind } from '../../../src/index/start-node.ts'
+import { Kafka, type RunningNode, startNode } from '../../../src/index.ts'
+import { MetricsPage } from '../../../src/metrics/page.ts'
+import { METRICS } from '../../../src/metrics/table.ts'
 
 const logger = { log: () => {} }
 let node: RunningNode

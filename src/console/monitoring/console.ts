@@ -1,11 +1,11 @@
 // HTTP of a node for monitors: metrics, and whether the node lives and serves. It answers from before the node has started until after it
 // has stopped.
 
-import type { Clock } from '../env/env.ts'
-import { type HttpAnswer, type HttpRequest, whyForeign } from '../env/http.ts'
-import { CONTENT_TYPE } from '../metrics/page.ts'
-import type { Node } from '../node/node.ts'
-import { plainText } from '../util/quote.ts'
+import type { Clock } from '../../env/env.ts'
+import { type HttpAnswer, type HttpRequest, whyForeign } from '../../env/http.ts'
+import { CONTENT_TYPE } from '../../metrics/page.ts'
+import type { Node } from '../../node/node.ts'
+import { plainText } from '../../util/quote.ts'
 import { IsrCounters } from './isr-counters.ts'
 import { metricsOf, type ProcessReading, serviceOf } from './node-metrics.ts'
 import { RequestCounters } from './request-counters.ts'

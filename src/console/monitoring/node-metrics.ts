@@ -1,11 +1,11 @@
 // The page with all metrics of a node.
 
-import { type Clock, sleep } from '../env/env.ts'
-import { VERSION } from '../env/version.ts'
-import type { CertificateEnd } from '../metrics/node-report.ts'
-import { MetricsPage } from '../metrics/page.ts'
-import type { FlushTimes } from '../node/health/flush-times.ts'
-import type { Node } from '../node/node.ts'
+import { type Clock, sleep } from '../../env/env.ts'
+import { VERSION } from '../../env/version.ts'
+import type { CertificateEnd } from '../../metrics/node-report.ts'
+import { MetricsPage } from '../../metrics/page.ts'
+import type { FlushTimes } from '../../node/health/flush-times.ts'
+import type { Node } from '../../node/node.ts'
 import { putCluster, putQuorum } from './cluster-metrics.ts'
 import { putGroups } from './group-metrics.ts'
 import type { IsrCounters } from './isr-counters.ts'
