@@ -8,7 +8,7 @@
 
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import { partitionOfKey } from '../../coordinators/runtime/partition-of-key.ts'
-import { SHARE_TOPIC } from '../../coordinators/share/records.ts'
+import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import {

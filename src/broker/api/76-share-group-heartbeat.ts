@@ -4,8 +4,12 @@
 // - the first member of all creates the topic for the states of share groups
 import { clientHostOf } from '../../coordinators/group/client-host.ts'
 import { LEAVES, type Refusal } from '../../coordinators/group/consumer/types.ts'
-import { refusedShareHeartbeat, type ShareHeartbeatAnswer, type ShareHeartbeatRequest } from '../../coordinators/group/share/heartbeat.ts'
-import { SHARE_TOPIC } from '../../coordinators/share/records.ts'
+import {
+  refusedShareHeartbeat,
+  type ShareHeartbeatAnswer,
+  type ShareHeartbeatRequest,
+} from '../../coordinators/group/share-group/heartbeat.ts'
+import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { ShareGroupHeartbeat } from '../../protocol/api/76-share-group-heartbeat.ts'
 import {
   errorMessage,

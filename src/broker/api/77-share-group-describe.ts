@@ -1,6 +1,6 @@
 // ShareGroupDescribe: state and members of share groups. KIP-932. A group is shown only to clients that may describe all of its assigned
 // topics.
-import type { DescribedShareGroup } from '../../coordinators/group/share/share-groups.ts'
+import type { DescribedShareGroup } from '../../coordinators/group/share-group/share-groups.ts'
 import { ShareGroupDescribe } from '../../protocol/api/77-share-group-describe.ts'
 import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { describeEach, undescribed, unlessHidden } from '../authorization.ts'

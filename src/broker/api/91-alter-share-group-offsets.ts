@@ -1,5 +1,5 @@
 // AlterShareGroupOffsets: sets where a share group without members begins to read. KIP-932. The group is made if it does not exist.
-import { SHARE_TOPIC } from '../../coordinators/share/records.ts'
+import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { AlterShareGroupOffsets } from '../../protocol/api/91-alter-share-group-offsets.ts'
 import {
   errorMessage,

@@ -10,7 +10,7 @@
 // - Offsets without a record, such as the ends of transactions, get no copy.
 // - A record that fails in the dead letter topic itself is dropped. In Kafka it gets another copy, which may fail again.
 import { topicConfig, topicValue } from '../../config/config.ts'
-import type { ShareKey } from '../../coordinators/share/records.ts'
+import type { ShareKey } from '../../coordinators/share-state/records.ts'
 import { LimitedLog } from '../../env/limited-log.ts'
 import { Turnstile } from '../../env/turnstile.ts'
 import { COUNTS } from '../../limits/budgets.ts'

@@ -1,6 +1,6 @@
 // The offsets of share groups for administrators: the first offset of each partition that is not done, and the number of records that are
 // left. Facts: KIP-932, KIP-1226 (lag); Kafka's GroupCoordinatorService.
-import type { StartedTopic } from '../../coordinators/group/share/group.ts'
+import type { StartedTopic } from '../../coordinators/group/share-group/group.ts'
 import { errorMessage, NONE } from '../../protocol/errors.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'

@@ -3,9 +3,9 @@
 // Records that have failed go to the dead letter topic, if the group has one, after they were stored as failed.
 import type { ShareReading, ShareStart } from '../../config/config.ts'
 import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
-import type { ShareCoordinator } from '../../coordinators/share/coordinator.ts'
-import type { ShareKey, ShareState } from '../../coordinators/share/records.ts'
-import type { ShareRequest } from '../../coordinators/share/shard.ts'
+import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
+import type { ShareKey, ShareState } from '../../coordinators/share-state/records.ts'
+import type { ShareRequest } from '../../coordinators/share-state/shard.ts'
 import { type Clock, nextTurn, sleep } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import {

@@ -3,8 +3,8 @@
 // SharePartitionManager.
 import type { Config } from '../../config/config.ts'
 import { groupSetting, shareReading } from '../../config/config.ts'
-import type { ShareCoordinator } from '../../coordinators/share/coordinator.ts'
-import { textOf } from '../../coordinators/share/records.ts'
+import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
+import { textOf } from '../../coordinators/share-state/records.ts'
 import type { Env } from '../../env/env.ts'
 import { COUNTS } from '../../limits/budgets.ts'
 import { groupResource, type MetadataImage } from '../../metadata/image/image.ts'

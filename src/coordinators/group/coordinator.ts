@@ -14,7 +14,7 @@ import type { ConsumerSettings, Topics } from './consumer/types.ts'
 import { isGone } from './existing-partitions.ts'
 import { OFFSETS_TOPIC } from './records.ts'
 import { type ListedGroup, Shard, type ShardSettings } from './shard.ts'
-import type { ShareSettings } from './share/heartbeat.ts'
+import type { ShareSettings } from './share-group/heartbeat.ts'
 import type { StreamsSettings } from './streams/heartbeat.ts'
 
 const MINUTE_MS = 60_000

@@ -1,6 +1,6 @@
 // The records of __consumer_offsets, in Kafka's formats: an OffsetCommit record for each committed partition, a GroupMetadata record for
 // each finished rebalance of a classic group, and those of groups with the consumer protocol (consumer/records.ts), of share groups
-// (share/records.ts) and of streams groups (streams/records.ts). A null value deletes.
+// (share-group/records.ts) and of streams groups (streams/records.ts). A null value deletes.
 // Facts: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde; KIP-915. The partition of a group is abs(Java's hash code of its id)
 // modulo the number of partitions. Monitors and Kafka's tools rely on that.
 import { readProducerBatch } from '../../log/producers/producer-batch.ts'
@@ -26,7 +26,7 @@ import {
   isShareGroupRecord,
   roughShareBytes,
   type ShareGroupRecord,
-} from './share/records.ts'
+} from './share-group/records.ts'
 import {
   decodeStreamsRecord,
   encodeStreamsKey,

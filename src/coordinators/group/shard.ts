@@ -47,8 +47,8 @@ import {
   type RecordOfGroup,
   roughBytes,
 } from './records.ts'
-import { refusedShareHeartbeat, type ShareHeartbeat } from './share/heartbeat.ts'
-import type { ShareGroups } from './share/share-groups.ts'
+import { refusedShareHeartbeat, type ShareHeartbeat } from './share-group/heartbeat.ts'
+import type { ShareGroups } from './share-group/share-groups.ts'
 import { refusedStreamsHeartbeat, type StreamsHeartbeat } from './streams/heartbeat.ts'
 import type { StreamsReply } from './streams/streams-groups.ts'
 import type { SentDescription } from './streams/topology-descriptions.ts'

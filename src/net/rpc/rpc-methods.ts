@@ -16,7 +16,7 @@ export const RPC_GOSSIP = 8
 export const RPC_TRANSACTION_MARKERS = 9
 /** Request: the leader of a partition asks a transaction coordinator to add the partition to a transaction, or whether it was added. */
 export const RPC_TRANSACTION_PARTITIONS = 10
-/** Request: reads or stores states of share groups (src/coordinators/share/between-brokers.ts). */
+/** Request: reads or stores states of share groups (src/coordinators/share-state/between-brokers.ts). */
 export const RPC_SHARE_STATES = 11
 /** Request: the ends of partitions that a broker leads, and the lag of groups in them (src/broker/share/latest-offsets.ts). */
 export const RPC_LATEST_OFFSETS = 12

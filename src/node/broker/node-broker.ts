@@ -13,7 +13,7 @@ import { type Created, type NewTopic, TopicCreation } from '../../broker/upkeep/
 import type { Config } from '../../config/config.ts'
 import type { GroupCoordinator } from '../../coordinators/group/coordinator.ts'
 import { ownTopic } from '../../coordinators/internal-topics.ts'
-import type { ShareCoordinator } from '../../coordinators/share/coordinator.ts'
+import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env } from '../../env/env.ts'
 import { memoryFor } from '../../limits/budgets.ts'

@@ -9,7 +9,7 @@ import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import { ShareFetch } from '../../../src/protocol/api/78-share-fetch.ts'
 import { NONE } from '../../../src/protocol/errors.ts'
 import { FetchWaits } from '../../../src/replication/purgatory.ts'
-import { sharing } from '../../coordinators/group/share/sharing.ts'
+import { sharing } from '../../coordinators/group/share-group/sharing.ts'
 import { batchOf, createTopic, produce, type Scene, withNode } from '../../node/test-node.ts'
 import { sampleOf } from '../../protocol/sample-request.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import { ShareFetch } from '../../../src/protocol/api/78-share-fetch.ts'
-import { type Member, RELEASE, sharing } from '../../coordinators/group/share/sharing.ts'
+import { type Member, RELEASE, sharing } from '../../coordinators/group/share-group/sharing.ts'
 import { batchOf, produce, type Scene } from '../../node/test-node.ts'
 
 const READ_MS = 100

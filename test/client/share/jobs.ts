@@ -5,7 +5,7 @@ import type { ShareRunOptions } from '../../../src/client/share/share-run.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { type Release, THIS_RELEASE } from '../../../src/metadata/image/release.ts'
 import { DescribeShareGroupOffsets } from '../../../src/protocol/api/90-describe-share-group-offsets.ts'
-import { THREE_NODES } from '../../coordinators/group/share/share-reader.ts'
+import { THREE_NODES } from '../../coordinators/group/share-group/share-reader.ts'
 import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../../node/cluster/test-cluster.ts'
 import { RawClient } from '../../node/test-node.ts'
 

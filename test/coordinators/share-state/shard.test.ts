@@ -6,9 +6,9 @@ import {
   encodeAnswers,
   encodeQuestions,
   type ShareQuestion,
-} from '../../../src/coordinators/share/between-brokers.ts'
-import { encodeShareRecords, readShareRecords, type ShareState } from '../../../src/coordinators/share/records.ts'
-import { decide, type ShareRequest } from '../../../src/coordinators/share/shard.ts'
+} from '../../../src/coordinators/share-state/between-brokers.ts'
+import { encodeShareRecords, readShareRecords, type ShareState } from '../../../src/coordinators/share-state/records.ts'
+import { decide, type ShareRequest } from '../../../src/coordinators/share-state/shard.ts'
 import { errorName, FENCED_STATE_EPOCH } from '../../../src/protocol/errors.ts'
 
 const NOW = Date.UTC(2027, 0)

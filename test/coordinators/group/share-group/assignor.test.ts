@@ -1,7 +1,7 @@
 // How the partitions of a share group are distributed.
 import { expect, test } from 'vitest'
 import type { Partitions } from '../../../../src/coordinators/group/consumer/types.ts'
-import { assignSharers } from '../../../../src/coordinators/group/share/assignor.ts'
+import { assignSharers } from '../../../../src/coordinators/group/share-group/assignor.ts'
 import { SeededRandom } from '../../../../src/env/sim/random.ts'
 
 function assign(members: Record<string, string>, counts: Record<string, number>, before: ReadonlyMap<string, Partitions> = new Map()) {
