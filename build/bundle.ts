@@ -4,6 +4,7 @@
 // Native modules stay outside.
 // - dist/bundle/gossip.cjs: the dependencies of gossip, which a node runs in a thread (src/index/gossip-thread.ts).
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
+// - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each public face (faces.ts).
 // - packages/kafkajs/dist (kafkajs-package.ts).
@@ -11,6 +12,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Plugin, rolldown } from 'rolldown'
+import { browserProgramBeside, bundleBrowserProgram } from './browser-program.ts'
 import { bundleClient, type ClientLibrary, withLateLoading } from './client-library.ts'
 import { codecsSource } from './codecs.ts'
 import { writeEntries } from './entries.ts'
@@ -99,7 +101,7 @@ async function bundleProgram({ sharedBy }: ClientLibrary): Promise<string[]> {
     input: ENTRY,
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [entry, sharedBy('./client.cjs')],
+    plugins: [entry, browserProgramBeside(ROOT), sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
@@ -130,6 +132,12 @@ async function bundleRegistry({ sharedBy }: ClientLibrary): Promise<string[]> {
   return output[0].moduleIds
 }
 
+async function bundleBrowser(): Promise<readonly string[]> {
+  const { code, modules } = await bundleBrowserProgram(ROOT, refuse)
+  writeFileSync(join(BUNDLE, 'browser.cjs'), ascii(code))
+  return modules
+}
+
 function refuse(warning: { readonly message: string }): never {
   throw new Error(warning.message)
 }
@@ -147,7 +155,13 @@ mkdirSync(BUNDLE, { recursive: true })
 const client = await bundleClient(ROOT, refuse)
 // Names and line breaks stay in all scripts, so that stack traces can be read without a source map.
 writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
-const modules = [...client.modules, ...(await bundleProgram(client)), ...(await bundleRegistry(client)), ...(await bundleGossip())]
+const modules = [
+  ...client.modules,
+  ...(await bundleProgram(client)),
+  ...(await bundleRegistry(client)),
+  ...(await bundleGossip()),
+  ...(await bundleBrowser()),
+]
 writeFileSync(join(BUNDLE, 'LICENSES.txt'), licencesOf(modules, readFileSync(join(ROOT, 'LICENSE'), 'utf8')))
 await writeEntries(DIST, client)
 writeKafkajsPackage(DIST)

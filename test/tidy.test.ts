@@ -10,6 +10,9 @@ import { apiByKey } from '../src/protocol/api-table.ts'
 /** Hashes, ciphers and keys, as pure functions. */
 const CRYPTO_OF_TEXTS: readonly string[] = ['src/util/hmac.ts', 'src/gossip/key-pair.ts', 'src/security/sealed.ts']
 
+/** The console's browser program. It runs in a page, so it has no `env`, and uses the page's timers and clock. */
+const BROWSER = 'src/console/browser/'
+
 const root = normalize(join(dirname(fileURLToPath(import.meta.url)), '..'))
 
 function filesUnder(folder: string): string[] {
@@ -18,7 +21,7 @@ function filesUnder(folder: string): string[] {
     if (entry.name === 'node_modules') continue
     const path = join(folder, entry.name)
     if (entry.isDirectory()) found.push(...filesUnder(path))
-    else if (/\.(ts|mts|js|mjs)$/.test(entry.name)) found.push(path)
+    else if (/\.(ts|tsx|mts|js|mjs)$/.test(entry.name)) found.push(path)
   }
   return found
 }
@@ -144,12 +147,27 @@ describe('imports', () => {
     expect(wrong).toEqual([])
   })
 
+  test('the browser program takes only types from other folders, and none of them imports it', () => {
+    const wrong = sources.flatMap(path =>
+      importsOf(path)
+        .filter(({ target }) => target.startsWith('src/') && path.startsWith(BROWSER) !== target.startsWith(BROWSER))
+        .filter(({ typeOnly }) => !typeOnly || !path.startsWith(BROWSER))
+        .map(({ target }) => `${path} imports ${target}`),
+    )
+    expect(wrong).toEqual([])
+  })
+
+  test('the browser program never makes HTML of a text', () => {
+    const markup = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|DOMParser|document\.write/
+    expect(filesUnder(BROWSER).filter(path => markup.test(text.get(path)!))).toEqual([])
+  })
+
   test('relative imports name a file that exists', () => {
     const wrong: string[] = []
     for (const path of everything) {
       for (const { target } of importsOf(path)) {
         if (!/^(src|bin|sim|test|bench)\//.test(target)) continue
-        if (path.endsWith('.ts') && !target.endsWith('.ts') && !target.endsWith('.json')) wrong.push(`${path}: ${target} has no .ts ending`)
+        if (/\.tsx?$/.test(path) && !/\.(tsx?|json)$/.test(target)) wrong.push(`${path}: ${target} has no .ts ending`)
         else if (!statSync(join(root, target), { throwIfNoEntry: false })?.isFile()) wrong.push(`${path}: ${target} is not there`)
       }
     }
@@ -189,7 +207,7 @@ describe('the world outside', () => {
   test.each(bans)('%s is used nowhere outside the real doors (%s)', (pattern, _what) => {
     const wrong: string[] = []
     for (const path of sources) {
-      if (path.startsWith('src/env/real/') || path.startsWith('bin/') || programs.has(path)) continue
+      if (path.startsWith('src/env/real/') || path.startsWith('bin/') || path.startsWith(BROWSER) || programs.has(path)) continue
       codeOf(path)
         .split('\n')
         .forEach((line, index) => {
@@ -275,7 +293,7 @@ describe('files', () => {
     const wrong: string[] = []
     for (const path of sources) {
       const comments = [...text.get(path)!.matchAll(/(?:\/\/ |\/\*\* |^ *\* )(.*)$/gm)].map(match => match[1]!).join('\n')
-      for (const [name] of comments.matchAll(/(?<![\w./-])(?:\.\.\/)*(?:[a-z\d-]+\/)*[a-z\d-]+\.ts\b/g))
+      for (const [name] of comments.matchAll(/(?<![\w./-])(?:\.\.\/)*(?:[a-z\d-]+\/)*[a-z\d-]+\.tsx?\b/g))
         if (![join(dirname(path), name), name].some(place => statSync(join(root, place), { throwIfNoEntry: false })?.isFile()))
           wrong.push(`${path} names ${name}`)
     }
