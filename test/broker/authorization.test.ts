@@ -57,7 +57,7 @@ import { ZERO_UUID } from '../../src/util/uuid.ts'
 import { batchOf, createTopic, produce, RawClient, withNode } from '../node/test-node.ts'
 import { ACCESS_CASES } from './access/permissions.ts'
 import { STREAMS_CASES } from './access/streams-permissions.ts'
-import { SHARE_CASES } from './share/permissions.ts'
+import { SHARE_CASES } from './share-delivery/permissions.ts'
 import { type Case, clusterRefused, fine, groupRefused, topicRefused, when } from './transactions/permission-case.ts'
 import { TRANSACTION_CASES } from './transactions/permissions.ts'
 

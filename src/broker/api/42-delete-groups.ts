@@ -4,7 +4,7 @@
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errorMessage, GROUP_AUTHORIZATION_FAILED, NONE } from '../../protocol/errors.ts'
 import { handler } from '../handler.ts'
-import { deleteStates } from '../share/offsets.ts'
+import { deleteStates } from '../share-delivery/offsets.ts'
 
 interface Result {
   readonly groupId: string

@@ -20,7 +20,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { isMemberId } from '../share/share-sessions.ts'
+import { isMemberId } from '../share-delivery/share-sessions.ts'
 
 export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
   async answer(broker, body, context) {

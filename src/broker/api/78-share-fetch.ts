@@ -19,10 +19,10 @@ import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { park } from '../fetch/park.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
-import { type Acknowledged, acknowledgeAll } from '../share/acknowledgements.ts'
-import { leadersElsewhere } from '../share/leaders.ts'
-import { readShares, type ShareRead } from '../share/share-reading.ts'
-import { CLOSES, isMemberId, OPENS, type ShareMemberId, type ShareSessions, type ShareTarget } from '../share/share-sessions.ts'
+import { type Acknowledged, acknowledgeAll } from '../share-delivery/acknowledgements.ts'
+import { leadersElsewhere } from '../share-delivery/leaders.ts'
+import { readShares, type ShareRead } from '../share-delivery/share-reading.ts'
+import { CLOSES, isMemberId, OPENS, type ShareMemberId, type ShareSessions, type ShareTarget } from '../share-delivery/share-sessions.ts'
 
 type Request = RequestOf<typeof ShareFetch>
 type Response = ResponseOf<typeof ShareFetch>

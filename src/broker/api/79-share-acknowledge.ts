@@ -4,9 +4,9 @@ import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { errorMessage, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema.ts'
 import { handler } from '../handler.ts'
-import { acknowledgeAll } from '../share/acknowledgements.ts'
-import { leadersElsewhere } from '../share/leaders.ts'
-import { CLOSES, isMemberId } from '../share/share-sessions.ts'
+import { acknowledgeAll } from '../share-delivery/acknowledgements.ts'
+import { leadersElsewhere } from '../share-delivery/leaders.ts'
+import { CLOSES, isMemberId } from '../share-delivery/share-sessions.ts'
 
 type Response = ResponseOf<typeof ShareAcknowledge>
 

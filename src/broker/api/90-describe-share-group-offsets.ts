@@ -7,8 +7,8 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { latestOffsets } from '../share/latest-offsets.ts'
-import { startedTopics } from '../share/offsets.ts'
+import { latestOffsets } from '../share-delivery/latest-offsets.ts'
+import { startedTopics } from '../share-delivery/offsets.ts'
 
 type Question = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
 type GroupAnswer = ResponseOf<typeof DescribeShareGroupOffsets>['groups'][number]

@@ -12,7 +12,7 @@ import {
 } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { handler } from '../handler.ts'
-import { refusedChange } from '../share/offsets.ts'
+import { refusedChange } from '../share-delivery/offsets.ts'
 
 export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
   async answer({ groups, shares, image, topicCreation }, { groupId, topics }, context) {

@@ -12,7 +12,7 @@ import {
 } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { handler } from '../handler.ts'
-import { deleteOf, refusedChange, startedTopics } from '../share/offsets.ts'
+import { deleteOf, refusedChange, startedTopics } from '../share-delivery/offsets.ts'
 
 export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
   async answer(broker, { groupId, topics }, context) {

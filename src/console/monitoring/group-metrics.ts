@@ -1,6 +1,6 @@
 // Metrics of the groups that this broker coordinates. Their lag needs the ends of partitions, which other brokers may lead.
 import type { Broker } from '../../broker/broker.ts'
-import { lagsAt, latestOffsets } from '../../broker/share/latest-offsets.ts'
+import { lagsAt, latestOffsets } from '../../broker/share-delivery/latest-offsets.ts'
 import { isGone } from '../../coordinators/group/existing-partitions.ts'
 import type { Shard } from '../../coordinators/group/shard.ts'
 import { within } from '../../env/env.ts'

@@ -18,7 +18,7 @@ export const RPC_TRANSACTION_MARKERS = 9
 export const RPC_TRANSACTION_PARTITIONS = 10
 /** Request: reads or stores states of share groups (src/coordinators/share-state/between-brokers.ts). */
 export const RPC_SHARE_STATES = 11
-/** Request: the ends of partitions that a broker leads, and the lag of groups in them (src/broker/share/latest-offsets.ts). */
+/** Request: the ends of partitions that a broker leads, and the lag of groups in them (src/broker/share-delivery/latest-offsets.ts). */
 export const RPC_LATEST_OFFSETS = 12
-/** Request, on the data lane: records for the dead letter topic of a share group (src/broker/share/dead-letters.ts). */
+/** Request, on the data lane: records for the dead letter topic of a share group (src/broker/share-delivery/dead-letters.ts). */
 export const RPC_DEAD_LETTERS = 13

@@ -14,7 +14,7 @@ import {
   RELEASE,
   RENEW,
   type ShareLimits,
-} from '../../../src/broker/share/in-flight.ts'
+} from '../../../src/broker/share-delivery/in-flight.ts'
 import { SeededRandom } from '../../../src/env/sim/random.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 

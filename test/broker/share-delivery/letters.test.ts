@@ -1,7 +1,7 @@
 // The records of a dead letter topic.
 import { expect, test } from 'vitest'
-import type { FailedRange } from '../../../src/broker/share/in-flight.ts'
-import { type LetterOptions, packLetters } from '../../../src/broker/share/letters.ts'
+import type { FailedRange } from '../../../src/broker/share-delivery/in-flight.ts'
+import { type LetterOptions, packLetters } from '../../../src/broker/share-delivery/letters.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { CODEC_GZIP, CODEC_NONE } from '../../../src/protocol/compression.ts'
 import { decodeBatch, encodeBatch } from '../../../src/protocol/records.ts'
