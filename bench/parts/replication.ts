@@ -79,7 +79,7 @@ async function open(
     incarnationId,
     store,
     settingsOf: () => ({ log: config, minInsyncReplicas: 2 }),
-    room: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
+    diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
     ruin: async () => true,
     yieldLeadership: () => {},
     world: {

@@ -4,7 +4,7 @@ import type { Config } from '../config/config.ts'
 import type { GroupCoordinator } from '../coordinators/group/coordinator.ts'
 import type { TransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
 import type { Env } from '../env/env.ts'
-import type { DiskRoom } from '../limits/disk-room.ts'
+import type { DiskSpace } from '../limits/disk-space.ts'
 import type { ReadMemory } from '../limits/read-memory.ts'
 import type { Answer, ControllerOperations } from '../metadata/controller/controller.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
@@ -12,7 +12,7 @@ import type { SupportedFeature } from '../metadata/image/records.ts'
 import type { NodeReport } from '../metrics/node-report.ts'
 import type { Replicas } from '../replication/replicas.ts'
 import type { Departures } from './departures.ts'
-import type { AnswerRoom } from './fetch/answer-room.ts'
+import type { AnswerMemory } from './fetch/answer-memory.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { DeadLetters } from './share-delivery/dead-letters.ts'
@@ -50,9 +50,9 @@ export interface Broker {
   /** Undefined while the cluster allows no share groups, because some nodes may not know them. */
   readonly shares: ShareSessions | undefined
   readonly deadLetters: DeadLetters
-  readonly answerRoom: AnswerRoom
+  readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
-  readonly diskRoom: DiskRoom
+  readonly diskSpace: DiskSpace
   readonly departures: Departures
   readonly certificates: Certificates
   /** Path of the data directory, as it was configured. */

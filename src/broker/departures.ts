@@ -6,7 +6,7 @@ import type { Env, Timer } from '../env/env.ts'
 import type { ImageChange, MetadataImage } from '../metadata/image/image.ts'
 
 /** Longest wait for an election. After it, requests are answered from the metadata as they are: there may be no controller. */
-const PATIENCE_MS = 250
+const MAX_WAIT_MS = 250
 /** Time for which a fenced broker is still listed. Kafka fences a silent broker after 9 s. */
 const LISTED_MS = 10_000
 
@@ -32,7 +32,7 @@ export class Departures {
     if (this.#gone.has(brokerId) || !serves(brokerId, image)) return
     this.#gone.set(
       brokerId,
-      this.#env.clock.setTimer(PATIENCE_MS, () => this.#forget(brokerId)),
+      this.#env.clock.setTimer(MAX_WAIT_MS, () => this.#forget(brokerId)),
     )
   }
 
@@ -60,7 +60,7 @@ export class Departures {
   }
 
   /** Settles when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined when no broker is lost. */
-  news(): Promise<void> | undefined {
+  newLeaders(): Promise<void> | undefined {
     return this.#gone.size === 0 ? undefined : new Promise(resolve => this.#waiting.push(resolve))
   }
 
@@ -68,10 +68,10 @@ export class Departures {
    * The same for requests that must stay in order: once a request of a connection waits, later ones wait behind it.
    * @param isNeeded  whether this request depends on a new leader
    */
-  newsInOrder(connection: object, isNeeded: () => boolean): Promise<void> | undefined {
+  newLeadersInOrder(connection: object, isNeeded: () => boolean): Promise<void> | undefined {
     if (this.#gone.size === 0 || !(this.#heldUp.has(connection) || isNeeded())) return undefined
     this.#heldUp.add(connection)
-    return this.news()
+    return this.newLeaders()
   }
 
   close(): void {

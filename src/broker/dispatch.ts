@@ -134,8 +134,8 @@ export class Dispatcher {
       const { handler, header } = addressed
       const context = new Context(this.#broker.env.clock, this.#access, request, header)
       // Before their login, all clients are User:ANONYMOUS: one of them could use up the quota with which the others log in.
-      const isStranger = session.login !== undefined && session.login.session === undefined
-      if (this.#quotas?.isEmpty === false && !isStranger)
+      const awaitsLogin = session.login !== undefined && session.login.session === undefined
+      if (this.#quotas?.isEmpty === false && !awaitsLogin)
         context.allowance = this.#allowance(this.#quotas, context, header.apiKey, frame.length)
       const codec = handler.api.req(header.apiVersion)
       if (isHeavy(frame)) {

@@ -1,14 +1,14 @@
 // The file `reserve` in the data directory has no content of value and is deleted when the disk is full.
-// LevelDB writes a table when it opens, so without free space a node could not start, and could not be told to delete anything.
+// LevelDB writes a table when it opens, so without free space a node could not start, and nobody could ask it to delete anything.
 // The file is created again when there is enough space.
 import { type Disk, type Env, EnvError } from '../env/env.ts'
 
 export const RESERVE_FILE = 'reserve'
 /** Free space needed at the start: each of two databases writes out a buffer of 4 MiB, and its log. */
-const ROOM_TO_START_BYTES = 24 * 1024 * 1024
+const SPACE_TO_START_BYTES = 24 * 1024 * 1024
 const CHUNK_BYTES = 1024 * 1024
 /** The reserve is created only if the free space is at least this multiple of its size, so that twice its size stays free. */
-const ROOM_FACTOR = 3
+const FREE_SPACE_FACTOR = 3
 /**
  * Time between two attempts after a failure.
  * The free space of a disk does not show a quota, so each attempt may use up the quota for a moment.
@@ -16,10 +16,10 @@ const ROOM_FACTOR = 3
 const REST_MS = 60_000
 
 /** Deletes the reserve if the disk is full. Called before anything in the directory is opened. */
-export async function makeRoomToStart(env: Env, directory: string): Promise<void> {
+export async function freeSpaceToStart(env: Env, directory: string): Promise<void> {
   try {
     const { freeBytes } = await env.disk.space(directory)
-    if (freeBytes >= ROOM_TO_START_BYTES) return
+    if (freeBytes >= SPACE_TO_START_BYTES) return
   } catch (error) {
     if (error instanceof EnvError && error.code === 'ENOENT') return
     throw error
@@ -65,7 +65,7 @@ export class DiskReserve {
     this.#hasTried = true
     const { clock, disk, random } = this.#env
     if (this.#sizeBytes === 0 || this.#isThere === true || clock.now() < this.#restsUntil) return
-    if (freeBytes < ROOM_FACTOR * this.#sizeBytes) return
+    if (freeBytes < FREE_SPACE_FACTOR * this.#sizeBytes) return
     const path = `${this.#directory}/${RESERVE_FILE}`
     try {
       if ((await sizeOf(disk, path)) !== this.#sizeBytes)

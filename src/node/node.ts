@@ -8,8 +8,8 @@ import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import { type Config, clientListeners, hasRole } from '../config/config.ts'
 import { type Env, EnvError } from '../env/env.ts'
-import { makeRoomToStart } from '../limits/disk-reserve.ts'
-import { DiskRoom } from '../limits/disk-room.ts'
+import { freeSpaceToStart } from '../limits/disk-reserve.ts'
+import { DiskSpace } from '../limits/disk-space.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { ImageListener } from '../metadata/image/publisher.ts'
 import type { InternalListener } from '../metadata/image/records.ts'
@@ -171,14 +171,14 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   lifetime.owns('listener keys', async () => listenerKeys.close())
   const waiting = new WaitingListeners(env, { listeners: hasRole(config, 'broker') ? listeners : [], keys: listenerKeys })
   lifetime.owns('waiting listeners', () => waiting.close())
-  await makeRoomToStart(env, directory)
+  await freeSpaceToStart(env, directory)
   const floorBytes = config['log.dir.free.bytes.min']
-  const diskRoom = new DiskRoom(env, { directory, floorBytes, reserveBytes, fail: lifetime.fail, isClosing: () => lifetime.closing })
-  const meta = await openMeta(env, { directory, whenFull: diskRoom.metadataRefused }).catch(async error => {
+  const diskSpace = new DiskSpace(env, { directory, floorBytes, reserveBytes, fail: lifetime.fail, isClosing: () => lifetime.closing })
+  const meta = await openMeta(env, { directory, whenFull: diskSpace.metadataRefused }).catch(async error => {
     throw await whyUnusable(env.disk, directory, error)
   })
   lifetime.owns('meta', () => meta.close())
-  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskRoom, release, waits: waiting.waits })
+  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskSpace, release, waits: waiting.waits })
   const gossiping = startGossip(env, options, member, lifetime)
   await catchUp(env, member)
   await waiting.close()
@@ -191,7 +191,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
         member,
         listeners,
         listenerKeys,
-        diskRoom,
+        diskSpace,
         flushes,
         intercept,
         hasSharedThread,
@@ -199,8 +199,8 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
       })
     : undefined
   if (role === undefined) {
-    lifetime.owns('disk room', () => diskRoom.close())
-    diskRoom.start()
+    lifetime.owns('disk space', () => diskSpace.close())
+    diskSpace.start()
   } else gossiping?.serves(role.traffic)
   env.logger.log('info', 'started node', {
     nodeId: member.identity.nodeId,

@@ -1,6 +1,6 @@
-// The life of one partition on this broker. The metadata log says what the partition is to be here; the rules below open its log, give it a
-// role, take it offline or delete it, one piece of work after the other. The functions do no I/O: replicas.ts passes them events and
-// performs their effects.
+// The lifecycle of one partition on this broker. The metadata log says what the partition is to be here; the rules below open its log,
+// give it a role, take it offline or delete it, one piece of work after the other. The functions do no I/O: replicas.ts passes them events
+// and performs their effects.
 //
 //   opening ──▶ idle ◀──▶ following         Every role begins at `idle`, and a role that ends leads back there.
 //      ▲  │      ▲  └───▶ leading           A log that met damage, or that a full disk does not let open, is `offline`: it is opened again,
@@ -23,7 +23,7 @@ export interface Lifecycle {
   /** The leader, this broker or another, and its epoch; undefined: the replica neither leads nor follows. */
   role: { readonly leaderId: number; readonly leaderEpoch: number } | undefined
   /** The work under way. Nothing else begins before it is done. */
-  work: LifeWork | undefined
+  work: LifecycleWork | undefined
   /** Something changed since the work under way began. */
   isDue: boolean
   /** Whether records of this copy were lost, and the controller, which may still elect it, has not agreed to that. */
@@ -40,7 +40,7 @@ export interface Lifecycle {
   isClosed: boolean
 }
 
-export type LifeEvent =
+export type LifecycleEvent =
   /** The metadata log changed the partition, or something that it depends on. */
   | { readonly type: 'wanted'; readonly state: PartitionImage | undefined }
   | { readonly type: 'registered'; readonly brokerEpoch: number }
@@ -62,13 +62,13 @@ export type LifeEvent =
   | { readonly type: 'closed' }
 
 /** Effects that take time. Each ends with an event: `opened` or `openingRefused`, `prepared`, `deleted`. */
-export type LifeWork =
+export type LifecycleWork =
   | { readonly type: 'open'; readonly isAgain: boolean }
   | { readonly type: 'prepare'; readonly state: PartitionImage; readonly acceptsDamage: boolean }
   | { readonly type: 'delete' }
 
-export type LifeEffect =
-  | LifeWork
+export type LifecycleEffect =
+  | LifecycleWork
   | { readonly type: 'lead'; readonly state: PartitionImage }
   | { readonly type: 'follow'; readonly leaderId: number; readonly leaderEpoch: number }
   | { readonly type: 'resign' }
@@ -85,12 +85,12 @@ export type LifeEffect =
 
 /** One call of `step`: the partition, and the effects so far. */
 interface Step {
-  readonly life: Lifecycle
-  readonly effects: LifeEffect[]
+  readonly lifecycle: Lifecycle
+  readonly effects: LifecycleEffect[]
 }
 
 /** A partition that is first assigned while the broker closes begins closed: its log is never opened. */
-export function beginLife({ nodeId, brokerEpoch, isClosed }: Pick<Lifecycle, 'nodeId' | 'brokerEpoch' | 'isClosed'>): Lifecycle {
+export function newLifecycle({ nodeId, brokerEpoch, isClosed }: Pick<Lifecycle, 'nodeId' | 'brokerEpoch' | 'isClosed'>): Lifecycle {
   return {
     nodeId,
     brokerEpoch,
@@ -108,59 +108,59 @@ export function beginLife({ nodeId, brokerEpoch, isClosed }: Pick<Lifecycle, 'no
 }
 
 /** @returns at most one piece of work, as the last effect */
-export function step(life: Lifecycle, event: LifeEvent): readonly LifeEffect[] {
-  const at: Step = { life, effects: [] }
+export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly LifecycleEffect[] {
+  const at: Step = { lifecycle, effects: [] }
   switch (event.type) {
     case 'wanted':
-      life.wanted = event.state
+      lifecycle.wanted = event.state
       // A role ends at once, whatever work is under way. A leader that is elected again stays one.
-      if (!isInRole(life)) resign(at)
+      if (!isInRole(lifecycle)) resign(at)
       settle(at)
       break
     case 'registered':
-      life.brokerEpoch = event.brokerEpoch
+      lifecycle.brokerEpoch = event.brokerEpoch
       // A partition that this broker led before it registered is led only under a later change.
-      if (life.wanted !== undefined && life.wanted.leader !== life.nodeId) settle(at)
+      if (lifecycle.wanted !== undefined && lifecycle.wanted.leader !== lifecycle.nodeId) settle(at)
       break
     case 'opened':
       noteOpened(at, event)
       break
     case 'openingRefused':
-      life.work = undefined
-      life.log = 'unusable'
+      lifecycle.work = undefined
+      lifecycle.log = 'unusable'
       // The controller stops counting on a corrupt copy for good, and this may be the only one: it is called corrupt only if damage was
       // found.
-      life.found = { verdict: event.isSound ? 'torn' : 'corrupt', loose: event.isSound && event.loose }
+      lifecycle.found = { verdict: event.isSound ? 'torn' : 'corrupt', loose: event.isSound && event.loose }
       goOn(at)
       break
     case 'prepared':
       takeRole(at)
       break
     case 'deleted':
-      life.work = undefined
-      if (life.wanted === undefined) at.effects.push({ type: 'forget' })
+      lifecycle.work = undefined
+      if (lifecycle.wanted === undefined) at.effects.push({ type: 'forget' })
       else goOn(at)
       break
     case 'damaged':
-      if (life.log !== 'open') break
-      life.log = 'unusable'
-      if (life.loss === 'none') life.loss = 'unreported'
+      if (lifecycle.log !== 'open') break
+      lifecycle.log = 'unusable'
+      if (lifecycle.loss === 'none') lifecycle.loss = 'unreported'
       resign(at)
-      if (life.wanted !== undefined) settle(at)
+      if (lifecycle.wanted !== undefined) settle(at)
       break
     case 'lossReported':
-      life.loss = event.isAgreed ? 'none' : 'unreported'
-      if (event.isAgreed && life.wanted !== undefined) settle(at)
+      lifecycle.loss = event.isAgreed ? 'none' : 'unreported'
+      if (event.isAgreed && lifecycle.wanted !== undefined) settle(at)
       break
     case 'spaceFreed':
-      if (life.log === 'unusable' && life.wanted !== undefined) settle(at)
+      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) settle(at)
       break
     case 'otherIsBack':
-      life.hasYielded = false
-      if (life.log === 'unusable' && life.wanted !== undefined) settle(at)
+      lifecycle.hasYielded = false
+      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) settle(at)
       break
     case 'closed':
-      life.isClosed = true
+      lifecycle.isClosed = true
       break
   }
   return at.effects
@@ -171,72 +171,73 @@ function isInRole({ nodeId, role, wanted }: Lifecycle): boolean {
   return role.leaderId === nodeId || role.leaderEpoch === wanted.leaderEpoch
 }
 
-function resign({ life, effects }: Step): void {
-  if (life.role === undefined) return
-  life.role = undefined
+function resign({ lifecycle, effects }: Step): void {
+  if (lifecycle.role === undefined) return
+  lifecycle.role = undefined
   effects.push({ type: 'resign' })
 }
 
 /** Brings the partition to what is wanted now, or as soon as the work under way is done. */
 function settle(at: Step): void {
-  const { life } = at
-  life.isDue = true
-  if (life.work !== undefined || life.isClosed) return
-  life.isDue = false
-  if (life.wanted === undefined) deleteLog(at)
-  else if (life.log === 'open') settleRole(at, life.wanted)
-  else work(at, { type: 'open', isAgain: life.log === 'unusable' })
+  const { lifecycle } = at
+  lifecycle.isDue = true
+  if (lifecycle.work !== undefined || lifecycle.isClosed) return
+  lifecycle.isDue = false
+  if (lifecycle.wanted === undefined) deleteLog(at)
+  else if (lifecycle.log === 'open') settleRole(at, lifecycle.wanted)
+  else work(at, { type: 'open', isAgain: lifecycle.log === 'unusable' })
 }
 
 /** A piece of work is done. */
 function goOn(at: Step): void {
-  const { life } = at
-  if (life.isDue) settle(at)
-  else if (life.wanted !== undefined && !life.isClosed) settleRole(at, life.wanted)
+  const { lifecycle } = at
+  if (lifecycle.isDue) settle(at)
+  else if (lifecycle.wanted !== undefined && !lifecycle.isClosed) settleRole(at, lifecycle.wanted)
 }
 
-function work({ life, effects }: Step, next: LifeWork): void {
-  life.work = next
+function work({ lifecycle, effects }: Step, next: LifecycleWork): void {
+  lifecycle.work = next
   effects.push(next)
 }
 
 function deleteLog(at: Step): void {
   resign(at)
-  at.life.log = 'closed'
+  at.lifecycle.log = 'closed'
   work(at, { type: 'delete' })
 }
 
-function noteOpened(at: Step, { verdict, loose }: Extract<LifeEvent, { type: 'opened' }>): void {
-  const { life } = at
-  const wasUnusable = life.log === 'unusable'
+function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type: 'opened' }>): void {
+  const { lifecycle } = at
+  const wasUnusable = lifecycle.log === 'unusable'
   // An earlier opening met the full disk before it found the damage, and the controller counts on this copy.
-  if (wasUnusable && verdict === 'corrupt' && life.found?.verdict !== 'corrupt' && life.loss === 'none') life.loss = 'unreported'
-  life.work = undefined
-  life.log = 'open'
-  life.hasYielded = false
-  life.found = { verdict, loose }
-  life.isCorrupt = verdict === 'corrupt'
+  if (wasUnusable && verdict === 'corrupt' && lifecycle.found?.verdict !== 'corrupt' && lifecycle.loss === 'none')
+    lifecycle.loss = 'unreported'
+  lifecycle.work = undefined
+  lifecycle.log = 'open'
+  lifecycle.hasYielded = false
+  lifecycle.found = { verdict, loose }
+  lifecycle.isCorrupt = verdict === 'corrupt'
   goOn(at)
 }
 
 function settleRole(at: Step, wanted: PartitionImage): void {
-  const { life, effects } = at
-  const { nodeId, brokerEpoch, role } = life
+  const { lifecycle, effects } = at
+  const { nodeId, brokerEpoch, role } = lifecycle
   // Before the registration the controller would not know the sender, and does not count on the copy.
-  if (life.loss === 'unreported' && brokerEpoch !== -1) {
-    life.loss = 'reporting'
+  if (lifecycle.loss === 'unreported' && brokerEpoch !== -1) {
+    lifecycle.loss = 'reporting'
     effects.push({ type: 'reportLoss', brokerEpoch })
   }
-  if (life.loss !== 'none') return
-  if (life.log !== 'open') {
+  if (lifecycle.loss !== 'none') return
+  if (lifecycle.log !== 'open') {
     const leads = wanted.leader === nodeId && wanted.replicas.length > 1
-    if (!leads || brokerEpoch === -1 || life.hasYielded) return
-    life.hasYielded = true
+    if (!leads || brokerEpoch === -1 || lifecycle.hasYielded) return
+    lifecycle.hasYielded = true
     effects.push({ type: 'yield', brokerEpoch, leaderEpoch: wanted.leaderEpoch })
     return
   }
   if (brokerEpoch === -1 || wanted.leader === -1) resign(at)
-  else if (!isInRole(life)) prepare(at, wanted)
+  else if (!isInRole(lifecycle)) prepare(at, wanted)
   else if (wanted.leader !== nodeId) {
     if (!wanted.isr.includes(nodeId)) effects.push({ type: 'outOfSync' })
   } else if (role?.leaderEpoch === wanted.leaderEpoch) effects.push({ type: 'updateIsr', state: wanted })
@@ -245,28 +246,28 @@ function settleRole(at: Step, wanted: PartitionImage): void {
 
 function prepare(at: Step, state: PartitionImage): void {
   resign(at)
-  work(at, { type: 'prepare', state, acceptsDamage: at.life.isCorrupt })
+  work(at, { type: 'prepare', state, acceptsDamage: at.lifecycle.isCorrupt })
 }
 
 /** The role that was prepared begins, unless the metadata log has another leader or epoch by now, or the log met damage. */
 function takeRole(at: Step): void {
-  const { life, effects } = at
-  const { work: done, wanted } = life
-  life.work = undefined
-  life.isCorrupt = false
+  const { lifecycle, effects } = at
+  const { work: done, wanted } = lifecycle
+  lifecycle.work = undefined
+  lifecycle.isCorrupt = false
   const state = done?.type === 'prepare' ? done.state : undefined
   const isWanted = state !== undefined && wanted?.leader === state.leader && wanted.leaderEpoch === state.leaderEpoch
-  if (isWanted && life.log === 'open' && !life.isClosed) {
-    if (state.leader === life.nodeId) lead(at, state)
+  if (isWanted && lifecycle.log === 'open' && !lifecycle.isClosed) {
+    if (state.leader === lifecycle.nodeId) lead(at, state)
     else {
-      life.role = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
-      effects.push({ type: 'follow', ...life.role })
+      lifecycle.role = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
+      effects.push({ type: 'follow', ...lifecycle.role })
     }
   }
-  if (life.isDue) settle(at)
+  if (lifecycle.isDue) settle(at)
 }
 
-function lead({ life, effects }: Step, state: PartitionImage): void {
-  life.role = { leaderId: life.nodeId, leaderEpoch: state.leaderEpoch }
+function lead({ lifecycle, effects }: Step, state: PartitionImage): void {
+  lifecycle.role = { leaderId: lifecycle.nodeId, leaderEpoch: state.leaderEpoch }
   effects.push({ type: 'lead', state })
 }

@@ -1,7 +1,7 @@
 // This broker's copy of one partition: its log, its state as leader or follower, and the requests that wait for it.
 import { type Clock, isFullDisk, type Timer } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
-import type { ProduceRoom } from '../limits/disk-room.ts'
+import type { AppendSpace } from '../limits/disk-space.ts'
 import type { LeaderAppend } from '../log/append/append.ts'
 import { rejected } from '../log/append/append-result.ts'
 import type { UnpackBudget } from '../log/append/validate.ts'
@@ -48,7 +48,7 @@ export interface TopicSettings {
 /** The broker around its replicas; all of them share it. */
 export interface ReplicaWorld {
   readonly clock: Clock
-  readonly room: ProduceRoom
+  readonly diskSpace: AppendSpace
   leaseUntil(): number
   /** The replica's leadership began (`leader` is set then) or ended. */
   roleChanged(replica: LocalReplica): void
@@ -321,7 +321,7 @@ export class LocalReplica implements FetchSource {
     return this.#leader === undefined ? -1 : lowWatermark(this.#leader, this.log.logStartOffset)
   }
 
-  /** The log start offset moved, and followers are told at once. */
+  /** The log start offset moved, and followers get it at once. */
   logStartMoved(): void {
     for (const watch of this.followerWatches) watch.logStartMoved()
   }
@@ -355,7 +355,7 @@ export class LocalReplica implements FetchSource {
     return this.#world.clock.now() > this.#world.leaseUntil() + TIME.endedLease.size
   }
 
-  /** The lease is over: another broker may lead by now, and the requests that wait for other replicas are told so. */
+  /** The lease is over: another broker may lead by now, and the requests that wait for other replicas fail. */
   leaseEnded(): void {
     if (this.#leader === undefined || this.#leader.followers.size === 0) return
     this.highWatermarkWaits.leaseEnded()
@@ -424,7 +424,7 @@ export class LocalReplica implements FetchSource {
   #append(b: Buffer, o: Omit<LeaderAppend, 'leaderEpoch'>): AppendResult {
     const leader = this.#leader
     assert(leader !== undefined, `append to ${this.topic}-${this.partition}, which is not led here`)
-    const { refusal } = this.#world.room
+    const { refusal } = this.#world.diskSpace
     if (refusal !== undefined) return findStored(this.log, b) ?? rejected(KAFKA_STORAGE_ERROR, refusal)
     const result = this.log.appendAsLeader(b, { leaderEpoch: leader.leaderEpoch, ...o })
     if (result.ok && !result.duplicate) {
@@ -433,7 +433,7 @@ export class LocalReplica implements FetchSource {
         `appended up to ${result.lastOffset}, the log ends at ${this.log.logEndOffset}`,
       )
       this.#step({ type: 'appended', endOffset: result.lastOffset + 1, sizeBytes: result.sizeBytes })
-      this.#world.room.appended(result.sizeBytes)
+      this.#world.diskSpace.appended(result.sizeBytes)
     }
     return result
   }
@@ -443,14 +443,14 @@ export class LocalReplica implements FetchSource {
   /** @throws KafkaError as PartitionLog.appendAsFollower; KAFKA_STORAGE_ERROR also when the disk is nearly full */
   appendAsFollower(records: Buffer, leaderEpoch: number, lease?: Lease): void {
     const { logEndOffset } = this.log
-    const { refusal } = this.#world.room
+    const { refusal } = this.#world.diskSpace
     if (refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, refusal)
     try {
       this.log.appendAsFollower(records, { leaderEpoch, lease })
     } finally {
       if (this.log.logEndOffset > logEndOffset) {
         this.#unseen.push({ endOffset: this.log.logEndOffset, sizeBytes: records.length })
-        this.#world.room.appended(records.length)
+        this.#world.diskSpace.appended(records.length)
       }
     }
   }
@@ -492,7 +492,7 @@ export class LocalReplica implements FetchSource {
     const { logEndOffset, writtenOffset } = this.log
     if (this.#leader === undefined) {
       if (isFullDisk(this.log.refusal)) {
-        this.#world.room.metFullDisk()
+        this.#world.diskSpace.metFullDisk()
         this.truncated()
       }
       this.#world.followerProgressed(this)
@@ -509,7 +509,7 @@ export class LocalReplica implements FetchSource {
   }
 
   #cut(endOffset: number): void {
-    this.#world.room.metFullDisk()
+    this.#world.diskSpace.metFullDisk()
     this.#step({ type: 'cut', endOffset })
     this.ackableWaits.failBeyond(endOffset, KAFKA_STORAGE_ERROR)
     this.highWatermarkWaits.failBeyond(endOffset, KAFKA_STORAGE_ERROR)

@@ -66,7 +66,7 @@ export class OffsetWaits {
 }
 
 /** Lets batches of a produce request wait for the renewal of a lease that has ended. */
-export interface LeasePatience {
+export interface LeaseWait {
   readonly clock: Clock
   /** Whether the batch of this slot waits. Otherwise it fails when the lease ends. */
   waits(slot: number): boolean
@@ -79,16 +79,16 @@ export class PendingProduce implements OffsetWaiter {
   #openCount = 0
   readonly #settled: (slot: number, errorCode: number) => void
   readonly #done: () => void
-  readonly #patience: LeasePatience | undefined
+  readonly #leaseWait: LeaseWait | undefined
   /** Set while batches wait for the renewal of the lease. */
   #leaseTimer: Timer | undefined
   #finished = false
 
   /** `settled` is called once per slot, `done` once after the last of them (or when the request is abandoned). */
-  constructor(settled: (slot: number, errorCode: number) => void, done: () => void, patience?: LeasePatience) {
+  constructor(settled: (slot: number, errorCode: number) => void, done: () => void, leaseWait?: LeaseWait) {
     this.#settled = settled
     this.#done = done
-    this.#patience = patience
+    this.#leaseWait = leaseWait
   }
 
   add(slot: number): void {
@@ -106,14 +106,14 @@ export class PendingProduce implements OffsetWaiter {
 
   /** A batch that waits on is settled by its partition: when the lease is renewed, or when another broker is known to lead. */
   leaseEnded(slot: number): void {
-    const patience = this.#patience
-    if (patience === undefined || !patience.waits(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
-    else if (this.isOpen(slot)) this.#leaseTimer ??= patience.clock.setTimer(TIME.endedLease.size, () => this.#giveUpLease(patience))
+    const leaseWait = this.#leaseWait
+    if (leaseWait === undefined || !leaseWait.waits(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
+    else if (this.isOpen(slot)) this.#leaseTimer ??= leaseWait.clock.setTimer(TIME.endedLease.size, () => this.#giveUpLease(leaseWait))
   }
 
-  #giveUpLease(patience: LeasePatience): void {
+  #giveUpLease(leaseWait: LeaseWait): void {
     this.#leaseTimer = undefined
-    for (const slot of this.#open.keys()) if (this.isOpen(slot) && patience.isLeaseOver(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
+    for (const slot of this.#open.keys()) if (this.isOpen(slot) && leaseWait.isLeaseOver(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
   }
 
   isOpen(slot: number): boolean {

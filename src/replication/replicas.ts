@@ -2,7 +2,7 @@
 // decides, and this file performs it. leader/ has the leader's side of a partition, follower/ the follower's.
 import { type Env, isFullDisk, sleep, type Timer } from '../env/env.ts'
 import { Turnstile } from '../env/turnstile.ts'
-import type { ProduceRoom } from '../limits/disk-room.ts'
+import type { AppendSpace } from '../limits/disk-space.ts'
 import { folderNameOf } from '../log/folder-names.ts'
 import { type LogStore, NoRoomToOpenError, type Verdict } from '../log/log-store.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -16,7 +16,7 @@ import { HighWatermarks } from './high-watermarks.ts'
 import { type FollowerAnswer, FollowerFetches } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
 import type { BrokerState } from './leader/leader.ts'
-import { beginLife, type Lifecycle, type LifeEvent, type LifeWork, step } from './lifecycle.ts'
+import { type Lifecycle, type LifecycleEvent, type LifecycleWork, newLifecycle, step } from './lifecycle.ts'
 import { type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
 import type { FollowerPeer, FollowerSettings, ReplicationWorld } from './replication-world.ts'
 import { CatchUpThrottle, isListed } from './throttle.ts'
@@ -33,7 +33,7 @@ interface Slot {
   readonly topic: string
   readonly topicId: Uuid
   readonly partition: number
-  readonly life: Lifecycle
+  readonly lifecycle: Lifecycle
   replica: LocalReplica | undefined
   /** Settles when no work on this partition is under way. */
   settling: Promise<void> | undefined
@@ -45,7 +45,7 @@ export interface ReplicasOptions {
   readonly incarnationId: Uuid
   readonly store: LogStore
   readonly settingsOf: (topic: string) => TopicSettings
-  readonly room: ProduceRoom
+  readonly diskSpace: AppendSpace
   /**
    * Tells the controller that this broker's copy lost records, however long that takes. Then the partition is led elsewhere, or has no
    * leader.
@@ -119,7 +119,7 @@ export class Replicas {
     this.#highWatermarks = new HighWatermarks(env.clock, { store: options.store, intervalMs: settings.highWatermarkCheckpointMs })
     this.#world = {
       clock: env.clock,
-      room: options.room,
+      diskSpace: options.diskSpace,
       leaseUntil: world.leaseUntil,
       roleChanged: replica => options.roleChanged?.(replica),
       leaseEnded: replica => options.leaseEnded?.(replica),
@@ -147,8 +147,8 @@ export class Replicas {
     }
     await this.allSettled()
     const verdicts: ReplicaVerdict[] = []
-    for (const { topicId, partition, life } of this.#allSlots())
-      if (life.found !== undefined) verdicts.push({ topicId, partition, ...life.found })
+    for (const { topicId, partition, lifecycle } of this.#allSlots())
+      if (lifecycle.found !== undefined) verdicts.push({ topicId, partition, ...lifecycle.found })
     return verdicts
   }
 
@@ -211,7 +211,7 @@ export class Replicas {
     if (epochError !== NONE) return epochError
     if (slot?.replica?.isServing === true) return slot.replica
     if (slot?.replica?.leader !== undefined) return NOT_LEADER_OR_FOLLOWER
-    return slot !== undefined && state.leader === this.#options.nodeId && slot.life.work === undefined
+    return slot !== undefined && state.leader === this.#options.nodeId && slot.lifecycle.work === undefined
       ? KAFKA_STORAGE_ERROR
       : NOT_LEADER_OR_FOLLOWER
   }
@@ -366,7 +366,7 @@ export class Replicas {
       topic: topic.name,
       topicId: topic.topicId,
       partition: state.partition,
-      life: beginLife({ nodeId: this.#options.nodeId, brokerEpoch: this.#brokerEpoch, isClosed: this.#closed }),
+      lifecycle: newLifecycle({ nodeId: this.#options.nodeId, brokerEpoch: this.#brokerEpoch, isClosed: this.#closed }),
       replica: undefined,
       settling: undefined,
     })
@@ -376,22 +376,22 @@ export class Replicas {
     this.#tell(slot, { type: 'wanted', state })
   }
 
-  #tell(slot: Slot, event: LifeEvent): void {
+  #tell(slot: Slot, event: LifecycleEvent): void {
     const work = this.#perform(slot, event)
     if (work !== undefined) slot.settling = this.#work(slot, work)
   }
 
-  async #work(slot: Slot, first: LifeWork): Promise<void> {
+  async #work(slot: Slot, first: LifecycleWork): Promise<void> {
     try {
-      for (let next: LifeWork | undefined = first; next !== undefined; ) next = this.#perform(slot, await this.#do(slot, next))
+      for (let next: LifecycleWork | undefined = first; next !== undefined; ) next = this.#perform(slot, await this.#do(slot, next))
     } catch (error) {
       this.#options.fail(error instanceof Error ? error : new Error(String(error)))
     }
   }
 
   /** @returns the work that begins now, if any */
-  #perform(slot: Slot, event: LifeEvent): LifeWork | undefined {
-    for (const effect of step(slot.life, event)) {
+  #perform(slot: Slot, event: LifecycleEvent): LifecycleWork | undefined {
+    for (const effect of step(slot.lifecycle, event)) {
       switch (effect.type) {
         case 'open':
         case 'prepare':
@@ -427,7 +427,7 @@ export class Replicas {
     return undefined
   }
 
-  #do(slot: Slot, work: LifeWork): Promise<LifeEvent> {
+  #do(slot: Slot, work: LifecycleWork): Promise<LifecycleEvent> {
     if (work.type === 'open') return this.#open(slot, work.isAgain)
     return work.type === 'prepare' ? this.#prepare(slot, work) : this.#delete(slot)
   }
@@ -436,7 +436,7 @@ export class Replicas {
    * Opening a log may write: damaged bytes are copied before they are cut off. On a full disk the opening fails, and is repeated when the
    * disk has space.
    */
-  async #open(slot: Slot, isAgain: boolean): Promise<LifeEvent> {
+  async #open(slot: Slot, isAgain: boolean): Promise<LifecycleEvent> {
     const { topic, topicId, partition } = slot
     await this.#opening.enter()
     try {
@@ -445,7 +445,7 @@ export class Replicas {
         topicId,
         partition,
         config: this.#settingsOf(topic).log,
-        leaderEpoch: slot.life.wanted?.leaderEpoch,
+        leaderEpoch: slot.lifecycle.wanted?.leaderEpoch,
         onProgress: () => slot.replica?.logProgressed(),
         isAwaited: () => slot.replica?.isAwaited ?? false,
         onDamage: (log: PartitionLog) => this.#damaged(slot, log),
@@ -460,7 +460,7 @@ export class Replicas {
       const isSound = error instanceof NoRoomToOpenError && !error.isDamaged
       const event = isSound ? 'found no room to open a log' : 'found no room to set aside damage'
       this.#env.logger.log('warn', event, { topic, partition, cause: error.message })
-      this.#options.room.metFullDisk()
+      this.#options.diskSpace.metFullDisk()
       return { type: 'openingRefused', isSound, loose: isSound && error.loose }
     } finally {
       this.#opening.leave()
@@ -468,7 +468,7 @@ export class Replicas {
   }
 
   /** Readies the log for a new role. The records that a damaged log has lost are filled in from the leader, if another broker leads. */
-  async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifeWork, { type: 'prepare' }>): Promise<LifeEvent> {
+  async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifecycleWork, { type: 'prepare' }>): Promise<LifecycleEvent> {
     const { topic, partition } = slot
     const { changing, log } = slot.replica!
     await changing
@@ -486,7 +486,7 @@ export class Replicas {
     return { type: 'prepared' }
   }
 
-  async #delete(slot: Slot): Promise<LifeEvent> {
+  async #delete(slot: Slot): Promise<LifecycleEvent> {
     if (slot.replica !== undefined) this.#highWatermarks.forget(slot.replica)
     this.#setReplica(slot, undefined)
     await this.#options.store.deletePartition(slot.topicId, slot.partition)
@@ -507,7 +507,7 @@ export class Replicas {
 
   /** The log is opened again, which sets the damage aside. */
   #damaged(slot: Slot, log: PartitionLog): void {
-    if (slot.replica?.log !== log || slot.life.log !== 'open' || this.#closed) return
+    if (slot.replica?.log !== log || slot.lifecycle.log !== 'open' || this.#closed) return
     this.#env.logger.log('error', 'stopped leading: the log is damaged', { topic: slot.topic, partition: slot.partition })
     this.#tell(slot, { type: 'damaged' })
   }
@@ -551,11 +551,11 @@ export class Replicas {
 
   #reconfigure(resource: string): void {
     const topic = resource.startsWith('topic/') ? resource.slice('topic/'.length) : undefined
-    for (const { topic: name, replica, life } of this.#allSlots()) {
-      if (replica === undefined || life.wanted === undefined || (topic !== undefined && name !== topic)) continue
+    for (const { topic: name, replica, lifecycle } of this.#allSlots()) {
+      if (replica === undefined || lifecycle.wanted === undefined || (topic !== undefined && name !== topic)) continue
       const settings = this.#settingsOf(name)
       replica.log.configure(settings.log)
-      replica.isrCommitted(life.wanted, this.#brokerStates(life.wanted), settings.minInsyncReplicas)
+      replica.isrCommitted(lifecycle.wanted, this.#brokerStates(lifecycle.wanted), settings.minInsyncReplicas)
     }
   }
 }

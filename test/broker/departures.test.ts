@@ -15,8 +15,8 @@ function imageOf(brokers: Readonly<Record<number, { readonly fenced: boolean }>>
   return { brokers: new Map(Object.entries(brokers).map(([id, broker]) => [Number(id), broker])) } as unknown as MetadataImage
 }
 
-/** Runs a test in a simulated world. `told` lists the answers in their order. */
-function inWorld(body: (departures: Departures, told: string[], world: SimWorld) => Promise<void>): Promise<void> {
+/** Runs a test in a simulated world. `answers` lists the answers in their order. */
+function inWorld(body: (departures: Departures, answers: string[], world: SimWorld) => Promise<void>): Promise<void> {
   const world = new SimWorld(1)
   return world.run(() => body(new Departures(world.env('node'), () => Promise.resolve()), [], world), { maxMs: 10_000 })
 }
@@ -26,45 +26,45 @@ describe('broker/departures', () => {
 
   test('requests do not wait while no broker is lost, or after the lost one is fenced', () =>
     inWorld(async departures => {
-      expect(departures.news()).toBeUndefined()
+      expect(departures.newLeaders()).toBeUndefined()
       departures.lost(2, imageOf({ 2: { fenced: true } }))
       departures.lost(4, serving)
-      expect(departures.news()).toBeUndefined()
+      expect(departures.newLeaders()).toBeUndefined()
     }))
 
   test('an answer waits until the metadata show all lost brokers as fenced', () =>
-    inWorld(async (departures, told) => {
+    inWorld(async (departures, answers) => {
       departures.lost(2, serving)
       departures.lost(3, serving)
-      const answered = departures.news()!.then(() => told.push('news'))
+      const answered = departures.newLeaders()!.then(() => answers.push('new leaders'))
       departures.applied(imageOf({ 2: { fenced: true }, 3: { fenced: false } }))
       await Promise.resolve()
-      told.push('one is fenced')
+      answers.push('one is fenced')
       departures.back(3)
       await answered
-      expect(told).toEqual(['one is fenced', 'news'])
-      expect(departures.news()).toBeUndefined()
+      expect(answers).toEqual(['one is fenced', 'new leaders'])
+      expect(departures.newLeaders()).toBeUndefined()
     }))
 
   test('an answer stops waiting after 250 ms when there is no controller', () =>
-    inWorld(async (departures, _told, world) => {
+    inWorld(async (departures, _answers, world) => {
       departures.lost(2, serving)
-      await departures.news()
+      await departures.newLeaders()
       expect(world.now).toBeGreaterThan(RETRY_BACKOFF_MS)
-      expect(departures.news()).toBeUndefined()
+      expect(departures.newLeaders()).toBeUndefined()
     }))
 
   test('later requests of a connection do not overtake one that waits', () =>
-    inWorld(async (departures, told) => {
+    inWorld(async (departures, answers) => {
       const [one, another] = [{}, {}]
       departures.lost(2, serving)
-      const first = departures.newsInOrder(one, () => true)!.then(() => told.push('first'))
-      expect(departures.newsInOrder(another, () => false)).toBeUndefined()
-      const second = departures.newsInOrder(one, () => false)!.then(() => told.push('second'))
+      const first = departures.newLeadersInOrder(one, () => true)!.then(() => answers.push('first'))
+      expect(departures.newLeadersInOrder(another, () => false)).toBeUndefined()
+      const second = departures.newLeadersInOrder(one, () => false)!.then(() => answers.push('second'))
       departures.applied(imageOf({ 2: { fenced: true } }))
       await Promise.all([first, second])
-      expect(told).toEqual(['first', 'second'])
-      expect(departures.newsInOrder(one, () => true)).toBeUndefined()
+      expect(answers).toEqual(['first', 'second'])
+      expect(departures.newLeadersInOrder(one, () => true)).toBeUndefined()
     }))
 })
 

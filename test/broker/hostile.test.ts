@@ -1,6 +1,6 @@
 // Well-formed requests that try to overload the node. Their cost has a limit, and other clients are served meanwhile.
 import { describe, expect, test } from 'vitest'
-import { AnswerRoom } from '../../src/broker/fetch/answer-room.ts'
+import { AnswerMemory } from '../../src/broker/fetch/answer-memory.ts'
 import { SeededRandom } from '../../src/env/sim/random.ts'
 import { Produce } from '../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../src/protocol/api/01-fetch.ts'
@@ -189,9 +189,9 @@ describe('answers that clients do not read', () => {
       await fill(client)
       const sizes = async () => (await fetchFrom(client, 't', 0)).records!.length
       const all = await sizes()
-      const hog = scene.node.broker.answerRoom.share()
+      const hog = scene.node.broker.answerMemory.share()
       for (let i = 0; i < 6; i++) hog.reserve(4 * MIB)
-      expect(scene.node.broker.answerRoom.leftBytes).toBe(0)
+      expect(scene.node.broker.answerMemory.leftBytes).toBe(0)
       expect(await sizes()).toBe(all / 3)
       for (let i = 0; i < 3; i++) hog.reserve(4 * MIB)
       expect(await sizes()).toBe(0)
@@ -202,42 +202,42 @@ describe('answers that clients do not read', () => {
 
   test('count with the bytes that were read, and one fetch request may use half of the rest', () => {
     let unsentBytes = 0
-    const room = new AnswerRoom(() => unsentBytes)
-    const whole = room.leftBytes
-    const share = room.share()
+    const memory = new AnswerMemory(() => unsentBytes)
+    const whole = memory.leftBytes
+    const share = memory.share()
     expect(share.leftBytes).toBe(whole / 2)
     const brought = share.reserve(50 * MIB)
-    expect(whole - room.leftBytes).toBe(4 * MIB)
-    expect(room.share().leftBytes).toBe((whole - 4 * MIB) / 2)
+    expect(whole - memory.leftBytes).toBe(4 * MIB)
+    expect(memory.share().leftBytes).toBe((whole - 4 * MIB) / 2)
     brought(1000)
-    expect(whole - room.leftBytes).toBe(1000)
+    expect(whole - memory.leftBytes).toBe(1000)
     share.giveBack()
     share.giveBack()
-    expect(room.leftBytes).toBe(whole)
+    expect(memory.leftBytes).toBe(whole)
     unsentBytes = 2 * whole
-    expect(room.leftBytes).toBe(0)
-    expect(room.hasRoomForBatch).toBe(false)
+    expect(memory.leftBytes).toBe(0)
+    expect(memory.allowsOneBatch).toBe(false)
   })
 
   test('a read that ends after its fetch request releases no memory twice', () => {
-    const room = new AnswerRoom(() => 0)
-    const whole = room.leftBytes
-    const share = room.share()
+    const memory = new AnswerMemory(() => 0)
+    const whole = memory.leftBytes
+    const share = memory.share()
     const late = share.reserve(4 * MIB)
     share.giveBack()
-    const hog = room.share()
+    const hog = memory.share()
     hog.reserve(4 * MIB)
     late(1000)
-    expect(whole - room.leftBytes).toBe(4 * MIB)
+    expect(whole - memory.leftBytes).toBe(4 * MIB)
   })
 
   test('parked fetch requests watch a limited number of partitions', () => {
-    const room = new AnswerRoom(() => 0)
-    expect(room.watch(90_000)).toBe(true)
-    expect(room.watch(20_000)).toBe(false)
-    expect(room.watch(100)).toBe(true)
-    room.unwatch(90_000)
-    expect(room.watch(20_000)).toBe(true)
+    const memory = new AnswerMemory(() => 0)
+    expect(memory.watch(90_000)).toBe(true)
+    expect(memory.watch(20_000)).toBe(false)
+    expect(memory.watch(100)).toBe(true)
+    memory.unwatch(90_000)
+    expect(memory.watch(20_000)).toBe(true)
   })
 })
 

@@ -28,8 +28,8 @@ async function withBystander(scene: Scene, attack: () => Promise<void>): Promise
   const bystander = await scene.connect()
   await createTopic(bystander, 't')
   const poller = await scene.connect()
-  const wish = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }
-  const polled = poller.ask(Fetch, 11, { maxWaitMs: 600_000, minBytes: 1, topics: [{ topic: 't', partitions: [wish] }] })
+  const requested = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }
+  const polled = poller.ask(Fetch, 11, { maxWaitMs: 600_000, minBytes: 1, topics: [{ topic: 't', partitions: [requested] }] })
   await attack()
   expect(await produce(bystander, 't', batchOf('still here'))).toMatchObject({ errorCode: 0, baseOffset: 0 })
   expect((await polled).responses[0]!.partitions[0]!.records!.length).toBeGreaterThan(0)

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { fetch } from '../../src/broker/api/01-fetch.ts'
 import type { Broker } from '../../src/broker/broker.ts'
-import { AnswerRoom } from '../../src/broker/fetch/answer-room.ts'
+import { AnswerMemory } from '../../src/broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../src/broker/fetch/fetch-sessions.ts'
 import type { RequestContext } from '../../src/broker/handler.ts'
 import { Slices } from '../../src/broker/slices.ts'
@@ -22,7 +22,7 @@ async function consume({ env, image, replicas }: LabBroker, offsets: readonly nu
     replicas,
     config: { 'fetch.max.bytes': 1000 },
     fetchSessions: new FetchSessions({ maxSessions: 0, maxBytes: 0, evictionMs: 0, randomId: () => 1 }),
-    answerRoom: new AnswerRoom(() => 0),
+    answerMemory: new AnswerMemory(() => 0),
     readMemory: new ReadMemory(env),
     endpointsOf: () => [],
   } as unknown as Broker

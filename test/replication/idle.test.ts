@@ -73,7 +73,7 @@ async function tell(lab: ReplicationLab): Promise<void> {
 }
 
 /**
- * With these seeds a partition was followed again before its leader had forgotten it. The leader had no news to tell, so the follower never
+ * With these seeds a partition was followed again before its leader had forgotten it. The leader sent no change, so the follower never
  * promised.
  */
 const FOUND = [164]

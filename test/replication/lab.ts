@@ -73,7 +73,7 @@ export class LabBroker {
       incarnationId: this.incarnationId,
       store: this.store,
       settingsOf: () => ({ log: config, minInsyncReplicas: this.#lab.o.minInsyncReplicas ?? 1 }),
-      room: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
+      diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
       ruin: () => this.#lab.ruined(this.id),
       yieldLeadership: () => {},
       world: {

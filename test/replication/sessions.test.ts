@@ -14,7 +14,7 @@ import { encodePromises } from '../../src/replication/follower/promises.ts'
 import { FOLLOWER_FETCH_VERSION } from '../../src/replication/replication-world.ts'
 import { inLab, type ReplicationLab, TOPIC_ID } from './lab.ts'
 
-interface Wish {
+interface Position {
   readonly partition?: number
   readonly offset: number
   readonly epoch?: number
@@ -25,8 +25,8 @@ interface Wish {
 async function ask(
   lab: ReplicationLab,
   o: {
-    wish?: Wish
-    wishes?: readonly Wish[]
+    position?: Position
+    positions?: readonly Position[]
     sessionId?: number
     sessionEpoch?: number
     brokerEpoch?: number
@@ -37,11 +37,11 @@ async function ask(
 ) {
   const w = new Writer()
   w.int16(FOLLOWER_FETCH_VERSION)
-  const partitions = (o.wishes ?? (o.wish === undefined ? [] : [o.wish])).map(wish => ({
-    partition: wish.partition ?? 0,
-    currentLeaderEpoch: wish.epoch ?? 0,
-    fetchOffset: wish.offset,
-    lastFetchedEpoch: wish.lastFetchedEpoch ?? -1,
+  const partitions = (o.positions ?? (o.position === undefined ? [] : [o.position])).map(position => ({
+    partition: position.partition ?? 0,
+    currentLeaderEpoch: position.epoch ?? 0,
+    fetchOffset: position.offset,
+    lastFetchedEpoch: position.lastFetchedEpoch ?? -1,
     logStartOffset: 0,
     partitionMaxBytes: 1 << 20,
   }))
@@ -84,32 +84,32 @@ async function leading(body: (lab: ReplicationLab) => Promise<void>): Promise<vo
 describe('a session of a follower', () => {
   test('accepts a request only with the next session epoch', () =>
     leading(async lab => {
-      const first = await ask(lab, { wish: { offset: 0 } })
+      const first = await ask(lab, { position: { offset: 0 } })
       expect([first.errorCode, first.partition!.errorCode, first.partition!.records!.length > 0]).toEqual([NONE, NONE, true])
       const { sessionId } = first
       expect((await ask(lab, { sessionId, sessionEpoch: 2 })).errorCode).toBe(INVALID_FETCH_SESSION_EPOCH)
-      expect((await ask(lab, { sessionId, sessionEpoch: 1, wish: { offset: 1 } })).errorCode).toBe(NONE)
-      expect((await ask(lab, { sessionId, sessionEpoch: 1, wish: { offset: 1 } })).errorCode).toBe(INVALID_FETCH_SESSION_EPOCH)
+      expect((await ask(lab, { sessionId, sessionEpoch: 1, position: { offset: 1 } })).errorCode).toBe(NONE)
+      expect((await ask(lab, { sessionId, sessionEpoch: 1, position: { offset: 1 } })).errorCode).toBe(INVALID_FETCH_SESSION_EPOCH)
       expect((await ask(lab, { sessionId: sessionId + 1, sessionEpoch: 2 })).errorCode).toBe(FETCH_SESSION_ID_NOT_FOUND)
     }))
 
   test('ends when the follower begins a new one', () =>
     leading(async lab => {
-      const { sessionId } = await ask(lab, { wish: { offset: 0 } })
-      await ask(lab, { wish: { offset: 0 } })
+      const { sessionId } = await ask(lab, { position: { offset: 0 } })
+      await ask(lab, { position: { offset: 0 } })
       expect((await ask(lab, { sessionId, sessionEpoch: 1 })).errorCode).toBe(FETCH_SESSION_ID_NOT_FOUND)
     }))
 
   test('is refused for an earlier registration, and for another broker id than the connection proved (KIP-903)', () =>
     leading(async lab => {
-      expect((await ask(lab, { wish: { offset: 0 }, brokerEpoch: 0 })).errorCode).toBe(STALE_BROKER_EPOCH)
-      await expect(ask(lab, { wish: { offset: 0 }, replicaId: 3 })).rejects.toThrow('fetches as replica 3')
+      expect((await ask(lab, { position: { offset: 0 }, brokerEpoch: 0 })).errorCode).toBe(STALE_BROKER_EPOCH)
+      await expect(ask(lab, { position: { offset: 0 }, replicaId: 3 })).rejects.toThrow('fetches as replica 3')
     }))
 
   test('answers its waiting fetch when the next one arrives', () =>
     leading(async lab => {
-      const { sessionId } = await ask(lab, { wish: { offset: 0 } })
-      const waiting = ask(lab, { sessionId, sessionEpoch: 1, wish: { offset: 1 }, maxWaitMs: 60_000 })
+      const { sessionId } = await ask(lab, { position: { offset: 0 } })
+      const waiting = ask(lab, { sessionId, sessionEpoch: 1, position: { offset: 1 }, maxWaitMs: 60_000 })
       const from = lab.clock.now()
       const next = ask(lab, { sessionId, sessionEpoch: 2, maxWaitMs: 10 })
       expect((await waiting).errorCode).toBe(NONE)
@@ -119,12 +119,12 @@ describe('a session of a follower', () => {
 })
 
 describe('an answer that waits for the disk', () => {
-  test('leaves out partitions that a later fetch names, since the follower would ignore them and the news would be lost', () =>
+  test('leaves out partitions that a later fetch names, since the follower would ignore them and their changes would be lost', () =>
     leading(async lab => {
       await lab.elect(1, {}, 1)
       const { sessionId } = await ask(lab, {})
-      const slow = ask(lab, { sessionId, sessionEpoch: 1, wishes: [{ offset: 0 }, { partition: 1, offset: 0, epoch: 0 }] })
-      const next = ask(lab, { sessionId, sessionEpoch: 2, wishes: [{ partition: 1, offset: 0, epoch: 1 }], maxWaitMs: 100 })
+      const slow = ask(lab, { sessionId, sessionEpoch: 1, positions: [{ offset: 0 }, { partition: 1, offset: 0, epoch: 0 }] })
+      const next = ask(lab, { sessionId, sessionEpoch: 2, positions: [{ partition: 1, offset: 0, epoch: 1 }], maxWaitMs: 100 })
       expect((await slow).answered).toEqual(['0: NONE'])
       expect((await next).answered).toContain('1: NONE')
     }))
@@ -132,7 +132,7 @@ describe('an answer that waits for the disk', () => {
   test('leaves out partitions that the follower removed meanwhile', () =>
     leading(async lab => {
       const { sessionId } = await ask(lab, {})
-      const slow = ask(lab, { sessionId, sessionEpoch: 1, wishes: [{ offset: 0 }, { partition: 1, offset: 0 }] })
+      const slow = ask(lab, { sessionId, sessionEpoch: 1, positions: [{ offset: 0 }, { partition: 1, offset: 0 }] })
       const next = ask(lab, { sessionId, sessionEpoch: 2, forgotten: [0, 1] })
       expect((await slow).answered).toEqual([])
       expect((await next).answered).toEqual([])
@@ -143,34 +143,34 @@ describe('a fetch of a follower', () => {
   test('of an older leader epoch is fenced, and is not noted as progress (KIP-320)', () =>
     leading(async lab => {
       await lab.elect(1)
-      const { partition } = await ask(lab, { wish: { offset: 1, epoch: 0 } })
+      const { partition } = await ask(lab, { position: { offset: 1, epoch: 0 } })
       expect(errorName(partition!.errorCode)).toBe(errorName(FENCED_LEADER_EPOCH))
       expect(lab.replica(1).leader!.followers.get(2)!.fetchOffset).toBe(-1)
     }))
 
   test('of a later leader epoch waits until this broker leads in that epoch', () =>
     leading(async lab => {
-      const { sessionId } = await ask(lab, { wish: { offset: 1, epoch: 1 } })
+      const { sessionId } = await ask(lab, { position: { offset: 1, epoch: 1 } })
       const answered = ask(lab, { sessionId, sessionEpoch: 1, maxWaitMs: 60_000 })
       await lab.elect(1)
       expect((await answered).partition!.errorCode).toBe(NONE)
     }))
 
-  test('is told where the logs diverge (KIP-279), and outside the log where the log begins', () =>
+  test('learns where the logs diverge (KIP-279), and outside the log where the log begins', () =>
     leading(async lab => {
       await lab.elect(1)
-      const diverging = await ask(lab, { wish: { offset: 5, epoch: 1, lastFetchedEpoch: 0 } })
+      const diverging = await ask(lab, { position: { offset: 5, epoch: 1, lastFetchedEpoch: 0 } })
       expect(diverging.partition!.divergingEpoch).toEqual({ epoch: 0, endOffset: 1 })
       expect(diverging.partition!.records!.length).toBe(0)
       await lab.replica(1).log.setLogStartOffset(1)
-      const early = await ask(lab, { wish: { offset: 0, epoch: 1, lastFetchedEpoch: 0 } })
+      const early = await ask(lab, { position: { offset: 0, epoch: 1, lastFetchedEpoch: 0 } })
       expect([early.partition!.errorCode, early.partition!.logStartOffset]).toEqual([OFFSET_OUT_OF_RANGE, 1])
       expect(lab.replica(1).leader!.followers.get(2)!.fetchOffset).toBe(-1)
     }))
 
   test('reads written records that are not flushed; only promises move the high watermark', () =>
     leading(async lab => {
-      await ask(lab, { wish: { offset: 1 } })
+      await ask(lab, { position: { offset: 1 } })
       const leader = lab.replica(1)
       expect(leader.leader!.highWatermark).toBe(0)
       const brokerEpoch = lab.image.brokers.get(2)!.brokerEpoch

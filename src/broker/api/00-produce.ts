@@ -87,8 +87,8 @@ export const produce = handler(Produce, {
   answer(broker, request, context) {
     if (isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
-    const news = broker.departures.newsInOrder(context.connection, () => isLedElsewhere(broker, request, context))
-    return news === undefined ? verifyAndAppend(broker, request, context) : news.then(() => verifyAndAppend(broker, request, context))
+    const elected = broker.departures.newLeadersInOrder(context.connection, () => isLedElsewhere(broker, request, context))
+    return elected === undefined ? verifyAndAppend(broker, request, context) : elected.then(() => verifyAndAppend(broker, request, context))
   },
   failed: (request, { errorCode, errorMessage }, context) => refuseAll(request, errorCode, context, errorMessage),
 })

@@ -37,8 +37,8 @@ import type { FetchSource, FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
-import type { RoomShare } from '../fetch/answer-room.ts'
-import type { FetchContext, FetchTarget, FetchWish } from '../fetch/fetch-sessions.ts'
+import type { ReadBudget } from '../fetch/answer-memory.ts'
+import type { FetchContext, FetchTarget, RequestedPartition } from '../fetch/fetch-sessions.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { park } from '../fetch/park.ts'
 import { readReplicaFor } from '../fetch/read-replica.ts'
@@ -108,22 +108,22 @@ export const fetch = handler(Fetch, {
     const session = await beginSession(broker, request, context)
     const maxBytes = Math.min(request.maxBytes, broker.config['fetch.max.bytes'], context.allowance?.maxFetchBytes ?? request.maxBytes)
     const minBytes = Math.min(request.minBytes, maxBytes)
-    const room = broker.answerRoom.share()
+    const budget = broker.answerMemory.share()
     try {
       const isCommitted = request.isolationLevel === READ_COMMITTED
       const reader = { context, rackId: request.rackId, mayFollow: context.version >= FIRST_VERSION_OF_RACKS, isCommitted }
-      let pass = await read(broker, session, { maxBytes, reader }, room, context.slices)
+      let pass = await read(broker, session, { maxBytes, reader }, budget, context.slices)
       if (request.maxWaitMs > 0 && pass.reads.length > 0 && !pass.urgent && pass.availableBytes < minBytes) {
         releaseAll(leasesOf(pass))
-        room.giveBack()
+        budget.giveBack()
         const after = await park(broker, { watches: pass.watches(), minBytes, maxWaitMs: request.maxWaitMs }, context)
         if (after === 'gone') return new CloseConnection('client closed')
-        pass = await read(broker, session, { maxBytes, reader }, room, context.slices)
+        pass = await read(broker, session, { maxBytes, reader }, budget, context.slices)
       }
       context.answerLeases = leasesOf(pass)
       return await compose(broker, request, session, pass, context)
     } finally {
-      room.giveBack()
+      budget.giveBack()
     }
   },
   failed: (request, { errorCode }, { version }) => ({
@@ -131,7 +131,7 @@ export const fetch = handler(Fetch, {
     sessionId: 0,
     responses:
       version < 13
-        ? request.topics.map(({ topic, partitions }) => ({ topic, partitions: partitions.map(wish => refused(wish, errorCode)) }))
+        ? request.topics.map(({ topic, partitions }) => ({ topic, partitions: partitions.map(requested => refused(requested, errorCode)) }))
         : [],
   }),
 })
@@ -141,7 +141,7 @@ async function beginSession(broker: Broker, request: Request, { version, slices 
   const targets: FetchTarget[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     if (slices.isOver(partitions.length)) await slices.next()
-    for (const wish of partitions) targets.push({ topic, topicId, wish })
+    for (const requested of partitions) targets.push({ topic, topicId, requested })
   }
   const forgotten = request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
     partitions.map(partition => ({ topic, topicId, partition })),
@@ -160,7 +160,7 @@ async function read(
   broker: Broker,
   session: FetchContext,
   { maxBytes, reader }: { maxBytes: number; reader: Reader },
-  room: RoomShare,
+  budget: ReadBudget,
   slices: Slices,
 ): Promise<Pass> {
   const { targets } = session
@@ -189,7 +189,7 @@ async function read(
   for (let i = 0; i < targets.length; i++) {
     if (slices.isOver()) await slices.next()
     const target = targets[i]!
-    const { wish } = target
+    const { requested } = target
     const replica = replicaFor(broker, session, target, reader)
     if (typeof replica === 'number') {
       reads.push(refusal(broker, session, target, replica))
@@ -198,26 +198,29 @@ async function read(
     const source = isCommitted ? replica.committed : replica
     sources.push(source)
     visibleBytes.push(source.visibleBytes)
-    const found = check(replica, wish)
+    const found = check(replica, requested)
     reads.push(found)
     if (reader.mayFollow && found.errorCode === NONE && !found.diverges)
-      found.preferredReadReplica = readReplicaFor(broker, replica, { rackId: reader.rackId, fetchOffset: wish.fetchOffset })
+      found.preferredReadReplica = readReplicaFor(broker, replica, { rackId: reader.rackId, fetchOffset: requested.fetchOffset })
     const endOffset = isCommitted ? found.lastStableOffset : found.highWatermark
-    if (mustBeHeard(found) || wish.fetchOffset >= endOffset) continue
+    if (mustBeHeard(found) || requested.fetchOffset >= endOffset) continue
     // Wait for earlier reads when there are too many of them, or when the bytes they may return leave too little for this partition.
     let isLate = false
-    while (underWay.length > 0 && (underWay.length >= READS_AT_ONCE || wish.partitionMaxBytes > maxBytes - totalBytes - mayComeBytes)) {
+    while (
+      underWay.length > 0 &&
+      (underWay.length >= READS_AT_ONCE || requested.partitionMaxBytes > maxBytes - totalBytes - mayComeBytes)
+    ) {
       await oldestSettled()
       isLate = true
     }
     const isFirst = totalBytes === 0 && underWay.length === 0
-    const { leftBytes } = room
-    if (!isFirst && leftBytes < Math.min(wish.partitionMaxBytes, SMALL_READ_BYTES)) continue
-    const mayTake = Math.min(wish.partitionMaxBytes, maxBytes - totalBytes - mayComeBytes, leftBytes)
-    const bounds = { maxBytes: Math.max(0, mayTake), minOneBatch: isFirst && broker.answerRoom.hasRoomForBatch, memory: broker.readMemory }
+    const { leftBytes } = budget
+    if (!isFirst && leftBytes < Math.min(requested.partitionMaxBytes, SMALL_READ_BYTES)) continue
+    const mayTake = Math.min(requested.partitionMaxBytes, maxBytes - totalBytes - mayComeBytes, leftBytes)
+    const bounds = { maxBytes: Math.max(0, mayTake), minOneBatch: isFirst && broker.answerMemory.allowsOneBatch, memory: broker.readMemory }
     if (bounds.maxBytes === 0 && !bounds.minOneBatch) continue
-    const brought = room.reserve(bounds.maxBytes)
-    const reading = readLog(replica, wish, found, { ...bounds, endOffset, isCommitted })
+    const brought = budget.reserve(bounds.maxBytes)
+    const reading = readLog(replica, requested, found, { ...bounds, endOffset, isCommitted })
     if (!(reading instanceof Promise)) {
       brought(found.recordsBytes)
       took(i, reading, isLate)
@@ -244,7 +247,7 @@ async function read(
       source,
       visibleBytesAtRead: visibleBytes[i]!,
       readBytes: reads[i]!.availableBytes,
-      maxBytes: targets[i]!.wish.partitionMaxBytes,
+      maxBytes: targets[i]!.requested.partitionMaxBytes,
     }))
   return { reads, watches, availableBytes, urgent }
 }
@@ -263,7 +266,7 @@ function leasesOf({ reads }: Pass): Held[] {
 /** Reads into `found`. @returns the error code, without a promise when the bytes are in memory */
 function readLog(
   { log }: LocalReplica,
-  { fetchOffset, partitionMaxBytes }: FetchWish,
+  { fetchOffset, partitionMaxBytes }: RequestedPartition,
   found: PartitionRead,
   { isCommitted, ...bounds }: { maxBytes: number; minOneBatch: boolean; memory: ReadMemory; endOffset: number; isCommitted: boolean },
 ): number | Promise<number> {
@@ -301,39 +304,39 @@ function codeOf(error: unknown): number {
 function causeOf(broker: Broker, session: FetchContext, target: FetchTarget, reader: Reader): PartitionRead | undefined {
   const replica = replicaFor(broker, session, target, reader)
   if (typeof replica === 'number') return refusal(broker, session, target, replica)
-  const found = check(replica, target.wish)
+  const found = check(replica, target.requested)
   return mustBeHeard(found) ? found : undefined
 }
 
 function replicaFor(broker: Broker, session: FetchContext, target: FetchTarget, { context, mayFollow }: Reader): LocalReplica | number {
-  const { topic, topicId, wish } = target
+  const { topic, topicId, requested } = target
   const found = session.usesTopicIds ? broker.image.topicsById.get(topicId) : broker.image.topics.get(topic)
   if (found === undefined && session.usesTopicIds) return lostTopicId(broker, target)
   if (!context.may('READ', 'TOPIC', found?.name ?? topic)) return TOPIC_AUTHORIZATION_FAILED
   if (found === undefined) return UNKNOWN_TOPIC_OR_PARTITION
   if (session.usesTopicIds) target.topicName = found.name
   const { replicas } = broker
-  const knownEpoch = Math.max(-1, wish.currentLeaderEpoch)
-  return mayFollow ? replicas.readableOf(found, wish.partition, knownEpoch) : replicas.leaderOf(found, wish.partition, knownEpoch)
+  const knownEpoch = Math.max(-1, requested.currentLeaderEpoch)
+  return mayFollow ? replicas.readableOf(found, requested.partition, knownEpoch) : replicas.leaderOf(found, requested.partition, knownEpoch)
 }
 
 /** As in Kafka, the name that the id had in this session decides: either the topic is deleted, or another topic has its name now. */
-function lostTopicId({ image }: Broker, { topicName, wish }: FetchTarget): number {
+function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): number {
   if (topicName === undefined) return UNKNOWN_TOPIC_ID
-  return image.topics.get(topicName)?.partitions[wish.partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INCONSISTENT_TOPIC_ID
+  return image.topics.get(topicName)?.partitions[requested.partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INCONSISTENT_TOPIC_ID
 }
 
 /** Checks divergence and offset, before anything is read. */
-function check(replica: LocalReplica, wish: FetchWish): PartitionRead {
+function check(replica: LocalReplica, requested: RequestedPartition): PartitionRead {
   const { log } = replica
-  if (wish.lastFetchedEpoch >= 0) {
-    const { epoch, endOffset } = log.epochs.endOffsetFor(wish.lastFetchedEpoch)
-    if (epoch < 0 || endOffset < 0 || wish.fetchOffset < log.logStartOffset) return failure(OFFSET_OUT_OF_RANGE)
-    if (epoch < wish.lastFetchedEpoch || endOffset < wish.fetchOffset) {
+  if (requested.lastFetchedEpoch >= 0) {
+    const { epoch, endOffset } = log.epochs.endOffsetFor(requested.lastFetchedEpoch)
+    if (epoch < 0 || endOffset < 0 || requested.fetchOffset < log.logStartOffset) return failure(OFFSET_OUT_OF_RANGE)
+    if (epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset) {
       return { ...nothing(replica), diverges: true, divergingEpoch: { epoch, endOffset } }
     }
   }
-  if (wish.fetchOffset < log.logStartOffset || wish.fetchOffset > log.logEndOffset) return failure(OFFSET_OUT_OF_RANGE)
+  if (requested.fetchOffset < log.logStartOffset || requested.fetchOffset > log.logEndOffset) return failure(OFFSET_OUT_OF_RANGE)
   return nothing(replica)
 }
 
@@ -368,11 +371,11 @@ function failure(errorCode: number): PartitionRead {
 }
 
 /** The answer with an error. After some errors, clients look for the leader. */
-function refusal(broker: Broker, session: FetchContext, { topic, topicId, wish }: FetchTarget, errorCode: number): PartitionRead {
+function refusal(broker: Broker, session: FetchContext, { topic, topicId, requested }: FetchTarget, errorCode: number): PartitionRead {
   const found = failure(errorCode)
   if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return found
   const image = session.usesTopicIds ? broker.image.topicsById.get(topicId) : broker.image.topics.get(topic)
-  const state = image?.partitions[wish.partition]
+  const state = image?.partitions[requested.partition]
   if (state !== undefined) found.currentLeader = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
   return found
 }
@@ -391,12 +394,12 @@ async function compose(
   const leadersElsewhere = new Set<number>()
   for (const i of sent) {
     if (slices.isOver()) await slices.next()
-    const { topic, topicId, wish } = session.targets[i]!
+    const { topic, topicId, requested } = session.targets[i]!
     const found = pass.reads[i]!
     let last = responses.at(-1)
     if (last === undefined || last.topic !== topic || last.topicId !== topicId)
       responses.push((last = { topic, topicId: topicId || ZERO_UUID, partitions: [] }))
-    last.partitions.push(partitionAnswer(wish.partition, found, request.isolationLevel, version))
+    last.partitions.push(partitionAnswer(requested.partition, found, request.isolationLevel, version))
     if (found.currentLeader !== undefined && found.currentLeader.leaderId >= 0) leadersElsewhere.add(found.currentLeader.leaderId)
   }
   return { errorCode, sessionId, responses, nodeEndpoints: broker.endpointsOf(leadersElsewhere, connection.listenerName) }
@@ -424,6 +427,6 @@ function hasAborted(errorCode: number, isolationLevel: number): boolean {
 }
 
 /** The answer for a partition when the whole request failed. */
-function refused({ partition: partitionIndex }: FetchWish, errorCode: number): PartitionAnswer {
+function refused({ partition: partitionIndex }: RequestedPartition, errorCode: number): PartitionAnswer {
   return { partitionIndex, errorCode, highWatermark: -1, abortedTransactions: [], records: [] }
 }

@@ -38,7 +38,7 @@ type TopicAnswer = ResponseOf<typeof Metadata>['topics'][number]
 
 export const metadata = handler(Metadata, {
   async answer(broker, request, context) {
-    await broker.departures.news()
+    await broker.departures.newLeaders()
     const topics = await topicsFor(broker, request, context)
     return {
       brokers: brokersFor(broker, context),

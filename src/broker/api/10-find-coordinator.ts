@@ -39,7 +39,7 @@ const SHARE_KEY = /^.+:[A-Za-z0-9_-]{22}:\d+$/s
 
 export const findCoordinator = handler(FindCoordinator, {
   async answer(broker, request, context) {
-    await broker.departures.news()
+    await broker.departures.newLeaders()
     if (request.keyType === SHARE && context.version >= FIRST_VERSION_OF_SHARE) requireOnCluster(context, 'CLUSTER_ACTION')
     const topic = topicOf(broker, request.keyType)
     const needsTopic = topic !== undefined && !broker.image.topics.has(topic) && !broker.closing

@@ -22,9 +22,9 @@ export const apiVersions = handler(ApiVersions, {
       if (!(SOFTWARE.test(name) && SOFTWARE.test(clientSoftwareVersion))) return { errorCode: INVALID_REQUEST, apiKeys: [] }
       session.software = { name, version: clientSoftwareVersion }
     }
-    const isStranger = session.login !== undefined && session.login.session === undefined
+    const awaitsLogin = session.login !== undefined && session.login.session === undefined
     const isMeant = clusterId === null || (clusterId === broker.clusterId && nodeId === broker.nodeId)
-    if (!isMeant && !isStranger) return { errorCode: REBOOTSTRAP_REQUIRED, apiKeys: [] }
+    if (!isMeant && !awaitsLogin) return { errorCode: REBOOTSTRAP_REQUIRED, apiKeys: [] }
     return {
       errorCode: NONE,
       apiKeys: advertisedApis({

@@ -8,7 +8,7 @@
 // them in its next retention run, and then waits for file.delete.delay.ms.
 
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
-import { ROOM_TO_DELETE_BYTES } from '../../limits/disk-room.ts'
+import { SPACE_TO_DELETE_BYTES } from '../../limits/disk-space.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import {
   INVALID_TOPIC_EXCEPTION,
@@ -30,7 +30,7 @@ const NO_LOW_WATERMARK = -1
 
 export const deleteRecords = handler(DeleteRecords, {
   async answer(broker, { topics, timeoutMs }, context) {
-    await broker.diskRoom.require(ROOM_TO_DELETE_BYTES)
+    await broker.diskSpace.require(SPACE_TO_DELETE_BYTES)
     const answered = [...merged(topics)].map(async ([name, offsets]) => ({
       name,
       partitions: await Promise.all(

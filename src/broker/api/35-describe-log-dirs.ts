@@ -14,7 +14,7 @@ import { handler } from '../handler.ts'
 export const describeLogDirs = handler(DescribeLogDirs, {
   async answer(broker, { topics, wantsReport }, context) {
     requireOnCluster(context, 'DESCRIBE')
-    const { totalBytes, freeBytes } = await broker.diskRoom.measure()
+    const { totalBytes, freeBytes } = await broker.diskSpace.measure()
     const directory = {
       errorCode: NONE,
       logDir: broker.directory,

@@ -25,7 +25,7 @@ type TopicAnswer = NonNullable<ResponseOf<typeof DescribeTopicPartitions>['topic
 export const describeTopicPartitions = handler(DescribeTopicPartitions, {
   async answer(broker, { topics, responsePartitionLimit, cursor }, context) {
     const { connection, slices } = context
-    await broker.departures.news()
+    await broker.departures.newLeaders()
     if (cursor !== null && cursor.partitionIndex < 0)
       throw new KafkaError(INVALID_REQUEST, `The cursor's partition ${cursor.partitionIndex} is negative.`)
     const all = topics.length === 0

@@ -1,5 +1,5 @@
 // Fetch sessions remember the partitions that a client fetches, so that requests name only changes, and the offsets it was sent, so that
-// answers leave out partitions without news.
+// answers leave out partitions that have not changed.
 // Facts: KIP-227; org.apache.kafka.server.{FetchManager,FetchSession,FetchContext}. Epoch -1 means no session, 0 opens one, and n is the
 // n-th incremental fetch of a session. A session begins with its first answer, not with its first request.
 // We differ from Kafka: there is one cache instead of shards, and a full cache finds the session to evict by a scan.
@@ -9,7 +9,7 @@ import { FETCH_SESSION_ID_NOT_FOUND, FETCH_SESSION_TOPIC_ID_ERROR, INVALID_FETCH
 import type { Uuid } from '../../util/uuid.ts'
 
 /** The position of a client in one partition, and how much it wants to read there. */
-export interface FetchWish {
+export interface RequestedPartition {
   readonly partition: number
   readonly currentLeaderEpoch: number
   readonly fetchOffset: number
@@ -23,7 +23,7 @@ export interface FetchTarget {
   readonly topicId: Uuid
   /** The name that the topic id had when it was last found. A session keeps it when the topic is deleted. */
   topicName?: string | undefined
-  wish: FetchWish
+  requested: RequestedPartition
 }
 
 /** The part of a partition's answer that decides whether an incremental answer must mention it. */
@@ -124,7 +124,7 @@ export class FetchSessions {
   }
 
   /**
-   * Ends a fetch request. Answers without news are left out of an incremental fetch.
+   * Ends a fetch request. Answers that have not changed are left out of an incremental fetch.
    * @param answers  one for each target, in order
    * @returns the session id, and the positions of the answers to send
    */
@@ -152,16 +152,16 @@ export class FetchSessions {
   #open(context: FetchContext, answers: readonly FetchAnswer[], nowMs: number): number {
     const { length } = context.targets
     const bytes = context.targets.reduce((sum, target) => sum + sizeOf(target), 0)
-    if (length === 0 || this.#bytes + bytes > this.#maxBytes || !this.#makeRoom(length, nowMs)) return 0
+    if (length === 0 || this.#bytes + bytes > this.#maxBytes || !this.#evictFor(length, nowMs)) return 0
     const targets = new Map<string, CachedTarget>()
     for (let i = 0; i < length; i++) {
       const target = context.targets[i]!
       const { highWatermark, logStartOffset, errorCode } = answers[i]!
-      targets.set(keyOf(target.topic, target.topicId, target.wish.partition), {
+      targets.set(keyOf(target.topic, target.topicId, target.requested.partition), {
         topic: target.topic,
         topicId: target.topicId,
         topicName: target.topicName,
-        wish: target.wish,
+        requested: target.requested,
         highWatermark: errorCode === NONE ? highWatermark : -1,
         logStartOffset,
       })
@@ -173,7 +173,7 @@ export class FetchSessions {
   }
 
   /** Evicts a session that was unused for the eviction time, or else an old session with fewer partitions than the new one. */
-  #makeRoom(newSize: number, nowMs: number): boolean {
+  #evictFor(newSize: number, nowMs: number): boolean {
     if (this.#sessions.size < this.#maxSessions) return true
     let stalest: FetchSession | undefined
     let smallest: FetchSession | undefined
@@ -204,13 +204,19 @@ export class FetchSessions {
 function update(session: FetchSession, request: FetchSessionRequest): number {
   let grown = 0
   for (const target of request.targets) {
-    const key = keyOf(target.topic, target.topicId, target.wish.partition)
+    const key = keyOf(target.topic, target.topicId, target.requested.partition)
     const cached = session.targets.get(key)
     if (cached !== undefined) {
-      cached.wish = target.wish
+      cached.requested = target.requested
       continue
     }
-    session.targets.set(key, { topic: target.topic, topicId: target.topicId, wish: target.wish, highWatermark: -1, logStartOffset: -1 })
+    session.targets.set(key, {
+      topic: target.topic,
+      topicId: target.topicId,
+      requested: target.requested,
+      highWatermark: -1,
+      logStartOffset: -1,
+    })
     grown += sizeOf(target)
   }
   for (const { topic, topicId, partition } of request.forgotten) {
@@ -228,7 +234,7 @@ function tell(session: FetchSession, targets: readonly CachedTarget[], answers: 
   for (let i = 0; i < targets.length; i++) {
     const target = targets[i]!
     const answer = answers[i]!
-    if (!isNews(target, answer)) continue
+    if (!hasChanged(target, answer)) continue
     target.highWatermark = answer.errorCode === NONE ? answer.highWatermark : -1
     target.logStartOffset = answer.logStartOffset
     sent.push(i)
@@ -237,7 +243,7 @@ function tell(session: FetchSession, targets: readonly CachedTarget[], answers: 
   return sent
 }
 
-function isNews(sent: CachedTarget, answer: FetchAnswer): boolean {
+function hasChanged(sent: CachedTarget, answer: FetchAnswer): boolean {
   return (
     answer.recordsBytes > 0 ||
     answer.errorCode !== NONE ||
@@ -249,7 +255,7 @@ function isNews(sent: CachedTarget, answer: FetchAnswer): boolean {
 }
 
 function moveToEnd(session: FetchSession, target: CachedTarget): void {
-  const key = keyOf(target.topic, target.topicId, target.wish.partition)
+  const key = keyOf(target.topic, target.topicId, target.requested.partition)
   if (session.targets.delete(key)) session.targets.set(key, target)
 }
 

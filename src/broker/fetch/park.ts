@@ -21,14 +21,14 @@ export interface Parking {
 
 /** Never settles within the current turn of the event loop, so a request that parks again and again holds up no other one. */
 export async function park(broker: Broker, parking: Parking, { connection }: Pick<RequestContext, 'connection'>): Promise<AfterParking> {
-  const { env, answerRoom } = broker
+  const { env, answerMemory } = broker
   const { watches, maxWaitMs } = parking
   const turn = nextTurn(env.clock)
   const deadline = env.clock.now() + maxWaitMs
-  const mayWait = maxWaitMs > 0 && !connection.closed && !broker.closing && answerRoom.watch(watches.length)
+  const mayWait = maxWaitMs > 0 && !connection.closed && !broker.closing && answerMemory.watch(watches.length)
   if (mayWait) {
     await woken(broker, parking, connection)
-    answerRoom.unwatch(watches.length)
+    answerMemory.unwatch(watches.length)
   }
   await turn
   if (connection.closed) return 'gone'

@@ -8,16 +8,16 @@ interface Leader {
   readonly leaderEpoch: number
 }
 
-const NOT_TOLD: Leader = { leaderId: 0, leaderEpoch: 0 }
+const NO_LEADER_HINT: Leader = { leaderId: 0, leaderEpoch: 0 }
 
 export function leadersElsewhere(broker: Broker, listenerName: string) {
   const ids = new Set<number>()
   return {
     /** @returns the leader of a partition that had this error */
     note({ topicId, partition }: ShareTarget, errorCode: number): Leader {
-      if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return NOT_TOLD
+      if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return NO_LEADER_HINT
       const state = broker.image.topicsById.get(topicId)?.partitions[partition]
-      if (state === undefined) return NOT_TOLD
+      if (state === undefined) return NO_LEADER_HINT
       if (state.leader >= 0) ids.add(state.leader)
       return { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
     },

@@ -17,7 +17,7 @@ import {
 import type { FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
-import type { RoomShare } from '../fetch/answer-room.ts'
+import type { ReadBudget } from '../fetch/answer-memory.ts'
 import { type AfterParking, park } from '../fetch/park.ts'
 import type { RequestContext } from '../handler.ts'
 import type { AcquiredRange, OffsetRange } from './in-flight.ts'
@@ -77,7 +77,7 @@ interface Reading {
   readonly query: ShareQuery
   readonly context: RequestContext
   readonly isCommitted: boolean
-  readonly room: RoomShare
+  readonly budget: ReadBudget
 }
 
 /** Number of partitions between two chances for other requests. */
@@ -94,11 +94,11 @@ export async function readShares(
   const { clock } = broker.env
   const { minBytes, maxWaitMs } = query
   const deadline = clock.now() + maxWaitMs
-  const room = broker.answerRoom.share()
+  const budget = broker.answerMemory.share()
   try {
     let next: AfterParking = maxWaitMs > 0 && minBytes > 0 ? 'look again' : 'answer now'
     while (next !== 'gone') {
-      const pass = await look({ broker, shares, query, context, isCommitted, room })
+      const pass = await look({ broker, shares, query, context, isCommitted, budget })
       // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
       const isLeaving = context.connection.isEnding === true
       const isLast = isLeaving || next === 'answer now'
@@ -106,14 +106,14 @@ export async function readShares(
         const found = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
         if (found.length > 0 || isLast) return found
       } else giveUp(pass)
-      room.giveBack()
+      budget.giveBack()
       const watches = pass.awaited.map(({ watch }) => watch)
       const events = pass.awaited.map(({ partition }) => partition)
       next = await park(broker, { watches, events, minBytes, maxWaitMs: deadline - clock.now() }, context)
     }
     return undefined
   } finally {
-    room.giveBack()
+    budget.giveBack()
   }
 }
 
@@ -146,7 +146,7 @@ async function look(reading: Reading): Promise<Pass> {
 
 /** Adds the available records of a partition to the pass, or its error. @returns the number of bytes that were read */
 async function readSlice(
-  { broker, query, isCommitted, room }: Reading,
+  { broker, query, isCommitted, budget }: Reading,
   pass: Pass,
   { target, partition }: Pick<Slice, 'target' | 'partition'>,
 ): Promise<number> {
@@ -155,13 +155,13 @@ async function readSlice(
   if (fetchOffset === undefined) return 0
   const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
   const isFirst = pass.slices.length === 0
-  const maxBytes = Math.min(query.maxBytes - pass.sizeBytes, room.leftBytes)
+  const maxBytes = Math.min(query.maxBytes - pass.sizeBytes, budget.leftBytes)
   if (fetchOffset >= endOffset || (maxBytes <= 0 && !isFirst)) {
     partition.read(undefined)
     return 0
   }
-  const brought = room.reserve(maxBytes)
-  const minOneBatch = isFirst && broker.answerRoom.hasRoomForBatch
+  const brought = budget.reserve(maxBytes)
+  const minOneBatch = isFirst && broker.answerMemory.allowsOneBatch
   let log: LogSlice | undefined
   try {
     log = await replica.log.read({ offset: fetchOffset, endOffset, maxBytes, minOneBatch, memory: broker.readMemory })

@@ -102,7 +102,7 @@ export class ShareSessions {
     if (o.epoch !== OPENS) {
       const session = this.#next(member, o.epoch)
       if (o.epoch === CLOSES) return []
-      this.#checkRoomFor(o.added.length)
+      this.#checkLimitFor(o.added.length)
       for (const target of o.added) this.#add(session, target)
       for (const target of o.forgotten) this.#remove(session, target)
       return [...session.targets.values()]
@@ -110,7 +110,7 @@ export class ShareSessions {
     if (o.acknowledges) throw new KafkaError(INVALID_REQUEST, 'The first request of a share session cannot acknowledge records.')
     this.leave(member)
     if (this.#sessions.size >= this.#config()['group.share.max.share.sessions']) throw new KafkaError(SHARE_SESSION_LIMIT_REACHED)
-    this.#checkRoomFor(o.added.length)
+    this.#checkLimitFor(o.added.length)
     for (const target of o.added) this.#readAgain(member.groupId, target)
     const session = { ...member, epoch: 1, targets: new Map(), stopListening: connection.onClose(() => this.#end(session)) }
     this.#sessions.set(nameOf(member), session)
@@ -142,7 +142,7 @@ export class ShareSessions {
     partition?.retire(() => void (this.#partitions.get(name) === partition && this.#partitions.delete(name)))
   }
 
-  #checkRoomFor(count: number): void {
+  #checkLimitFor(count: number): void {
     if (this.#targetCount + count > COUNTS.sharedPartitions.size) throw new KafkaError(SHARE_SESSION_LIMIT_REACHED)
   }
 

@@ -12,7 +12,7 @@ import type { Broker } from '../broker.ts'
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
 
 /** If replicas are missing for this long, the caller has to ask again. */
-const PATIENCE_MS = 5000
+const MAX_WAIT_MS = 5000
 
 export async function writeMarkers(
   broker: Broker,
@@ -48,7 +48,7 @@ function writeOne(broker: Broker, marker: Marker, name: string, partition: numbe
 /** Settles with NONE when the offset is below the high watermark. */
 export function replicated({ env }: Broker, replica: LocalReplica, endOffset: number): Promise<number> {
   return new Promise(resolve => {
-    const timer = env.clock.setTimer(PATIENCE_MS, () => resolve(REQUEST_TIMED_OUT))
+    const timer = env.clock.setTimer(MAX_WAIT_MS, () => resolve(REQUEST_TIMED_OUT))
     const settle = (_slot: number, errorCode: number) => {
       timer.cancel()
       resolve(errorCode)

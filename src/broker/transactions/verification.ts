@@ -54,7 +54,7 @@ export const FIRST_VERSION_THAT_ADDS = 12
 /** The first version of Produce whose clients know TRANSACTION_ABORTABLE. */
 const FIRST_VERSION_WITH_ABORTABLE = 11
 /** Longest wait while the coordinator still ends the producer's last transaction. That usually takes a few milliseconds. */
-const PATIENCE_MS = 100
+const MAX_WAIT_MS = 100
 const AGAIN_MS = 20
 
 /** Errors that old clients do not retry well, or take for the end of a leadership. */
@@ -87,7 +87,7 @@ export async function verifyAll(
         name: some[0]!.replica.topic,
         partitions: some.map(({ replica }) => replica.partition),
       }))
-      const errors = await patiently(clock, () =>
+      const errors = await withRetries(clock, () =>
         transactions.addPartitions({ transactionalId, producerId, producerEpoch, verifyOnly, topics }),
       )
       for (const { replica, verification } of theirs) {
@@ -110,8 +110,8 @@ function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   return [...groups.values()]
 }
 
-async function patiently(clock: Clock, ask: () => Promise<ReadonlyMap<string, number>>): Promise<ReadonlyMap<string, number>> {
-  const until = clock.now() + PATIENCE_MS
+async function withRetries(clock: Clock, ask: () => Promise<ReadonlyMap<string, number>>): Promise<ReadonlyMap<string, number>> {
+  const until = clock.now() + MAX_WAIT_MS
   for (;;) {
     const errors = await ask()
     if (clock.now() >= until || ![...errors.values()].includes(CONCURRENT_TRANSACTIONS)) return errors

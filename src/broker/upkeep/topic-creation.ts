@@ -11,7 +11,7 @@ import { NONE } from '../../protocol/errors.ts'
 
 const MAX_UNDER_WAY = 500
 /** Longest wait of a client. After it, the answer says that the topic does not exist yet. */
-const PATIENCE_MS = 500
+const MAX_WAIT_MS = 500
 const JUST_DELETED_MS = 1000
 
 /** Fields that are missing have the values that the broker gives to new topics. */
@@ -54,7 +54,7 @@ export class TopicCreation {
       const created = await creation
       if (created !== undefined && created.errorCode !== NONE) refused.set(name, created)
     })
-    await within(this.#env.clock, PATIENCE_MS, Promise.all(made))
+    await within(this.#env.clock, MAX_WAIT_MS, Promise.all(made))
     return refused
   }
 

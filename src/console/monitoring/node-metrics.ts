@@ -44,7 +44,7 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     await putPartitions(page, broker, pause)
     isr.putLed(page)
     await putGroups(page, broker, pause)
-    const { freeBytes, totalBytes } = await broker.diskRoom.measure()
+    const { freeBytes, totalBytes } = await broker.diskSpace.measure()
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
     const { certificates, setAsideBytes } = await broker.report()

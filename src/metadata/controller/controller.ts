@@ -5,7 +5,7 @@
 // A new leader decides nothing until the first entry of its own epoch is applied.
 import type { Config } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
-import { type DiskRoom, ROOM_TO_CHANGE_BYTES, ROOM_TO_DELETE_BYTES } from '../../limits/disk-room.ts'
+import { type DiskSpace, SPACE_TO_CHANGE_BYTES, SPACE_TO_DELETE_BYTES } from '../../limits/disk-space.ts'
 import { KafkaError, NOT_CONTROLLER, POLICY_VIOLATION } from '../../protocol/errors.ts'
 import type { ChangeRefusal, VoterChange } from '../../raft/core/membership.ts'
 import { type Leadership, MAX_PROPOSAL_BYTES, type Quorum, type QuorumDescription } from '../../raft/core/quorum.ts'
@@ -24,7 +24,7 @@ import { LeaderBalance } from './leader-balance.ts'
 import {
   type Answer,
   type ControllerOperations,
-  type DiskSpace,
+  type NeededSpace,
   OPERATIONS,
   type Operation,
   type OperationName,
@@ -60,14 +60,14 @@ export interface ControllerOptions {
   /** Incarnation id of this process, as its broker registers with it. Missing on a single node. */
   readonly incarnationId?: Uuid
   /** The disk of this node, which must have space for a change. Missing: no operation is refused for a full disk. */
-  readonly diskRoom?: Pick<DiskRoom, 'require'>
+  readonly diskSpace?: Pick<DiskSpace, 'require'>
   /** Called with an internal error. The node must stop then. */
   readonly fail: (error: Error) => void
 }
 
-const NEEDED_BYTES: { readonly [Space in Exclude<DiskSpace, 'none'>]: number } = {
-  toDelete: ROOM_TO_DELETE_BYTES,
-  toChange: ROOM_TO_CHANGE_BYTES,
+const NEEDED_BYTES: { readonly [Space in Exclude<NeededSpace, 'none'>]: number } = {
+  toDelete: SPACE_TO_DELETE_BYTES,
+  toChange: SPACE_TO_CHANGE_BYTES,
 }
 
 /** The same limit as in org.apache.kafka.controller.QuorumController. */
@@ -133,8 +133,10 @@ export class Controller {
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
         : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never))
     if (name === 'heartbeat') return carryOut().then(answer => this.#ifFollowed(answer))
-    const { diskRoom } = this.#options
-    return needsDiskSpace === 'none' || diskRoom === undefined ? carryOut() : diskRoom.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
+    const { diskSpace } = this.#options
+    return needsDiskSpace === 'none' || diskSpace === undefined
+      ? carryOut()
+      : diskSpace.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
   }
 
   /** The answer to a heartbeat is a lease. While a majority is silent there may be another controller, which would know nothing of it. */

@@ -62,12 +62,12 @@ export interface Operation<Request, Response> {
   readonly number: number
   readonly messages: OperationMessages
   /** Space that the disk of the controller's node must have left. `none`: the operation is never refused for a full disk. */
-  readonly needsDiskSpace: DiskSpace
+  readonly needsDiskSpace: NeededSpace
   readonly carriedOutBy: { readonly decide: Decide<Request, Response> } | { readonly changeVoters: ChooseVoterChange<Request> }
 }
 
-/** `toDelete` is little, because the operation makes room. */
-export type DiskSpace = 'none' | 'toDelete' | 'toChange'
+/** `toDelete` is little, because the operation frees space. */
+export type NeededSpace = 'none' | 'toDelete' | 'toChange'
 
 export const OPERATIONS = {
   // number, messages, disk space, decide function
@@ -136,7 +136,7 @@ export function operationsBy(perform: (name: OperationName, request: unknown) =>
 function row<Request, Response>(
   number: number,
   operationMessages: OperationMessages,
-  needsDiskSpace: DiskSpace,
+  needsDiskSpace: NeededSpace,
   decide: Decide<Request, Response>,
 ): Operation<Request, Response> {
   return { number, messages: operationMessages, needsDiskSpace, carriedOutBy: { decide } }
@@ -145,7 +145,7 @@ function row<Request, Response>(
 function voterRow<Request>(
   number: number,
   operationMessages: OperationMessages,
-  needsDiskSpace: DiskSpace,
+  needsDiskSpace: NeededSpace,
   changeVoters: ChooseVoterChange<Request>,
 ): Operation<Request, ApiError> {
   return { number, messages: operationMessages, needsDiskSpace, carriedOutBy: { changeVoters } }

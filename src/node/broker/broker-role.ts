@@ -22,7 +22,7 @@ import { MARKERS, PARTITIONS } from '../../coordinators/transaction/between-brok
 import { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { MEMORY, memoryFor, TIME } from '../../limits/budgets.ts'
-import type { DiskRoom } from '../../limits/disk-room.ts'
+import type { DiskSpace } from '../../limits/disk-space.ts'
 import { LogStore } from '../../log/log-store.ts'
 import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
@@ -81,7 +81,7 @@ export interface BrokerRoleOptions {
   readonly member: Member
   readonly listeners: readonly ListenerConfig[]
   readonly listenerKeys: ListenerKeys
-  readonly diskRoom: DiskRoom
+  readonly diskSpace: DiskSpace
   readonly flushes: FlushTimes
   readonly intercept: Interceptor | undefined
   readonly hasSharedThread: boolean
@@ -136,7 +136,7 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   return { broker: serving.broker, brokerEpoch, listeners: server.listeners, traffic: () => server.traffic }
 }
 
-async function openStorage(env: Env, { config, directory, meta, lifetime, member, diskRoom }: BrokerRoleOptions): Promise<Storage> {
+async function openStorage(env: Env, { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions): Promise<Storage> {
   const { identity, publisher, controller, quorum, alone } = member
   const { fail } = lifetime
   const registration = new Registration(env, {
@@ -152,7 +152,7 @@ async function openStorage(env: Env, { config, directory, meta, lifetime, member
   lifetime.owns('clean mark', () =>
     lifetime.failure === undefined && registration.brokerEpoch !== -1 ? markClean(meta, registration.brokerEpoch) : undefined,
   )
-  const whenFull = diskRoom.indexRefused
+  const whenFull = diskSpace.indexRefused
   const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
   const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, ...limits, fail })
   lifetime.owns('log store', () => store.close())
@@ -160,7 +160,7 @@ async function openStorage(env: Env, { config, directory, meta, lifetime, member
 }
 
 function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: Storage): Replication {
-  const { lifetime, member, diskRoom } = o
+  const { lifetime, member, diskSpace } = o
   const { identity, incarnationId, publisher } = member
   const { nodeId } = identity
   const { fail } = lifetime
@@ -183,7 +183,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
       }
       return { log: settings, minInsyncReplicas: settings.minInsyncReplicas, throttled }
     },
-    room: diskRoom,
+    diskSpace,
     ruin: copy => reportRuined(env, o, copy),
     yieldLeadership: leader => void yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
@@ -231,7 +231,7 @@ async function yieldLeadership(env: Env, { lifetime, member }: BrokerRoleOptions
 
 function openBroker(
   env: Env,
-  { directory, lifetime, member, diskRoom, flushes, listenerKeys }: BrokerRoleOptions,
+  { directory, lifetime, member, diskSpace, flushes, listenerKeys }: BrokerRoleOptions,
   replication: Replication,
   certificates: NodeCertificates,
 ): Serving {
@@ -250,7 +250,7 @@ function openBroker(
     shareStates,
     askLatest: (brokerId, question) => askBroker(member, brokerId, { method: RPC_LATEST_OFFSETS, payload: [question] }),
     sendLetters: (brokerId, request) => askBroker(member, brokerId, { method: RPC_DEAD_LETTERS, payload: [request], lane: 'data' }),
-    diskRoom,
+    diskSpace,
     certificates,
     directory,
     lifetime,
@@ -267,7 +267,7 @@ function openBroker(
   publisher.subscribe({ applied: changes => broker.applied(changes) })
   others?.network.peers.onHungUp(id => broker.departures.lost(id, publisher.image))
   others?.network.peers.onConnected(id => broker.departures.back(id))
-  diskRoom.serve({ floorBytes: () => broker.config['log.dir.free.bytes.min'], roomAgain: () => replicas.resume() })
+  diskSpace.serve({ floorBytes: () => broker.config['log.dir.free.bytes.min'], spaceFreed: () => replicas.resume() })
   return { ...replication, broker, unsent }
 }
 
@@ -399,14 +399,14 @@ async function register(
 }
 
 /** Starts the background tasks, and answers the requests that have waited. */
-function serve(env: Env, { config, lifetime, diskRoom }: BrokerRoleOptions, { broker, replicas }: Serving, { gate }: Listening): void {
+function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { broker, replicas }: Serving, { gate }: Listening): void {
   const intervalMs = config['log.retention.check.interval.ms']
   const retention = new RetentionTask(env, { intervalMs, replicas: () => replicas.all() })
   lifetime.owns('retention', () => retention.close())
   const compaction = new CompactionTask(env, { config: () => broker.config, replicas: () => replicas.all(), fail: lifetime.fail })
   lifetime.owns('compaction', () => compaction.close())
-  lifetime.owns('disk room', () => diskRoom.close())
-  diskRoom.start()
+  lifetime.owns('disk space', () => diskSpace.close())
+  diskSpace.start()
   gate.open()
 }
 

@@ -2,7 +2,7 @@
 
 import type { Broker, BrokerEndpoint } from '../../broker/broker.ts'
 import { Departures } from '../../broker/departures.ts'
-import { AnswerRoom } from '../../broker/fetch/answer-room.ts'
+import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
 import { type ProducerIdBlock, ProducerIds } from '../../broker/producer-ids.ts'
 import { DeadLetters, type SendLetters } from '../../broker/share-delivery/dead-letters.ts'
@@ -17,7 +17,7 @@ import type { ShareCoordinator } from '../../coordinators/share-state/coordinato
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env } from '../../env/env.ts'
 import { memoryFor } from '../../limits/budgets.ts'
-import type { DiskRoom } from '../../limits/disk-room.ts'
+import type { DiskSpace } from '../../limits/disk-space.ts'
 import { ReadMemory } from '../../limits/read-memory.ts'
 import type { Answer, ControllerOperations } from '../../metadata/controller/controller.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
@@ -46,9 +46,9 @@ export class NodeBroker implements Broker {
   readonly fetchSessions: FetchSessions
   readonly groups: GroupCoordinator
   readonly deadLetters: DeadLetters
-  readonly answerRoom: AnswerRoom
+  readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
-  readonly diskRoom: DiskRoom
+  readonly diskSpace: DiskSpace
   readonly departures: Departures
   readonly certificates: Certificates
   readonly directory: string
@@ -75,7 +75,7 @@ export class NodeBroker implements Broker {
       shareStates: ShareCoordinator
       askLatest: AskLatest
       sendLetters: SendLetters
-      diskRoom: DiskRoom
+      diskSpace: DiskSpace
       certificates: Certificates
       directory: string
       lifetime: Lifetime
@@ -101,7 +101,7 @@ export class NodeBroker implements Broker {
       config: () => this.config,
       image: () => this.image,
     })
-    this.diskRoom = o.diskRoom
+    this.diskSpace = o.diskSpace
     this.certificates = o.certificates
     this.departures = new Departures(env, () => o.replicas.allSettled())
     this.supportedFeatures = o.supportedFeatures
@@ -117,7 +117,7 @@ export class NodeBroker implements Broker {
       evictionMs: FETCH_SESSION_EVICTION_MS,
       randomId: () => 1 + env.random.integer(0x7fffffff),
     })
-    this.answerRoom = new AnswerRoom(o.unsentBytes, env)
+    this.answerMemory = new AnswerMemory(o.unsentBytes, env)
     this.readMemory = new ReadMemory(env)
     this.topicCreation = new TopicCreation(env, topic => this.#createTopic(topic))
   }

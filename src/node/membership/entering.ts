@@ -6,7 +6,7 @@
 import { type Config, type InternalListener, internalListener, isAlone, quorumVoters } from '../../config/config.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { VERSION } from '../../env/version.ts'
-import type { DiskRoom } from '../../limits/disk-room.ts'
+import type { DiskSpace } from '../../limits/disk-space.ts'
 import { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import { formatsOf, type Release } from '../../metadata/image/release.ts'
 import type { Recovery } from '../../net/rpc/rpc-handshake.ts'
@@ -26,7 +26,7 @@ export interface MemberOptions {
   readonly directory: string
   readonly meta: Kv
   readonly lifetime: Lifetime
-  readonly diskRoom: DiskRoom
+  readonly diskSpace: DiskSpace
   /** Called with the address of this node's internal listener. Returns those of the other nodes, which override the configuration. */
   readonly addresses: ((own: KnownAddress) => Promise<readonly KnownAddress[]>) | undefined
   readonly release: Release

@@ -126,14 +126,14 @@ async function describeSelf(config: Config, self: Self, { book }: Others, openin
 
 /** The metadata log. It is opened when the node belongs to a cluster, because only then its voters are known. */
 async function openQuorum(env: Env, o: MemberOptions, self: Self, others: Others | undefined): Promise<RaftDriver> {
-  const { config, directory, meta, diskRoom, lifetime } = o
+  const { config, directory, meta, diskSpace, lifetime } = o
   if (others !== undefined) await enterCluster(env, o, self, others)
   const { identity } = self
   await writeMetaProperties(env, directory, identity)
   return RaftDriver.open(env, {
     directory,
     meta,
-    whenFull: diskRoom.metadataRefused,
+    whenFull: diskSpace.metadataRefused,
     nodeId: identity.nodeId,
     directoryId: identity.directoryId,
     voters: identity.voters,
@@ -151,7 +151,7 @@ async function openQuorum(env: Env, o: MemberOptions, self: Self, others: Others
 
 /** Every node has a controller, because every node may become a voter and lead. */
 function openController(env: Env, o: MemberOptions, self: Self, others: Others | undefined, quorum: RaftDriver): Controllers {
-  const { config, diskRoom, lifetime } = o
+  const { config, diskSpace, lifetime } = o
   const { identity, incarnationId, publisher, release } = self
   const met = new Map<number, RpcIdentity>()
   const local = new Controller(env, {
@@ -163,7 +163,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     release,
     formatsOf: id => met.get(id)?.formats,
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),
-    diskRoom,
+    diskSpace,
     fail: lifetime.fail,
   })
   const router = new ControllerRouter(env, {

@@ -381,8 +381,8 @@ function fetchSoon({ state, effects }: Step): void {
 function maybeFetch(at: Step): void {
   const { state } = at
   if (state.isAnswering || state.isLeaderResting || state.backlogBytes > state.maxBacklogBytes) return
-  const isNews = state.sessionId !== 0 && (state.changed.size > 0 || state.forgotten.length > 0)
-  if (state.underWay === 0 ? state.partitions.size > 0 || isNews : isNews && state.underWay < MAX_UNDER_WAY) fetch(at)
+  const hasChanges = state.sessionId !== 0 && (state.changed.size > 0 || state.forgotten.length > 0)
+  if (state.underWay === 0 ? state.partitions.size > 0 || hasChanges : hasChanges && state.underWay < MAX_UNDER_WAY) fetch(at)
 }
 
 function fetch({ state, effects }: Step): void {

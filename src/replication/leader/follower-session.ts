@@ -80,9 +80,9 @@ export interface FetchedPartition {
   copy: LedCopy | undefined
   /** Number of the session's last request that named the partition. */
   namedIn: number
-  /** The last high watermark that the follower was told in this leader epoch; -1: none, or an error was told since. */
-  toldHighWatermark: number
-  toldLogStartOffset: number
+  /** The last high watermark that was sent to the follower in this leader epoch; -1: none, or an error was sent since. */
+  sentHighWatermark: number
+  sentLogStartOffset: number
   /** At the last good fetch: whether the follower had everything that was written, and the log's count of written bytes. */
   isAtEnd: boolean
   writtenBytesAtFetch: number
@@ -113,7 +113,7 @@ export interface FollowerSession {
   readonly partitions: Map<string, FetchedPartition>
   /** Partitions that have records, or something that the follower must hear now. */
   readonly ready: Set<FetchedPartition>
-  /** Partitions whose only news is the high watermark or the log start offset. It is told with the next answer. */
+  /** Partitions in which only the high watermark or the log start offset has changed. They go with the next answer. */
   readonly stale: Set<FetchedPartition>
   readonly pending: Set<FetchedPartition>
   /** Partitions that would get more records than the throttle allows. */
@@ -262,7 +262,7 @@ export function step(session: FollowerSession, event: SessionEvent): readonly Se
       break
     case 'logStartMoved':
       if (event.partition.verdict !== 'good') break
-      event.partition.toldHighWatermark = -1
+      event.partition.sentHighWatermark = -1
       makeReady(at, event.partition)
       break
     case 'roleChanged':
@@ -297,7 +297,7 @@ function partitionAt(session: FollowerSession, topicId: Uuid, position: Position
   const known = session.partitions.get(key)
   if (known !== undefined) {
     // The follower must hear that a fetch of a new epoch was good: it promises nothing before.
-    if (position.currentLeaderEpoch !== known.position.currentLeaderEpoch) known.toldHighWatermark = -1
+    if (position.currentLeaderEpoch !== known.position.currentLeaderEpoch) known.sentHighWatermark = -1
     known.position = position
     return known
   }
@@ -308,8 +308,8 @@ function partitionAt(session: FollowerSession, topicId: Uuid, position: Position
     verdict: 'pending',
     copy: undefined,
     namedIn: 0,
-    toldHighWatermark: -1,
-    toldLogStartOffset: -1,
+    sentHighWatermark: -1,
+    sentLogStartOffset: -1,
     isAtEnd: false,
     writtenBytesAtFetch: 0,
   }
@@ -388,7 +388,7 @@ function setVerdict(at: Step, partition: FetchedPartition, verdict: Verdict): vo
   pending.delete(partition)
   ready.delete(partition)
   if (verdict === 'pending') pending.add(partition)
-  else if (verdict !== 'good' || partition.toldHighWatermark < 0 || hasRecords(partition)) makeReady(at, partition)
+  else if (verdict !== 'good' || partition.sentHighWatermark < 0 || hasRecords(partition)) makeReady(at, partition)
   if (verdict === 'good' && hasNewOffsets(partition)) stale.add(partition)
 }
 
@@ -396,13 +396,13 @@ function hasRecords({ position, copy }: FetchedPartition): boolean {
   return copy !== undefined && position.fetchOffset < copy.log.writtenOffset
 }
 
-function hasNewOffsets({ copy, toldHighWatermark, toldLogStartOffset }: FetchedPartition): boolean {
-  return copy?.leader?.highWatermark !== toldHighWatermark || copy.log.logStartOffset !== toldLogStartOffset
+function hasNewOffsets({ copy, sentHighWatermark, sentLogStartOffset }: FetchedPartition): boolean {
+  return copy?.leader?.highWatermark !== sentHighWatermark || copy.log.logStartOffset !== sentLogStartOffset
 }
 
 function makeReady({ session, effects }: Step, partition: FetchedPartition): void {
-  // Only records are held back. An error, and the first answer of an epoch, are told at once.
-  if (session.heldBack.has(partition) && partition.verdict === 'good' && partition.toldHighWatermark >= 0) return
+  // Only records are held back. An error, and the first answer of an epoch, are sent at once.
+  if (session.heldBack.has(partition) && partition.verdict === 'good' && partition.sentHighWatermark >= 0) return
   session.ready.add(partition)
   if (session.waiting === undefined || session.isTurnAwaited) return
   // Events that come together go into one answer.
@@ -442,8 +442,8 @@ function isWorthAnswering({ waiting, ready }: FollowerSession): boolean {
 }
 
 /** Bytes written since the follower's fetch; infinite if it must hear something now. */
-function availableBytes({ verdict, copy, toldHighWatermark, isAtEnd, writtenBytesAtFetch }: FetchedPartition): number {
-  if (copy === undefined || verdict !== 'good' || toldHighWatermark < 0 || !isAtEnd) return Number.POSITIVE_INFINITY
+function availableBytes({ verdict, copy, sentHighWatermark, isAtEnd, writtenBytesAtFetch }: FetchedPartition): number {
+  if (copy === undefined || verdict !== 'good' || sentHighWatermark < 0 || !isAtEnd) return Number.POSITIVE_INFINITY
   return copy.log.totalWrittenBytes - writtenBytesAtFetch
 }
 
@@ -475,7 +475,7 @@ function fill(at: Step, answer: PendingAnswer): void {
     }
     answer.isThrottled = isThrottled(session, partition)
     if (answer.isThrottled && throttle.waitMs > 0) {
-      if (partition.toldHighWatermark < 0) answer.partitions.set(partition, newsOf(partition, []))
+      if (partition.sentHighWatermark < 0) answer.partitions.set(partition, answerWith(partition, []))
       holdBack(at, partition)
       continue
     }
@@ -490,7 +490,7 @@ function fill(at: Step, answer: PendingAnswer): void {
 
 /**
  * While the disk is read, the next request may arrive. Partitions that it names are left to its own answer: the follower ignores older
- * answers about them, and news that was told once is not repeated.
+ * answers about them, and a change that was sent once is not repeated.
  */
 function isAsked({ namedIn }: FetchedPartition, { request }: PendingAnswer): boolean {
   return namedIn <= request
@@ -501,7 +501,7 @@ function addStale({ stale }: FollowerSession, answer: PendingAnswer): void {
     if (!isAsked(partition, answer)) continue
     stale.delete(partition)
     if (answer.partitions.has(partition) || partition.verdict !== 'good' || partition.copy?.leader === undefined) continue
-    answer.partitions.set(partition, newsOf(partition, []))
+    answer.partitions.set(partition, answerWith(partition, []))
   }
 }
 
@@ -517,7 +517,7 @@ function takeRead({ session }: Step, { answer, partition, position, copy, result
   // The next batch did not fit into this answer.
   if (result.length === 0 && hasRecords(partition)) return
   session.ready.delete(partition)
-  answer.partitions.set(partition, newsOf(partition, result))
+  answer.partitions.set(partition, answerWith(partition, result))
   let bytes = 0
   for (const chunk of result) bytes += chunk.length
   if (answer.isThrottled) session.world.throttle.took(bytes)
@@ -547,12 +547,12 @@ function endHold(at: Step): void {
   for (const partition of held) judge(at, partition)
 }
 
-function newsOf(partition: FetchedPartition, records: readonly Buffer[]): PartitionAnswer {
+function answerWith(partition: FetchedPartition, records: readonly Buffer[]): PartitionAnswer {
   const { leader, log } = partition.copy!
   const { highWatermark } = leader!
   const { logStartOffset } = log
-  partition.toldHighWatermark = highWatermark
-  partition.toldLogStartOffset = logStartOffset
+  partition.sentHighWatermark = highWatermark
+  partition.sentLogStartOffset = logStartOffset
   return {
     partitionIndex: partition.partition,
     errorCode: NONE,
@@ -566,7 +566,7 @@ function newsOf(partition: FetchedPartition, records: readonly Buffer[]): Partit
 
 function refusalOf({ ready }: FollowerSession, partition: FetchedPartition): PartitionAnswer {
   const { verdict } = partition
-  partition.toldHighWatermark = -1
+  partition.sentHighWatermark = -1
   ready.delete(partition)
   const nothing = { partitionIndex: partition.partition, highWatermark: -1, abortedTransactions: null, records: [] }
   if (typeof verdict === 'string') return { ...nothing, errorCode: NOT_LEADER_OR_FOLLOWER }

@@ -16,7 +16,7 @@ function target(topic: string, partition = 0, fetchOffset = 0): FetchTarget {
   return {
     topic,
     topicId: ZERO_UUID,
-    wish: { partition, currentLeaderEpoch: -1, fetchOffset, lastFetchedEpoch: -1, partitionMaxBytes: 100 },
+    requested: { partition, currentLeaderEpoch: -1, fetchOffset, lastFetchedEpoch: -1, partitionMaxBytes: 100 },
   }
 }
 
@@ -47,7 +47,7 @@ function fetch(cache: FetchSessions, o: Asked) {
     o.nowMs ?? 0,
   )
   const result = cache.finish(context, o.answers ?? context.targets.map(() => answer()), o.nowMs ?? 0)
-  return { ...result, read: context.targets.map(({ topic }) => topic), told: result.sent.map(i => context.targets[i]!.topic) }
+  return { ...result, read: context.targets.map(({ topic }) => topic), answered: result.sent.map(i => context.targets[i]!.topic) }
 }
 
 function opened(cache: FetchSessions, topics: string[], nowMs = 0): number {
@@ -57,15 +57,15 @@ function opened(cache: FetchSessions, topics: string[], nowMs = 0): number {
 describe('a fetch with epoch', () => {
   test('-1 has no session, and its answer names all partitions', () => {
     const cache = sessions()
-    expect(fetch(cache, { sessionEpoch: -1, targets: [target('a'), target('b')] })).toMatchObject({ sessionId: 0, told: ['a', 'b'] })
+    expect(fetch(cache, { sessionEpoch: -1, targets: [target('a'), target('b')] })).toMatchObject({ sessionId: 0, answered: ['a', 'b'] })
     expect(cache.size).toBe(0)
   })
 
   test('0 opens a session, and its answer names all partitions', () => {
     const cache = sessions()
-    const { sessionId, told } = fetch(cache, { sessionEpoch: 0, targets: [target('a'), target('b')] })
+    const { sessionId, answered } = fetch(cache, { sessionEpoch: 0, targets: [target('a'), target('b')] })
     expect(sessionId).toBeGreaterThan(0)
-    expect(told).toEqual(['a', 'b'])
+    expect(answered).toEqual(['a', 'b'])
   })
 
   test('0 or -1 closes the session it names', () => {
@@ -83,7 +83,7 @@ describe('a fetch with epoch', () => {
     expect(fetch(sessions(), { sessionId: 5, sessionEpoch: 1 })).toMatchObject({
       errorCode: FETCH_SESSION_ID_NOT_FOUND,
       sessionId: 0,
-      told: [],
+      answered: [],
     })
   })
 
@@ -126,16 +126,16 @@ describe('an incremental fetch', () => {
       },
       0,
     )
-    expect(context.targets.map(({ topic, wish }) => [topic, wish.fetchOffset])).toEqual([
+    expect(context.targets.map(({ topic, requested }) => [topic, requested.fetchOffset])).toEqual([
       ['a', 77],
       ['c', 0],
     ])
   })
 
-  test('gets no partition without news', () => {
+  test('gets no partition that has not changed', () => {
     const cache = sessions()
     const sessionId = opened(cache, ['a', 'b'])
-    expect(fetch(cache, { sessionId, sessionEpoch: 1 }).told).toEqual([])
+    expect(fetch(cache, { sessionId, sessionEpoch: 1 }).answered).toEqual([])
   })
 
   test.each<[string, Partial<FetchAnswer>]>([
@@ -145,24 +145,24 @@ describe('an incremental fetch', () => {
     ['an error', { errorCode: 6 }],
     ['a preferred read replica', { preferredReadReplica: 3 }],
     ['a divergence', { diverges: true }],
-  ])('gets %s', (_, news) => {
+  ])('gets %s', (_, change) => {
     const cache = sessions()
     const sessionId = opened(cache, ['a', 'b'])
-    expect(fetch(cache, { sessionId, sessionEpoch: 1, answers: [answer(), answer(news)] }).told).toEqual(['b'])
+    expect(fetch(cache, { sessionId, sessionEpoch: 1, answers: [answer(), answer(change)] }).answered).toEqual(['b'])
   })
 
   test('gets a partition whose error is over, although nothing else changed', () => {
     const cache = sessions()
     const sessionId = opened(cache, ['a'])
     fetch(cache, { sessionId, sessionEpoch: 1, answers: [answer({ errorCode: 6, highWatermark: -1, logStartOffset: -1 })] })
-    expect(fetch(cache, { sessionId, sessionEpoch: 2 }).told).toEqual(['a'])
-    expect(fetch(cache, { sessionId, sessionEpoch: 3 }).told).toEqual([])
+    expect(fetch(cache, { sessionId, sessionEpoch: 2 }).answered).toEqual(['a'])
+    expect(fetch(cache, { sessionId, sessionEpoch: 3 }).answered).toEqual([])
   })
 
   test('gets a partition that it has just added', () => {
     const cache = sessions()
     const sessionId = opened(cache, ['a'])
-    expect(fetch(cache, { sessionId, sessionEpoch: 1, targets: [target('b')] }).told).toEqual(['b'])
+    expect(fetch(cache, { sessionId, sessionEpoch: 1, targets: [target('b')] }).answered).toEqual(['b'])
   })
 
   test('reads a partition that returned records after all others', () => {

@@ -125,12 +125,12 @@ describe('fetch', () => {
       const client = await connect()
       await createTopic(client, 't', { partitions: 2 })
       for (const partition of [0, 1]) await produce(client, 't', batchOf('x'.repeat(500)), { partition })
-      const wish = (partition: number) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 })
+      const requested = (partition: number) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 })
       const { responses } = await client.ask(Fetch, 11, {
         maxWaitMs: 0,
         minBytes: 1,
         maxBytes: 700,
-        topics: [{ topic: 't', partitions: [wish(1), wish(0)] }],
+        topics: [{ topic: 't', partitions: [requested(1), requested(0)] }],
       })
       const [first, second] = responses[0]!.partitions
       expect([first!.partitionIndex, first!.records!.length > 500]).toEqual([1, true])
@@ -158,8 +158,8 @@ describe('fetch', () => {
       await restart('cleanly')
       const client = await connect()
       const ask = async (currentLeaderEpoch: number) => {
-        const wish = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000, currentLeaderEpoch }
-        return (await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions: [wish] }] })).responses[0]!
+        const requested = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000, currentLeaderEpoch }
+        return (await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions: [requested] }] })).responses[0]!
           .partitions[0]!
       }
       expect((await ask(0)).errorCode).toBe(errors.FENCED_LEADER_EPOCH)
@@ -175,8 +175,8 @@ describe('fetch', () => {
       const client = await connect()
       await produce(client, 't', batchOf('b', 'c'))
       const ask = async (lastFetchedEpoch: number, fetchOffset: number) => {
-        const wish = { partition: 0, fetchOffset, partitionMaxBytes: 1000, lastFetchedEpoch }
-        return (await client.ask(Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions: [wish] }] })).responses[0]!
+        const requested = { partition: 0, fetchOffset, partitionMaxBytes: 1000, lastFetchedEpoch }
+        return (await client.ask(Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions: [requested] }] })).responses[0]!
           .partitions[0]!
       }
       expect(await ask(0, 2)).toMatchObject({ errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 1 } })
@@ -271,8 +271,8 @@ describe('a long poll', () => {
     await withNode(async ({ connect, world }) => {
       const client = await filled(connect, ['a'])
       const before = world.now
-      const wish = (partition: number) => ({ partition, fetchOffset: 1, partitionMaxBytes: 1000 })
-      await client.ask(Fetch, 11, { maxWaitMs: 60_000, minBytes: 1, topics: [{ topic: 't', partitions: [wish(0), wish(5)] }] })
+      const requested = (partition: number) => ({ partition, fetchOffset: 1, partitionMaxBytes: 1000 })
+      await client.ask(Fetch, 11, { maxWaitMs: 60_000, minBytes: 1, topics: [{ topic: 't', partitions: [requested(0), requested(5)] }] })
       expect(world.now - before).toBeLessThan(1000)
     })
   })
@@ -340,20 +340,20 @@ describe('a fetch session', () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't', { partitions: 3 })
-      const wish = (partition: number) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 })
+      const requested = (partition: number) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 })
       const full = await client.ask(Fetch, 11, {
         maxWaitMs: 0,
         minBytes: 1,
         sessionEpoch: 0,
-        topics: [{ topic: 't', partitions: [0, 1, 2].map(wish) }],
+        topics: [{ topic: 't', partitions: [0, 1, 2].map(requested) }],
       })
       expect(full.sessionId).toBeGreaterThan(0)
       expect(full.responses[0]!.partitions).toHaveLength(3)
       const idle = await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, sessionId: full.sessionId, sessionEpoch: 1, topics: [] })
       expect(idle).toMatchObject({ errorCode: 0, sessionId: full.sessionId, responses: [] })
       await produce(client, 't', batchOf('a'), { partition: 1 })
-      const news = await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, sessionId: full.sessionId, sessionEpoch: 2, topics: [] })
-      expect(news.responses.flatMap(({ partitions }) => partitions.map(({ partitionIndex }) => partitionIndex))).toEqual([1])
+      const changed = await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, sessionId: full.sessionId, sessionEpoch: 2, topics: [] })
+      expect(changed.responses.flatMap(({ partitions }) => partitions.map(({ partitionIndex }) => partitionIndex))).toEqual([1])
       const late = await client.ask(Fetch, 11, { maxWaitMs: 0, minBytes: 1, sessionId: full.sessionId, sessionEpoch: 2, topics: [] })
       expect(late).toMatchObject({ errorCode: errors.INVALID_FETCH_SESSION_EPOCH, sessionId: 0, responses: [] })
     })

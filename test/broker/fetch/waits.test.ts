@@ -19,10 +19,10 @@ const LONG_MS = 600_000
 const times = <T>(count: number, make: (i: number) => T) => Array.from({ length: count }, (_, i) => make(i))
 
 function useUpBudgets({ node }: Scene): void {
-  const { answerRoom } = node.broker
-  expect(answerRoom.watch(COUNTS.awaitedPartitions.size)).toBe(true)
-  const share = answerRoom.share()
-  while (answerRoom.hasRoomForBatch) share.reserve(Number.MAX_SAFE_INTEGER)
+  const { answerMemory } = node.broker
+  expect(answerMemory.watch(COUNTS.awaitedPartitions.size)).toBe(true)
+  const share = answerMemory.share()
+  while (answerMemory.allowsOneBatch) share.reserve(Number.MAX_SAFE_INTEGER)
 }
 
 /** No virtual time passes in a loop that keeps its turn. Such a loop fails at the clock, or the test would never end. */

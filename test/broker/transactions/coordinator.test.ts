@@ -167,8 +167,8 @@ test('offsets in a transaction can name their topics by id', () =>
       producerEpoch,
       topics: [absent, topicId, absent, ZERO_UUID].map(id => ({ topicId: id, partitions })),
     })
-    const told = topics.map(topic => [topic.topicId, ...topic.partitions.map(({ errorCode }) => errorName(errorCode)).sort()])
-    expect(told).toEqual([
+    const answered = topics.map(topic => [topic.topicId, ...topic.partitions.map(({ errorCode }) => errorName(errorCode)).sort()])
+    expect(answered).toEqual([
       [topicId, 'NONE', 'UNKNOWN_TOPIC_OR_PARTITION'],
       [absent, ...Array(4).fill('UNKNOWN_TOPIC_ID')],
       [ZERO_UUID, ...Array(2).fill('UNKNOWN_TOPIC_ID')],

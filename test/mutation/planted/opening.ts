@@ -12,8 +12,8 @@ export const OPENING: readonly Mutant[] = [
   {
     name: 'the controller does not learn of damage that is found after the disk has space again',
     file: 'src/replication/lifecycle.ts',
-    text: "life.loss === 'none') life.loss = 'unreported'\n  life.work",
-    replacement: "life.loss === 'none') life.loss = 'none'\n  life.work",
+    text: "lifecycle.loss === 'none')\n    lifecycle.loss = 'unreported'\n  lifecycle.work",
+    replacement: "lifecycle.loss === 'none')\n    lifecycle.loss = 'none'\n  lifecycle.work",
     caughtBy: 'test/replication/lifecycle/scenarios.test.ts',
   },
   {

@@ -49,8 +49,8 @@ export const PRODUCERS: readonly Mutant[] = [
   {
     name: 'a batch waits without limit for a lease that has ended',
     file: 'src/replication/purgatory.ts',
-    text: 'this.isOpen(slot) && patience.isLeaseOver(slot)',
-    replacement: 'this.isOpen(slot) && !patience.isLeaseOver(slot)',
+    text: 'this.isOpen(slot) && leaseWait.isLeaseOver(slot)',
+    replacement: 'this.isOpen(slot) && !leaseWait.isLeaseOver(slot)',
     caughtBy: TESTS,
   },
   {

@@ -54,7 +54,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a replica that changes again before it has settled stays as it is',
     file: 'src/replication/lifecycle.ts',
-    text: 'if (life.isDue) settle(at)\n  else if',
+    text: 'if (lifecycle.isDue) settle(at)\n  else if',
     replacement: 'if',
     caughtBy: 'test/replication/lifecycle/scenarios.test.ts',
   },
@@ -73,7 +73,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     caughtBy: 'test/replication/follower/scenarios.test.ts',
   },
   {
-    name: 'a slow answer takes the news that a later fetch asks for',
+    name: 'a slow answer takes the changes that a later fetch asks for',
     file: 'src/replication/leader/follower-session.ts',
     text: 'return namedIn <= request\n',
     replacement: 'return namedIn <= request + 1\n',

@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/sim/world.ts'
-import { DiskRoom } from '../../../src/limits/disk-room.ts'
+import { DiskSpace } from '../../../src/limits/disk-space.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { DeleteTopics } from '../../../src/protocol/api/20-delete-topics.ts'
 import { InitProducerId } from '../../../src/protocol/api/22-init-producer-id.ts'
@@ -107,7 +107,7 @@ test('a disk that was full after a write has room again 1 s later', async () => 
   const world = new SimWorld(1)
   const env = world.env('broker')
   await world.run(async () => {
-    const room = new DiskRoom(env, {
+    const diskSpace = new DiskSpace(env, {
       directory: '/',
       floorBytes: 0,
       reserveBytes: 0,
@@ -115,12 +115,12 @@ test('a disk that was full after a write has room again 1 s later', async () => 
       isClosing: () => false,
     })
     let again = 0
-    room.serve({ floorBytes: () => 0, roomAgain: () => void again++ })
-    room.appended(1)
-    room.metFullDisk()
+    diskSpace.serve({ floorBytes: () => 0, spaceFreed: () => void again++ })
+    diskSpace.appended(1)
+    diskSpace.metFullDisk()
     await sleep(env.clock, 1100)
     expect(again).toBe(1)
-    await room.close()
+    await diskSpace.close()
   })
 })
 
@@ -131,7 +131,7 @@ test('while a quota is used up, the node tries once a minute to create the reser
   const sizeBytes = 1024 * 1024
   await world.run(async () => {
     await env.disk.makeDirectory('/data')
-    const room = new DiskRoom(env, {
+    const diskSpace = new DiskSpace(env, {
       directory: '/data',
       floorBytes: 0,
       reserveBytes: sizeBytes,
@@ -139,17 +139,17 @@ test('while a quota is used up, the node tries once a minute to create the reser
       isClosing: () => false,
     })
     // Like the logs of a node, which try again whenever there may be space.
-    room.serve({ floorBytes: () => 0, roomAgain: () => void env.clock.setTimer(1, () => storage.full && room.metFullDisk()) })
+    diskSpace.serve({ floorBytes: () => 0, spaceFreed: () => void env.clock.setTimer(1, () => storage.full && diskSpace.metFullDisk()) })
     storage.hasQuota = storage.full = true
-    room.start()
-    room.metFullDisk()
+    diskSpace.start()
+    diskSpace.metFullDisk()
     await sleep(env.clock, 90_000)
     expect(world.host('broker').lines.filter(line => line.includes('failed to make the reserve'))).toHaveLength(2)
     storage.hasQuota = storage.full = false
     await sleep(env.clock, 60_000)
-    room.appended(1)
+    diskSpace.appended(1)
     await sleep(env.clock, 10_000)
     expect(await env.disk.size('/data/reserve')).toBe(sizeBytes)
-    await room.close()
+    await diskSpace.close()
   })
 })

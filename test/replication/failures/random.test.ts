@@ -38,10 +38,10 @@ class Story {
     }
     for (const id of IDS) this.#host(id).diskSlowness = 1
     await this.#failures.end()
-    await lab.until(() => this.#haveRoom() && lab.state().isr.length === IDS.length, 60_000)
+    await lab.until(() => this.#freeDisks() && lab.state().isr.length === IDS.length, 60_000)
     await lab.settled()
     const leader = lab.replica(lab.state().leader)
-    await lab.until(() => this.#haveRoom() && leader.log.refusal === undefined)
+    await lab.until(() => this.#freeDisks() && leader.log.refusal === undefined)
     const end = lab.append(leader, 'end')
     expect(await lab.acked(leader, end)).toBe(NONE)
     await lab.until(() => IDS.every(id => lab.replica(id).highWatermark === end))
@@ -67,7 +67,7 @@ class Story {
     const host = this.#host(this.#random.pick(IDS))
     if (dice <= 22) host.storage.failNext({ operation: 'write', path: '.log', code: 'ENOSPC' })
     else if (dice <= 24) host.diskSlowness = this.#random.pick([1, 5, 40])
-    else if (dice === 25) this.#haveRoom()
+    else if (dice === 25) this.#freeDisks()
     else if (dice <= 27) this.#beginEpoch()
     else return this.#moveAway()
   }
@@ -76,7 +76,7 @@ class Story {
     return this.lab.world.host(`b${id}`)
   }
 
-  #haveRoom(): boolean {
+  #freeDisks(): boolean {
     for (const id of IDS) this.#host(id).storage.heal()
     for (const { replicas } of this.lab.brokers.values()) replicas.resume()
     return true

@@ -93,7 +93,7 @@ class Story {
       await sleep(lab.clock, this.#random.fraction() * 60)
       lab.check()
     }
-    for (const id of IDS) this.#roomAgain(id)
+    for (const id of IDS) this.#freeDisk(id)
     await this.#failures.end()
     await lab.until(() => lab.state().isr.length === IDS.length, 60_000)
     this.#isOver = true
@@ -117,7 +117,7 @@ class Story {
     if (dice <= 6) return this.#failures.healOne()
     if (dice <= 8) return this.#failures.electAnother()
     if (dice === 9) return this.#fill(1 + this.#random.integer(3))
-    if (dice <= 12) return this.#roomAgain(1 + this.#random.integer(3))
+    if (dice <= 12) return this.#freeDisk(1 + this.#random.integer(3))
     if (dice === 13) return this.#failures.loseMessages()
   }
 
@@ -129,7 +129,7 @@ class Story {
     if (!this.#failures.isDown(id)) this.#host(id).full = 'files'
   }
 
-  #roomAgain(id: number): void {
+  #freeDisk(id: number): void {
     this.#host(id).full = false
     this.lab.brokers.get(id)?.replicas.resume()
   }

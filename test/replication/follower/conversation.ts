@@ -76,12 +76,12 @@ export class FollowerConversation {
   #throttleMs = 0
 
   say(line: string): string[] {
-    const told = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
-    if (this.#isTurnAwaited) told.push(...this.#step({ type: 'turnEnded' }))
+    const lines = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
+    if (this.#isTurnAwaited) lines.push(...this.#step({ type: 'turnEnded' }))
     this.#isTurnAwaited = false
-    for (const { copy } of this.#promised) told.push(`promise p${copy.partition} ${takePromise(this.#state, copy)?.ackableOffset}`)
+    for (const { copy } of this.#promised) lines.push(`promise p${copy.partition} ${takePromise(this.#state, copy)?.ackableOffset}`)
     this.#promised.clear()
-    return told.length === 0 ? ['(nothing)'] : told
+    return lines.length === 0 ? ['(nothing)'] : lines
   }
 
   #one([verb, ...words]: string[]): string[] {
@@ -164,20 +164,20 @@ export class FollowerConversation {
       sessionId: Number(named['session'] ?? 77),
       responses: partitions.length === 0 ? [] : [{ topicId: TOPIC_ID, partitions }],
     } as unknown as FetchResponse
-    const told = this.#step({ type: 'answered', request: Number(request), response })
-    return [...told, ...this.#step({ type: 'answerProcessed' })]
+    const lines = this.#step({ type: 'answered', request: Number(request), response })
+    return [...lines, ...this.#step({ type: 'answerProcessed' })]
   }
 
   #advanceTo(now: number): string[] {
-    const told: string[] = []
+    const lines: string[] = []
     const due = this.#timers.filter(({ atMs }) => atMs <= now).sort((a, b) => a.atMs - b.atMs)
     for (const timer of due) {
       this.#timers.splice(this.#timers.indexOf(timer), 1)
       this.#now = timer.atMs
-      told.push(...this.#step(timer.event()))
+      lines.push(...this.#step(timer.event()))
     }
     this.#now = now
-    return told
+    return lines
   }
 
   #step(event: FollowerEvent): string[] {

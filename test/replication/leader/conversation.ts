@@ -18,8 +18,8 @@ export class Conversation {
 
   /** Events that come together stand in one line, with `|` between them. */
   say(line: string): string[] {
-    const told = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
-    return told.length === 0 ? ['(nothing)'] : told
+    const lines = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
+    return lines.length === 0 ? ['(nothing)'] : lines
   }
 
   #one([verb, ...words]: string[]): string[] {

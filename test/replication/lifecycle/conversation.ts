@@ -1,28 +1,28 @@
-// The life of one partition on broker 1 as a conversation. The last line below an event is the partition's phase, if it changed.
+// The lifecycle of one partition on broker 1 as a conversation. The last line below an event is the partition's phase, if it changed.
 import type { Verdict } from '../../../src/log/log-store.ts'
 import type { PartitionImage } from '../../../src/metadata/image/image.ts'
-import { beginLife, type Lifecycle, type LifeEffect, type LifeEvent, step } from '../../../src/replication/lifecycle.ts'
+import { type Lifecycle, type LifecycleEffect, type LifecycleEvent, newLifecycle, step } from '../../../src/replication/lifecycle.ts'
 
 /** The phases of the picture in lifecycle.ts. */
 type Phase = 'opening' | 'idle' | 'following' | 'leading' | 'offline' | 'deleting' | 'deleted'
 
-export class LifeConversation {
-  readonly #life = beginLife({ nodeId: 1, brokerEpoch: -1, isClosed: false })
+export class LifecycleConversation {
+  readonly #lifecycle = newLifecycle({ nodeId: 1, brokerEpoch: -1, isClosed: false })
   #phase: Phase | undefined
 
   say(line: string): string[] {
-    const told = line.split('|').flatMap(part => {
+    const lines = line.split('|').flatMap(part => {
       const event = eventOf(part.trim().split(/\s+/))
-      return event === undefined ? [] : step(this.#life, event).map(textOf)
+      return event === undefined ? [] : step(this.#lifecycle, event).map(textOf)
     })
-    const phase = phaseOf(this.#life)
-    if (phase !== this.#phase && !line.startsWith('broker')) told.push(`= ${phase}`)
+    const phase = phaseOf(this.#lifecycle)
+    if (phase !== this.#phase && !line.startsWith('broker')) lines.push(`= ${phase}`)
     this.#phase = phase
-    return told.length === 0 ? ['(nothing)'] : told
+    return lines.length === 0 ? ['(nothing)'] : lines
   }
 }
 
-function eventOf([verb, ...words]: string[]): LifeEvent | undefined {
+function eventOf([verb, ...words]: string[]): LifecycleEvent | undefined {
   const named = Object.fromEntries(words.filter(word => word.includes('=')).map(word => word.split('=') as [string, string]))
   switch (verb) {
     case 'broker':
@@ -57,7 +57,7 @@ function eventOf([verb, ...words]: string[]): LifeEvent | undefined {
   }
 }
 
-function textOf(effect: LifeEffect): string {
+function textOf(effect: LifecycleEffect): string {
   switch (effect.type) {
     case 'open':
       return effect.isAgain ? 'open again' : 'open'

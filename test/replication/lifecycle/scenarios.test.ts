@@ -1,9 +1,9 @@
 import { describe } from 'vitest'
 import { testConversations } from '../../conversations.ts'
-import { LifeConversation } from './conversation.ts'
+import { LifecycleConversation } from './conversation.ts'
 
-describe('the life of a partition on a broker', () => {
-  testConversations(new URL('./scenarios/', import.meta.url), () => new LifeConversation(), {
+describe('the lifecycle of a partition on a broker', () => {
+  testConversations(new URL('./scenarios/', import.meta.url), () => new LifecycleConversation(), {
     beginsAt: /^broker/,
     source: /KIP-\d+|docs\/ARCHITECTURE/,
   })

@@ -60,10 +60,10 @@ export class SessionConversation {
   #now = 0
 
   say(line: string): string[] {
-    const told = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
-    if (this.#isTurnAwaited) told.push(...this.#step({ type: 'turnEnded' }))
+    const lines = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
+    if (this.#isTurnAwaited) lines.push(...this.#step({ type: 'turnEnded' }))
     this.#isTurnAwaited = false
-    return told.length === 0 ? ['(nothing)'] : told
+    return lines.length === 0 ? ['(nothing)'] : lines
   }
 
   #one([verb, ...words]: string[]): string[] {
@@ -140,13 +140,13 @@ export class SessionConversation {
     const [whole, ...each] = parts
     const named = namedOf(whole!.words)
     const partitions = named['forget'] === undefined ? [] : [Number(named['forget'])]
-    const told = [
+    const lines = [
       ...this.#step({ type: 'released' }),
       ...this.#step({ type: 'requested', forgotten: partitions.length === 0 ? [] : [{ topic: '', topicId: TOPIC_ID, partitions }] }),
     ]
     for (const { partition, words: of } of each) {
       const position = namedOf(of)
-      told.push(
+      lines.push(
         ...this.#step({
           type: 'named',
           topicId: TOPIC_ID,
@@ -163,7 +163,7 @@ export class SessionConversation {
     }
     const { wait, min, max } = named
     return [
-      ...told,
+      ...lines,
       ...this.#step({ type: 'asked', maxWaitMs: Number(wait ?? 500), minBytes: Number(min ?? 1), maxBytes: Number(max ?? 1000) }),
     ]
   }
@@ -233,8 +233,8 @@ export class SessionConversation {
 }
 
 function textOf({ answer: { request, partitions } }: Extract<SessionEffect, { type: 'send' }>): string {
-  const told = [...partitions.values()].map(answer => `p${answer.partitionIndex} ${textOfPartition(answer)}`)
-  return `answer ${request}: ${told.join(', ') || 'no change'}`
+  const lines = [...partitions.values()].map(answer => `p${answer.partitionIndex} ${textOfPartition(answer)}`)
+  return `answer ${request}: ${lines.join(', ') || 'no change'}`
 }
 
 function textOfPartition({ errorCode = 0, divergingEpoch, records, highWatermark, logStartOffset }: PartitionAnswer): string {

@@ -74,7 +74,7 @@ export async function answersTo(questions: readonly Question[], clients: Clients
     ] as const) {
       await permit(clients, things, permissions)
       const answer = await clients.client.ask(question.api, question.version, question.request(things) as never)
-      lines.push(`    ${name}: ${JSON.stringify(told(answer, things)) ?? 'an empty answer'}`)
+      lines.push(`    ${name}: ${JSON.stringify(summaryOf(answer, things)) ?? 'an empty answer'}`)
     }
     await permit(clients, things, [])
   }
@@ -152,9 +152,9 @@ const NAMES = ['name', 'topic', 'groupId', 'group', 'transactionalId', 'key', 'r
 const LEFT_OUT = ['configs', 'brokers', 'nodes', 'nodeEndpoints']
 
 /** The parts of an answer that depend on permissions, with the same names for every question. The order of lists does not count. */
-function told(value: unknown, things: Things): unknown {
+function summaryOf(value: unknown, things: Things): unknown {
   if (Array.isArray(value)) {
-    const parts = value.map(each => told(each, things)).filter(each => each !== undefined)
+    const parts = value.map(each => summaryOf(each, things)).filter(each => each !== undefined)
     return parts.length === 0 ? undefined : parts.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1))
   }
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined
@@ -168,7 +168,7 @@ function told(value: unknown, things: Things): unknown {
           ? operationsIn(part)
           : typeof part === 'string' && NAMES.includes(key)
             ? plainName(part, things)
-            : told(part, things)
+            : summaryOf(part, things)
     if (shown !== undefined) kept[key] = shown
   }
   return Object.keys(kept).length === 0 ? undefined : kept

@@ -11,10 +11,10 @@ const LARGEST_READ_BYTES = 4 * 1024 * 1024
 /** A request for at most this many partitions may always park. */
 const FEW_WATCHES = 100
 
-export class AnswerRoom {
+export class AnswerMemory {
   readonly #unsentBytes: () => number
-  readonly #roomBytes: number
-  readonly #lastRoomBytes: number
+  readonly #limitBytes: number
+  readonly #hardLimitBytes: number
   #readBytes = 0
   #watches = 0
 
@@ -24,22 +24,22 @@ export class AnswerRoom {
    */
   constructor(unsentBytes: () => number, limits: MemoryLimit = {}) {
     this.#unsentBytes = unsentBytes
-    this.#roomBytes = memoryFor(limits, 'fetchResponses')
-    this.#lastRoomBytes = memoryFor(limits, 'fetchResponsesAtMost')
+    this.#limitBytes = memoryFor(limits, 'fetchResponses')
+    this.#hardLimitBytes = memoryFor(limits, 'fetchResponsesAtMost')
   }
 
   /** Bytes that all fetch requests together may still read, beyond one batch each. */
   get leftBytes(): number {
-    return Math.max(0, this.#roomBytes - this.#readBytes - this.#unsentBytes())
+    return Math.max(0, this.#limitBytes - this.#readBytes - this.#unsentBytes())
   }
 
   /** Whether a fetch request may read one batch although the budget is used up. */
-  get hasRoomForBatch(): boolean {
-    return this.#readBytes + this.#unsentBytes() < this.#lastRoomBytes
+  get allowsOneBatch(): boolean {
+    return this.#readBytes + this.#unsentBytes() < this.#hardLimitBytes
   }
 
-  share(): RoomShare {
-    return new RoomShare(this, bytes => void (this.#readBytes += bytes))
+  share(): ReadBudget {
+    return new ReadBudget(this, bytes => void (this.#readBytes += bytes))
   }
 
   /** Call it before a fetch request parks. @returns false when it must be answered at once */
@@ -55,21 +55,21 @@ export class AnswerRoom {
 }
 
 /** The part of the budget that one fetch request uses until it is answered. */
-export class RoomShare {
-  readonly #room: AnswerRoom
+export class ReadBudget {
+  readonly #memory: AnswerMemory
   readonly #add: (bytes: number) => void
   #bytes = 0
   /** Number of calls of `giveBack`. Reads that began before the last one do not count any more. */
   #round = 0
 
-  constructor(room: AnswerRoom, add: (bytes: number) => void) {
-    this.#room = room
+  constructor(memory: AnswerMemory, add: (bytes: number) => void) {
+    this.#memory = memory
     this.#add = add
   }
 
   /** Bytes that this request may still read, beyond one batch. */
   get leftBytes(): number {
-    return Math.max(0, Math.floor((this.#room.leftBytes - this.#bytes) / 2))
+    return Math.max(0, Math.floor((this.#memory.leftBytes - this.#bytes) / 2))
   }
 
   /** Reserves memory for a read. @returns a function to call with the number of bytes that were read */

@@ -14,9 +14,9 @@ import { DiskReserve } from './disk-reserve.ts'
 
 const MIB = 1024 * 1024
 /** Free space needed for changes of metadata. LevelDB from time to time writes its buffer of 4 MiB into a table. */
-export const ROOM_TO_CHANGE_BYTES = 8 * MIB
+export const SPACE_TO_CHANGE_BYTES = 8 * MIB
 /** Free space needed to delete topics or records, which frees more space. */
-export const ROOM_TO_DELETE_BYTES = 64 * 1024
+export const SPACE_TO_DELETE_BYTES = 64 * 1024
 const CHECK_AFTER_WRITE_MS = 5000
 const CHECK_WHILE_REFUSED_MS = 1000
 /** The reserve is created this long after the start, so that it does not delay the start. */
@@ -35,7 +35,7 @@ export interface Space {
 }
 
 /** Used by logs before and after they append. */
-export interface ProduceRoom {
+export interface AppendSpace {
   /** Error message for appends while they are refused; undefined if they are allowed. */
   readonly refusal: string | undefined
   appended(bytes: number): void
@@ -43,7 +43,7 @@ export interface ProduceRoom {
   metFullDisk(): void
 }
 
-export interface DiskRoomOptions {
+export interface DiskSpaceOptions {
   readonly directory: string
   /** Minimum free space in bytes until `serve` is called. */
   readonly floorBytes: number
@@ -55,17 +55,17 @@ export interface DiskRoomOptions {
 }
 
 /** Functions of the broker whose logs are on this disk. */
-export interface RoomForLogs {
+export interface LogsOnDisk {
   readonly floorBytes: () => number
   /** Called when there is space again, so that logs that found the disk full can retry. */
-  readonly roomAgain: () => void
+  readonly spaceFreed: () => void
 }
 
-export class DiskRoom implements ProduceRoom {
+export class DiskSpace implements AppendSpace {
   readonly #env: Env
-  readonly #o: DiskRoomOptions
+  readonly #o: DiskSpaceOptions
   readonly #reserve: DiskReserve
-  #logs: RoomForLogs
+  #logs: LogsOnDisk
   /** The running measurement. Callers that come meanwhile share its result. */
   #asked: Promise<Space> | undefined
   #refusal: string | undefined
@@ -82,15 +82,15 @@ export class DiskRoom implements ProduceRoom {
   #checking: Promise<void> | undefined
   #closed = false
 
-  constructor(env: Env, options: DiskRoomOptions) {
+  constructor(env: Env, options: DiskSpaceOptions) {
     this.#env = env
     this.#o = options
-    this.#logs = { floorBytes: () => options.floorBytes, roomAgain: () => {} }
+    this.#logs = { floorBytes: () => options.floorBytes, spaceFreed: () => {} }
     this.#reserve = new DiskReserve(env, { directory: options.directory, sizeBytes: options.reserveBytes })
   }
 
   /** Must be called before anything is appended. */
-  serve(logs: RoomForLogs): void {
+  serve(logs: LogsOnDisk): void {
     this.#logs = logs
   }
 
@@ -205,7 +205,7 @@ export class DiskRoom implements ProduceRoom {
     if (this.#refusal !== undefined) return
     if (this.#isAwaited) {
       this.#isAwaited = false
-      this.#logs.roomAgain()
+      this.#logs.spaceFreed()
     }
     if (this.#env.clock.now() >= this.#reserveFrom) await this.#reserve.restore({ freeBytes: freeBytes - floorBytes })
   }
