@@ -3,8 +3,10 @@
  * @module ottla/client
  */
 
+export type { Acl, AclAdmin, AclFilter, NewAcl } from '../client/admin/access/acls.ts'
+export type { ClientQuota, QuotaAdmin, QuotaChange, QuotaTarget } from '../client/admin/access/quotas.ts'
+export type { NewUser, UserAdmin, UserDescription, UserMechanism } from '../client/admin/access/users.ts'
 export type { Admin, AdminOptions } from '../client/admin/admin.ts'
-export type { Acl, AclAdmin, AclFilter, NewAcl } from '../client/admin/admin-access.ts'
 export type {
   BrokerDescription,
   ClusterDescription,
@@ -13,11 +15,14 @@ export type {
   QuorumDescription,
   QuorumReplica,
   RaftVoter,
-} from '../client/admin/admin-cluster.ts'
-export type { ConfigDescription, ConfigEntry, ConfigResource, ConfigUpdate } from '../client/admin/admin-configs.ts'
-export type { GroupDescription, GroupFilter, GroupListing, GroupMemberDescription, GroupState } from '../client/admin/admin-groups.ts'
-export type { ClientQuota, QuotaAdmin, QuotaChange, QuotaTarget } from '../client/admin/admin-quotas.ts'
-export type { CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing } from '../client/admin/admin-topics.ts'
+} from '../client/admin/cluster.ts'
+export type { ConfigDescription, ConfigEntry, ConfigResource, ConfigUpdate } from '../client/admin/configs.ts'
+export type { DeletedRecords, RecordsToDelete } from '../client/admin/delete-records.ts'
+export type { Election, ElectionType } from '../client/admin/elections.ts'
+export type { FeatureDescription } from '../client/admin/features.ts'
+export type { GroupDescription, GroupFilter, GroupListing, GroupMemberDescription, GroupState } from '../client/admin/groups/groups.ts'
+export type { OngoingReassignment, Reassignment, ReassignmentResult } from '../client/admin/reassignments.ts'
+export type { CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing } from '../client/admin/topics.ts'
 export type {
   OpenTransaction,
   TransactionAdmin,
@@ -25,12 +30,7 @@ export type {
   TransactionFilter,
   TransactionListing,
   TransactionState,
-} from '../client/admin/admin-transactions.ts'
-export type { NewUser, UserAdmin, UserDescription, UserMechanism } from '../client/admin/admin-users.ts'
-export type { DeletedRecords, RecordsToDelete } from '../client/admin/delete-records.ts'
-export type { Election, ElectionType } from '../client/admin/elections.ts'
-export type { FeatureDescription } from '../client/admin/features.ts'
-export type { OngoingReassignment, Reassignment, ReassignmentResult } from '../client/admin/reassignments.ts'
+} from '../client/admin/transactions.ts'
 export type { Connectivity } from '../client/cluster/reachability.ts'
 export type { WaitOptions } from '../client/cluster/signal.ts'
 export type { Assignment, ConsumedRecord, Consumer, ConsumerGroupMetadata, TopicPartition } from '../client/consumer/consumer.ts'

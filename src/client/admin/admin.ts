@@ -20,9 +20,11 @@ import type { WaitOptions } from '../cluster/signal.ts'
 import { type FoundOffset, type IsolationLevel, lookUpOffsets, type OffsetSpec } from '../consumer/offsets.ts'
 import type { TopicPartition } from '../group/assignment.ts'
 import type { CommittedOffset, OffsetToCommit } from '../group/offsets.ts'
-import { AclAdmin, type AskAny } from './admin-access.ts'
-import type { ClusterDescription, LogDirDescription, QuorumDescription, RaftVoter } from './admin-cluster.ts'
-import { askForFencedBrokers, askForLogDirs, askForNodeReport, askForQuorum, askToChangeVoters } from './admin-cluster.ts'
+import { AclAdmin, type AskAny } from './access/acls.ts'
+import { QuotaAdmin } from './access/quotas.ts'
+import { UserAdmin } from './access/users.ts'
+import type { ClusterDescription, LogDirDescription, QuorumDescription, RaftVoter } from './cluster.ts'
+import { askForFencedBrokers, askForLogDirs, askForNodeReport, askForQuorum, askToChangeVoters } from './cluster.ts'
 import {
   ANY_NODE,
   type ConfigDescription,
@@ -32,7 +34,11 @@ import {
   groupByNode,
   OPERATION_NUMBERS,
   RESOURCE_NUMBERS,
-} from './admin-configs.ts'
+} from './configs.ts'
+import { connectionTo, controllerOf } from './connections.ts'
+import { type DeletedRecords, deleteRecords, type RecordsToDelete } from './delete-records.ts'
+import { askForElection, type Election, type ElectionType } from './elections.ts'
+import { askForFeatures, askToUpgradeFeatures, type FeatureDescription } from './features.ts'
 import {
   alterGroupOffsets,
   deleteGroup,
@@ -43,22 +49,7 @@ import {
   type GroupListing,
   listGroupOffsets,
   listGroups,
-} from './admin-groups.ts'
-import { QuotaAdmin } from './admin-quotas.ts'
-import {
-  type CreatedTopic,
-  creatableTopic,
-  type NewTopic,
-  type TopicDescription,
-  type TopicListing,
-  topicDescription,
-} from './admin-topics.ts'
-import { TransactionAdmin } from './admin-transactions.ts'
-import { UserAdmin } from './admin-users.ts'
-import { connectionTo, controllerOf } from './connections.ts'
-import { type DeletedRecords, deleteRecords, type RecordsToDelete } from './delete-records.ts'
-import { askForElection, type Election, type ElectionType } from './elections.ts'
-import { askForFeatures, askToUpgradeFeatures, type FeatureDescription } from './features.ts'
+} from './groups/groups.ts'
 import { ProgressAdmin } from './groups/progress.ts'
 import { changeEach, type ItemResult, outcomeOf, valuesOf } from './outcomes.ts'
 import {
@@ -68,6 +59,8 @@ import {
   type Reassignment,
   type ReassignmentResult,
 } from './reassignments.ts'
+import { type CreatedTopic, creatableTopic, type NewTopic, type TopicDescription, type TopicListing, topicDescription } from './topics.ts'
+import { TransactionAdmin } from './transactions.ts'
 
 /** Options of every operation of the admin client. */
 export interface AdminOptions extends WaitOptions {

@@ -2,7 +2,7 @@
 import type { Connection } from '../../net/kafka/connection.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { connectedInTime, type Deadline } from '../cluster/operation.ts'
-import { ANY_NODE } from './admin-configs.ts'
+import { ANY_NODE } from './configs.ts'
 
 export async function controllerOf(cluster: Cluster, deadline: Deadline): Promise<Connection> {
   const { metadata } = cluster

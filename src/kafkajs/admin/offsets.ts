@@ -1,7 +1,7 @@
 // The calls of the admin client about offsets: those of topics, and those that groups have committed.
 // Facts: kafkajs commits the numbers -1 and -2 for the end and the beginning of a partition. `resolveOffsets` replaces them by offsets.
 // Difference from kafkajs: offsets of a group are set without joining it, so no rebalance is awaited.
-import { alterGroupOffsets } from '../../client/admin/admin-groups.ts'
+import { alterGroupOffsets } from '../../client/admin/groups/groups.ts'
 import type { Cluster } from '../../client/cluster/cluster.ts'
 import { Deadline } from '../../client/cluster/operation.ts'
 import { lookUpPositions, type OffsetSpec } from '../../client/consumer/offsets.ts'

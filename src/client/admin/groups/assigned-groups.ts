@@ -8,7 +8,7 @@ import type { ResponseOut } from '../../../protocol/schema.ts'
 import { refusal } from '../../cluster/operation.ts'
 import type { TopicPartition } from '../../group/assignment.ts'
 import type { GroupCoordinator } from '../../group/coordinator.ts'
-import type { GroupMemberDescription } from '../admin-groups.ts'
+import type { GroupMemberDescription } from './groups.ts'
 
 export interface AssignedGroup {
   readonly groupState: string

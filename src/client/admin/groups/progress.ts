@@ -10,7 +10,7 @@ import { leaderOf } from '../../cluster/metadata.ts'
 import { asFailure, connectedInTime, Deadline } from '../../cluster/operation.ts'
 import type { TopicPartition } from '../../group/assignment.ts'
 import type { Admin } from '../admin.ts'
-import { listGroupOffsets, SHARE } from '../admin-groups.ts'
+import { listGroupOffsets, SHARE } from './groups.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
 
 /** A group as `listGroups` or `describeGroups` returns it. */

@@ -1,9 +1,9 @@
 // Requests of the admin client about access: who may do what (KIP-140, KIP-290). A broker passes changes on to the controller.
-import type { Connection } from '../../net/kafka/connection.ts'
-import { DescribeAcls } from '../../protocol/api/29-describe-acls.ts'
-import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
-import { DeleteAcls } from '../../protocol/api/31-delete-acls.ts'
-import { NONE } from '../../protocol/errors.ts'
+import type { Connection } from '../../../net/kafka/connection.ts'
+import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
+import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
+import { NONE } from '../../../protocol/errors.ts'
 import {
   ACL_OPERATION_CODES,
   type Acl as AclCodes,
@@ -11,9 +11,9 @@ import {
   PERMISSION_CODES,
   RESOURCE_TYPE_CODES,
   WILDCARD,
-} from '../../security/acl/acl.ts'
-import { refusal } from '../cluster/operation.ts'
-import type { AdminOptions } from './admin.ts'
+} from '../../../security/acl/acl.ts'
+import { refusal } from '../../cluster/operation.ts'
+import type { AdminOptions } from '../admin.ts'
 
 type Name<Codes> = Exclude<keyof Codes & string, 'ANY' | 'MATCH'>
 

@@ -1,10 +1,10 @@
 // Requests of the admin client about the quotas of clients. KIP-546. A broker passes changes on to the controller.
-import { DescribeClientQuotas } from '../../protocol/api/48-describe-client-quotas.ts'
-import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
-import { NONE } from '../../protocol/errors.ts'
-import { refusal } from '../cluster/operation.ts'
-import type { AdminOptions } from './admin.ts'
-import type { AskAny } from './admin-access.ts'
+import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { NONE } from '../../../protocol/errors.ts'
+import { refusal } from '../../cluster/operation.ts'
+import type { AdminOptions } from '../admin.ts'
+import type { AskAny } from './acls.ts'
 
 /**
  * The clients that a quota is for. Null stands for every user, client id or address without a quota of its own. An address stands alone.

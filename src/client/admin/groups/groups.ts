@@ -2,22 +2,22 @@
 // Facts: each broker lists the groups that it coordinates; all other requests go to the group's coordinator.
 // An admin can change a group's offsets only while the group has no members. For a group that does not exist,
 // DescribeGroups answers state Dead without an error up to version 5, and GROUP_ID_NOT_FOUND from version 6 on. It also does so for the
-// types of groups that have requests of their own (groups/assigned-groups.ts).
+// types of groups that have requests of their own (assigned-groups.ts).
 
-import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
-import { ListGroups } from '../../protocol/api/16-list-groups.ts'
-import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
-import { OffsetDelete } from '../../protocol/api/47-offset-delete.ts'
-import * as errors from '../../protocol/errors.ts'
-import type { ResponseOut } from '../../protocol/schema.ts'
-import { formatAddress } from '../../util/address.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { type Deadline, refusal, retrying } from '../cluster/operation.ts'
-import type { TopicPartition } from '../group/assignment.ts'
-import { byTopic, decodeAssignment } from '../group/blobs.ts'
-import { GroupCoordinator } from '../group/coordinator.ts'
-import { type CommittedOffset, commitOffsets, fetchCommitted, type OffsetToCommit, OUTSIDER } from '../group/offsets.ts'
-import { describeAssigned } from './groups/assigned-groups.ts'
+import { DescribeGroups } from '../../../protocol/api/15-describe-groups.ts'
+import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
+import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
+import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
+import * as errors from '../../../protocol/errors.ts'
+import type { ResponseOut } from '../../../protocol/schema.ts'
+import { formatAddress } from '../../../util/address.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import { type Deadline, refusal, retrying } from '../../cluster/operation.ts'
+import type { TopicPartition } from '../../group/assignment.ts'
+import { byTopic, decodeAssignment } from '../../group/blobs.ts'
+import { GroupCoordinator } from '../../group/coordinator.ts'
+import { type CommittedOffset, commitOffsets, fetchCommitted, type OffsetToCommit, OUTSIDER } from '../../group/offsets.ts'
+import { describeAssigned } from './assigned-groups.ts'
 
 /**
  * State of a group. Empty: it has committed offsets but no members. Dead: it does not exist.
