@@ -8,7 +8,7 @@
 //   thread has returned the refused batch to the queue.
 // When a broker reports a missing sequence number, librdkafka raises its epoch and sends all unacknowledged records again, also those that
 // are stored. This producer never leaves a gap and writes only to topics that lose nothing, so here such a report fails the seed at once.
-import { askMetadata } from '../src/client/cluster/ask-metadata.ts'
+import { askMetadata } from '../src/client/engine/cluster/ask-metadata.ts'
 import { type Env, sleep } from '../src/env/env.ts'
 import type { SeededRandom } from '../src/env/sim/random.ts'
 import { TIME } from '../src/limits/budgets.ts'

@@ -136,6 +136,15 @@ describe('imports', () => {
     expect(wrong).toEqual([])
   })
 
+  test('other parts reach the client library only through api.ts, kafka.ts, engine.ts and internal.ts', () => {
+    const entrances = /^src\/client\/(api|kafka|engine|internal)\.ts$/
+    const wrong = filesUnder('src')
+      .filter(path => !/^src\/(client|kafkajs)\//.test(path))
+      .flatMap(path => importsOf(path).map(({ target }) => ({ path, target })))
+      .filter(({ target }) => target.startsWith('src/client/') && !entrances.test(target))
+    expect(wrong).toEqual([])
+  })
+
   test('the runtime of the coordinators knows none of them', () => {
     const wrong: string[] = []
     for (const path of filesUnder('src/coordinators/runtime')) {
@@ -345,6 +354,7 @@ describe('the API reference', () => {
   test.each([
     ['src/index.ts', 'docs/api/ottla.md'],
     ['src/index/client.ts', 'docs/api/ottla.md'],
+    ['src/client/api.ts', 'docs/api/ottla.md'],
     ['src/index/testing.ts', 'docs/api/ottla.testing.md'],
   ])('has every name that %s exports (npm run reference writes it)', (entry, page) => {
     const lists = [...codeOf(entry).matchAll(/export (?:type )?\{([^}]*)\}/g)].flatMap(match => match[1]!.split(','))

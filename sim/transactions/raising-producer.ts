@@ -2,15 +2,15 @@
 // each end of a transaction raises the producer's epoch. So an abort does not wait for requests under way; brokers refuse them by their
 // epoch. The producer of this library uses the older protocol.
 
-import { Cluster } from '../../src/client/cluster/cluster.ts'
-import { leaderOf } from '../../src/client/cluster/metadata.ts'
-import { Deadline, refusal, retrying } from '../../src/client/cluster/operation.ts'
-import { Reachability } from '../../src/client/cluster/reachability.ts'
 import type { Consumer } from '../../src/client/consumer/consumer.ts'
-import { GroupCoordinator } from '../../src/client/group/coordinator.ts'
+import { Cluster } from '../../src/client/engine/cluster/cluster.ts'
+import { leaderOf } from '../../src/client/engine/cluster/metadata.ts'
+import { Deadline, refusal, retrying } from '../../src/client/engine/cluster/operation.ts'
+import { Reachability } from '../../src/client/engine/cluster/reachability.ts'
+import { GroupCoordinator } from '../../src/client/engine/group/coordinator.ts'
 import type { DeliveredRecord, ProducerRecord } from '../../src/client/producer/producer.ts'
-import { readRecords } from '../../src/client/producer/record-input.ts'
 import { Transaction } from '../../src/client/producer/transaction.ts'
+import { readRecords } from '../../src/client/record-input.ts'
 import type { Env } from '../../src/env/env.ts'
 import { Produce } from '../../src/protocol/api/00-produce.ts'
 import { InitProducerId } from '../../src/protocol/api/22-init-producer-id.ts'

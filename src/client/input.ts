@@ -1,6 +1,7 @@
 // The arguments that programs may pass to the client: one table for the settings and one for each public method. `src/util/shape.ts` checks
 // arguments against them. Rules that depend on the cluster, such as whether a partition exists, are checked by the brokers.
 import type { Env, Logger } from '../env/env.ts'
+import type { TopicPartition } from '../protocol/assignment/topic-partition.ts'
 import { CODEC_NAMES } from '../protocol/compression.ts'
 import { LEAST_ITERATIONS, MOST_ITERATIONS } from '../security/sasl/mechanisms.ts'
 import {
@@ -46,19 +47,17 @@ import { GROUP_STATES, type GroupFilter } from './admin/groups/groups.ts'
 import type { Reassignment } from './admin/reassignments.ts'
 import type { NewTopic } from './admin/topics.ts'
 import { TRANSACTION_STATES, type TransactionAdmin, type TransactionFilter } from './admin/transactions.ts'
-import { SIGNAL, WAIT_OPTIONS } from './cluster/signal.ts'
-import type { Assignment, Consumer, TopicPartition } from './consumer/consumer.ts'
-import type { OffsetSpec } from './consumer/offsets.ts'
-import { ASSIGNORS } from './group/assignors.ts'
-import type { OffsetToCommit } from './group/offsets.ts'
-import type { RebalanceListener } from './group/session.ts'
+import type { OffsetSpec, OffsetToCommit, RebalanceListener } from './api.ts'
+import type { Assignment, Consumer } from './consumer/consumer.ts'
+import { ASSIGNORS } from './engine.ts'
 import type { AdminSettings, ConsumerSettings, KafkaSettings, ProducerSettings, ShareConsumerSettings } from './kafka.ts'
 import type { Producer } from './producer/producer.ts'
-import { OF_RESULTS } from './producer/record-input.ts'
+import { OF_RESULTS } from './record-input.ts'
 import type { RunOptions } from './run/run.ts'
 import { SASL_OPTIONS } from './sasl.ts'
-import type { ShareConsumer } from './share/share-consumer.ts'
-import type { ShareRunOptions } from './share/share-run.ts'
+import type { ShareConsumer } from './share-consumer/share-consumer.ts'
+import type { ShareRunOptions } from './share-consumer/share-run.ts'
+import { SIGNAL, WAIT_OPTIONS } from './signal.ts'
 import { TLS_OPTION } from './tls.ts'
 import type { TopicFormats } from './topic/topic.ts'
 
@@ -246,7 +245,7 @@ const maxWaitMs: Shape = (value, unknown) => (value === undefined ? Number.POSIT
 
 // --------------------------------------------------------------------------------------------------------------------------------- calls
 
-/** The fields of a record are checked by producer/record-input.ts. */
+/** The fields of a record are checked by record-input.ts. */
 export const PRODUCER_CALLS: Calls<Producer> = {
   send: rejecting(),
   sendBatch: rejecting({

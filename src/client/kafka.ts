@@ -12,14 +12,18 @@ import { QuotaAdmin } from './admin/access/quotas.ts'
 import { UserAdmin } from './admin/access/users.ts'
 import { Admin } from './admin/admin.ts'
 import { TransactionAdmin } from './admin/transactions.ts'
-import { Cluster, type ClusterOptions } from './cluster/cluster.ts'
-import type { Hold } from './cluster/operation.ts'
-import { type Connectivity, Reachability } from './cluster/reachability.ts'
+import type { AssignorName, AutoOffsetReset, Connectivity, IsolationLevel, Partitioner } from './api.ts'
 import { Consumer } from './consumer/consumer.ts'
-import type { AutoOffsetReset } from './consumer/fetch-state.ts'
-import type { IsolationLevel } from './consumer/offsets.ts'
-import { ASSIGNORS, type AssignorName } from './group/assignors.ts'
-import type { GroupOptions } from './group/session.ts'
+import {
+  ASSIGNORS,
+  Cluster,
+  type ClusterOptions,
+  type GroupOptions,
+  type Hold,
+  patienceOf,
+  REMEMBERED_BATCHES,
+  Reachability,
+} from './engine.ts'
 import {
   ACL_ADMIN_CALLS,
   ADMIN_CALLS,
@@ -36,12 +40,9 @@ import {
   TRANSACTION_ADMIN_CALLS,
   USER_ADMIN_CALLS,
 } from './input.ts'
-import { REMEMBERED_BATCHES } from './producer/accumulator.ts'
-import type { Partitioner } from './producer/partitioner.ts'
 import { Producer } from './producer/producer.ts'
-import { patienceOf } from './producer/transaction-session.ts'
 import type { SaslOptions } from './sasl.ts'
-import { ShareConsumer } from './share/share-consumer.ts'
+import { ShareConsumer } from './share-consumer/share-consumer.ts'
 import { clientTls, type TlsOptions } from './tls.ts'
 import { type TopicFormats, type TypedTopic, typedTopic } from './topic/topic.ts'
 

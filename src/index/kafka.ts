@@ -1,7 +1,6 @@
 // The client library on real sockets and the real clock.
-import type { Admin } from '../client/admin/admin.ts'
-import type { Consumer } from '../client/consumer/consumer.ts'
-import { KAFKA_OPTIONS } from '../client/input.ts'
+import type { Admin, Consumer, Producer, ShareConsumer, TopicFormats, TypedTopic } from '../client/api.ts'
+import { KAFKA_OPTIONS } from '../client/internal.ts'
 import {
   type AdminSettings,
   type ConsumerSettings,
@@ -10,9 +9,6 @@ import {
   type ProducerSettings,
   type ShareConsumerSettings,
 } from '../client/kafka.ts'
-import type { Producer } from '../client/producer/producer.ts'
-import type { ShareConsumer } from '../client/share/share-consumer.ts'
-import type { TopicFormats, TypedTopic } from '../client/topic/topic.ts'
 import type { Env, Logger } from '../env/env.ts'
 import { holdProcess } from '../env/real/hold.ts'
 import { realLogger } from '../env/real/logger.ts'

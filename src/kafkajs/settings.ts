@@ -3,8 +3,8 @@
 // of a socket factory are used as they are. The limit for connecting is short in kafkajs (1 s) and does not include the login.
 import type { Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
+import type { SaslOptions } from '../client/api.ts'
 import { Kafka as Client, type KafkaSettings } from '../client/kafka.ts'
-import type { SaslOptions } from '../client/sasl.ts'
 import type { Net, NetworkEnv } from '../env/env.ts'
 import { netWithSockets, nodeSocket } from '../env/real/given-sockets.ts'
 import { holdProcess } from '../env/real/hold.ts'

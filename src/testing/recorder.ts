@@ -1,8 +1,8 @@
 // Records what clients of this library do and observe, for `checkHistory`. Each record gets a header with its id and a checksum of its key
 // and value. So readers in other processes recognize it, and the record itself stays unchanged.
-import type { Assignment, ConsumedRecord, Consumer, TopicPartition } from '../client/consumer/consumer.ts'
+import type { Assignment, ConsumedRecord, Consumer, DeliveredRecord, Producer, ProducerRecord, Transaction } from '../client/api.ts'
 import type { ConsumerSettings, ProducerSettings } from '../client/kafka.ts'
-import type { DeliveredRecord, Producer, ProducerRecord, Transaction } from '../client/producer/producer.ts'
+import type { TopicPartition } from '../protocol/assignment/topic-partition.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import { crc32c } from '../util/crc32c.ts'
 import type { HistoryEvent, SeenRecord } from './history.ts'

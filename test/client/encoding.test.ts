@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { appendToQueue, type Batch, emptyQueue, type Ticket } from '../../src/client/producer/accumulator.ts'
-import { encodeAll, openBatchMemory } from '../../src/client/producer/encoding.ts'
+import { appendToQueue, type Batch, emptyQueue, type Ticket } from '../../src/client/engine/sender/accumulator.ts'
+import { encodeAll, openBatchMemory } from '../../src/client/engine/sender/encoding.ts'
 import { CODEC_NONE } from '../../src/protocol/compression.ts'
 import { decodeBatch } from '../../src/protocol/records.ts'
 

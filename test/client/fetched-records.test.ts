@@ -6,7 +6,7 @@ import {
   openFetched,
   takeRecords,
   toConsumed,
-} from '../../src/client/consumer/fetched-records.ts'
+} from '../../src/client/engine/reading/fetched-records.ts'
 import * as batches from '../../src/protocol/batch.ts'
 import { ProtocolError } from '../../src/protocol/errors.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'

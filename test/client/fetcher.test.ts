@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { emptyMetadata, step as stepMetadata } from '../../src/client/cluster/metadata.ts'
+import { emptyMetadata, step as stepMetadata } from '../../src/client/engine/cluster/metadata.ts'
 import {
   type AutoOffsetReset,
   type FetcherState,
@@ -8,9 +8,9 @@ import {
   seek,
   takePolled,
   unassign,
-} from '../../src/client/consumer/fetch-state.ts'
-import type { FetchedBytes } from '../../src/client/consumer/fetched-records.ts'
-import { type FetcherEvent, type PartitionFetched, step } from '../../src/client/consumer/fetcher.ts'
+} from '../../src/client/engine/reading/fetch-state.ts'
+import type { FetchedBytes } from '../../src/client/engine/reading/fetched-records.ts'
+import { type FetcherEvent, type PartitionFetched, step } from '../../src/client/engine/reading/fetcher.ts'
 import { setLeaderEpoch } from '../../src/protocol/batch.ts'
 import * as errors from '../../src/protocol/errors.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'

@@ -1,5 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import { emptyMetadata, leaderOf, type MetadataAnswer, type MetadataState, nextAskMs, step } from '../../src/client/cluster/metadata.ts'
+import {
+  emptyMetadata,
+  leaderOf,
+  type MetadataAnswer,
+  type MetadataState,
+  nextAskMs,
+  step,
+} from '../../src/client/engine/cluster/metadata.ts'
 import { INVALID_TOPIC_EXCEPTION, UNKNOWN_TOPIC_OR_PARTITION } from '../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../src/util/uuid.ts'
 

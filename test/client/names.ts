@@ -1,5 +1,5 @@
 // A ticket that knows the names of the records of one call, so that a test can tell which records a batch has.
-import { ownersOf, type Share, type Ticket } from '../../src/client/producer/accumulator.ts'
+import { ownersOf, type Share, type Ticket } from '../../src/client/engine/sender/accumulator.ts'
 
 export class Names<T> implements Ticket {
   readonly #names: readonly T[]

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Connectivity, Reachability } from '../../src/client/cluster/reachability.ts'
+import { type Connectivity, Reachability } from '../../src/client/engine/cluster/reachability.ts'
 import { EnvError } from '../../src/env/env.ts'
 
 const [boot, one, two] = ['boot', 'one', 'two'].map(host => ({ host, port: 9092 })) as [Address, Address, Address]

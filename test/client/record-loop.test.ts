@@ -1,9 +1,9 @@
 // The loop behind `for await (const record of consumer)`, with a clock that only the test moves.
 import { expect, test } from 'vitest'
-import type { ConsumedRecord } from '../../src/client/consumer/fetched-records.ts'
-import { type LentRecords, lend } from '../../src/client/consumer/lent-records.ts'
 import { RecordLoop } from '../../src/client/consumer/record-loop.ts'
-import { Turns } from '../../src/client/consumer/turns.ts'
+import type { ConsumedRecord } from '../../src/client/engine/reading/fetched-records.ts'
+import { type LentRecords, lend } from '../../src/client/engine/reading/lent-records.ts'
+import { Turns } from '../../src/client/engine/reading/turns.ts'
 import type { Clock } from '../../src/env/env.ts'
 
 function scene(recordCount: number) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { asksForMetadata, backoffMs } from '../../src/client/cluster/retry.ts'
+import { asksForMetadata, backoffMs } from '../../src/client/engine/cluster/retry.ts'
+import { isTurnOver, nextTurn, partitionForKey, type StickyState } from '../../src/client/engine/sender/partitioner.ts'
 import { Kafka } from '../../src/client/kafka.ts'
-import { isTurnOver, nextTurn, partitionForKey, type StickyState } from '../../src/client/producer/partitioner.ts'
 import * as errors from '../../src/protocol/errors.ts'
 import { HandWorld } from '../net/fake-world.ts'
 

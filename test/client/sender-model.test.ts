@@ -2,11 +2,11 @@
 // moves leaders and resets connections.
 // For every seed: no record is in a log twice, records have the order of `append`, and every acknowledged record exists.
 import { describe, expect, test } from 'vitest'
-import { emptyMetadata, leaderOf, step as stepMetadata } from '../../src/client/cluster/metadata.ts'
-import { route } from '../../src/client/cluster/routing.ts'
-import type { Batch } from '../../src/client/producer/accumulator.ts'
-import { openSender, step, stillWanted } from '../../src/client/producer/sender.ts'
-import type { BatchResult, SenderEvent } from '../../src/client/producer/sender-state.ts'
+import { emptyMetadata, leaderOf, step as stepMetadata } from '../../src/client/engine/cluster/metadata.ts'
+import type { Batch } from '../../src/client/engine/sender/accumulator.ts'
+import { route } from '../../src/client/engine/sender/routing.ts'
+import { openSender, step, stillWanted } from '../../src/client/engine/sender/sender.ts'
+import type { BatchResult, SenderEvent } from '../../src/client/engine/sender/sender-state.ts'
 import * as errors from '../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../src/util/uuid.ts'
 import { seeded } from '../net/fake-world.ts'

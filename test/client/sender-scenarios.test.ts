@@ -8,11 +8,11 @@
 //   answer #1 t-0=@100 t-1=ERROR_NAME · lost #1 (sent, no answer) · unsent #1
 //   tick 10 (time passes) · flush · abandon · wake? (next time at which the core needs a tick) · buffered?
 import { describe } from 'vitest'
-import { emptyMetadata, type MetadataAnswer, step as stepMetadata } from '../../src/client/cluster/metadata.ts'
-import { route } from '../../src/client/cluster/routing.ts'
-import type { Batch } from '../../src/client/producer/accumulator.ts'
-import { openSender, step } from '../../src/client/producer/sender.ts'
-import type { BatchResult, SenderEffect, SenderEvent, SenderState } from '../../src/client/producer/sender-state.ts'
+import { emptyMetadata, type MetadataAnswer, step as stepMetadata } from '../../src/client/engine/cluster/metadata.ts'
+import type { Batch } from '../../src/client/engine/sender/accumulator.ts'
+import { route } from '../../src/client/engine/sender/routing.ts'
+import { openSender, step } from '../../src/client/engine/sender/sender.ts'
+import type { BatchResult, SenderEffect, SenderEvent, SenderState } from '../../src/client/engine/sender/sender-state.ts'
 import * as errors from '../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../src/util/uuid.ts'
 import { testConversations } from '../conversations.ts'

@@ -10,21 +10,37 @@ import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { UnregisterBroker } from '../../protocol/api/64-unregister-broker.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { askMetadata, reachAny } from '../cluster/ask-metadata.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import type { MetadataAnswer } from '../cluster/metadata.ts'
-import { ANSWER_MARGIN_MS, connectedInTime, Deadline, refusal, retrying } from '../cluster/operation.ts'
-import type { WaitOptions } from '../cluster/signal.ts'
-import { type FoundOffset, type IsolationLevel, lookUpOffsets, type OffsetSpec } from '../consumer/offsets.ts'
-import type { TopicPartition } from '../group/assignment.ts'
-import type { CommittedOffset, OffsetToCommit } from '../group/offsets.ts'
+import type { CommittedOffset, FoundOffset, IsolationLevel, OffsetSpec, OffsetToCommit } from '../api.ts'
+import {
+  ANSWER_MARGIN_MS,
+  askMetadata,
+  type Cluster,
+  connectedInTime,
+  Deadline,
+  lookUpOffsets,
+  type MetadataAnswer,
+  reachAny,
+  refusal,
+  retrying,
+} from '../engine.ts'
+import type { WaitOptions } from '../signal.ts'
 import { AclAdmin, type AskAny } from './access/acls.ts'
 import { QuotaAdmin } from './access/quotas.ts'
 import { UserAdmin } from './access/users.ts'
-import type { ClusterDescription, LogDirDescription, QuorumDescription, RaftVoter } from './cluster.ts'
-import { askForFencedBrokers, askForLogDirs, askForNodeReport, askForQuorum, askToChangeVoters } from './cluster.ts'
+import {
+  askForFencedBrokers,
+  askForLogDirs,
+  askForNodeReport,
+  askForQuorum,
+  askToChangeVoters,
+  type ClusterDescription,
+  type LogDirDescription,
+  type QuorumDescription,
+  type RaftVoter,
+} from './cluster.ts'
 import {
   ANY_NODE,
   type ConfigDescription,

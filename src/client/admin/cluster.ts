@@ -11,8 +11,7 @@ import { RemoveRaftVoter } from '../../protocol/api/81-remove-raft-voter.ts'
 import { KafkaError, NONE, UNKNOWN_SERVER_ERROR, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
-import type { BrokerEndpoint } from '../cluster/metadata.ts'
-import { refusal } from '../cluster/operation.ts'
+import { type BrokerEndpoint, refusal } from '../engine.ts'
 import { askForFeatures } from './features.ts'
 
 /** The metadata quorum: its leader, and how far each node has followed the metadata log. */

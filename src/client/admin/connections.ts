@@ -1,7 +1,6 @@
 // Finds the broker that a call of the admin client goes to, and connects to it within the time of the call.
 import type { Connection } from '../../net/kafka/connection.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { connectedInTime, type Deadline } from '../cluster/operation.ts'
+import { type Cluster, connectedInTime, type Deadline } from '../engine.ts'
 import { ANY_NODE } from './configs.ts'
 
 export async function controllerOf(cluster: Cluster, deadline: Deadline): Promise<Connection> {

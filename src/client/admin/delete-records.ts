@@ -2,13 +2,9 @@
 // Facts: KIP-107. Offset -1 stands for the high watermark at the time of the request. A retried request would then also delete records
 // written since the first try, so `'all'` looks up the end offset once and names it in every try.
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../protocol/errors.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { leaderOf } from '../cluster/metadata.ts'
-import { ANSWER_MARGIN_MS, type Deadline, refusal, retrying } from '../cluster/operation.ts'
-import { UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
-import { lookUpOffsets } from '../consumer/offsets.ts'
-import type { TopicPartition } from '../group/assignment.ts'
+import { ANSWER_MARGIN_MS, type Cluster, type Deadline, leaderOf, lookUpOffsets, refusal, retrying, UNKNOWN_GRACE_MS } from '../engine.ts'
 
 /** Which records of a partition to delete. */
 export interface RecordsToDelete extends TopicPartition {

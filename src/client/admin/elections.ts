@@ -1,9 +1,9 @@
 // ElectLeaders for the admin client. Facts: KIP-183, KIP-460. Brokers that only know version 0 elect preferred leaders only.
 import type { Connection } from '../../net/kafka/connection.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
+import { byTopic } from '../../protocol/assignment/topic-partition.ts'
 import { ELECTION_NOT_NEEDED, KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
-import { ANSWER_MARGIN_MS, refusal } from '../cluster/operation.ts'
-import { byTopic } from '../group/blobs.ts'
+import { ANSWER_MARGIN_MS, refusal } from '../engine.ts'
 
 /**
  * `preferred`: the first replica in each partition's list becomes leader again.

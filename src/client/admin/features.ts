@@ -6,7 +6,7 @@ import type { Connection } from '../../net/kafka/connection.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
-import { refusal } from '../cluster/operation.ts'
+import { refusal } from '../engine.ts'
 
 /** Level of a feature, for example `metadata.version`. */
 export interface FeatureDescription {

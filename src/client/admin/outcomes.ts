@@ -1,7 +1,6 @@
 // Requests about several items, such as topics, are answered for each item. An item's error is either its outcome, or a reason to retry.
 import { INVALID_REQUEST, KafkaError, NONE, NOT_CONTROLLER, THROTTLING_QUOTA_EXCEEDED } from '../../protocol/errors.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { type Deadline, refusal, retrying } from '../cluster/operation.ts'
+import { type Cluster, type Deadline, refusal, retrying } from '../engine.ts'
 
 /** True if the same change may succeed a moment later. An unknown topic is final, because the caller named it. */
 function isTransient(code: number): boolean {

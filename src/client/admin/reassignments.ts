@@ -3,7 +3,7 @@ import type { Connection } from '../../net/kafka/connection.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../protocol/api/46-list-partition-reassignments.ts'
 import { INVALID_REQUEST, type KafkaError, NONE } from '../../protocol/errors.ts'
-import { ANSWER_MARGIN_MS, refusal } from '../cluster/operation.ts'
+import { ANSWER_MARGIN_MS, refusal } from '../engine.ts'
 
 /** New replicas for one partition. */
 export interface Reassignment {

@@ -1,6 +1,6 @@
 // Topics in the admin client: their types, and the conversions from and to Kafka's messages.
 import type { Uuid } from '../../util/uuid.ts'
-import type { TopicMetadata } from '../cluster/metadata.ts'
+import type { TopicMetadata } from '../engine.ts'
 
 /** A topic to create. */
 export interface NewTopic {

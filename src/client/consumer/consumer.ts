@@ -1,21 +1,18 @@
 // Reads records from partitions that the user names, or that a group assigns. This class owns two states and closes them: the partitions
-// being read (reading.ts) and the membership in a group (../group/session.ts).
+// being read (../engine/reading/reading.ts) and the membership in a group (../engine/group/session.ts).
 import { Readable } from 'node:stream'
 import { within } from '../../env/env.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { Deadline, LAST_ATTEMPT_MS } from '../cluster/operation.ts'
-import type { WaitOptions } from '../cluster/signal.ts'
-import { keyOf } from '../group/assignment.ts'
-import { commitBeforeGivingUp, commitByHand, fetchOffsets, findPositions, requireMembership } from '../group/commits.ts'
-import type { CommittedOffset, OffsetToCommit } from '../group/offsets.ts'
-import { attend, closeGroup, unsubscribe } from '../group/rebalance.ts'
-import { type GroupOptions, type GroupSession, hasTask, openGroup, type RebalanceListener } from '../group/session.ts'
-import type { Producer } from '../producer/producer.ts'
-import { giveBack, Run, type RunOptions } from '../run/run.ts'
-import { type FetchPartition, hasPolled, type Position, takePolled } from './fetch-state.ts'
-import type { ConsumedRecord } from './fetched-records.ts'
-import { type LentRecords, lend } from './lent-records.ts'
-import { lookUpOffsets } from './offsets.ts'
+import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
+import type { Cluster } from '../engine/cluster/cluster.ts'
+import { Deadline, LAST_ATTEMPT_MS } from '../engine/cluster/operation.ts'
+import { commitBeforeGivingUp, commitByHand, fetchOffsets, findPositions, requireMembership } from '../engine/group/commits.ts'
+import type { CommittedOffset, OffsetToCommit } from '../engine/group/offsets.ts'
+import { attend, closeGroup, unsubscribe } from '../engine/group/rebalance.ts'
+import { type GroupOptions, type GroupSession, hasTask, openGroup, type RebalanceListener } from '../engine/group/session.ts'
+import { type FetchPartition, hasPolled, type Position, takePolled } from '../engine/reading/fetch-state.ts'
+import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
+import { type LentRecords, lend } from '../engine/reading/lent-records.ts'
+import { lookUpOffsets } from '../engine/reading/offsets.ts'
 import {
   assignedPartitions,
   consumedPositions,
@@ -31,15 +28,13 @@ import {
   wake,
   wantTopics,
   woken,
-} from './reading.ts'
+} from '../engine/reading/reading.ts'
+import type { Producer } from '../producer/producer.ts'
+import { giveBack, Run, type RunOptions } from '../run/run.ts'
+import type { WaitOptions } from '../signal.ts'
 import { RecordLoop } from './record-loop.ts'
 
-export type { ConsumedRecord } from './fetched-records.ts'
-
-export interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
+export type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
 
 export interface Assignment extends TopicPartition {
   /**

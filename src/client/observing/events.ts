@@ -1,9 +1,9 @@
 // Events of a client for programs that listen: on channels of `node:diagnostics_channel`, and as metrics of OpenTelemetry.
 import type { Clock, Env } from '../../env/env.ts'
 import type { Observers } from '../../env/observers.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { shown } from '../../util/quote.ts'
-import type { TopicPartition } from '../group/assignment.ts'
-import type { OffsetToCommit } from '../group/offsets.ts'
+import type { OffsetToCommit } from '../api.ts'
 import { Metrics } from './metrics.ts'
 import { Tracing } from './tracing.ts'
 

@@ -1,9 +1,8 @@
 // Spans of OpenTelemetry, by its semantic conventions for messaging. The context travels in the headers of the records.
 import type { Attributes, Span, Telemetry, TelemetryContext, Tracer } from '../../env/observers.ts'
 import type { RecordHeader } from '../../protocol/records.ts'
-import type { ConsumedRecord } from '../consumer/fetched-records.ts'
-import type { DeliveredRecord } from '../producer/accumulator.ts'
-import type { ProducerRecord } from '../producer/record-input.ts'
+import type { ConsumedRecord, DeliveredRecord } from '../api.ts'
+import type { ProducerRecord } from '../record-input.ts'
 import { errorType, SCOPE } from './metrics.ts'
 
 // Numbers and names of @opentelemetry/api.

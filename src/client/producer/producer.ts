@@ -1,4 +1,4 @@
-// The producer. Does the I/O for sender.ts, which has the rules.
+// The producer. Does the I/O for ../engine/sender/sender.ts, which has the rules.
 import { Writable } from 'node:stream'
 import { EnvError, within } from '../../env/env.ts'
 import { OncePerTurn } from '../../env/once-per-turn.ts'
@@ -19,15 +19,13 @@ import type { RecordHeader, RecordInput } from '../../protocol/records.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
 import { type Parameter, readInput, type TellUnknown } from '../../util/shape.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { Alarm } from '../cluster/alarm.ts'
-import type { Cluster } from '../cluster/cluster.ts'
-import { ANSWER_MARGIN_MS, asFailure, Deadline, LAST_ATTEMPT_MS, mayWorkLater } from '../cluster/operation.ts'
-import { route } from '../cluster/routing.ts'
-import { unlessAborted, WAIT_OPTIONS, type WaitOptions } from '../cluster/signal.ts'
-import type { Batch, DeliveredRecord, Ticket } from './accumulator.ts'
-import { encodeAll, openBatchMemory, topicDataOf } from './encoding.ts'
-import { type ProducerRecord, readRecords } from './record-input.ts'
-import { forgetTopic, openSender, step, stillWanted } from './sender.ts'
+import { Alarm } from '../engine/cluster/alarm.ts'
+import type { Cluster } from '../engine/cluster/cluster.ts'
+import { ANSWER_MARGIN_MS, asFailure, Deadline, LAST_ATTEMPT_MS, mayWorkLater } from '../engine/cluster/operation.ts'
+import type { Batch, DeliveredRecord, Ticket } from '../engine/sender/accumulator.ts'
+import { encodeAll, openBatchMemory, topicDataOf } from '../engine/sender/encoding.ts'
+import { route } from '../engine/sender/routing.ts'
+import { forgetTopic, openSender, step, stillWanted } from '../engine/sender/sender.ts'
 import {
   type BatchResult,
   type Failure,
@@ -36,13 +34,15 @@ import {
   type SenderOptions,
   type SenderState,
   WRITTEN,
-} from './sender-state.ts'
-import { BatchTicket, expectRecords, RecordTicket, tellDelivered, tellFailed, type Wave } from './tickets.ts'
+} from '../engine/sender/sender-state.ts'
+import { BatchTicket, expectRecords, RecordTicket, tellDelivered, tellFailed, type Wave } from '../engine/sender/tickets.ts'
+import { TransactionSession, type TransactionSettings } from '../engine/sender/transaction-session.ts'
+import { type ProducerRecord, readRecords } from '../record-input.ts'
+import { unlessAborted, WAIT_OPTIONS, type WaitOptions } from '../signal.ts'
 import { Transaction } from './transaction.ts'
-import { TransactionSession, type TransactionSettings } from './transaction-session.ts'
 
-export type { DeliveredRecord } from './accumulator.ts'
-export type { ProducerRecord } from './record-input.ts'
+export type { DeliveredRecord } from '../engine/sender/accumulator.ts'
+export type { ProducerRecord } from '../record-input.ts'
 export type { Transaction } from './transaction.ts'
 
 export interface ProducerOptions extends SenderOptions {

@@ -1,7 +1,7 @@
 import type { Consumer } from '../consumer/consumer.ts'
-import type { OffsetToCommit } from '../group/offsets.ts'
-import type { DeliveredRecord } from './accumulator.ts'
-import type { ProducerRecord } from './record-input.ts'
+import type { OffsetToCommit } from '../engine/group/offsets.ts'
+import type { DeliveredRecord } from '../engine/sender/accumulator.ts'
+import type { ProducerRecord } from '../record-input.ts'
 
 /** The producer of a transaction, as the transaction sees it. */
 export interface TransactionWork {

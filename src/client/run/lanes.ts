@@ -1,7 +1,8 @@
 // Which records may be processed at the same time. A lane is a queue of records whose order counts: those of one partition, or those of one
 // key. Each lane has at most one job. Pure; run.ts does the jobs.
-import type { ConsumedRecord } from '../consumer/fetched-records.ts'
-import { keyOf } from '../group/assignment.ts'
+
+import { keyOf } from '../../protocol/assignment/topic-partition.ts'
+import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
 
 export interface LaneOptions {
   readonly order: 'partition' | 'key'

@@ -7,12 +7,13 @@
 //   keys are processed already, the ones before them are processed first.
 // - A partition with many unfinished records gives no more. Then the consumer stops fetching from it, while the group is served on.
 import { within } from '../../env/env.ts'
-import { Deadline } from '../cluster/operation.ts'
-import { onAbort } from '../cluster/signal.ts'
-import type { ConsumedRecord } from '../consumer/fetched-records.ts'
-import { drive, movePartition, type Reading, wake } from '../consumer/reading.ts'
-import { keyOf, type TopicPartition } from '../group/assignment.ts'
+import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
+import { Deadline } from '../engine/cluster/operation.ts'
+import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
+import { OwnCalls } from '../engine/reading/own-calls.ts'
+import { drive, movePartition, type Reading, wake } from '../engine/reading/reading.ts'
 import type { Producer } from '../producer/producer.ts'
+import { onAbort } from '../signal.ts'
 import { abandonLetters } from './dead-letters.ts'
 import {
   addRecord,
@@ -27,7 +28,6 @@ import {
   type Limit,
   openLanes,
 } from './lanes.ts'
-import { OwnCalls } from './own-calls.ts'
 import { type Processing, processRecords } from './processing.ts'
 
 /** Options of `consumer.run()`. Either `each` or `batch` is needed. */

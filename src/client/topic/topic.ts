@@ -1,8 +1,8 @@
 // A topic whose records have types: two functions that convert records. They know no connection, so they fit each way to produce and to
 // consume.
 import { plainMessage, shown } from '../../util/quote.ts'
-import type { ConsumedRecord } from '../consumer/fetched-records.ts'
-import type { ProducerRecord } from '../producer/record-input.ts'
+import type { ConsumedRecord } from '../api.ts'
+import type { ProducerRecord } from '../record-input.ts'
 import { type Format, formatOf, type StandardSchema, text } from './formats.ts'
 
 /** How the records of a topic are written and read. */

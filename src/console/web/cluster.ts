@@ -1,4 +1,4 @@
-import type { Admin } from '../../client/admin/admin.ts'
+import type { Admin } from '../../client/api.ts'
 import type { Kafka } from '../../client/kafka.ts'
 import type { Clock } from '../../env/env.ts'
 

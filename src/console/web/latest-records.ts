@@ -1,7 +1,7 @@
 // Reads the newest records of a topic, or the first ones from an offset or a time on. Only what is shown stays in memory.
 //
 // Offsets have gaps where records were compacted away, and where transactions were aborted. So records are counted, not offsets.
-import type { ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts'
+import type { ConsumedRecord, Consumer } from '../../client/api.ts'
 import { PATIENCE_MS, type ShownCluster } from './cluster.ts'
 import { type ShownBytes, shownBytes } from './shown-bytes.ts'
 

@@ -1,6 +1,5 @@
-import type { Admin } from '../../client/admin/admin.ts'
-import type { GroupOffset } from '../../client/admin/groups/progress.ts'
-import type { TopicDescription } from '../../client/admin/topics.ts'
+import type { Admin, TopicDescription } from '../../client/api.ts'
+import type { GroupOffset } from '../../client/internal.ts'
 
 /** Offsets of partitions, by `nameOf`. Partitions without a leader are missing, because nobody can tell their offsets. */
 export type PartitionOffsets = ReadonlyMap<string, number>

@@ -1,5 +1,5 @@
 // The page of a topic: its records, partitions, groups and settings, and a form that writes a record.
-import type { Admin } from '../../client/admin/admin.ts'
+import type { Admin } from '../../client/api.ts'
 import { parseTime } from '../written-time.ts'
 import { PATIENCE_MS, type ShownCluster } from './cluster.ts'
 import { type Html, html } from './html.ts'

@@ -1,5 +1,5 @@
 // For `ottla kafka-broker-api-versions`: the versions of each API that a broker supports.
-import { clientTls } from '../../client/tls.ts'
+import { clientTls } from '../../client/internal.ts'
 import { realEnv } from '../../env/real/env.ts'
 import { realLogger } from '../../env/real/logger.ts'
 import { CLIENT_SOFTWARE, FIRST_ASKED } from '../../net/kafka/api-versions.ts'

@@ -1,7 +1,7 @@
 // Java's properties for a client that logs in: sasl.mechanism, sasl.jaas.config and sasl.oauthbearer.*.
 // Facts: org.apache.kafka.common.config.SaslConfigs; OAuthBearerLoginModule (options of unsecured tokens).
 // Messages never contain the values, because they may be secrets.
-import type { SaslOptions } from '../../client/sasl.ts'
+import type { SaslOptions } from '../../client/api.ts'
 import { clientCredentials } from '../../env/real/tokens/client-credentials.ts'
 import { unsecuredToken } from '../../env/real/tokens/unsecured-token.ts'
 import { parseJaas } from '../../security/sasl/jaas.ts'

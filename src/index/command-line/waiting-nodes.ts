@@ -1,5 +1,5 @@
 // Asks nodes that do not serve whether they run and wait for other nodes (src/node/health/waiting-listeners.ts).
-import { clientTls } from '../../client/tls.ts'
+import { clientTls } from '../../client/internal.ts'
 import { EnvError } from '../../env/env.ts'
 import { realEnv } from '../../env/real/env.ts'
 import { WAIT_CLIENT_ID } from '../../metrics/node-report.ts'

@@ -1,5 +1,5 @@
 // Starts a schema registry in this process. Its code is a script of its own (src/registry/registry.ts), loaded by the first call.
-import { KAFKA_OPTIONS } from '../../client/input.ts'
+import { KAFKA_OPTIONS } from '../../client/internal.ts'
 import { Kafka, type KafkaSettings } from '../../client/kafka.ts'
 import type { Logger } from '../../env/env.ts'
 import { hostsOf } from '../../env/http.ts'

@@ -1,7 +1,6 @@
 // Reaches the brokers that an admin client needs, and tries again as kafkajs does.
 // Facts: kafkajs tries a call again only after the few errors that the call names. All others reach the program as they are.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
+import { type Cluster, Deadline } from '../../client/engine.ts'
 import { sleep } from '../../env/env.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'

@@ -1,6 +1,6 @@
 // The calls of the admin client about configurations.
 // Facts: a broker's configuration is read and changed at that broker, and all others at the controller.
-import type { Cluster } from '../../client/cluster/cluster.ts'
+import type { Cluster } from '../../client/engine.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { AlterConfigs } from '../../protocol/api/33-alter-configs.ts'

@@ -1,5 +1,5 @@
 // The calls of the admin client about consumer groups.
-import { GroupCoordinator } from '../../client/group/coordinator.ts'
+import { GroupCoordinator } from '../../client/engine.ts'
 import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'

@@ -2,10 +2,8 @@
 // Facts: kafkajs commits the numbers -1 and -2 for the end and the beginning of a partition. `resolveOffsets` replaces them by offsets.
 // Difference from kafkajs: offsets of a group are set without joining it, so no rebalance is awaited.
 import { alterGroupOffsets } from '../../client/admin/groups/groups.ts'
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
-import { lookUpPositions, type OffsetSpec } from '../../client/consumer/offsets.ts'
-import { GroupCoordinator } from '../../client/group/coordinator.ts'
+import type { OffsetSpec } from '../../client/api.ts'
+import { type Cluster, Deadline, GroupCoordinator, lookUpPositions } from '../../client/engine.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { readPartition, toOffset } from '../offsets.ts'

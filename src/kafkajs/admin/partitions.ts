@@ -1,7 +1,7 @@
 // The calls of the admin client that move partitions, and that delete their records.
 // Difference from kafkajs: the results of `listPartitionReassignments` have the fields of kafkajs's types, and also those that it really
 // returns.
-import type { Cluster } from '../../client/cluster/cluster.ts'
+import type { Cluster } from '../../client/engine.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../protocol/api/46-list-partition-reassignments.ts'

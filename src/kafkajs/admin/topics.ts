@@ -1,6 +1,5 @@
 // The calls of the admin client about topics and their partitions.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
+import { type Cluster, Deadline } from '../../client/engine.ts'
 import { sleep } from '../../env/env.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'

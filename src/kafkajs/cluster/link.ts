@@ -1,6 +1,5 @@
 // The connections of one producer or consumer: opened by `connect`, closed by `disconnect`.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { Deadline, inTime } from '../../client/cluster/operation.ts'
+import { type Cluster, Deadline, inTime } from '../../client/engine.ts'
 import type { Kafka as Client } from '../../client/kafka.ts'
 import { within } from '../../env/env.ts'
 import type { RequestObserver } from '../../net/kafka/connection.ts'

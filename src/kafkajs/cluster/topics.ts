@@ -1,8 +1,5 @@
 // Waits for the metadata of topics.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import type { TopicMetadata } from '../../client/cluster/metadata.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
-import { UNKNOWN_GRACE_MS } from '../../client/cluster/retry.ts'
+import { type Cluster, Deadline, type TopicMetadata, UNKNOWN_GRACE_MS } from '../../client/engine.ts'
 import { isRetriable } from '../../protocol/errors.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { protocolError, translated } from '../failures.ts'

@@ -1,6 +1,7 @@
 // Checks what programs pass to the methods of a consumer.
-import type { Position } from '../../client/consumer/fetch-state.ts'
-import type { OffsetToCommit } from '../../client/group/offsets.ts'
+
+import type { OffsetToCommit } from '../../client/api.ts'
+import type { Position } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { readPartition, toOffset } from '../offsets.ts'
 import { invalid } from '../options.ts'

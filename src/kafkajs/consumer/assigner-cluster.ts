@@ -1,10 +1,9 @@
 // The cluster and its brokers as kafkajs shows them to assigners of partitions. An assigner may look at metadata and offsets, and keep
 // offsets.
 // Difference from kafkajs: its brokers neither read nor write records. An assigner has a producer or consumer for that.
-import type { Cluster as ClientCluster } from '../../client/cluster/cluster.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
-import { lookUpOffsets, type OffsetSpec } from '../../client/consumer/offsets.ts'
-import { GroupCoordinator } from '../../client/group/coordinator.ts'
+
+import type { OffsetSpec } from '../../client/api.ts'
+import { type Cluster as ClientCluster, Deadline, GroupCoordinator, lookUpOffsets } from '../../client/engine.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'

@@ -3,8 +3,8 @@
 // where other clients write none. So members with kafkajs and with this package share a group.
 // Difference from kafkajs: a topic's partitions go only to members that are subscribed to it. Kafkajs assigns them to all, and their
 // records are then read by nobody.
-import { ASSIGNORS } from '../../client/group/assignors.ts'
-import { byTopic } from '../../client/group/blobs.ts'
+import { ASSIGNORS } from '../../client/engine.ts'
+import { byTopic } from '../../protocol/assignment/topic-partition.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../protocol/stored/consumer-protocol.ts'
 import { encodePrefixed, prefixOf } from '../../protocol/stored/versioned.ts'
 import type { Assignment, ISerializer, MemberAssignment, MemberMetadata, PartitionAssigner } from '../types.ts'

@@ -1,5 +1,5 @@
 // The records of one fetch as kafkajs shows them: numbers as text, headers by name.
-import type { MakeRecord } from '../../client/consumer/fetched-records.ts'
+import type { MakeRecord } from '../../client/engine.ts'
 import { type RecordHeader, timestampIn } from '../../protocol/records.ts'
 import type { Batch, IHeaders, RecordBatchEntry } from '../types.ts'
 

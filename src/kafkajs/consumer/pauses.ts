@@ -1,5 +1,5 @@
 // The topics and partitions that the program has paused. They stay paused when the group assigns them anew.
-import type { TopicPartition } from '../../client/group/assignment.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 
 interface TopicPause {
   /** The whole topic is paused, except for `exceptions`. Otherwise only `exceptions` are. */

@@ -1,8 +1,9 @@
 // How far the program has processed its partitions, and which offsets are to be committed. Pure.
 // Facts: `resolveOffset` names the last processed record, a commit the next one. Offsets that the program resolves may also go back.
 // An offset that the program has committed itself stays until it has processed more of that partition.
-import { keyOf, type TopicPartition } from '../../client/group/assignment.ts'
-import type { OffsetToCommit } from '../../client/group/offsets.ts'
+
+import type { OffsetToCommit } from '../../client/api.ts'
+import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import type { OffsetsByTopicPartition, TopicOffsets } from '../types.ts'
 
 export interface AutoCommit {

@@ -1,14 +1,14 @@
 // Events of a consumer that follow from its requests: heartbeats, rebalances, fetches, and how the member joined.
 
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import type { TopicPartition } from '../../client/group/assignment.ts'
-import { decodeAssignment } from '../../client/group/blobs.ts'
+import type { Cluster } from '../../client/engine.ts'
 import type { Timer } from '../../env/env.ts'
 import type { RequestEnd, SentRequest } from '../../net/kafka/connection.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { SyncGroup } from '../../protocol/api/14-sync-group.ts'
+import { decodeAssignment } from '../../protocol/assignment/blobs.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { NONE, ProtocolError, REBALANCE_IN_PROGRESS } from '../../protocol/errors.ts'
 import type { RequestIn, ResponseOut } from '../../protocol/schema.ts'
 import type { Instrumentation } from '../events.ts'

@@ -4,9 +4,15 @@
 // at a time. Heartbeats go out meanwhile, so a slow function costs no membership, as it does in kafkajs.
 // Before partitions are given up, the function finishes the record that it works on, and all processed offsets are committed.
 // A record for which the function throws comes again after a while. When that has happened too often, the run ends with the error.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { asFailure, Deadline } from '../../client/cluster/operation.ts'
-import { type FetchPartition, type Position, takeAnswer } from '../../client/consumer/fetch-state.ts'
+
+import type { OffsetToCommit } from '../../client/api.ts'
+import type { Cluster } from '../../client/engine/cluster/cluster.ts'
+import { asFailure, Deadline } from '../../client/engine/cluster/operation.ts'
+import { commit, requireMembership } from '../../client/engine/group/commits.ts'
+import { attend, closeGroup } from '../../client/engine/group/rebalance.ts'
+import { type GroupOptions, type GroupSession, openGroup } from '../../client/engine/group/session.ts'
+import { type FetchPartition, type Position, takeAnswer } from '../../client/engine/reading/fetch-state.ts'
+import type { OwnCalls } from '../../client/engine/reading/own-calls.ts'
 import {
   assignedPartitions,
   drive,
@@ -18,14 +24,9 @@ import {
   wake,
   wantTopics,
   woken,
-} from '../../client/consumer/reading.ts'
-import { keyOf, type TopicPartition } from '../../client/group/assignment.ts'
-import { commit, requireMembership } from '../../client/group/commits.ts'
-import type { OffsetToCommit } from '../../client/group/offsets.ts'
-import { attend, closeGroup } from '../../client/group/rebalance.ts'
-import { type GroupOptions, type GroupSession, openGroup } from '../../client/group/session.ts'
-import type { OwnCalls } from '../../client/run/own-calls.ts'
+} from '../../client/engine/reading/reading.ts'
 import { within } from '../../env/env.ts'
+import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import { retriesOf, retryTimeMs } from '../cluster/retries.ts'
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'

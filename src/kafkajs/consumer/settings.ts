@@ -1,7 +1,5 @@
 // The settings of `kafka.consumer()` and `consumer.run()` and their defaults, as Ottla's client takes them.
-import type { ClusterOptions } from '../../client/cluster/cluster.ts'
-import type { ReadingOptions } from '../../client/consumer/reading.ts'
-import type { GroupOptions } from '../../client/group/session.ts'
+import type { ClusterOptions, GroupOptions, ReadingOptions } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { ABOVE_0, FROM_0, METADATA_AGE, readFlag, readFunction, readId, readNumbers } from '../options.ts'
 import type { ConsumerConfig, ConsumerRunConfig, Logger } from '../types.ts'

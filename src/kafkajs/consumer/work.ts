@@ -4,7 +4,7 @@
 // batch after a stop, a pause, a seek or a rebalance comes again, here or at another member.
 // Difference from kafkajs: a program that leaves `eachBatch` because `isRunning` or `isStale` told it to loses no records, even with
 // eachBatchAutoResolve.
-import type { TopicPartition } from '../../client/group/assignment.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { REBALANCE_IN_PROGRESS } from '../../protocol/errors.ts'
 import { protocolError } from '../failures.ts'
 import { toOffset } from '../offsets.ts'

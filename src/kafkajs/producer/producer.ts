@@ -1,6 +1,6 @@
 // The producer of kafkajs on top of Ottla's own. Its methods can be taken off the object and called alone, as in kafkajs.
 
-import { ANSWER_MARGIN_MS } from '../../client/cluster/operation.ts'
+import { ANSWER_MARGIN_MS } from '../../client/engine.ts'
 import { Link, type OpenLink } from '../cluster/link.ts'
 import { patienceMs, retriesOf, retryTimeMs } from '../cluster/retries.ts'
 import { NEW_TOPIC_MS } from '../cluster/topics.ts'

@@ -1,7 +1,8 @@
 // Converts records and results between kafkajs's shapes and those of Ottla's client.
 // Facts: a list of header values stands for several headers.
-import type { PartitionMetadata as OurPartition } from '../../client/cluster/metadata.ts'
-import type { DeliveredRecord, ProducerRecord } from '../../client/producer/producer.ts'
+
+import type { DeliveredRecord, ProducerRecord } from '../../client/api.ts'
+import type { PartitionMetadata as OurPartition } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { invalid, toNumber } from '../options.ts'
 import type { IHeaders, Message, PartitionMetadata, RecordMetadata, TopicMessages } from '../types.ts'

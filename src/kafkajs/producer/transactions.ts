@@ -1,7 +1,5 @@
 // Transactions as kafkajs has them: an object that is committed or aborted by a call, where Ottla's client has a callback.
-import type { Consumer } from '../../client/consumer/consumer.ts'
-import type { Producer } from '../../client/producer/producer.ts'
-import type { Transaction as ClientTransaction } from '../../client/producer/transaction.ts'
+import type { Transaction as ClientTransaction, Consumer, Producer } from '../../client/api.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { readPartition, toOffset } from '../offsets.ts'
 import { invalid, readId } from '../options.ts'

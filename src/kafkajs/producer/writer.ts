@@ -2,12 +2,11 @@
 // Each value of `acks` has a producer of its own, because ours is made for one. With acks -1 it is always idempotent, so that retries
 // neither lose nor repeat records. The exception are brokers that give the program no producer id: Kafka before 2.8 needs the right
 // IdempotentWrite for one, and programs of kafkajs may lack it.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import type { TopicMetadata } from '../../client/cluster/metadata.ts'
-import { Deadline } from '../../client/cluster/operation.ts'
+
+import type { DeliveredRecord, ProducerRecord } from '../../client/api.ts'
+import { type Cluster, Deadline, type TopicMetadata, type TransactionSettings } from '../../client/engine.ts'
 import type { Kafka as Client } from '../../client/kafka.ts'
-import { type DeliveredRecord, Producer, type ProducerOptions, type ProducerRecord } from '../../client/producer/producer.ts'
-import type { TransactionSettings } from '../../client/producer/transaction-session.ts'
+import { Producer, type ProducerOptions } from '../../client/producer/producer.ts'
 import { within } from '../../env/env.ts'
 import type { SentRequest } from '../../net/kafka/connection.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'

@@ -1,8 +1,7 @@
 // The topic `_schemas`, read and written. Several registries may use it at the same time, and none decides without knowing the writes of
 // the others. Kafka lets only the one write that began last (writer.ts). Before each decision, a registry reads the topic to its end. If
 // it is refused because another one has begun since, it begins anew, reads, and decides again.
-import type { Admin } from '../../client/admin/admin.ts'
-import type { Consumer } from '../../client/consumer/consumer.ts'
+import type { Admin, Consumer } from '../../client/api.ts'
 import type { Kafka } from '../../client/kafka.ts'
 import { type NetworkEnv, sleep, type Timer, within } from '../../env/env.ts'
 import {

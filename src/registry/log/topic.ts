@@ -1,5 +1,5 @@
 // The topic that holds all data of the registry.
-import type { Admin } from '../../client/admin/admin.ts'
+import type { Admin } from '../../client/api.ts'
 import { KafkaError, TOPIC_ALREADY_EXISTS, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 
 /** As in Confluent's registry, whose data is in the same format. */

@@ -7,10 +7,18 @@
 // If another registry begins between 2 and 3, the coordinator first writes an abort marker with a higher epoch to the partition. So the
 // batch is either before that marker, where the other registry reads it, or the leader refuses it. This also holds beside registries of
 // release 0.2.0, which write their records within the transaction.
-import type { Cluster } from '../../client/cluster/cluster.ts'
-import { leaderOf } from '../../client/cluster/metadata.ts'
-import { ANSWER_MARGIN_MS, asFailure, Deadline, mayWorkLater, refusal, retrying } from '../../client/cluster/operation.ts'
-import { type Identity, TransactionSession } from '../../client/producer/transaction-session.ts'
+import {
+  ANSWER_MARGIN_MS,
+  asFailure,
+  type Cluster,
+  Deadline,
+  type Identity,
+  leaderOf,
+  mayWorkLater,
+  refusal,
+  retrying,
+  TransactionSession,
+} from '../../client/engine.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { incrementSequence } from '../../protocol/batch.ts'
 import { KafkaError, MESSAGE_TOO_LARGE, NONE, RECORD_LIST_TOO_LARGE } from '../../protocol/errors.ts'

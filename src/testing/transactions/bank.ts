@@ -3,9 +3,10 @@
 // transaction. Auditors read everything and add it up. Participants may be killed at any time and started again under the same name.
 // Used by the simulation and by `ottla chaos run --transactions`.
 
-import { asFailure } from '../../client/cluster/operation.ts'
-import type { ConsumedRecord, TopicPartition } from '../../client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../client/api.ts'
+import { asFailure } from '../../client/engine.ts'
 import type { ConsumerSettings } from '../../client/kafka.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { INVALID_PRODUCER_EPOCH, KafkaError, PRODUCER_FENCED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { Clients, HistoryRecorder, RecordedConsumer, RecordedProducer } from '../recorder.ts'
 

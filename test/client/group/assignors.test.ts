@@ -1,9 +1,10 @@
 // The assignors: examples for the rules that Kafka documents, and properties for everything else.
 import { describe, expect, test } from 'vitest'
-import type { GroupAssignment, MemberSubscription, TopicPartition } from '../../../src/client/group/assignment.ts'
-import { ASSIGNORS, type AssignorName } from '../../../src/client/group/assignors.ts'
-import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from '../../../src/client/group/blobs.ts'
+import type { GroupAssignment, MemberSubscription } from '../../../src/client/engine/group/assignment.ts'
+import { ASSIGNORS, type AssignorName } from '../../../src/client/engine/group/assignors.ts'
 import { SeededRandom } from '../../../src/env/sim/random.ts'
+import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from '../../../src/protocol/assignment/blobs.ts'
+import type { TopicPartition } from '../../../src/protocol/assignment/topic-partition.ts'
 import { ProtocolError } from '../../../src/protocol/errors.ts'
 
 const NAMES = Object.keys(ASSIGNORS) as AssignorName[]

@@ -1,8 +1,9 @@
 // Members of a group in the simulated world, with a real node. Each one polls, records what it got, and can die.
-import type { Consumer, TopicPartition } from '../../../src/client/consumer/consumer.ts'
-import type { RebalanceListener } from '../../../src/client/group/session.ts'
+import type { Consumer } from '../../../src/client/consumer/consumer.ts'
+import type { RebalanceListener } from '../../../src/client/engine/group/session.ts'
 import { type ConsumerSettings, Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
+import type { TopicPartition } from '../../../src/protocol/assignment/topic-partition.ts'
 import type { Scene } from '../../node/test-node.ts'
 
 export const BOOTSTRAP = 'broker:9092'

@@ -13,7 +13,7 @@ import {
   openMembership,
   step,
   wakeAtMs,
-} from '../../../src/client/group/membership.ts'
+} from '../../../src/client/engine/group/membership.ts'
 import * as errors from '../../../src/protocol/errors.ts'
 import { testConversations } from '../../conversations.ts'
 

@@ -1,6 +1,6 @@
 // Brokers that advertise addresses which do not work from here, brokers that are down, and brokers that are gone when the client closes.
 import { expect, test } from 'vitest'
-import type { Connectivity } from '../../../src/client/cluster/reachability.ts'
+import type { Connectivity } from '../../../src/client/engine/cluster/reachability.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/sim/world.ts'

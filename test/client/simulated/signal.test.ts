@@ -1,6 +1,6 @@
 // Calls that wait end when their signal is aborted.
 import { expect, test } from 'vitest'
-import type { Hold } from '../../../src/client/cluster/operation.ts'
+import type { Hold } from '../../../src/client/engine/cluster/operation.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/sim/world.ts'

@@ -1,7 +1,7 @@
 // The whole client in the simulated world, with simulated brokers that crash and give wrong answers.
 import { describe, expect, test } from 'vitest'
-import type { Hold } from '../../../src/client/cluster/operation.ts'
 import type { ConsumedRecord, Consumer } from '../../../src/client/consumer/consumer.ts'
+import type { Hold } from '../../../src/client/engine/cluster/operation.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/sim/world.ts'

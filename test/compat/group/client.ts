@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { partitionForKey } from '../../../src/client/producer/partitioner.ts'
+import { partitionForKey } from '../../../src/client/engine/sender/partitioner.ts'
 import { KEYS, PACE_MS, type ProducerLaunch, type ProducerSaying } from '../failover/producer.ts'
 import { run } from '../process.ts'
 import { built, ROOT } from '../root.ts'

@@ -25,7 +25,7 @@ export const BORDER: readonly Mutant[] = [
   },
   {
     name: 'headers in a Map are not sent',
-    file: 'src/client/producer/record-input.ts',
+    file: 'src/client/record-input.ts',
     text: 'isIterable ? [...(headers as Iterable<unknown>)] : Object.entries(headers)',
     replacement: 'Array.isArray(headers) ? headers : Object.entries(headers)',
     caughtBy: 'test/client/simulated/mistakes.test.ts',

@@ -12,7 +12,7 @@ import {
   RESOURCE_TYPE_CODES,
   WILDCARD,
 } from '../../../security/acl/acl.ts'
-import { refusal } from '../../cluster/operation.ts'
+import { refusal } from '../../engine.ts'
 import type { AdminOptions } from '../admin.ts'
 
 type Name<Codes> = Exclude<keyof Codes & string, 'ANY' | 'MATCH'>

@@ -2,7 +2,7 @@
 import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import { refusal } from '../../cluster/operation.ts'
+import { refusal } from '../../engine.ts'
 import type { AdminOptions } from '../admin.ts'
 import type { AskAny } from './acls.ts'
 

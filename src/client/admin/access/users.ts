@@ -6,7 +6,7 @@ import { NONE, RESOURCE_NOT_FOUND } from '../../../protocol/errors.ts'
 import { saltFrom } from '../../../security/sasl/credentials.ts'
 import { LEAST_ITERATIONS, SCRAM, SCRAM_MECHANISMS, type ScramMechanism, scramByNumber } from '../../../security/sasl/mechanisms.ts'
 import { stretched } from '../../../util/hmac.ts'
-import { type Deadline, refusal } from '../../cluster/operation.ts'
+import { type Deadline, refusal } from '../../engine.ts'
 import type { AdminOptions } from '../admin.ts'
 import type { AskAny } from './acls.ts'
 

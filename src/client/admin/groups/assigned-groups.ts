@@ -3,11 +3,10 @@
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
 import { ShareGroupDescribe } from '../../../protocol/api/77-share-group-describe.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
+import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../../protocol/errors.ts'
 import type { ResponseOut } from '../../../protocol/schema.ts'
-import { refusal } from '../../cluster/operation.ts'
-import type { TopicPartition } from '../../group/assignment.ts'
-import type { GroupCoordinator } from '../../group/coordinator.ts'
+import { type GroupCoordinator, refusal } from '../../engine.ts'
 import type { GroupMemberDescription } from './groups.ts'
 
 export interface AssignedGroup {

@@ -4,11 +4,9 @@
 
 import { countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import type { Cluster } from '../../cluster/cluster.ts'
-import { leaderOf } from '../../cluster/metadata.ts'
-import { asFailure, connectedInTime, Deadline } from '../../cluster/operation.ts'
-import type { TopicPartition } from '../../group/assignment.ts'
+import { asFailure, type Cluster, connectedInTime, Deadline, leaderOf } from '../../engine.ts'
 import type { Admin } from '../admin.ts'
 import { listGroupOffsets, SHARE } from './groups.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'

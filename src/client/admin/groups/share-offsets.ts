@@ -3,11 +3,9 @@
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
+import { groupByTopic, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import type { Cluster } from '../../cluster/cluster.ts'
-import { type Deadline, refusal } from '../../cluster/operation.ts'
-import { groupByTopic, type TopicPartition } from '../../group/assignment.ts'
-import { GroupCoordinator } from '../../group/coordinator.ts'
+import { type Cluster, type Deadline, GroupCoordinator, refusal } from '../../engine.ts'
 import type { GroupOffset } from './progress.ts'
 
 interface Outcome {

@@ -4,7 +4,7 @@
 // Records that are read again were not committed. When the faults end, everything is read and all partitions are assigned.
 import { expect, test } from 'vitest'
 import type { ConsumedRecord, Consumer } from '../../../../src/client/consumer/consumer.ts'
-import type { AssignorName } from '../../../../src/client/group/assignors.ts'
+import type { AssignorName } from '../../../../src/client/engine/group/assignors.ts'
 import { type ConsumerSettings, Kafka } from '../../../../src/client/kafka.ts'
 import { sleep } from '../../../../src/env/env.ts'
 import type { SeededRandom } from '../../../../src/env/sim/random.ts'

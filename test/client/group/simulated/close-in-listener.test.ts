@@ -1,7 +1,7 @@
 // A listener that learns that partitions are given up may close the consumer itself.
 import { expect, test } from 'vitest'
 import type { Consumer } from '../../../../src/client/consumer/consumer.ts'
-import type { RebalanceListener } from '../../../../src/client/group/session.ts'
+import type { RebalanceListener } from '../../../../src/client/engine/group/session.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { sleep } from '../../../../src/env/env.ts'
 import { type Scene, withNode } from '../../../node/test-node.ts'

@@ -1,9 +1,9 @@
 // An assignor that a program brings along, with a real broker in the simulated world.
 import { expect, test } from 'vitest'
 import { Consumer } from '../../../../src/client/consumer/consumer.ts'
-import type { CustomAssignor } from '../../../../src/client/group/assignors.ts'
-import { encodeAssignment, encodeSubscription } from '../../../../src/client/group/blobs.ts'
+import type { CustomAssignor } from '../../../../src/client/engine/group/assignors.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
+import { encodeAssignment, encodeSubscription } from '../../../../src/protocol/assignment/blobs.ts'
 import { type Scene, withNode } from '../../../node/test-node.ts'
 import { BOOTSTRAP, withTopic } from '../members.ts'
 

@@ -1,6 +1,6 @@
 // Consumers of a group with a real broker in the simulated world.
 import { describe, expect, test } from 'vitest'
-import type { AssignorName } from '../../../../src/client/group/assignors.ts'
+import type { AssignorName } from '../../../../src/client/engine/group/assignors.ts'
 import { sleep } from '../../../../src/env/env.ts'
 import { type Scene, withNode } from '../../../node/test-node.ts'
 import { Books, eventually, fill, isShared, Member, withTopic } from '../members.ts'

@@ -1,0 +1,69 @@
+// The public names of the client library. `ottla/client` exports them all, and other parts of Ottla import them from here.
+
+export type { TopicPartition } from '../protocol/assignment/topic-partition.ts'
+export type { Acl, AclAdmin, AclFilter, NewAcl } from './admin/access/acls.ts'
+export type { ClientQuota, QuotaAdmin, QuotaChange, QuotaTarget } from './admin/access/quotas.ts'
+export type { NewUser, UserAdmin, UserDescription, UserMechanism } from './admin/access/users.ts'
+export type { Admin, AdminOptions } from './admin/admin.ts'
+export type {
+  BrokerDescription,
+  ClusterDescription,
+  LogDescription,
+  LogDirDescription,
+  QuorumDescription,
+  QuorumReplica,
+  RaftVoter,
+} from './admin/cluster.ts'
+export type { ConfigDescription, ConfigEntry, ConfigResource, ConfigUpdate } from './admin/configs.ts'
+export type { DeletedRecords, RecordsToDelete } from './admin/delete-records.ts'
+export type { Election, ElectionType } from './admin/elections.ts'
+export type { FeatureDescription } from './admin/features.ts'
+export type { GroupDescription, GroupFilter, GroupListing, GroupMemberDescription, GroupState } from './admin/groups/groups.ts'
+export type { OngoingReassignment, Reassignment, ReassignmentResult } from './admin/reassignments.ts'
+export type { CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing } from './admin/topics.ts'
+export type {
+  OpenTransaction,
+  TransactionAdmin,
+  TransactionDescription,
+  TransactionFilter,
+  TransactionListing,
+  TransactionState,
+} from './admin/transactions.ts'
+export type { Assignment, ConsumedRecord, Consumer, ConsumerGroupMetadata } from './consumer/consumer.ts'
+export type { Connectivity } from './engine/cluster/reachability.ts'
+export type { AssignorName } from './engine/group/assignors.ts'
+export type { CommittedOffset, OffsetToCommit } from './engine/group/offsets.ts'
+export type { RebalanceListener } from './engine/group/session.ts'
+export type { AutoOffsetReset } from './engine/reading/fetch-state.ts'
+export type { FoundOffset, IsolationLevel, OffsetSpec } from './engine/reading/offsets.ts'
+export type { PartitionChoice, Partitioner } from './engine/sender/partitioner.ts'
+export type { SharedRecord } from './engine/share-group/acquired.ts'
+export type {
+  AdminSettings,
+  Compression,
+  ConsumerSettings,
+  GroupSettings,
+  KafkaSettings,
+  ProducerSettings,
+  ShareConsumerSettings,
+} from './kafka.ts'
+export type { ClientEvent, ClientEvents, GroupEvent, Outcome } from './observing/events.ts'
+export type { DeliveredRecord, Producer, ProducerRecord } from './producer/producer.ts'
+export type { Transaction } from './producer/transaction.ts'
+export type { RunOptions, RunSettings } from './run/run.ts'
+export type { BearerToken, SaslOptions } from './sasl.ts'
+export type { ShareConsumer } from './share-consumer/share-consumer.ts'
+export type { ShareRunOptions } from './share-consumer/share-run.ts'
+export type { WaitOptions } from './signal.ts'
+export type { Pem, TlsOptions } from './tls.ts'
+export {
+  bytes,
+  confluent,
+  type Format,
+  json,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+  text,
+} from './topic/formats.ts'
+export { DecodeError, type TopicFormats, type TypedInput, type TypedRecord, type TypedTopic } from './topic/topic.ts'

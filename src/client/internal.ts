@@ -1,0 +1,7 @@
+// The names outside the public API and the engine that other parts of Ottla may use. Programs cannot import them.
+
+export { OPERATION_NUMBERS, RESOURCE_NUMBERS } from './admin/configs.ts'
+export { partitionsOfTasks } from './admin/groups/assigned-groups.ts'
+export type { GroupOffset } from './admin/groups/progress.ts'
+export { KAFKA_OPTIONS } from './input.ts'
+export { clientTls } from './tls.ts'
