@@ -55,6 +55,15 @@ test('a full disk refuses new records while old ones are read, until heal', asyn
   await refused
 })
 
+test('a new producer writes to other brokers while the disk of the controller is full', async () => {
+  await using fresh = await startCluster({ nodes: 3, logger })
+  await using client = new Kafka({ bootstrapServers: fresh.bootstrapServers, logger })
+  const controller = fresh.controller()!
+  await client.admin().createTopics([{ name: 'elsewhere', assignments: [[(controller % 3) + 1]] }])
+  await fresh.fullDisk(controller)
+  expect(await client.producer().send({ topic: 'elsewhere', value: 'v' })).toMatchObject({ offset: 0 })
+})
+
 test('a clock that jumps stamps records with its own time', async () => {
   const hour = 3_600_000
   await cluster.clockJump(cluster.leaderOf(topic)!, { offsetMs: -hour })
