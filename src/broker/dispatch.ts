@@ -200,7 +200,7 @@ export class Dispatcher {
 
   #serve(work: Work): void {
     const { request, header } = work
-    if (header.apiKey !== PRODUCE) request.letGo()
+    if (header.apiKey !== PRODUCE) request.releaseFrame()
     if (!served[header.apiKey]!.holdsBytes) request.lease?.release()
     let answer: Answer<Api> | Promise<Answer<Api>>
     const { allowance } = work.context

@@ -48,7 +48,7 @@ async function outcomeOf(frame: Buffer, broker: Broker, lease?: Lease): Promise<
       connection,
       frame,
       lease,
-      letGo: () => undefined,
+      releaseFrame: () => undefined,
       respond: chunks => resolve({ answer: Buffer.concat(chunks) }),
       respondNothing: () => resolve({}),
       close: reason => resolve({ closed: reason }),

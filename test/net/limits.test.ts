@@ -53,8 +53,8 @@ describe('connections', () => {
     ['the listener', { maxPerListener: new Map([['CLIENT', 3]]) }],
     ['the address', { maxPerIp: 3 }],
   ])('without a login give way to new ones when the places of %s run out, the oldest first', async (_place, limit) => {
-    const strangerBytes = () => 16 * KIB
-    const { world, handled, server, reasons } = await open({ limits: () => ({ ...NO_LIMITS, ...limit }), strangerBytes })
+    const maxBytesBeforeLogin = () => 16 * KIB
+    const { world, handled, server, reasons } = await open({ limits: () => ({ ...NO_LIMITS, ...limit }), maxBytesBeforeLogin })
     const [user, idle] = [world.accept(), world.accept()]
     user.deliver(frameOf('login'))
     handled[0]!.connection.trust()
@@ -296,7 +296,7 @@ describe('memory for requests', () => {
     const client = world.accept()
     client.deliver(frameOf(Buffer.alloc(900 * KIB)))
     expect(client.paused).toBe(true)
-    handled[0]!.letGo()
+    handled[0]!.releaseFrame()
     expect(server.queuedBytes).toBe(0)
     expect(client.paused).toBe(false)
     handled[0]!.respond([Buffer.from('late')])
@@ -326,7 +326,7 @@ describe('memory for requests', () => {
     whole.close()
     partial.close()
     expect(server.queuedBytes).toBe(0)
-    handled[0]!.letGo()
+    handled[0]!.releaseFrame()
     handled[0]!.respond([Buffer.from('late')])
     expect(server.queuedBytes).toBe(0)
   })

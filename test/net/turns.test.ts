@@ -30,7 +30,7 @@ test('a connection with work for many rounds gets one turn in each round', () =>
   const turns = new Turns({ clock })
   let heard = 0
   const taker: TurnTaker = {
-    burned: { ms: 0, atMs: 0 },
+    usedTime: { ms: 0, atMs: 0 },
     goOn: () => {
       heard++
       turns.spent(5)
@@ -56,7 +56,7 @@ test.each([
     const clock = new HandClock()
     const turns = new Turns({ clock }, { hasPauses })
     let isOn = false
-    turns.rest({ burned: { ms: 0, atMs: 0 }, sharesThread, goOn: () => (isOn = true) }, 20, 60)
+    turns.rest({ usedTime: { ms: 0, atMs: 0 }, sharesThread, goOn: () => (isOn = true) }, 20, 60)
     for (let round = 0; round < 3; round++) clock.goRound()
     expect(isOn).toBe(!pauses)
     clock.advance(60)
@@ -65,7 +65,7 @@ test.each([
 )
 
 test('bytes decompressed before a round do not count in it', () => {
-  const taker: TurnTaker = { burned: { ms: 1, atMs: 0 }, goOn: () => undefined }
+  const taker: TurnTaker = { usedTime: { ms: 1, atMs: 0 }, goOn: () => undefined }
   let unpackedBytes = 64 * 1024 * 1024
   const turns = new Turns({ clock: new HandClock(), unpackedBytes: () => unpackedBytes })
   expect(turns.mustWait(taker)).toBe(false)

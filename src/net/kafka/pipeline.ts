@@ -67,7 +67,7 @@ export class Pipeline {
   }
 
   /** Releases the frame of a request that is not answered yet. */
-  letGo(exchange: Exchange): void {
+  releaseFrame(exchange: Exchange): void {
     this.#inFlightBytes -= exchange.sizeBytes
     exchange.sizeBytes = 0
     exchange.frame = NO_BYTES

@@ -53,7 +53,7 @@ const LEAST_PER_TICK_BYTES = 16 * 1024
 const LOOK_TICKS = 4
 const LEAST_PER_LOOK_BYTES = 16 * 1024
 /** The connection of a huge frame is closed when this many checks in a row found too little progress. */
-const PATIENT_LOOKS = 5
+const MAX_STALLED_LOOKS = 5
 /** Number of paused connections that are read from in each tick. */
 const PROBES = 16
 
@@ -65,16 +65,16 @@ export interface BudgetUser {
   /** False while it is paused. It may also be paused by its own limits; then it resumes when its own requests are answered. */
   readonly isReadFrom: boolean
   /** True if its requests do not continue because the client does not read its responses. */
-  readonly isDeaf: boolean
+  readonly hasUnsentAnswers: boolean
   /** Total bytes received since it was opened. */
   readonly receivedBytes: number
   stopReading(): void
   readOn(): void
   /** Its large frame is admitted and may be held as a whole. */
-  letIn(): void
+  admit(): void
   /** Withdraws the admission until the connection asks again. */
-  suspend(): void
-  cutOff(reason: string): void
+  withdrawAdmission(): void
+  destroy(reason: string): void
 }
 
 interface Seen {
@@ -95,7 +95,7 @@ export class RequestBudget {
   readonly #asking = new Map<BudgetUser, number>()
   readonly #askingHuge = new Map<BudgetUser, number>()
   /** Connections whose admitted frame is incomplete. */
-  readonly #letIn = new Map<BudgetUser, Seen>()
+  readonly #admitted = new Map<BudgetUser, Seen>()
   /** The admitted huge frame, until its memory is released. */
   #huge: { readonly user: BudgetUser; readonly frameBytes: number; isWhole: boolean } | undefined
   #usedBytes = 0
@@ -132,14 +132,14 @@ export class RequestBudget {
 
   /**
    * Asks whether all of a frame that `user` has begun may be held. If so, the whole frame counts from now on.
-   * @returns false if the connection must wait for `letIn`
+   * @returns false if the connection must wait for `BudgetUser.admit`
    */
   mayHold(user: BudgetUser, frameBytes: number): boolean {
     if (this.#asking.has(user) || this.#askingHuge.has(user)) return false
     const isHuge = frameBytes > this.#limitBytes * HUGE_FROM
     const asking = isHuge ? this.#askingHuge : this.#asking
-    const hasRoom = isHuge ? this.#huge === undefined : this.#hasRoomFor(frameBytes)
-    if (asking.size === 0 && hasRoom) {
+    const fits = isHuge ? this.#huge === undefined : this.#fits(frameBytes)
+    if (asking.size === 0 && fits) {
       this.#admit(user, frameBytes, isHuge)
       return true
     }
@@ -150,18 +150,23 @@ export class RequestBudget {
     return false
   }
 
-  #hasRoomFor(frameBytes: number): boolean {
-    return this.#letIn.size === 0 || this.#countedBytes + frameBytes <= this.#limitBytes
+  #fits(frameBytes: number): boolean {
+    return this.#admitted.size === 0 || this.#countedBytes + frameBytes <= this.#limitBytes
   }
 
   #admit(user: BudgetUser, frameBytes: number, isHuge: boolean): void {
-    this.#letIn.set(user, { receivedBytes: Number.NEGATIVE_INFINITY, stalledLooks: 0 })
+    this.#admitted.set(user, { receivedBytes: Number.NEGATIVE_INFINITY, stalledLooks: 0 })
     if (isHuge) this.#huge = { user, frameBytes, isWhole: false }
   }
 
-  /** The admitted frame is complete. */
-  isWhole(user: BudgetUser): void {
-    this.#letIn.delete(user)
+  /** True if the frame that `user` has begun was admitted as a whole. */
+  isAdmitted(user: BudgetUser): boolean {
+    return this.#admitted.has(user)
+  }
+
+  /** Any frame of `user` is complete. */
+  frameCompleted(user: BudgetUser): void {
+    if (this.#admitted.size === 0 || !this.#admitted.delete(user)) return
     if (this.#huge?.user === user) this.#huge.isWhole = true
   }
 
@@ -173,7 +178,7 @@ export class RequestBudget {
       // The connection stays preferred, and so counts separately, until the memory of its request is released.
       if (this.#preferred?.user === user && !user.isMidFrame && user.heldBytes < TIERS[0]!.heldBytes) this.#preferred = undefined
       if (this.#huge?.user === user && this.#huge.isWhole && user.heldBytes < this.#huge.frameBytes) this.#huge = undefined
-      this.#letWaitingIn()
+      this.#admitWaiting()
       if (this.#reached.size > 0) this.#open()
     } else if (this.#usedBytes >= this.#limitBytes * TIERS[0]!.stopAt) {
       this.#shut(user)
@@ -186,25 +191,25 @@ export class RequestBudget {
     this.#waiting.delete(user)
     this.#asking.delete(user)
     this.#askingHuge.delete(user)
-    this.#letIn.delete(user)
+    this.#admitted.delete(user)
     if (this.#preferred?.user === user) this.#preferred = undefined
     if (this.#huge?.user === user) this.#huge = undefined
     if (heldBytes !== 0) this.changed(user, -heldBytes)
-    else this.#letWaitingIn()
+    else this.#admitWaiting()
   }
 
-  #letWaitingIn(): void {
+  #admitWaiting(): void {
     for (const [user, frameBytes] of this.#asking) {
-      if (!this.#hasRoomFor(frameBytes)) break
+      if (!this.#fits(frameBytes)) break
       this.#asking.delete(user)
       this.#admit(user, frameBytes, false)
-      user.letIn()
+      user.admit()
     }
     for (const [user, frameBytes] of this.#askingHuge) {
       if (this.#huge !== undefined) break
       this.#askingHuge.delete(user)
       this.#admit(user, frameBytes, true)
-      user.letIn()
+      user.admit()
     }
   }
 
@@ -240,13 +245,13 @@ export class RequestBudget {
   #cutOff(): void {
     for (const user of [...this.#waiting.keys(), ...this.#asking.keys(), ...this.#askingHuge.keys()]) {
       if (this.#countedBytes <= this.#limitBytes * CUT_OFF_TO) break
-      if (user.isMidFrame) user.cutOff('others needed the memory of a request that was not whole')
+      if (user.isMidFrame) user.destroy('others needed the memory of a request that was not whole')
     }
   }
 
   /** Does not pause a connection with an admitted frame. One that waits for an admission is paused already. */
   #stop(user: BudgetUser, tier: Tier): void {
-    if (this.#waiting.has(user) || this.#preferred?.user === user || this.#letIn.has(user)) return
+    if (this.#waiting.has(user) || this.#preferred?.user === user || this.#admitted.has(user)) return
     if (this.#asking.has(user) || this.#askingHuge.has(user)) return
     this.#waiting.set(user, tier)
     user.stopReading()
@@ -262,14 +267,14 @@ export class RequestBudget {
     if (this.#preferred?.user.isReadFrom === false) this.#preferred = undefined
     const { user, receivedBytes } = this.#preferred ?? {}
     if (user?.isMidFrame === true) {
-      if (user.receivedBytes - receivedBytes! < LEAST_PER_TICK_BYTES) user.cutOff('it sent too little of a request while others waited')
+      if (user.receivedBytes - receivedBytes! < LEAST_PER_TICK_BYTES) user.destroy('it sent too little of a request while others waited')
       else this.#preferred = { user, receivedBytes: user.receivedBytes }
     }
     if (this.#reached.size > 0) this.#open()
-    this.#letWaitingIn()
+    this.#admitWaiting()
     if (++this.#ticks % LOOK_TICKS === 0 && this.#asking.size + this.#askingHuge.size > 0) this.#look()
     if (this.waitingCount === 0) return
-    if (!this.#gaveBack && this.#preferred === undefined && this.#letIn.size === 0) this.#prefer()
+    if (!this.#gaveBack && this.#preferred === undefined && this.#admitted.size === 0) this.#prefer()
     this.#gaveBack = false
     this.#probe()
     this.#arm()
@@ -277,16 +282,16 @@ export class RequestBudget {
 
   /** Withdraws admissions from connections that make no use of them. */
   #look(): void {
-    for (const [user, seen] of [...this.#letIn]) {
-      if (!this.#letIn.has(user)) continue
-      const isStalled = user.receivedBytes - seen.receivedBytes < LEAST_PER_LOOK_BYTES && (user.isReadFrom || user.isDeaf)
+    for (const [user, seen] of [...this.#admitted]) {
+      if (!this.#admitted.has(user)) continue
+      const isStalled = user.receivedBytes - seen.receivedBytes < LEAST_PER_LOOK_BYTES && (user.isReadFrom || user.hasUnsentAnswers)
       seen.receivedBytes = user.receivedBytes
       seen.stalledLooks = isStalled ? seen.stalledLooks + 1 : 0
       if (!isStalled) continue
       if (this.#huge?.user !== user) {
-        this.#letIn.delete(user)
-        user.suspend()
-      } else if (seen.stalledLooks === PATIENT_LOOKS) user.cutOff('it sent too little of a request while others waited')
+        this.#admitted.delete(user)
+        user.withdrawAdmission()
+      } else if (seen.stalledLooks === MAX_STALLED_LOOKS) user.destroy('it sent too little of a request while others waited')
     }
   }
 

@@ -11,7 +11,7 @@ import { ClientWarnings } from './client-warnings.ts'
 import { ConnectionCounts, type ConnectionLimits, NO_LIMITS, type ReachedLimit } from './connection-limits.ts'
 import { ReadRounds } from './read-rounds.ts'
 import { RequestBudget } from './request-budget.ts'
-import { AcceptedConnection, type UnsentBytes } from './server-connection.ts'
+import { AcceptedConnection, type SharedParts, type UnsentBytes } from './server-connection.ts'
 import { Turns } from './turns.ts'
 
 export type { UnsentBytes } from './server-connection.ts'
@@ -55,7 +55,7 @@ export interface ServerOptions {
    * For listeners whose clients log in: the most bytes of requests that are kept of a client before `ServerConnection.trust`.
    * A client that sends more is disconnected. Default: no clients log in.
    */
-  readonly strangerBytes?: (listenerName: string) => number | undefined
+  readonly maxBytesBeforeLogin?: (listenerName: string) => number | undefined
   /**
    * Called for each new connection, so the limits may change. A connection that exceeds them replaces the oldest one whose client has not
    * logged in, or else is closed on arrival. Default: none.
@@ -98,7 +98,7 @@ export interface IncomingRequest {
   /** The request without its length. The handler may keep and change the bytes until it releases the lease. */
   readonly frame: Buffer
   /** Releases the frame, which then no longer counts as in flight. */
-  letGo(): void
+  releaseFrame(): void
   /** Lease on the frame's memory if it can be reused. A handler that keeps nothing of the frame should release it, but need not. */
   readonly lease: Lease | undefined
   /**
@@ -122,12 +122,12 @@ export interface ServerConnection {
   readonly clientPort: number
   /** Name of the user whose certificate the client has shown. */
   readonly certifiedUser: string | undefined
-  /** State that the broker keeps for the life of the connection. The server only holds it. */
+  /** State that the broker keeps while the connection is open. The server only holds it. */
   session: unknown
   readonly closed: boolean
   /** No further request will be accepted: the connection is closed, or one side has begun to close it. */
   readonly isEnding?: boolean
-  /** The client has logged in: the limits for strangers no longer apply. */
+  /** The client has logged in: the limits before a login no longer apply. */
   trust(): void
   /** Answers the accepted requests, accepts no more, then ends the connection. */
   drain(reason: string): void
@@ -158,10 +158,9 @@ export class Server {
   /** Connections that count for the limits. */
   readonly #placed = new Set<AcceptedConnection>()
   /** Connections that were opened without a login, the oldest first. Some of them have logged in since. */
-  readonly #strangers = new Set<AcceptedConnection>()
+  readonly #awaitingLogin = new Set<AcceptedConnection>()
   readonly #budget: RequestBudget
-  readonly #turns: Turns
-  readonly #rounds: ReadRounds
+  readonly #shared: SharedParts
   readonly #warnings: ClientWarnings
   readonly #unsent: UnsentBytes
   #progressTimer: Timer | undefined
@@ -213,9 +212,17 @@ export class Server {
       limitBytes: options.maxQueuedBytes ?? Number.POSITIVE_INFINITY,
       everybody: this.#connections,
     })
-    this.#turns = new Turns(env, { hasPauses: options.hasSharedThread !== true })
-    this.#rounds = new ReadRounds(env.clock)
     this.#warnings = new ClientWarnings(env)
+    this.#shared = {
+      env,
+      options,
+      unsent: this.#unsent,
+      framePool: this.#frames,
+      budget: this.#budget,
+      turns: new Turns(env, { hasPauses: options.hasSharedThread !== true }),
+      rounds: new ReadRounds(env.clock),
+      warnings: this.#warnings,
+    }
     this.listeners = []
   }
 
@@ -302,21 +309,11 @@ export class Server {
       this.#tellRefused({ listener: listenerName, client, reason: refusal })
       return
     }
-    const connection = new AcceptedConnection(this.#env, socket, this.#options, {
-      id: ++this.#lastId,
-      listenerName,
-      certifiedUser,
-      unsent: this.#unsent,
-      frames: this.#frames,
-      budget: this.#budget,
-      turns: this.#turns,
-      rounds: this.#rounds,
-      warnings: this.#warnings,
-    })
+    const connection = new AcceptedConnection(this.#shared, socket, { id: ++this.#lastId, listenerName, certifiedUser })
     this.#connections.add(connection)
     this.#counts.opened(listenerName, address)
     this.#placed.add(connection)
-    if (connection.isStranger()) this.#strangers.add(connection)
+    if (connection.awaitsLogin) this.#awaitingLogin.add(connection)
     this.#progressTimer ??= this.#env.clock.setTimer(PROGRESS_CHECK_MS, this.#checkProgress)
     this.#framesTimer ??= this.#env.clock.setTimer(SHRINK_FRAMES_MS, this.#shrinkFrames)
     connection.onClose(() => {
@@ -349,8 +346,8 @@ export class Server {
   readonly #checkProgress = (): void => {
     this.#progressTimer = undefined
     // While too many responses wait for their clients, a client that has read nothing since the last check is disconnected.
-    const isFull = this.#unsent.bytes >= MEMORY.unreadResponses.size
-    for (const connection of this.#connections) connection.checkProgress(isFull)
+    const isMemoryShort = this.#unsent.bytes >= MEMORY.unreadResponses.size
+    for (const connection of this.#connections) connection.checkProgress(isMemoryShort)
     if (this.#closing === undefined && this.#connections.size > 0) {
       this.#progressTimer = this.#env.clock.setTimer(PROGRESS_CHECK_MS, this.#checkProgress)
     }
@@ -365,10 +362,10 @@ export class Server {
     for (;;) {
       const reached = this.#counts.reached(listener, address, limits)
       if (reached === undefined) return undefined
-      const stranger = this.#oldestStranger(reached, { listener, address })
-      if (stranger === undefined) return reached.reason
-      this.#leavePlace(stranger)
-      stranger.destroy('it had not logged in, and another client needed its place')
+      const replaced = this.#oldestWithoutLogin(reached, { listener, address })
+      if (replaced === undefined) return reached.reason
+      this.#leavePlace(replaced)
+      replaced.destroy('it had not logged in, and another client needed its place')
     }
   }
 
@@ -376,12 +373,12 @@ export class Server {
     return this.#options.mayConnect?.(address) === false ? `${address} connects too often for its quota` : undefined
   }
 
-  #oldestStranger(
+  #oldestWithoutLogin(
     { scope }: ReachedLimit,
     { listener, address }: { readonly listener: string; readonly address: string },
   ): AcceptedConnection | undefined {
-    for (const connection of this.#strangers) {
-      if (!connection.isStranger()) this.#strangers.delete(connection)
+    for (const connection of this.#awaitingLogin) {
+      if (!connection.awaitsLogin) this.#awaitingLogin.delete(connection)
       else if (scope === 'node' || (scope === 'listener' ? connection.listenerName === listener : connection.clientHost === address))
         return connection
     }
@@ -390,7 +387,7 @@ export class Server {
 
   /** The connection no longer counts for the limits. */
   #leavePlace(connection: AcceptedConnection): void {
-    this.#strangers.delete(connection)
+    this.#awaitingLogin.delete(connection)
     if (!this.#placed.delete(connection)) return
     this.#counts.closed(connection.listenerName, connection.clientHost)
   }

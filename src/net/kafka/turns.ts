@@ -31,12 +31,12 @@ const HEAVY_MS = 1000
 /** Time used by a connection counts half after this time. */
 const HALF_LIFE_MS = 1000
 /** Time that a new connection is assumed to have used. */
-const STRANGER_MS = 1
+const NEW_CONNECTION_MS = 1
 /** Limit for the bytes decompressed in one round, because their memory is freed only between events. */
 const UNPACKED_PER_ROUND_BYTES = 8 * 1024 * 1024
 
 /** The time that a connection's requests used recently, as it was at `atMs`. Older time counts less. */
-export interface Burned {
+export interface UsedTime {
   ms: number
   atMs: number
 }
@@ -46,13 +46,13 @@ export function explainedMs(requestBytes: number): number {
   return EXPLAINED_MS + requestBytes / EXPLAINED_BYTES_PER_MS
 }
 
-export function strangerBurned(nowMs: number): Burned {
-  return { ms: STRANGER_MS, atMs: nowMs }
+export function newUsedTime(nowMs: number): UsedTime {
+  return { ms: NEW_CONNECTION_MS, atMs: nowMs }
 }
 
 export interface TurnTaker {
   /** Changed only by `Turns`. */
-  readonly burned: Burned
+  readonly usedTime: UsedTime
   /** True if the client runs in this thread. It never pauses, because the pause would delay the program that waits for the answer. */
   readonly sharesThread?: boolean
   /** Called when the turn has come. */
@@ -114,12 +114,12 @@ export class Turns {
 
   /** True if no more requests may start in this round; see `defer`. */
   mustWait(taker: TurnTaker): boolean {
-    return this.#roundMs >= ROUND_MS || (this.#unpackedBytes() - this.#unpackedBefore >= UNPACKED_PER_ROUND_BYTES && taker.burned.ms > 0)
+    return this.#roundMs >= ROUND_MS || (this.#unpackedBytes() - this.#unpackedBefore >= UNPACKED_PER_ROUND_BYTES && taker.usedTime.ms > 0)
   }
 
   /** Lets `taker` wait for the next round, when `goOn` is called. `tookMs` is the time it used in this round. */
   defer(taker: TurnTaker, tookMs: number): void {
-    burn(taker, tookMs, this.#clock.now())
+    addUsedTime(taker, tookMs, this.#clock.now())
     this.#deferred.add(taker)
     this.#armRound()
   }
@@ -134,7 +134,7 @@ export class Turns {
       return
     }
     const now = this.#clock.now()
-    burn(taker, tookMs, now)
+    addUsedTime(taker, tookMs, now)
     this.#resting.add(taker)
     const alone = this.#resting.size === 1 && now - this.#changedAtMs > PRESENT_MS
     if (!alone) this.#pauseUntilMs = Math.max(this.#pauseUntilMs, now + Math.min(pauseMs, MAX_PAUSE_MS))
@@ -189,7 +189,7 @@ export class Turns {
     if (now >= this.#pauseUntilMs) {
       this.#wentRound()
       let next: TurnTaker | undefined
-      for (const taker of this.#resting) if (next === undefined || burnedAt(taker, now) < burnedAt(next, now)) next = taker
+      for (const taker of this.#resting) if (next === undefined || usedAt(taker, now) < usedAt(next, now)) next = taker
       if (next !== undefined) {
         this.#resting.delete(next)
         next.goOn()
@@ -211,7 +211,7 @@ export class Turns {
     const now = this.#clock.now()
     const [oldest, ...others] = this.#deferred
     if (oldest === undefined) return
-    others.sort((a, b) => burnedAt(a, now) - burnedAt(b, now))
+    others.sort((a, b) => usedAt(a, now) - usedAt(b, now))
     for (const taker of [...others, oldest]) {
       if (this.#roundMs >= ROUND_MS && taker !== oldest) continue
       // The turn of another connection may have closed this one.
@@ -221,11 +221,11 @@ export class Turns {
   }
 }
 
-function burn(taker: TurnTaker, tookMs: number, nowMs: number): void {
-  taker.burned.ms = burnedAt(taker, nowMs) + tookMs
-  taker.burned.atMs = nowMs
+function addUsedTime(taker: TurnTaker, tookMs: number, nowMs: number): void {
+  taker.usedTime.ms = usedAt(taker, nowMs) + tookMs
+  taker.usedTime.atMs = nowMs
 }
 
-function burnedAt({ burned: { ms, atMs } }: TurnTaker, nowMs: number): number {
+function usedAt({ usedTime: { ms, atMs } }: TurnTaker, nowMs: number): number {
   return ms * 0.5 ** ((nowMs - atMs) / HALF_LIFE_MS)
 }

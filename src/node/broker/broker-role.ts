@@ -335,7 +335,7 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
     listeners: listeners.map(each => ({ ...each, tls: keys.of(each), userOf: certificateUsers(config, each) })),
     maxRequestBytes: config['socket.request.max.bytes'],
     minRequestBytes: LEAST_HEADER_BYTES,
-    strangerBytes: name => (logins.has(name) ? config['sasl.server.max.receive.size'] : undefined),
+    maxBytesBeforeLogin: name => (logins.has(name) ? config['sasl.server.max.receive.size'] : undefined),
     limits: clientLimits({ config: () => broker.config, listeners, maxFiles: env.net.maxFiles }),
     mayConnect: address => quotas.isEmpty || quotas.mayConnect(fullHost(address), env.clock.now()),
     ...(config['queued.max.request.bytes'] === -1 ? {} : { maxQueuedBytes: queuedBytes(env, config['queued.max.request.bytes']) }),
