@@ -11,6 +11,7 @@ import type { MetadataImage } from '../metadata/image/image.ts'
 import type { SupportedFeature } from '../metadata/image/records.ts'
 import type { NodeReport } from '../metrics/node-report.ts'
 import type { Replicas } from '../replication/replicas.ts'
+import type { MessageName, RequestTo, ResponseTo } from './between-brokers/messages.ts'
 import type { Departures } from './departures.ts'
 import type { AnswerMemory } from './fetch/answer-memory.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
@@ -62,6 +63,11 @@ export interface Broker {
   readonly closing: boolean
   /** The facts about this node that only Ottla reports. */
   report(): Promise<NodeReport>
+  /**
+   * Sends a message of the table in between-brokers/messages.ts. One to this broker itself is answered without the network.
+   * @returns undefined when another broker gave no answer. It may have carried out the request all the same
+   */
+  ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined>
   /** Settles with the controller's response when this broker has applied the decision. */
   agreed<T>(answer: Promise<Answer<T>>): Promise<T>
   /** Includes fenced brokers. Undefined when the broker is not registered or has no such listener. */

@@ -1,5 +1,5 @@
 // WriteTxnMarkers: writes the markers that end transactions to partitions that this broker leads. The transaction coordinators of other
-// brokers use a message of their own (RPC_MARKERS). This API is for tools, which abort transactions that hang (KIP-664).
+// brokers use a message of their own (`writeMarkers`). This API is for tools, which abort transactions that hang (KIP-664).
 import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'

@@ -17,6 +17,7 @@ import { COUNTS } from '../../limits/budgets.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
 import type { TopicImage } from '../../metadata/image/image.ts'
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import {
   errorMessage,
   INVALID_RECORD,
@@ -31,17 +32,13 @@ import {
   UNKNOWN_TOPIC_ID,
 } from '../../protocol/errors.ts'
 import { bytes, i16, i32, schema, uuid } from '../../protocol/schema.ts'
-import { decodeVersioned, encodeVersioned } from '../../protocol/stored/versioned.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { replicated } from '../transactions/markers.ts'
 import type { Created } from '../upkeep/topic-creation.ts'
+import { packDeadLetters } from './dead-letter-batch.ts'
 import type { FailedRange } from './in-flight.ts'
-import { packLetters } from './letters.ts'
-
-/** Asks another broker to append letters to a partition that it leads. Rejects when there is no answer. */
-export type SendLetters = (brokerId: number, request: Buffer) => Promise<Buffer>
 
 /** The share group, and the partition in which its records failed. */
 export interface FailedIn {
@@ -51,7 +48,7 @@ export interface FailedIn {
 
 type WrittenListener = (topic: string, batch: Buffer) => void
 
-interface Letters {
+interface AppendRequest {
   readonly topicId: Uuid
   readonly partition: number
   readonly batch: Buffer
@@ -59,6 +56,7 @@ interface Letters {
 
 const REQUEST = schema('dead letters', '0', { flex: 0, fields: { topicId: uuid, partition: i32, batch: bytes } })
 const ANSWER = schema('answer about dead letters', '0', { flex: 0, fields: { errorCode: i16 } })
+export const DEAD_LETTERS = codecOfSchemas(REQUEST, ANSWER)
 
 const READ_BYTES = 1024 * 1024
 /** Errors of the records themselves: they would come again. */
@@ -73,25 +71,18 @@ const LOG_LIMITS = { repeatedAfterMs: 60_000, maxLines: 20 }
 
 export class DeadLetters {
   readonly #broker: Broker
-  readonly #send: SendLetters
   readonly #turnstile = new Turnstile(COUNTS.deadLetterWrites.size)
   readonly #log: LimitedLog
   #written: WrittenListener = () => {}
 
-  constructor(broker: Broker, send: SendLetters) {
+  constructor(broker: Broker) {
     this.#broker = broker
-    this.#send = send
     this.#log = new LimitedLog(broker.env, LOG_LIMITS)
   }
 
   /** The one listener is called for each batch of dead letters that this broker has appended as the leader. */
   onWritten(listener: WrittenListener): void {
     this.#written = listener
-  }
-
-  /** Answers another broker. @throws ProtocolError when the request is damaged */
-  async answer(request: Buffer): Promise<Buffer> {
-    return encodeVersioned(ANSWER, 0, { errorCode: await this.#appendHere(decodeVersioned(REQUEST, request).value) })
   }
 
   /** @returns the last offset for which nothing is left to do; undefined: try again later */
@@ -150,7 +141,7 @@ export class DeadLetters {
       const limits = { maxBytes: Math.min(maxMessageBytes, segmentBytes), needsKeys: cleanupPolicy.includes('compact') }
       const options = { ...key, topic: replica.topic, copiesRecords, wallTime: env.clock.wallTime(), ...limits }
       for (let maxRecords = Number.POSITIVE_INFINITY; ; maxRecords = 1) {
-        const { batch, count, keyless, lastOffset } = packLetters(log, failed, { ...options, maxRecords })
+        const { batch, count, keyless, lastOffset } = packDeadLetters(log, failed, { ...options, maxRecords })
         const errorCode = batch === undefined ? NONE : await this.#append({ ...place, batch })
         if (errorCode === NONE) {
           if (keyless === 0) return lastOffset
@@ -166,27 +157,24 @@ export class DeadLetters {
     }
   }
 
-  async #append(letters: Letters): Promise<number> {
-    const leader = this.#broker.image.topicsById.get(letters.topicId)?.partitions[letters.partition]?.leader ?? -1
+  async #append(request: AppendRequest): Promise<number> {
+    const leader = this.#broker.image.topicsById.get(request.topicId)?.partitions[request.partition]?.leader ?? -1
     if (leader === -1) return LEADER_NOT_AVAILABLE
-    if (leader === this.#broker.nodeId) return this.#appendHere(letters)
-    try {
-      return decodeVersioned(ANSWER, await this.#send(leader, encodeVersioned(REQUEST, 0, letters))).value.errorCode
-    } catch {
-      // Without an answer, nobody knows whether the letters are there.
-      return REQUEST_TIMED_OUT
-    }
+    const answer = await this.#broker.ask(leader, 'deadLetters', request)
+    // Without an answer, nobody knows whether the batch is there.
+    return answer?.errorCode ?? REQUEST_TIMED_OUT
   }
 
-  async #appendHere({ topicId, partition, batch }: Letters): Promise<number> {
+  /** Appends a batch to a partition that this broker leads. Settles when all in-sync replicas have it. */
+  async appendHere({ topicId, partition, batch }: AppendRequest): Promise<{ errorCode: number }> {
     const topic = this.#broker.image.topicsById.get(topicId)
-    if (topic === undefined) return UNKNOWN_TOPIC_ID
+    if (topic === undefined) return { errorCode: UNKNOWN_TOPIC_ID }
     const replica = this.#broker.replicas.leaderOf(topic, partition)
-    if (typeof replica === 'number') return replica
+    if (typeof replica === 'number') return { errorCode: replica }
     const result = replica.appendForAll(batch)
-    if (!result.ok) return result.errorCode
+    if (!result.ok) return { errorCode: result.errorCode }
     this.#written(topic.name, batch)
-    return replicated(this.#broker, replica, result.lastOffset + 1)
+    return { errorCode: await replicated(this.#broker, replica, result.lastOffset + 1) }
   }
 
   #postpone({ key, replica }: FailedIn, deadLetterTopic: string, cause: string): undefined {

@@ -1,8 +1,8 @@
 // The ends of partitions, wherever their leaders are. Needed for the number of records that a share group has not read yet.
 // For metrics, the same message asks for the lag of groups. A broker of an older release ignores that part.
 import { LAG_LIMITS } from '../../metrics/lag.ts'
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import { arr, FIRST_OWN_TAG, i32, i64, schema, uuid } from '../../protocol/schema.ts'
-import { decodeVersioned, encodeVersioned } from '../../protocol/stored/versioned.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { localLags } from '../fetch/lag.ts'
@@ -19,41 +19,39 @@ export interface GroupPosition {
   readonly offset: number
 }
 
-/** Asks another broker for the high watermarks of partitions that it leads. Rejects when there is no answer. */
-export type AskLatest = (brokerId: number, question: Buffer) => Promise<Buffer>
-
 const QUESTION = schema('question about the ends of partitions', '0', {
   flex: 0,
   fields: { topicId: uuid, partitions: arr(i32), positions: arr({ topicId: uuid, partition: i32, offset: i64 }).tag(FIRST_OWN_TAG, '0+') },
 })
 const ANSWER = schema('ends of partitions', '0', { flex: 0, fields: { offsets: arr(i64), lags: arr(i64).tag(FIRST_OWN_TAG, '0+') } })
+export const LATEST_OFFSETS = codecOfSchemas(QUESTION, ANSWER)
+
 const UNKNOWN = -1
 /** Time for which a broker reads its logs for one question. */
 const READING_MS = 500
 
 /** @returns the high watermark of each partition; -1: not known */
 export function latestOffsets(broker: Broker, { topicId, partitions }: PartitionsOfTopic): Promise<readonly number[]> {
-  return fromLeaders(
-    broker,
-    partitions.map(partition => ({ topicId, partition })),
-    async (leader, own) => (await ask(broker, leader, { topicId, partitions: own.map(({ partition }) => partition) }))?.offsets,
-  )
+  const targets = partitions.map(partition => ({ topicId, partition }))
+  return fromLeaders(broker, targets, async (leader, own) => {
+    const answer = await broker.ask(leader, 'latestOffsets', { topicId, partitions: own.map(({ partition }) => partition), positions: [] })
+    return answer?.offsets
+  })
 }
 
 /** @returns the number of records that wait behind each position; -1: not known */
 export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Promise<readonly number[]> {
-  return fromLeaders(
-    broker,
-    positions,
-    async (leader, own) => (await ask(broker, leader, { topicId: ZERO_UUID, partitions: [], positions: own }))?.lags,
-  )
+  return fromLeaders(broker, positions, async (leader, own) => {
+    const answer = await broker.ask(leader, 'latestOffsets', { topicId: ZERO_UUID, partitions: [], positions: own })
+    return answer?.lags
+  })
 }
 
 /** Asks each leader once, and returns a number for each target. */
 async function fromLeaders<T extends { readonly topicId: Uuid; readonly partition: number }>(
   { image }: Broker,
   targets: readonly T[],
-  askLeader: (leader: number, own: readonly T[]) => Promise<readonly number[] | undefined>,
+  askLeader: (leader: number, own: T[]) => Promise<readonly number[] | undefined>,
 ): Promise<readonly number[]> {
   const byLeader = new Map<number, T[]>()
   for (const target of targets) {
@@ -69,18 +67,11 @@ async function fromLeaders<T extends { readonly topicId: Uuid; readonly partitio
   return targets.map(target => found.get(target) ?? UNKNOWN)
 }
 
-async function ask(broker: Broker, leader: number, fields: PartitionsOfTopic & { readonly positions?: readonly GroupPosition[] }) {
-  const question = encodeVersioned(QUESTION, 0, fields)
-  const answer =
-    leader === broker.nodeId
-      ? await answerLatest(broker, question)
-      : await broker.shares?.askLatest(leader, question).catch(() => undefined)
-  return answer && decodeVersioned(ANSWER, answer).value
-}
-
-/** Answers another broker. @throws ProtocolError when the question is damaged */
-export async function answerLatest({ env: { clock }, image, replicas }: Broker, question: Buffer): Promise<Buffer> {
-  const { topicId, partitions, positions } = decodeVersioned(QUESTION, question).value
+/** Answers for the partitions that this broker leads. */
+export async function answerLatestOffsets(
+  { env: { clock }, image, replicas }: Broker,
+  { topicId, partitions, positions }: PartitionsOfTopic & { readonly positions: readonly GroupPosition[] },
+): Promise<{ offsets: number[]; lags: number[] }> {
   const led = (id: Uuid, partition: number) => {
     const topic = image.topicsById.get(id)
     const replica = topic === undefined ? UNKNOWN : replicas.leaderOf(topic, partition)
@@ -96,5 +87,5 @@ export async function answerLatest({ env: { clock }, image, replicas }: Broker, 
   const mayRead = async () => clock.now() < until && (await new Promise<true>(resolve => clock.turn(() => resolve(true))))
   const lags = positions.map(() => UNKNOWN)
   for (const [i, lag] of (await localLags(local, LAG_LIMITS, mayRead)).entries()) lags[local[i]!.index] = lag
-  return encodeVersioned(ANSWER, 0, { offsets, lags })
+  return { offsets, lags }
 }

@@ -19,7 +19,6 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { RequestContext } from '../handler.ts'
 import type { DeadLetters } from './dead-letters.ts'
-import type { AskLatest } from './latest-offsets.ts'
 import { SharePartition, type SharePartitionSettings } from './share-partition.ts'
 
 export interface ShareTarget {
@@ -48,7 +47,6 @@ export const CLOSES = -1
 export class ShareSessions {
   /** Keeps the states of the groups. */
   readonly states: ShareCoordinator
-  readonly askLatest: AskLatest
   readonly #deadLetters: DeadLetters
   readonly #env: Env
   readonly #config: () => Config
@@ -60,13 +58,9 @@ export class ShareSessions {
   #targetCount = 0
   readonly #partitions = new Map<string, SharePartition>()
 
-  constructor(
-    env: Env,
-    o: { states: ShareCoordinator; askLatest: AskLatest; deadLetters: DeadLetters; config: () => Config; image: () => MetadataImage },
-  ) {
+  constructor(env: Env, o: { states: ShareCoordinator; deadLetters: DeadLetters; config: () => Config; image: () => MetadataImage }) {
     this.#env = env
     this.states = o.states
-    this.askLatest = o.askLatest
     this.#deadLetters = o.deadLetters
     this.#config = o.config
     this.#image = o.image

@@ -1,5 +1,6 @@
 // The messages by which a broker asks another one, which keeps the states of share groups. They are Ottla's own: one request has questions
 // about any number of partitions. Kafka has an API for each kind of question (83 to 87).
+import type { MessageCodec } from '../../net/rpc/broker-message.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { arr, i8, i16, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
 import { decodeVersioned, encodeVersioned } from '../../protocol/stored/versioned.ts'
@@ -33,6 +34,11 @@ const ANSWERS = schema('answers about share groups', '0', {
 })
 
 const UNUSED: ShareState = { stateEpoch: -1, leaderEpoch: -1, startOffset: -1, doneCount: -1, runs: [] }
+
+export const SHARE_STATES: MessageCodec<readonly ShareQuestion[], readonly ShareAnswer[]> = {
+  request: { encode: questions => [encodeQuestions(questions)], decode: decodeQuestions },
+  response: { encode: answers => [encodeAnswers(answers)], decode: decodeAnswers },
+}
 
 export function encodeQuestions(questions: readonly ShareQuestion[]): Buffer {
   return encodeVersioned(QUESTIONS, 0, {

@@ -4,6 +4,7 @@
 import type { Config } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
+import type { Asks } from '../../net/rpc/broker-message.ts'
 import { COORDINATOR_NOT_AVAILABLE, NONE } from '../../protocol/errors.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { partitionOfKey } from '../runtime/partition-of-key.ts'
@@ -14,8 +15,7 @@ import { type ShareAnswer, ShareShard } from './shard.ts'
 /** The feature with which a cluster allows share groups. */
 export const SHARE_VERSION = 'share.version'
 
-/** Asks another broker. Rejects when there is no answer. */
-export type AskBroker = (brokerId: number, questions: readonly ShareQuestion[]) => Promise<readonly ShareAnswer[]>
+type AsksForStates = Asks<'shareStates', readonly ShareQuestion[], readonly ShareAnswer[]>
 
 const UPKEEP_MS = 600_000
 const UNAVAILABLE: ShareAnswer = { errorCode: COORDINATOR_NOT_AVAILABLE, state: null }
@@ -24,12 +24,10 @@ const NO_STATE: ShareAnswer = { errorCode: NONE, state: null }
 export class ShareCoordinator {
   /** Must be told about the leaderships of this broker. */
   readonly runtime: CoordinatorRuntime<ShareShard>
-  readonly #nodeId: number
   readonly #image: () => MetadataImage
-  #askBroker: AskBroker | undefined
+  #broker: AsksForStates | undefined
 
-  constructor(env: Env, o: { nodeId: number; config: () => Config; image: () => MetadataImage; fail: (error: Error) => void }) {
-    this.#nodeId = o.nodeId
+  constructor(env: Env, o: { config: () => Config; image: () => MetadataImage; fail: (error: Error) => void }) {
     this.#image = o.image
     const forgetTopics = (shard: ShareShard) => shard.topicsDeleted(topicId => !o.image().topicsById.has(topicId))
     this.runtime = new CoordinatorRuntime(env, {
@@ -43,8 +41,8 @@ export class ShareCoordinator {
   }
 
   /** To be called before this broker leads partitions. */
-  serve(askBroker: AskBroker): void {
-    this.#askBroker = askBroker
+  serve(broker: AsksForStates): void {
+    this.#broker = broker
   }
 
   /** Whether all nodes of the cluster know share groups. */
@@ -79,8 +77,8 @@ export class ShareCoordinator {
     byBroker.delete(-1)
     const asked = [...byBroker].map(async ([brokerId, indexes]) => {
       const own = indexes.map(i => questions[i]!)
-      const found = await (brokerId === this.#nodeId ? this.answer(own) : this.#askBroker!(brokerId, own).catch(() => []))
-      indexes.forEach((i, n) => void (answers[i] = found[n] ?? UNAVAILABLE))
+      const found = await this.#broker!.ask(brokerId, 'shareStates', own)
+      indexes.forEach((i, n) => void (answers[i] = found?.[n] ?? UNAVAILABLE))
     })
     await Promise.all(asked)
     return answers

@@ -4,6 +4,7 @@
 import type { Config } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
+import type { Asks } from '../../net/rpc/broker-message.ts'
 import type { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import {
   CONCURRENT_TRANSACTIONS,
@@ -28,14 +29,9 @@ type PartitionsResponse = ResponseOf<typeof AddPartitionsToTxn>
 /** The feature with which a cluster allows transactions. */
 export const TRANSACTION_VERSION = 'transaction.version'
 
-/** The parts of the node that transactions need. */
-export interface TransactionWorld {
-  newProducerId(): Promise<number>
-  /** Asks a broker, which may be this one, to write markers. Rejects when there is no answer. */
-  writeMarkers(brokerId: number, request: MarkersRequest): Promise<MarkersResponse>
-  /** Asks another broker, which coordinates the transactions, to add or verify partitions. Rejects when there is no answer. */
-  askCoordinator(brokerId: number, request: PartitionsRequest): Promise<PartitionsResponse>
-}
+/** The broker, as far as transactions need it. */
+export type TransactionWorld = Asks<'writeMarkers', MarkersRequest, MarkersResponse> &
+  Asks<'addPartitions', PartitionsRequest, PartitionsResponse> & { readonly producerIds: { next(): Promise<number> } }
 
 /** A producer that writes to partitions in its transaction. */
 export interface AddedPartitions {
@@ -61,7 +57,10 @@ export class TransactionCoordinator {
   constructor(env: Env, o: { nodeId: number; config: () => Config; image: () => MetadataImage; fail: (error: Error) => void }) {
     this.#nodeId = o.nodeId
     this.#image = o.image
-    this.#markers = new MarkerWriter(env.clock, { image: o.image, send: (brokerId, request) => this.#open.writeMarkers(brokerId, request) })
+    this.#markers = new MarkerWriter(env.clock, {
+      image: o.image,
+      send: (brokerId, request) => this.#open.ask(brokerId, 'writeMarkers', request),
+    })
     const settings = () => {
       const config = o.config()
       return { writeTimeoutMs: config['offsets.commit.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }
@@ -104,7 +103,7 @@ export class TransactionCoordinator {
   // ------------------------------------------------------------------------------------------------------------------------------ requests
 
   async ask(transactionalId: string, what: TransactionRequest): Promise<Answer> {
-    for (let newProducerId: number | undefined; ; newProducerId = await this.#open.newProducerId()) {
+    for (let newProducerId: number | undefined; ; newProducerId = await this.#open.producerIds.next()) {
       const answer = await this.runtime.ask<Answer | typeof NEED_PRODUCER_ID>(this.partitionOf(transactionalId), {
         decide: (shard, request, at) => shard.request({ request, transactionalId, what, newProducerId }, at),
         refused: refusal,
@@ -144,17 +143,13 @@ export class TransactionCoordinator {
     if (coordinatorId === this.#nodeId) return this.#addHere(added)
     const transaction = { ...added, topics: added.topics.map(({ name, partitions }) => ({ name, partitions: [...partitions] })) }
     const unused = { v3AndBelowTransactionalId: '', v3AndBelowProducerId: -1, v3AndBelowProducerEpoch: -1, v3AndBelowTopics: [] }
-    try {
-      const answer = await this.#open.askCoordinator(coordinatorId, { transactions: [transaction], ...unused })
-      const [result] = answer.resultsByTransaction ?? []
-      const codes = new Map<string, number>()
-      for (const { name, resultsByPartition } of result?.topicResults ?? []) {
-        for (const { partitionIndex, partitionErrorCode } of resultsByPartition) codes.set(`${name}:${partitionIndex}`, partitionErrorCode)
-      }
-      return errorsOf(added, (topic, index) => codes.get(`${topic}:${index}`) ?? COORDINATOR_NOT_AVAILABLE)
-    } catch {
-      return errorsOf(added, () => COORDINATOR_NOT_AVAILABLE)
+    const answer = await this.#open.ask(coordinatorId, 'addPartitions', { transactions: [transaction], ...unused })
+    const [result] = answer?.resultsByTransaction ?? []
+    const codes = new Map<string, number>()
+    for (const { name, resultsByPartition } of result?.topicResults ?? []) {
+      for (const { partitionIndex, partitionErrorCode } of resultsByPartition) codes.set(`${name}:${partitionIndex}`, partitionErrorCode)
     }
+    return errorsOf(added, (topic, index) => codes.get(`${topic}:${index}`) ?? COORDINATOR_NOT_AVAILABLE)
   }
 
   /** The answer to AddPartitionsToTxn from version 4 on, which brokers send. */

@@ -12,6 +12,9 @@ import type { TopicPartitions } from './transaction.ts'
 export type MarkersRequest = RequestOf<typeof WriteTxnMarkers>
 export type MarkersResponse = ResponseOf<typeof WriteTxnMarkers>
 
+/** Asks a broker, which may be this one, to write markers. @returns undefined when there is no answer */
+type SendMarkers = (brokerId: number, request: MarkersRequest) => Promise<MarkersResponse | undefined>
+
 interface Pending {
   readonly task: MarkerTask
   readonly done: (results: readonly MarkerResult[]) => void
@@ -19,15 +22,11 @@ interface Pending {
 
 export class MarkerWriter {
   readonly #image: () => MetadataImage
-  readonly #send: (brokerId: number, request: MarkersRequest) => Promise<MarkersResponse>
+  readonly #send: SendMarkers
   readonly #sending: OncePerTurn
   #pending: Pending[] = []
 
-  /** @param o.send  asks a broker, which may be this one, to write markers. Rejects when there is no answer */
-  constructor(
-    clock: Clock,
-    o: { image: () => MetadataImage; send: (brokerId: number, request: MarkersRequest) => Promise<MarkersResponse> },
-  ) {
+  constructor(clock: Clock, o: { image: () => MetadataImage; send: SendMarkers }) {
     this.#image = o.image
     this.#send = o.send
     this.#sending = new OncePerTurn(clock, () => this.#sendAll())
@@ -73,14 +72,10 @@ export class MarkerWriter {
       coordinatorEpoch: task.coordinatorEpoch,
       transactionVersion: task.transactionVersion,
     }))
-    try {
-      const answer = await this.#send(brokerId, { markers })
-      // The answers have the order of the request. A producer id belongs to one transactional id, so it is in a request once.
-      return parts.map(({ task }) => resultsOf(answer, task.producerId))
-    } catch {
-      // The broker has gone, or is too busy. The shard tries again.
-      return parts.map(() => [])
-    }
+    // A failure on this broker counts like the silence of another one: the shard tries again.
+    const answer = await this.#send(brokerId, { markers }).catch(() => undefined)
+    // The answers have the order of the request. A producer id belongs to one transactional id, so it is in a request once.
+    return parts.map(({ task }) => (answer === undefined ? [] : resultsOf(answer, task.producerId)))
   }
 }
 

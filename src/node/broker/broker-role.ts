@@ -10,15 +10,11 @@ import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
-import { answerLatest } from '../../broker/share-delivery/latest-offsets.ts'
-import { writeMarkers } from '../../broker/transactions/markers.ts'
 import { CompactionTask } from '../../broker/upkeep/compaction.ts'
 import { RetentionTask } from '../../broker/upkeep/retention.ts'
 import { type Config, certificateUsers, type ListenerConfig, topicConfig, topicValue } from '../../config/config.ts'
 import { GroupCoordinator } from '../../coordinators/group/coordinator.ts'
-import { decodeAnswers, decodeQuestions, encodeAnswers, encodeQuestions } from '../../coordinators/share-state/between-brokers.ts'
 import { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
-import { MARKERS, PARTITIONS } from '../../coordinators/transaction/between-brokers.ts'
 import { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { MEMORY, memoryFor, TIME } from '../../limits/budgets.ts'
@@ -28,16 +24,7 @@ import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.
 import { configLayers } from '../../metadata/decide/decision.ts'
 import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
-import type { Lane } from '../../net/rpc/peers.ts'
-import {
-  RPC_DEAD_LETTERS,
-  RPC_FETCH,
-  RPC_LATEST_OFFSETS,
-  RPC_PROMISE,
-  RPC_SHARE_STATES,
-  RPC_TRANSACTION_MARKERS,
-  RPC_TRANSACTION_PARTITIONS,
-} from '../../net/rpc/rpc-methods.ts'
+import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
 import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
 import { Replicas, type ReplicaVerdict } from '../../replication/replicas.ts'
 import type { ReplicationWorld } from '../../replication/replication-world.ts'
@@ -59,8 +46,6 @@ import { openQuotas } from './quotas.ts'
 import { Registration, untilAnswered } from './registration.ts'
 
 const FETCH_BACKOFF_MS = 100
-/** The longest wait for another broker that writes markers, coordinates a transaction or keeps states of share groups. */
-const COORDINATION_MS = 10_000
 /** API key, version and correlation id. No request is shorter. */
 const LEAST_HEADER_BYTES = 8
 
@@ -168,7 +153,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
   const coordinating = { config: () => config.current, image: () => publisher.image, fail }
   const groups = new GroupCoordinator(env, coordinating)
   const transactions = new TransactionCoordinator(env, { nodeId, ...coordinating })
-  const shareStates = new ShareCoordinator(env, { nodeId, ...coordinating })
+  const shareStates = new ShareCoordinator(env, coordinating)
   const runtimes = [groups.runtime, transactions.runtime, shareStates.runtime]
   const replicas = new Replicas(env, {
     nodeId,
@@ -248,8 +233,7 @@ function openBroker(
     groups,
     transactions,
     shareStates,
-    askLatest: (brokerId, question) => askBroker(member, brokerId, { method: RPC_LATEST_OFFSETS, payload: [question] }),
-    sendLetters: (brokerId, request) => askBroker(member, brokerId, { method: RPC_DEAD_LETTERS, payload: [request], lane: 'data' }),
+    network: others?.network,
     diskSpace,
     certificates,
     directory,
@@ -263,51 +247,13 @@ function openBroker(
     }),
     unsentBytes: () => unsent.bytes,
   })
-  serveCoordinators(member, broker, { transactions, shareStates })
+  transactions.serve(broker)
+  shareStates.serve(broker)
   publisher.subscribe({ applied: changes => broker.applied(changes) })
   others?.network.peers.onHungUp(id => broker.departures.lost(id, publisher.image))
   others?.network.peers.onConnected(id => broker.departures.back(id))
   diskSpace.serve({ floorBytes: () => broker.config['log.dir.free.bytes.min'], spaceFreed: () => replicas.resume() })
   return { ...replication, broker, unsent }
-}
-
-/** Rejects when there is no answer. */
-function askBroker(
-  { others }: Member,
-  brokerId: number,
-  { method, payload, lane = 'control' }: { readonly method: number; readonly payload: readonly Uint8Array[]; readonly lane?: Lane },
-): Promise<Buffer> {
-  if (others === undefined) return Promise.reject(new Error(`a node alone does not reach broker ${brokerId}`))
-  return others.network.peers.request(brokerId, lane, method, payload, { timeoutMs: COORDINATION_MS })
-}
-
-/** Connects the coordinators to the leaders of partitions, here and on other brokers. */
-function serveCoordinators(
-  member: Member,
-  broker: NodeBroker,
-  { transactions, shareStates }: { readonly transactions: TransactionCoordinator; readonly shareStates: ShareCoordinator },
-): void {
-  const { others } = member
-  const ask = (brokerId: number, method: number, payload: readonly Uint8Array[]) => askBroker(member, brokerId, { method, payload })
-  transactions.serve({
-    newProducerId: () => broker.producerIds.next(),
-    writeMarkers: async (brokerId, request) =>
-      brokerId === broker.nodeId
-        ? writeMarkers(broker, request)
-        : MARKERS.decodeResponse(await ask(brokerId, RPC_TRANSACTION_MARKERS, MARKERS.encodeRequest(request))),
-    askCoordinator: async (brokerId, request) =>
-      PARTITIONS.decodeResponse(await ask(brokerId, RPC_TRANSACTION_PARTITIONS, PARTITIONS.encodeRequest(request))),
-  })
-  shareStates.serve(async (brokerId, questions) => decodeAnswers(await ask(brokerId, RPC_SHARE_STATES, [encodeQuestions(questions)])))
-  others?.network.onRequest(RPC_SHARE_STATES, async payload => [encodeAnswers(await shareStates.answer(decodeQuestions(payload)))])
-  others?.network.onRequest(RPC_LATEST_OFFSETS, async payload => [await answerLatest(broker, payload)])
-  others?.network.onRequest(RPC_DEAD_LETTERS, async payload => [await broker.deadLetters.answer(payload)])
-  others?.network.onRequest(RPC_TRANSACTION_MARKERS, async payload =>
-    MARKERS.encodeResponse(await writeMarkers(broker, MARKERS.decodeRequest(payload))),
-  )
-  others?.network.onRequest(RPC_TRANSACTION_PARTITIONS, async payload =>
-    PARTITIONS.encodeResponse(await transactions.addBatches(PARTITIONS.decodeRequest(payload))),
-  )
 }
 
 async function recover(env: Env, o: BrokerRoleOptions, { replicas }: Serving): Promise<Recovered> {

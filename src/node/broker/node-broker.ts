@@ -1,12 +1,13 @@
 // The parts of a node that request handlers use (src/broker/broker.ts).
 
+import type { MessageName, RequestTo, ResponseTo } from '../../broker/between-brokers/messages.ts'
+import { type BrokerNetwork, Messenger } from '../../broker/between-brokers/messenger.ts'
 import type { Broker, BrokerEndpoint } from '../../broker/broker.ts'
 import { Departures } from '../../broker/departures.ts'
 import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
 import { type ProducerIdBlock, ProducerIds } from '../../broker/producer-ids.ts'
-import { DeadLetters, type SendLetters } from '../../broker/share-delivery/dead-letters.ts'
-import type { AskLatest } from '../../broker/share-delivery/latest-offsets.ts'
+import { DeadLetters } from '../../broker/share-delivery/dead-letters.ts'
 import { ShareSessions } from '../../broker/share-delivery/share-sessions.ts'
 import type { Certificates } from '../../broker/upkeep/certificate-settings.ts'
 import { type Created, type NewTopic, TopicCreation } from '../../broker/upkeep/topic-creation.ts'
@@ -56,6 +57,7 @@ export class NodeBroker implements Broker {
   readonly report: () => Promise<NodeReport>
   readonly #transactions: TransactionCoordinator
   readonly #shares: ShareSessions
+  readonly #messenger: Messenger
   readonly #publisher: MetadataPublisher
   readonly #lifetime: Lifetime
   readonly #config: DynamicConfig
@@ -73,8 +75,8 @@ export class NodeBroker implements Broker {
       groups: GroupCoordinator
       transactions: TransactionCoordinator
       shareStates: ShareCoordinator
-      askLatest: AskLatest
-      sendLetters: SendLetters
+      /** Undefined on a node alone. */
+      network: BrokerNetwork | undefined
       diskSpace: DiskSpace
       certificates: Certificates
       directory: string
@@ -93,10 +95,10 @@ export class NodeBroker implements Broker {
     this.replicas = o.replicas
     this.groups = o.groups
     this.#transactions = o.transactions
-    this.deadLetters = new DeadLetters(this, o.sendLetters)
+    this.#messenger = new Messenger({ broker: this, transactions: o.transactions, shareStates: o.shareStates }, o.network)
+    this.deadLetters = new DeadLetters(this)
     this.#shares = new ShareSessions(env, {
       states: o.shareStates,
-      askLatest: o.askLatest,
       deadLetters: this.deadLetters,
       config: () => this.config,
       image: () => this.image,
@@ -141,6 +143,10 @@ export class NodeBroker implements Broker {
   /** The node is closing. Requests no longer wait for an event, because leaderships are passed to other nodes. */
   stopParking(): void {
     this.#stopsParking = true
+  }
+
+  ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
+    return this.#messenger.ask(brokerId, name, request)
   }
 
   async agreed<T>(answer: Promise<Answer<T>>): Promise<T> {

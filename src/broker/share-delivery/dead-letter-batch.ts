@@ -8,7 +8,7 @@ import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import { encodeBatch, offsetIn, openBatch, type RecordHeader, type RecordInput } from '../../protocol/records.ts'
 import type { FailedRange } from './in-flight.ts'
 
-export interface LetterOptions {
+export interface DeadLetterOptions {
   readonly groupId: string
   /** The partition in which the records failed. */
   readonly topic: string
@@ -22,7 +22,7 @@ export interface LetterOptions {
   readonly needsKeys: boolean
 }
 
-export interface Letters {
+export interface DeadLetterBatch {
   /** Undefined: there is no record left to write. */
   readonly batch: Buffer | undefined
   readonly count: number
@@ -43,12 +43,12 @@ const RECORD_BYTES = 32
 const HEADER_BYTES = 10
 
 /** @param chunks  whole batches, from the first failed offset on; they end before `nextOffset` */
-export function packLetters(
+export function packDeadLetters(
   { chunks, nextOffset }: { readonly chunks: readonly Buffer[]; readonly nextOffset: number },
   failed: FailedRange,
-  o: LetterOptions,
-): Letters {
-  const letters: RecordInput[] = []
+  o: DeadLetterOptions,
+): DeadLetterBatch {
+  const copies: RecordInput[] = []
   let keyless = 0
   let sizeBytes = batch.BATCH_HEADER_BYTES
   let lastOffset = Math.min(failed.lastOffset, nextOffset - 1)
@@ -58,20 +58,20 @@ export function packLetters(
       keyless++
       continue
     }
-    const letter = { ...copied, headers: headersOf(offset, failed, o), timestamp: o.wallTime }
-    sizeBytes += sizeOf(letter)
-    if (letters.length > 0 && (sizeBytes > o.maxBytes || letters.length === o.maxRecords)) {
+    const copy = { ...copied, headers: headersOf(offset, failed, o), timestamp: o.wallTime }
+    sizeBytes += sizeOf(copy)
+    if (copies.length > 0 && (sizeBytes > o.maxBytes || copies.length === o.maxRecords)) {
       lastOffset = offset - 1
       break
     }
-    letters.push(letter)
+    copies.push(copy)
   }
-  const count = letters.length
+  const count = copies.length
   if (count === 0) return { batch: undefined, count, keyless, lastOffset }
-  const built = encodeBatch({ records: letters, codec: CODEC_NONE })
+  const built = encodeBatch({ records: copies, codec: CODEC_NONE })
   const fits = count > 1 || built.length <= o.maxBytes
   return {
-    batch: fits ? built : encodeBatch({ records: [{ ...letters[0]!, ...WITHOUT_COPY }], codec: CODEC_NONE }),
+    batch: fits ? built : encodeBatch({ records: [{ ...copies[0]!, ...WITHOUT_COPY }], codec: CODEC_NONE }),
     count,
     keyless,
     lastOffset,
@@ -112,7 +112,7 @@ function failedAt(chunk: Buffer, p: number, { firstOffset, lastOffset }: FailedR
   }
 }
 
-function headersOf(offset: number, { deliveryCount, isRejected }: FailedRange, { groupId, topic, partition }: LetterOptions) {
+function headersOf(offset: number, { deliveryCount, isRejected }: FailedRange, { groupId, topic, partition }: DeadLetterOptions) {
   const values = {
     topic,
     partition,

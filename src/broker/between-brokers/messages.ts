@@ -1,0 +1,57 @@
+// Every message by which a broker asks another one, one row each. `broker.ask` and the handlers on the internal listener derive from this
+// table. To add one: its codec, the function that answers it, and a row with the next free number.
+// Replication is not here: its fetches and promises lend their memory and keep their own order (src/replication/replication-world.ts).
+import { SHARE_STATES } from '../../coordinators/share-state/between-brokers.ts'
+import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
+import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
+import { codecOfApi, type MessageCodec } from '../../net/rpc/broker-message.ts'
+import type { Lane } from '../../net/rpc/peers.ts'
+import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
+import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
+import type { Broker } from '../broker.ts'
+import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
+import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
+import { writeMarkers } from '../transactions/markers.ts'
+
+/** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
+export interface Answering {
+  readonly broker: Broker
+  readonly transactions: TransactionCoordinator
+  readonly shareStates: ShareCoordinator
+}
+
+export interface BrokerMessage<Request, Response> {
+  /** The method on the internal listener, beside those of src/net/rpc/rpc-methods.ts. It is never given to another message. */
+  readonly number: number
+  /** `data` is for messages with records, so that they do not delay heartbeats. */
+  readonly lane: Lane
+  readonly codec: MessageCodec<Request, Response>
+  answer(parts: Answering, request: Request): Promise<Response>
+}
+
+export const BROKER_MESSAGES = {
+  // number, lane, codec, the function that answers
+  /** A transaction coordinator asks the leaders of partitions to write markers. */
+  writeMarkers: row(9, 'control', codecOfApi(WriteTxnMarkers, 2), ({ broker }, request) => writeMarkers(broker, request)),
+  /** The leader of a partition asks a transaction coordinator to add the partition to a transaction, or whether it was added. */
+  addPartitions: row(10, 'control', codecOfApi(AddPartitionsToTxn, 5), ({ transactions }, request) => transactions.addBatches(request)),
+  /** Reads or stores states of share groups. */
+  shareStates: row(11, 'control', SHARE_STATES, ({ shareStates }, questions) => shareStates.answer(questions)),
+  /** The ends of partitions that a broker leads, and the lag of groups in them. */
+  latestOffsets: row(12, 'control', LATEST_OFFSETS, ({ broker }, request) => answerLatestOffsets(broker, request)),
+  /** Records for the dead letter topic of a share group. */
+  deadLetters: row(13, 'data', DEAD_LETTERS, ({ broker }, request) => broker.deadLetters.appendHere(request)),
+}
+
+export type MessageName = keyof typeof BROKER_MESSAGES
+export type RequestTo<N extends MessageName> = ReturnType<(typeof BROKER_MESSAGES)[N]['codec']['request']['decode']>
+export type ResponseTo<N extends MessageName> = ReturnType<(typeof BROKER_MESSAGES)[N]['codec']['response']['decode']>
+
+function row<Request, Response>(
+  number: number,
+  lane: Lane,
+  codec: MessageCodec<Request, Response>,
+  answer: NoInfer<BrokerMessage<Request, Response>['answer']>,
+): BrokerMessage<Request, Response> {
+  return { number, lane, codec, answer }
+}
