@@ -89,6 +89,22 @@ const PARTS: readonly string[] = [
   'src/env',
   'src/util',
 ]
+/** The rooms of src/log from top to bottom, by the same rule. */
+const ROOMS_OF_LOG: readonly string[] = [
+  'log-store.ts',
+  'partition-log.ts',
+  'retention.ts',
+  'recovery/',
+  'compaction/',
+  'append/',
+  'reading/',
+  'state/',
+  'home/',
+  'segments/',
+  'producers/',
+  'batches/',
+  'config.ts',
+]
 /** The client library serves programs, never a broker. */
 const USERS_OF_CLIENT: ReadonlySet<string> = new Set([
   'src/client',
@@ -143,6 +159,18 @@ describe('imports', () => {
       .flatMap(path => importsOf(path).map(({ target }) => ({ path, target })))
       .filter(({ target }) => target.startsWith('src/client/') && !entrances.test(target))
     expect(wrong).toEqual([])
+  })
+
+  test('a room of the log imports only what stands below it', () => {
+    const rankOf = (path: string) => ROOMS_OF_LOG.findIndex(room => path.startsWith(`src/log/${room}`))
+    const files = filesUnder('src/log')
+    const upwards = files.flatMap(path =>
+      importsOf(path)
+        .filter(({ target }) => target.startsWith('src/log/') && rankOf(target) < rankOf(path))
+        .map(({ target }) => `${path} imports ${target}`),
+    )
+    expect(files.filter(path => rankOf(path) === -1)).toEqual([])
+    expect(upwards).toEqual([])
   })
 
   test('the runtime of the coordinators knows none of them', () => {

@@ -2,7 +2,7 @@
 
 import { sleep } from '../../src/env/env.ts'
 import type { SimWorld } from '../../src/env/sim/world.ts'
-import { findStored } from '../../src/log/producers/producer-answers.ts'
+import { findStored } from '../../src/log/append/producer-answers.ts'
 import type { PartitionImage } from '../../src/metadata/image/image.ts'
 import type { PartitionTrouble } from '../plan.ts'
 import type { Leadership } from '../workloads.ts'

@@ -1,7 +1,9 @@
 // The file `reserve` in the data directory has no content of value and is deleted when the disk is full.
 // LevelDB writes a table when it opens, so without free space a node could not start, and nobody could ask it to delete anything.
 // The file is created again when there is enough space.
+
 import { type Disk, type Env, EnvError } from '../env/env.ts'
+import { flushFile, isMissing, writeFile } from '../env/files.ts'
 
 export const RESERVE_FILE = 'reserve'
 /** Free space needed at the start: each of two databases writes out a buffer of 4 MiB, and its log. */
@@ -21,7 +23,7 @@ export async function freeSpaceToStart(env: Env, directory: string): Promise<voi
     const { freeBytes } = await env.disk.space(directory)
     if (freeBytes >= SPACE_TO_START_BYTES) return
   } catch (error) {
-    if (error instanceof EnvError && error.code === 'ENOENT') return
+    if (isMissing(error)) return
     throw error
   }
   await giveUp(env, directory)
@@ -97,7 +99,7 @@ async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
     await file.close()
     return size
   } catch (error) {
-    if (error instanceof EnvError && error.code === 'ENOENT') return undefined
+    if (isMissing(error)) return undefined
     throw error
   }
 }
@@ -109,9 +111,9 @@ async function fill(disk: Disk, o: { path: string; sizeBytes: number; chunk: Buf
   try {
     for (let at = 0; at < o.sizeBytes; at += o.chunk.length) {
       const bytes = o.chunk.subarray(0, Math.min(o.chunk.length, o.sizeBytes - at))
-      await new Promise<void>((resolve, reject) => file.write([bytes], at, error => (error === undefined ? resolve() : reject(error))))
+      await writeFile(file, bytes, at)
     }
-    await new Promise<void>((resolve, reject) => file.flush(error => (error === undefined ? resolve() : reject(error))))
+    await flushFile(file)
   } finally {
     await file.close()
   }

@@ -1,18 +1,27 @@
 // All logs of a node: `<directory>/logs`, and the index database `<directory>/index` that they share. Opens, deletes and closes them.
 
 import { type Env, EnvError, isFullDisk, type Kv, type Timer, type WhenFull } from '../env/env.ts'
+import { isMissing } from '../env/files.ts'
 import { memoryFor, SHARE_OF_FILES } from '../limits/budgets.ts'
 import type { Uuid } from '../util/uuid.ts'
-import { CheckpointPace } from './checkpoints.ts'
 import type { LogConfig } from './config.ts'
-import { type DurableLogState, DurableState, loadDurableStates, logId, noDurableState, partitionIn, topicIdIn } from './durable-state.ts'
-import { FolderNames, isFolderName } from './folder-names.ts'
-import { LogHome, readIdentity } from './home.ts'
-import type { LogEvents } from './log-events.ts'
+import { CheckpointPace } from './home/checkpoints.ts'
+import {
+  type DurableLogState,
+  DurableState,
+  loadDurableStates,
+  logId,
+  noDurableState,
+  partitionIn,
+  topicIdIn,
+} from './home/durable-state.ts'
+import { FolderNames, isFolderName } from './home/folder-names.ts'
+import { LogHome, readIdentity } from './home/home.ts'
+import { listIfThere, SetAside, setAsideDatabase } from './home/set-aside.ts'
+import type { LogEvents } from './partition-log.ts'
 import { PartitionLog } from './partition-log.ts'
 import { ProducerBudget } from './producers/producer-budget.ts'
 import type { Verdict } from './recovery/recovery.ts'
-import { listIfThere, SetAside, setAsideDatabase } from './recovery/set-aside.ts'
 import {
   Catalog,
   type CatalogContents,
@@ -46,7 +55,7 @@ export interface LogStoreOptions {
   readonly maxIdleFiles?: number
   /** Number of files that the process may open; a fifth of them may be segments. Default: no known limit. */
   readonly maxFiles?: number | undefined
-  /** Limit of `logs/set-aside` (recovery/set-aside.ts). Default: none. */
+  /** Limit of `logs/set-aside` (home/set-aside.ts). Default: none. */
   readonly maxSetAsideBytes?: number | undefined
 }
 
@@ -369,7 +378,7 @@ export class LogStore {
     try {
       await this.#env.disk.rename(from, to)
     } catch (error) {
-      if (error instanceof EnvError && error.code === 'ENOENT') return false
+      if (isMissing(error)) return false
       throw error
     }
     await this.#env.disk.syncDirectory(this.#deletedDirectory)

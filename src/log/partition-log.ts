@@ -1,41 +1,47 @@
 // The log of one partition: appends, reads, lookups, and the offsets up to which it is written and flushed. This class owns the log's state
-// (state.ts), opens it and closes it. The rules are functions over that state, in the files that it calls.
+// (state/state.ts), opens it and closes it. The rules are functions over that state, in the files that it calls.
 
 import type { EnvError } from '../env/env.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError, OFFSET_OUT_OF_RANGE } from '../protocol/errors.ts'
 import { assert, withoutStack } from '../util/assert.ts'
 import type { Uuid } from '../util/uuid.ts'
-import { ackableOffset, configureFlush, flushedOffset } from './append/ackable.ts'
 import { appendFromClient, appendFromLeader, type FollowerAppend, type LeaderAppend } from './append/append.ts'
 import type { AppendResult } from './append/append-result.ts'
 import { resume } from './append/full-disk.ts'
-import { openWriter, rested, stopWriter } from './append/write-queue.ts'
 import { flush, maybeFlush } from './append/writer.ts'
-import { Checkpoints } from './checkpoints.ts'
+import type { LogSlice, ReadBounds } from './batches/walk.ts'
 import { LogCompaction } from './compaction/log-compaction.ts'
 import type { LogConfig } from './config.ts'
-import { LeaderEpochs } from './epochs.ts'
-import { alone, aloneAtRest } from './exclusive.ts'
-import { failLog, isOver } from './failure.ts'
-import type { LogHome } from './home.ts'
-import type { LogEvents } from './log-events.ts'
-import type { LogWorld } from './log-world.ts'
+import { Checkpoints } from './home/checkpoints.ts'
+import type { LogHome } from './home/home.ts'
 import { encodeProducers } from './producers/producer-snapshot.ts'
 import type { ProducerState } from './producers/producer-state.ts'
+import { abortedWithin, type ReadRange } from './reading/aborted-transactions.ts'
+import { forgetCursors, readCold } from './reading/cold-reader.ts'
+import { guarded } from './reading/read-guard.ts'
+import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type TimestampedOffset } from './reading/time-lookup.ts'
 import { type LoadedLog, type RecoveredLog, type RecoveryOptions, recoverLog, type Verdict } from './recovery/recovery.ts'
-import { epochsStored, noteEpoch } from './recovery/stored-epochs.ts'
 import { cutLog, emptyLog, keepTail, setAsideLog } from './recovery/truncation.ts'
-import type { LogSlice, ReadBounds } from './recovery/walk.ts'
 import type { RetainedSegment } from './retention.ts'
 import { deleteBelowStart, deleteExpired, moveStart } from './retention.ts'
-import { forgetCursors, readCold } from './segments/cold-reader.ts'
-import { HotTail } from './segments/hot-tail.ts'
-import { guarded } from './segments/read-guard.ts'
-import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type TimestampedOffset } from './segments/time-lookup.ts'
-import type { LogListener, LogState } from './state.ts'
+import type { AbortedTransaction } from './segments/aborted-index.ts'
+import { HotTail, type IsAwaited } from './segments/hot-tail.ts'
+import { openWriter, rested, stopWriter } from './segments/write-queue.ts'
+import { ackableOffset, configureFlush, flushedOffset } from './state/ackable.ts'
+import { LeaderEpochs } from './state/epochs.ts'
+import { alone, aloneAtRest } from './state/exclusive.ts'
+import { failLog, isOver } from './state/failure.ts'
+import type { LogListener, LogState, LogWorld } from './state/state.ts'
+import { epochsStored, noteEpoch } from './state/stored-epochs.ts'
 
-import type { AbortedTransaction } from './transactions/aborted-index.ts'
-import { abortedWithin, type ReadRange } from './transactions/aborted-transactions.ts'
+/** Functions that the owner of a log gives it. The log never calls them while the owner calls it. */
+export interface LogEvents {
+  /** The written or flushed offset moved, or the log gave up what was not written. */
+  readonly onProgress: (log: PartitionLog) => void
+  readonly isAwaited?: IsAwaited | undefined
+  /** A read found damage. The log takes no more records, and must be opened again. May be called more than once. */
+  readonly onDamage?: ((log: PartitionLog, error: Error) => void) | undefined
+}
 
 export type { AppendResult } from './append/append-result.ts'
 
@@ -164,7 +170,7 @@ export class PartitionLog {
   /**
    * Appends records as the leader sent them, byte for byte.
    * @param records  one or more whole batches; kept by reference
-   * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (recovery/verify.ts) | KAFKA_STORAGE_ERROR; the batches
+   * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (batches/verify.ts) | KAFKA_STORAGE_ERROR; the batches
    *   before the wrong one stay
    */
   appendAsFollower(records: Buffer, o: FollowerAppend = {}): void {
@@ -218,7 +224,7 @@ export class PartitionLog {
   }
 
   /**
-   * For readers with read_committed: the aborted transactions that may have records in the range (transactions/aborted-transactions.ts).
+   * For readers with read_committed: the aborted transactions that may have records in the range (reading/aborted-transactions.ts).
    */
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
     return abortedWithin(this.#log, range)

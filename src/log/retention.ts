@@ -4,11 +4,11 @@
 // segment. We differ from Kafka: a segment without any timestamp does not expire by time. Kafka takes the file's modification time.
 
 import { assert } from '../util/assert.ts'
-import { flushedOffset } from './append/ackable.ts'
+import { rollSegment } from './append/roll.ts'
 import { flush } from './append/writer.ts'
-import { changeEpochs, epochsStored } from './recovery/stored-epochs.ts'
-import { rollSegment } from './segments/roll.ts'
-import type { LogState } from './state.ts'
+import { flushedOffset } from './state/ackable.ts'
+import type { LogState } from './state/state.ts'
+import { changeEpochs, epochsStored } from './state/stored-epochs.ts'
 
 export interface RetainedSegment {
   readonly baseOffset: number

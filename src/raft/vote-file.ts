@@ -2,7 +2,9 @@
 // The file has two slots, each with a CRC, which are written in turn. After a torn write, the other slot still has the previous vote.
 // The copy in `meta` is written and synced first. When the node starts, both must be equal, or the file must be exactly one vote behind:
 // then a crash came between the two writes, and nothing depended on the new vote yet. Anything else is damage.
-import { type Disk, type DiskFile, EnvError, isFullDisk, type WhenFull } from '../env/env.ts'
+
+import { type Disk, type DiskFile, isFullDisk, type WhenFull } from '../env/env.ts'
+import { flushFile, isMissing } from '../env/files.ts'
 import { crc32c } from '../util/crc32c.ts'
 import { newerError, PackError, pack, unpack } from '../util/pack.ts'
 
@@ -36,7 +38,7 @@ export class VoteFile {
     const path = `${directory}/vote`
     await disk.makeDirectory(directory)
     const file = await disk.open(path, 'readWrite').catch(async error => {
-      if (!(error instanceof EnvError) || error.code !== 'ENOENT') throw error
+      if (!isMissing(error)) throw error
       const created = await disk.open(path, 'create')
       // Both slots are allocated at once, so that a later vote needs no free space.
       await new Promise<void>((resolve, reject) => {
@@ -83,7 +85,7 @@ export class VoteFile {
   }
 
   #flush(): Promise<void> {
-    return new Promise((resolve, reject) => this.#file.flush(error => (error === undefined ? resolve() : reject(error))))
+    return flushFile(this.#file)
   }
 }
 
@@ -93,7 +95,7 @@ export class VoteFile {
  */
 export async function fitsVoteFile(disk: Disk, directory: string, stored: Uint8Array | undefined): Promise<boolean> {
   const file = await disk.open(`${directory}/vote`, 'read').catch(error => {
-    if (!(error instanceof EnvError) || error.code !== 'ENOENT') throw error
+    if (!isMissing(error)) throw error
   })
   const inFile = file === undefined ? undefined : await newestIn(file).finally(() => file.close())
   const ahead = (stored === undefined ? 0 : decodeVote(stored).sequence) - (inFile?.sequence ?? 0)

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { type EnvError, type Socket, sleep } from '../../src/env/env.ts'
+import { EPOCH_MS } from '../../src/env/sim/host.ts'
 import { SeededRandom } from '../../src/env/sim/random.ts'
-import { EPOCH_MS, SimWorld } from '../../src/env/sim/world.ts'
+import { SimWorld } from '../../src/env/sim/world.ts'
 
 interface Seen {
   text: string

@@ -1,6 +1,6 @@
 // The expected results are those of KIP-101, KIP-279, KIP-320 and Kafka's LeaderEpochFileCache.
 import { describe, expect, test } from 'vitest'
-import { LeaderEpochs } from '../../src/log/epochs.ts'
+import { LeaderEpochs } from '../../src/log/state/epochs.ts'
 
 const log = { logEndOffset: 100 }
 

@@ -43,7 +43,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...COPIES,
   {
     name: 'records are acknowledged before they are flushed',
-    file: 'src/log/append/ackable.ts',
+    file: 'src/log/state/ackable.ts',
     text: 'return acknowledgesUnflushed(log) ? Math.min(log.writer.writtenOffset, log.gapBarrier) : flushedOffset(log)',
     replacement: 'return Math.min(log.writer.writtenOffset, log.gapBarrier)',
     caughtBy: 'test/log/durability.test.ts',
@@ -64,7 +64,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the sync of a log folder is forgotten',
-    file: 'src/log/home.ts',
+    file: 'src/log/home/home.ts',
     text: 'await Promise.all([folder, this.disk.syncDirectory(this.directory)])',
     replacement: 'await folder',
     caughtBy: 'test/log/model.test.ts',
@@ -84,7 +84,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a truncation is off by one',
-    file: 'src/log/recovery/cut.ts',
+    file: 'src/log/segments/cut.ts',
     text: 'if (batch.lastOffset(b, p) >= offset) return false',
     replacement: 'if (batch.lastOffset(b, p) > offset) return false',
     caughtBy: 'test/log/model.test.ts',
@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a producer snapshot from beyond the end is used',
-    file: 'src/log/recovery/replay.ts',
+    file: 'src/log/state/replay.ts',
     text: 'const state = offset <= endOffset ? decodeProducers(bytes) : undefined',
     replacement: 'const state = decodeProducers(bytes)',
     caughtBy: 'test/log/recovery/restart.test.ts',
@@ -185,21 +185,21 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the leader epochs of a log are not persisted',
-    file: 'src/log/recovery/stored-epochs.ts',
+    file: 'src/log/state/stored-epochs.ts',
     text: 'log.home.durable.changeEpochs(put, removed).then(',
     replacement: 'log.home.durable.changeEpochs([], removed).then(',
     caughtBy: 'test/log/recovery/restart.test.ts',
   },
   {
     name: 'unflushed records are acknowledged before the mark for them is durable',
-    file: 'src/log/append/ackable.ts',
+    file: 'src/log/state/ackable.ts',
     text: 'return loose.isWanted && loose.isDurable',
     replacement: 'return loose.isWanted',
     caughtBy: 'test/log/recovery/restart.test.ts',
   },
   {
     name: 'the mark for unflushed records is forgotten',
-    file: 'src/log/append/ackable.ts',
+    file: 'src/log/state/ackable.ts',
     text: "log.home.durable.setMark('loose', true).then(",
     replacement: "log.home.durable.setMark('loose', false).then(",
     caughtBy: 'test/log/durability.test.ts',
@@ -241,14 +241,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a new topic takes over the data of a deleted one with the same name',
-    file: 'src/log/home.ts',
+    file: 'src/log/home/home.ts',
     text: "if ((await readIdentity(this.disk, this.directory)) !== this.topicId) return 'foreign'",
     replacement: '',
     caughtBy: 'test/log/log-store.test.ts',
   },
   {
     name: 'damaged bytes are served',
-    file: 'src/log/recovery/verify.ts',
+    file: 'src/log/batches/verify.ts',
     // biome-ignore lint/suspicious/noTemplateCurlyInString: it is the text of the source
     text: 'if (!batch.crcIsValid(b, p)) return `the batch at offset ${baseOffset} has a wrong checksum`',
     replacement: '',

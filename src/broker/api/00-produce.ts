@@ -15,7 +15,7 @@
 
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { type Rejected, readSingleBatch, type UnpackBudget } from '../../log/append/validate.ts'
-import { readProducerBatch } from '../../log/producers/producer-batch.ts'
+import { readProducerBatch } from '../../log/batches/producer-batch.ts'
 import type { TopicImage } from '../../metadata/image/image.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import * as batch from '../../protocol/batch.ts'

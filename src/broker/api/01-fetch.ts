@@ -16,8 +16,8 @@
 // (src/replication/leader/follower-fetches.ts): a replica id on a client listener closes the connection.
 
 import { type ReadMemory, releaseAll } from '../../limits/read-memory.ts'
-import type { LogSlice } from '../../log/recovery/walk.ts'
-import type { AbortedTransaction } from '../../log/transactions/aborted-index.ts'
+import type { LogSlice } from '../../log/batches/walk.ts'
+import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import {
   FENCED_LEADER_EPOCH,

@@ -2,8 +2,8 @@
 // first record that is available. If there are too few bytes, the request waits until records arrive or are given back by other members.
 // Facts: Kafka's DelayedShareFetch, ShareFetchUtils.
 import { releaseAll } from '../../limits/read-memory.ts'
-import type { LogSlice } from '../../log/recovery/walk.ts'
-import type { AbortedTransaction } from '../../log/transactions/aborted-index.ts'
+import type { LogSlice } from '../../log/batches/walk.ts'
+import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
 import * as batch from '../../protocol/batch.ts'
 import {
   errorMessage,

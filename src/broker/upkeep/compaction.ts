@@ -4,9 +4,9 @@
 // log.cleaner.threads). It leaves log.dir.free.bytes.min of the disk free.
 import type { Config } from '../../config/config.ts'
 import { type Env, nextTurn, type Timer } from '../../env/env.ts'
+import { DamagedLogError } from '../../log/batches/walk.ts'
 import { isWorthCleaning } from '../../log/compaction/eligibility.ts'
 import { UnreadableError } from '../../log/compaction/scan.ts'
-import { DamagedLogError } from '../../log/recovery/walk.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
 /** Pause for a log that could not be read, or for which the disk had no space. */

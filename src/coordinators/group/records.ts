@@ -3,7 +3,7 @@
 // (share-group/records.ts) and of streams groups (streams/records.ts). A null value deletes.
 // Facts: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde; KIP-915. The partition of a group is abs(Java's hash code of its id)
 // modulo the number of partitions. Monitors and Kafka's tools rely on that.
-import { readProducerBatch } from '../../log/producers/producer-batch.ts'
+import { readProducerBatch } from '../../log/batches/producer-batch.ts'
 import * as batch from '../../protocol/batch.ts'
 import { CODEC_NONE } from '../../protocol/compression.ts'
 import { encodeBatch, openBody, RecordWalk } from '../../protocol/records.ts'

@@ -9,7 +9,10 @@ import { SimKvStore } from './kv.ts'
 import { SimNet } from './net.ts'
 import type { SeededRandom } from './random.ts'
 import { SimStorage } from './storage.ts'
-import { EPOCH_MS, type SimWorld } from './world.ts'
+import type { SimWorld } from './world.ts'
+
+/** Wall-clock time at the start: 2026-01-01T00:00:00Z. */
+export const EPOCH_MS = 1_767_225_600_000
 
 /** Number of log lines kept for the report of a failure. */
 const KEPT_LINES = 400

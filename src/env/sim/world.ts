@@ -9,9 +9,6 @@ import { SimNetwork } from './net.ts'
 import { SeededRandom } from './random.ts'
 import { Trace } from './trace.ts'
 
-/** Wall-clock time at the start: 2026-01-01T00:00:00Z. */
-export const EPOCH_MS = 1_767_225_600_000
-
 /** An event that leads to more rounds of turns than this is a livelock. */
 const MAX_TURNS = 10_000
 

@@ -1,11 +1,11 @@
 // A log whose disk is full ends at its last written batch. It refuses appends until the disk has free space again; reads go on.
 
 import { type EnvError, isFullDisk } from '../../env/env.ts'
-import { alone } from '../exclusive.ts'
-import { findCut } from '../recovery/cut.ts'
-import { producersAt } from '../recovery/replay.ts'
-import { changeEpochs } from '../recovery/stored-epochs.ts'
-import { type LogState, replaceProducers } from '../state.ts'
+import { findCut } from '../segments/cut.ts'
+import { alone } from '../state/exclusive.ts'
+import { producersAt } from '../state/replay.ts'
+import { type LogState, replaceProducers } from '../state/state.ts'
+import { changeEpochs } from '../state/stored-epochs.ts'
 
 /** @param cut  settles when the file ends at the last written batch */
 export function giveUpUnwritten(log: LogState, error: EnvError, cut: Promise<void>): void {

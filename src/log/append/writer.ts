@@ -3,16 +3,16 @@
 // Offsets become written, and flushed, in order and without gaps, also when a new segment begins.
 
 import { type DiskFile, type EnvError, isFullDisk } from '../../env/env.ts'
+import { flushFile } from '../../env/files.ts'
 import { OncePerTurn } from '../../env/once-per-turn.ts'
 import { assert } from '../../util/assert.ts'
 import type { Lease } from '../../util/buffer-pool.ts'
-import { failLog } from '../failure.ts'
-import { flushFile } from '../home.ts'
 import type { Segment } from '../segments/segment.ts'
-import type { LogState } from '../state.ts'
-import { acknowledgesUnflushed, progressed } from './ackable.ts'
+import { enqueue, reached, rejectUnwritten, stopWriter, type WriteGroup, wakeReached, wakeRested } from '../segments/write-queue.ts'
+import { acknowledgesUnflushed, progressed } from '../state/ackable.ts'
+import { failLog } from '../state/failure.ts'
+import type { LogState } from '../state/state.ts'
 import { giveUpUnwritten } from './full-disk.ts'
-import { enqueue, reached, rejectUnwritten, stopWriter, type WriteGroup, wakeReached, wakeRested } from './write-queue.ts'
 
 /**
  * Upper limit of written and unflushed bytes while only flushed records are acknowledged: recovery takes damage further from the end for

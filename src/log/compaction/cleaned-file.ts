@@ -1,8 +1,9 @@
 // The file to which compaction writes the remaining records of some segments, and the new segment.
 
 import { type Disk, type DiskFile, EnvError } from '../../env/env.ts'
+import { flushFile } from '../../env/files.ts'
 import * as batch from '../../protocol/batch.ts'
-import { flushFile, type LogHome } from '../home.ts'
+import type { LogHome } from '../home/home.ts'
 import type { Segment } from '../segments/segment.ts'
 import { cleanedFileName } from './swap.ts'
 

@@ -2,11 +2,11 @@
 // - The records of aborted transactions are removed, and do not count as the newest of their keys.
 // - A marker stays as long as a batch of its transaction is in the log, and then until its delete horizon, like a tombstone: a consumer may
 //   have read the records and not the marker yet.
-// - The aborted transaction leaves the index together with its marker (../transactions/aborted-index.ts).
+// - The aborted transaction leaves the index together with its marker (../segments/aborted-index.ts).
 
 import * as batch from '../../protocol/batch.ts'
-import { readProducerBatch } from '../producers/producer-batch.ts'
-import type { AbortedTransaction } from '../transactions/aborted-index.ts'
+import { readProducerBatch } from '../batches/producer-batch.ts'
+import type { AbortedTransaction } from '../segments/aborted-index.ts'
 import { type CleaningRule, expireMarker, withoutRecords } from './clean-batch.ts'
 
 /** Tells which batches belong to aborted transactions. Batches must come in the order of the log. */

@@ -5,7 +5,7 @@ import { type Clock, EnvError, sleep } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
-import { DamagedLogError, headerFault } from '../recovery/walk.ts'
+import { DamagedLogError, headerFault } from '../batches/walk.ts'
 import type { Segment } from '../segments/segment.ts'
 
 const CHUNK_BYTES = 128 * 1024

@@ -4,7 +4,7 @@
 // (KIP-360), and a very late retry would be stored twice.
 
 import { COUNTS } from '../../limits/budgets.ts'
-import type { ProducerBatch } from './producer-batch.ts'
+import type { ProducerBatch } from '../batches/producer-batch.ts'
 import type { CompletedTransaction, ProducerState } from './producer-state.ts'
 
 /** Producers that each log may keep, however many the others have. */

@@ -25,9 +25,9 @@ import {
   OUT_OF_ORDER_SEQUENCE_NUMBER,
   TRANSACTION_COORDINATOR_FENCED,
 } from '../../protocol/errors.ts'
-import { type DataBatch, type MarkerBatch, type ProducerBatch, readProducerBatch } from './producer-batch.ts'
+import { type DataBatch, type MarkerBatch, type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
 
-export { type DataBatch, type MarkerBatch, type ProducerBatch, readProducerBatch } from './producer-batch.ts'
+export { type DataBatch, type MarkerBatch, type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
 
 export interface Producer {
   readonly producerId: number

@@ -5,7 +5,7 @@
 import type { DiskFile } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from '../../protocol/batch.ts'
-import { findHeader } from './walk.ts'
+import { findHeader } from '../batches/walk.ts'
 
 /** The offsets of one segment differ by less. */
 const MAX_OFFSET_DELTA = 2 ** 31

@@ -9,46 +9,38 @@
 // Missing entries cost time, because more is read. The catalog is never a reason to cut records.
 
 import { isFullDisk } from '../../env/env.ts'
+import { flushFile, isMissing, isOfOtherKind } from '../../env/files.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { UNFLUSHED_WINDOW_BYTES } from '../append/writer.ts'
+import { readProducerBatch } from '../batches/producer-batch.ts'
+import { DamagedLogError, headerFault, walkFile } from '../batches/walk.ts'
 import { finishSwaps } from '../compaction/swap.ts'
 import type { LogConfig } from '../config.ts'
-import type { DurableLogState, Mark } from '../durable-state.ts'
-import { type EpochEntry, LeaderEpochs } from '../epochs.ts'
-import { flushFile, isMissing, isOfOtherKind, type LogHome } from '../home.ts'
-import { readProducerBatch } from '../producers/producer-batch.ts'
+import type { FoundCatalog, FoundFiles } from '../home/checkpoints.ts'
+import type { DurableLogState, Mark } from '../home/durable-state.ts'
+import type { LogHome } from '../home/home.ts'
+import { SET_ASIDE_ADVICE } from '../home/set-aside.ts'
 import { decodeProducers } from '../producers/producer-snapshot.ts'
 import { ProducerState } from '../producers/producer-state.ts'
+import { abortedFrom, UNKNOWN_COUNT } from '../segments/aborted-index.ts'
 import { type CatalogContents, type Checkpoint, type ClosedSegment, type Knowledge, saidOf } from '../segments/catalog.ts'
 import { UNKNOWN, UNNAMED } from '../segments/edition.ts'
 import { baseOffsetOf, type Segment } from '../segments/segment.ts'
-import { abortedFrom, UNKNOWN_COUNT } from '../transactions/aborted-index.ts'
+import { type EpochEntry, LeaderEpochs } from '../state/epochs.ts'
+import { rebuildProducers } from '../state/replay.ts'
 import { holdsBatch } from './lost-end.ts'
-import { rebuildProducers } from './replay.ts'
-import { SET_ASIDE_ADVICE } from './set-aside.ts'
-import { DamagedLogError, headerFault, walkFile } from './walk.ts'
 
 export type Verdict = 'new' | 'clean' | 'torn' | 'corrupt'
 
-export interface RecoveredLog {
+export interface RecoveredLog extends FoundCatalog, FoundFiles {
   readonly verdict: Verdict
   /** The log's state in `meta`, as it was found. */
   readonly state: DurableLogState
-  readonly segments: Segment[]
-  readonly endOffset: number
   readonly producers: ProducerState
   readonly epochs: readonly EpochEntry[]
-  /** The catalog's checkpoint. */
-  readonly checkpoint: Checkpoint | undefined
-  /** The log is compacted up to this offset. */
-  readonly cleanedTo: number
-  /** Compaction removed records in favour of newer ones below this offset. */
-  readonly comparedTo: number
   /** The catalog matches all of this. */
   readonly catalogIsRight: boolean
-  /** Entries to delete from the catalog. */
-  readonly stale: { readonly segmentBases: readonly number[]; readonly producerStates: readonly number[] }
 }
 
 /** Number of files whose sizes are asked for at the same time. */

@@ -1,18 +1,19 @@
 // Removes records at a log's end: those that the leader does not have (KIP-101), or all of them when the leader has nothing so old any
 // more. Each function runs alone in the log, and nothing may be appended meanwhile. Recovery finishes a cut that a crash interrupted.
+
 import { type EnvError, isFullDisk } from '../../env/env.ts'
+import { flushFile } from '../../env/files.ts'
 import { assert } from '../../util/assert.ts'
-import { cutWriter, reached } from '../append/write-queue.ts'
 import { flush } from '../append/writer.ts'
-import { flushFile } from '../home.ts'
 import { encodeProducers } from '../producers/producer-snapshot.ts'
 import { ProducerState } from '../producers/producer-state.ts'
-import { forgetCursors, segmentAt } from '../segments/cold-reader.ts'
+import { forgetCursors, segmentAt } from '../reading/cold-reader.ts'
+import { findCut } from '../segments/cut.ts'
 import type { Segment } from '../segments/segment.ts'
-import { type LogState, replaceProducers } from '../state.ts'
-import { findCut } from './cut.ts'
-import { producersAt } from './replay.ts'
-import { changeEpochs, epochsStored } from './stored-epochs.ts'
+import { cutWriter, reached } from '../segments/write-queue.ts'
+import { producersAt } from '../state/replay.ts'
+import { type LogState, replaceProducers } from '../state/state.ts'
+import { changeEpochs, epochsStored } from '../state/stored-epochs.ts'
 
 /**
  * The log ends at `upTo`, or before the batch that holds it. It becomes empty when compaction removed records below `upTo` in favour of

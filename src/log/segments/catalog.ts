@@ -16,7 +16,7 @@
 // without editions, as version 1.
 
 import { EnvError, isFullDisk, type Kv, type KvOperation, type KvRange } from '../../env/env.ts'
-import type { AbortedIndex, AbortedTransaction } from '../transactions/aborted-index.ts'
+import type { AbortedIndex, AbortedTransaction } from './aborted-index.ts'
 import { type Edition, hasRecordsOf, isSame, UNKNOWN, UNNAMED } from './edition.ts'
 import { OffsetIndex } from './offset-index.ts'
 

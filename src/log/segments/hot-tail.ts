@@ -5,9 +5,8 @@
 import type { Clock } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import type { Lease } from '../../util/buffer-pool.ts'
-import type { WrittenGroup } from '../append/write-queue.ts'
-import type { LogEvents } from '../log-events.ts'
-import { cutWholeBatches, type LogSlice, type ReadBounds } from '../recovery/walk.ts'
+import { cutWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
+import type { WrittenGroup } from './write-queue.ts'
 
 /** Cost of a chunk beside its bytes: an array slot and a Buffer object. */
 const CHUNK_OVERHEAD_BYTES = 160
@@ -86,11 +85,17 @@ export class HotTailBudget {
   }
 }
 
+/**
+ * Whether somebody waits for the next records, so that they are kept in memory. `{ from }`: only followers wait, and all of them have the
+ * records below this offset.
+ */
+export type IsAwaited = () => boolean | { readonly from: number }
+
 /** Consecutive chunks of whole batches, oldest first. Chunk k covers the offsets from its base to the base of chunk k + 1. */
 export class HotTail {
   readonly #budget: HotTailBudget
   readonly #clock: Clock
-  readonly #isAwaited: LogEvents['isAwaited']
+  readonly #isAwaited: IsAwaited | undefined
   /** Number of slots in the budget whose chunks this tail has dropped. */
   staleSlots = 0
   /** Time of the last read up to the end by a consumer. */
@@ -102,7 +107,7 @@ export class HotTail {
   #head = 0
   #endOffset = 0
 
-  constructor(budget: HotTailBudget, o: { clock: Clock; isAwaited: LogEvents['isAwaited'] }) {
+  constructor(budget: HotTailBudget, o: { clock: Clock; isAwaited: IsAwaited | undefined }) {
     this.#budget = budget
     this.#clock = o.clock
     this.#isAwaited = o.isAwaited

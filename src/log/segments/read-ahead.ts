@@ -3,7 +3,7 @@
 
 import type { Clock, Timer } from '../../env/env.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
-import type { ReadBounds } from '../recovery/walk.ts'
+import type { ReadBounds } from '../batches/walk.ts'
 import type { ColdSlice } from './read-segment.ts'
 
 /** The reader came back this soon after the last answer. Others may never want what was read for them. */

@@ -5,7 +5,7 @@ import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
 import type { Lease } from '../../util/buffer-pool.ts'
-import { type Cut, cutWholeBatches, DamagedLogError, headerFault, type LogSlice, type ReadBounds, walkFile } from '../recovery/walk.ts'
+import { type Cut, cutWholeBatches, DamagedLogError, headerFault, type LogSlice, type ReadBounds, walkFile } from '../batches/walk.ts'
 import type { Segment } from './segment.ts'
 
 /** Upper limit of one read, even if the reader would take more. */

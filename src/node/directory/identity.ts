@@ -2,7 +2,9 @@
 // "node/". A directory of another program, node or cluster is refused with advice. It is never taken over or formatted again.
 // A node without a cluster already has a directory id, and keeps it. It joins a cluster only when the list of voters is on its disk.
 // The mark of a clean shutdown contains the broker epoch of the process that wrote it. The next process deletes it first, and syncs that.
+
 import { type DirectoryEntry, type Disk, type Env, EnvError, type Kv, type KvOperation } from '../../env/env.ts'
+import { isMissing } from '../../env/files.ts'
 import { assert } from '../../util/assert.ts'
 import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
 import { isUuid, type Uuid, uuidFromBytes } from '../../util/uuid.ts'
@@ -289,7 +291,7 @@ export async function refuseLostIdentity(disk: Disk, directory: string, firstAdv
     try {
       names = (await disk.list(path)).map(entry => entry.name)
     } catch (error) {
-      if (!(error instanceof EnvError) || error.code !== 'ENOENT') throw error
+      if (!isMissing(error)) throw error
     }
     const left = path === directory ? names.filter(name => name === 'vote') : names
     if (left.length === 0) continue

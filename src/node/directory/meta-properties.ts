@@ -1,7 +1,9 @@
 // Writes `meta.properties`, the identity of the directory in Kafka's format. Only Kafka's tools read it: `kafka-metadata-quorum
 // add-controller` takes the directory id from it. The identity in `meta` is the valid one, and the file is written again if it differs.
 // Source: org.apache.kafka.metadata.properties.MetaProperties, version 1.
+
 import { type Disk, type Env, EnvError } from '../../env/env.ts'
+import { flushFile, isMissing, writeFile } from '../../env/files.ts'
 import type { Identity } from './identity.ts'
 
 export const META_PROPERTIES = 'meta.properties'
@@ -41,7 +43,7 @@ async function read(disk: Disk, path: string): Promise<string | undefined> {
       await file.close()
     }
   } catch (error) {
-    if (error instanceof EnvError && error.code === 'ENOENT') return undefined
+    if (isMissing(error)) return undefined
     throw error
   }
 }
@@ -49,8 +51,8 @@ async function read(disk: Disk, path: string): Promise<string | undefined> {
 async function write(disk: Disk, path: string, bytes: Buffer): Promise<void> {
   const file = await disk.open(path, 'create')
   try {
-    await new Promise<void>((resolve, reject) => file.write([bytes], 0, error => (error === undefined ? resolve() : reject(error))))
-    await new Promise<void>((resolve, reject) => file.flush(error => (error === undefined ? resolve() : reject(error))))
+    await writeFile(file, bytes, 0)
+    await flushFile(file)
   } finally {
     await file.close()
   }

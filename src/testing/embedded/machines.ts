@@ -1,8 +1,10 @@
 // The machines of an embedded cluster: each node has a disk, in memory or in a directory.
 // The nodes' identities are written there before any node starts.
+
 import { resolve } from 'node:path'
 import { hasRole, parseConfig } from '../../config/config.ts'
 import { type Env, EnvError, type Logger } from '../../env/env.ts'
+import { isMissing } from '../../env/files.ts'
 import { memoryEnv } from '../../env/memory/env.ts'
 import { skipStandstills } from '../../env/real/clock.ts'
 import { LocalNet } from '../../env/real/local/net.ts'
@@ -100,7 +102,7 @@ async function nodesIn(disk: Env['disk'], root: string): Promise<string[]> {
     const names = (await disk.list(root)).map(({ name }) => name).filter(name => NODE_FOLDER.test(name))
     return names.sort((a, b) => Number(a.slice(5)) - Number(b.slice(5)))
   } catch (error) {
-    if (error instanceof EnvError && error.code === 'ENOENT') return []
+    if (isMissing(error)) return []
     throw error
   }
 }

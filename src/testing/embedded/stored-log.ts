@@ -1,5 +1,7 @@
 // Reads a partition's batches from a node's disk. The node is not involved, because it may be paused or down.
-import { type Disk, EnvError } from '../../env/env.ts'
+
+import type { Disk } from '../../env/env.ts'
+import { isMissing } from '../../env/files.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, LOG_OVERHEAD } from '../../protocol/batch.ts'
 import { decodeBatch } from '../../protocol/records.ts'
@@ -107,6 +109,6 @@ export async function lastValues(log: StoredLog, range: { from: number; to: numb
 }
 
 function unlessMissing(error: unknown): undefined {
-  if (error instanceof EnvError && error.code === 'ENOENT') return undefined
+  if (isMissing(error)) return undefined
   throw error
 }

@@ -4,8 +4,10 @@
 // directory is older than another node knows: none of them looks like a restored backup (docs/ARCHITECTURE.md, rule 3).
 // The copy is then started once by itself. It recovers, the members of its groups leave, because their clients are not part of it, and it
 // stops in order. Each later cluster finds complete directories, and starts as fast as an empty one.
+
 import { resolve } from 'node:path'
 import type { Disk } from '../../env/env.ts'
+import { flushFile, writeFile } from '../../env/files.ts'
 import type { NodeProperties } from '../embedded/properties.ts'
 import type { DiskImage } from './disk-image.ts'
 import { readSnapshot, writeSnapshot } from './file-format.ts'
@@ -74,8 +76,8 @@ async function writeWhole(disk: Disk, path: string, bytes: Buffer): Promise<void
   await disk.remove(unfinished)
   const file = await disk.open(unfinished, 'create')
   try {
-    await new Promise<void>((done, fail) => file.write([bytes], 0, error => (error === undefined ? done() : fail(error))))
-    await new Promise<void>((done, fail) => file.flush(error => (error === undefined ? done() : fail(error))))
+    await writeFile(file, bytes, 0)
+    await flushFile(file)
   } finally {
     await file.close()
   }

@@ -1,9 +1,9 @@
 // The life of transactions in a compacted log. The expected results are those of Kafka's Cleaner and CleanedTransactionMetadata.
 import { expect, test } from 'vitest'
+import { readProducerBatch } from '../../../src/log/batches/producer-batch.ts'
 import { noteKeys } from '../../../src/log/compaction/clean-batch.ts'
 import { CleanedTransactions } from '../../../src/log/compaction/cleaned-transactions.ts'
 import { KeyMap } from '../../../src/log/compaction/key-map.ts'
-import { readProducerBatch } from '../../../src/log/producers/producer-batch.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
 import { encodeTxnMarker } from '../../../src/protocol/txn-marker.ts'

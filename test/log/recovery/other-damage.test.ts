@@ -1,6 +1,6 @@
 // Intact records are never deleted because something else is damaged or old (docs/RELIABILITY.md, "Damaged or old data").
 import { expect, test } from 'vitest'
-import { countIntact, listSetAside } from '../../../src/log/recovery/set-aside-reader.ts'
+import { countIntact, listSetAside } from '../../../src/log/home/set-aside-reader.ts'
 import { DIRECTORY, FOLDER, Lab, values } from '../lab.ts'
 
 const FIRST = `${FOLDER}/00000000000000000000.log`

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { encodeProducers } from '../../../src/log/producers/producer-snapshot.ts'
 import { ProducerState } from '../../../src/log/producers/producer-state.ts'
-import { rebuildProducers } from '../../../src/log/recovery/replay.ts'
+import { rebuildProducers } from '../../../src/log/state/replay.ts'
 import { Lab } from '../lab.ts'
 
 test('the leader epochs survive a restart, even if no segment is read', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { soundPart } from '../../../src/log/recovery/verify.ts'
-import { DamagedLogError } from '../../../src/log/recovery/walk.ts'
+import { soundPart } from '../../../src/log/batches/verify.ts'
+import { DamagedLogError } from '../../../src/log/batches/walk.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { type DecodedRecord, decodeBatch, encodeBatch } from '../../../src/protocol/records.ts'
 import { FOLDER, Lab } from '../lab.ts'

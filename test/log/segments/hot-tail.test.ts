@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { LogEvents } from '../../../src/log/log-events.ts'
+import type { LogEvents } from '../../../src/log/partition-log.ts'
 import { HotTail, HotTailBudget } from '../../../src/log/segments/hot-tail.ts'
 import { setBaseOffset } from '../../../src/protocol/batch.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'

@@ -1,7 +1,7 @@
 // Old records are read before a fast reader asks for them. The reader notices nothing but the time.
 import { expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
-import type { LogSlice } from '../../../src/log/recovery/walk.ts'
+import type { LogSlice } from '../../../src/log/batches/walk.ts'
 import { BufferPool } from '../../../src/util/buffer-pool.ts'
 import { bound, FOLDER, Lab, recordsOf, values } from '../lab.ts'
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Disk } from '../../../src/env/env.ts'
 import { sleep } from '../../../src/env/env.ts'
-import type { LogSlice } from '../../../src/log/recovery/walk.ts'
+import type { LogSlice } from '../../../src/log/batches/walk.ts'
 import { BufferPool, type Held } from '../../../src/util/buffer-pool.ts'
 import { bound, Lab, recordsOf, values } from '../lab.ts'
 

@@ -35,7 +35,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
   },
   {
     name: 'consumers are not told of aborted transactions that began before the records they read',
-    file: 'src/log/transactions/aborted-transactions.ts',
+    file: 'src/log/reading/aborted-transactions.ts',
     text: 'transaction.lastOffset >= startOffset && transaction.firstOffset < endOffset',
     replacement: 'transaction.firstOffset >= startOffset && transaction.firstOffset < endOffset',
     caughtBy: 'test/log/transactions/model.test.ts',

@@ -1,7 +1,8 @@
 // A damaged log is not served. It is reported, and its bytes are set aside. Everything else works on.
+
 import { expect, test } from 'vitest'
 import { type DiskFile, sleep } from '../../../src/env/env.ts'
-import { flushFile, writeFile } from '../../../src/log/home.ts'
+import { flushFile, writeFile } from '../../../src/env/files.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { DeleteTopics } from '../../../src/protocol/api/20-delete-topics.ts'
 import { ElectLeaders } from '../../../src/protocol/api/43-elect-leaders.ts'

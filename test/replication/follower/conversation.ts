@@ -1,6 +1,6 @@
 // The follower's side of the fetch protocol as a conversation. Events of one line come together, with `|` between them; the follower's next
 // request is sent at the end of the line. Partitions are named p0, p1 …, and every record has one byte.
-import { LeaderEpochs } from '../../../src/log/epochs.ts'
+import { LeaderEpochs } from '../../../src/log/state/epochs.ts'
 import * as errors from '../../../src/protocol/errors.ts'
 import {
   type FetchResponse,

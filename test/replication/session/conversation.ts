@@ -1,6 +1,6 @@
 // The leader's side of the fetch protocol as a conversation with follower 2. Events of one line come together, with `|` between them; a
 // request that waits is answered at the end of the line. Partitions are named p0, p1 …, and every record has one byte.
-import { LeaderEpochs } from '../../../src/log/epochs.ts'
+import { LeaderEpochs } from '../../../src/log/state/epochs.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import {
   beginSession,

@@ -1,7 +1,8 @@
 // Keeps `meta.copy` (copy-file.ts) level with `meta`. Writes are appended. When the file has grown to twice its contents, a new one is
 // written from `meta` and takes its place. The node does not need the copy to work: on a full disk it is deleted, and made again later.
+
 import { type DiskFile, type Env, isFullDisk, type Kv } from '../../../env/env.ts'
-import { flushFile, writeFile } from '../../../log/home.ts'
+import { flushFile, writeFile } from '../../../env/files.ts'
 import { batchFrame, COPY_FILE, type Copy, entriesFrame, type Progress } from './copy-file.ts'
 
 /** A hidden name, because a crash may leave this file. */

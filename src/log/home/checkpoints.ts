@@ -2,12 +2,28 @@
 // the catalog. After a crash only the records after it are read again. The state is captured at the log's end and stored once that end is
 // flushed.
 
-import type { KvOperation, Logger } from '../env/env.ts'
+import type { KvOperation, Logger } from '../../env/env.ts'
+import { type Catalog, type Checkpoint, mayBeLeftOut } from '../segments/catalog.ts'
+import type { Edition } from '../segments/edition.ts'
+import type { Segment } from '../segments/segment.ts'
 import type { LogHome } from './home.ts'
-import type { RecoveredLog } from './recovery/recovery.ts'
-import { type Catalog, type Checkpoint, mayBeLeftOut } from './segments/catalog.ts'
-import type { Edition } from './segments/edition.ts'
-import type { Segment } from './segments/segment.ts'
+
+/** The content of a log's catalog when the log was opened. */
+export interface FoundCatalog {
+  readonly checkpoint: Checkpoint | undefined
+  /** The log is compacted up to this offset. */
+  readonly cleanedTo: number
+  /** Compaction removed records in favour of newer ones below this offset. */
+  readonly comparedTo: number
+}
+
+/** The content of a log's files when the log was opened. */
+export interface FoundFiles {
+  readonly segments: Segment[]
+  readonly endOffset: number
+  /** Entries of the catalog that do not match the files. */
+  readonly stale: { readonly segmentBases: readonly number[]; readonly producerStates: readonly number[] }
+}
 
 /** Bytes after the checkpoints of all logs of a node together, roughly. Recovery may have to read them. */
 const NODE_BYTES = 64 * 1024 * 1024
@@ -73,7 +89,7 @@ export class Checkpoints {
     pace: CheckpointPace
     logger: Logger
     fail: (error: Error) => void
-    found: Pick<RecoveredLog, 'checkpoint' | 'cleanedTo' | 'comparedTo'>
+    found: FoundCatalog
   }) {
     this.#home = o.home
     this.#catalog = o.home.catalog
@@ -196,8 +212,7 @@ export class Checkpoints {
   }
 
   /** The log's files were read when it was opened: the catalog is updated to match them. */
-  rebuild(recovered: RecoveredLog, producerState: Buffer): void {
-    const { segments, stale, endOffset } = recovered
+  rebuild({ segments, stale, endOffset }: FoundFiles, producerState: Buffer): void {
     const operations: KvOperation[] = [
       ...stale.segmentBases.map(base => this.#catalog.deleteSegment(base)),
       ...stale.producerStates.map(offset => this.#catalog.deleteProducerState(offset)),

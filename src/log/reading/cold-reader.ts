@@ -2,12 +2,12 @@
 
 import { releaseAll } from '../../limits/read-memory.ts'
 import * as batch from '../../protocol/batch.ts'
-import { soundPart } from '../recovery/verify.ts'
-import { DamagedLogError, type LogSlice, type ReadBounds } from '../recovery/walk.ts'
-import type { LogState, ReadCursor } from '../state.ts'
-import { type ReadAhead, SOON_MS } from './read-ahead.ts'
-import { type ColdSlice, readSegment } from './read-segment.ts'
-import type { Segment } from './segment.ts'
+import { soundPart } from '../batches/verify.ts'
+import { DamagedLogError, type LogSlice, type ReadBounds } from '../batches/walk.ts'
+import { type ReadAhead, SOON_MS } from '../segments/read-ahead.ts'
+import { type ColdSlice, readSegment } from '../segments/read-segment.ts'
+import type { Segment } from '../segments/segment.ts'
+import type { LogState, ReadCursor } from '../state/state.ts'
 
 /** How many sequential readers are remembered. */
 const MAX_CURSORS = 16

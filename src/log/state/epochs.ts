@@ -3,7 +3,7 @@
 //
 // Invariant: epochs and start offsets both ascend strictly. An epoch ends where the next one starts, and the latest one at the log's end.
 
-import { assert } from '../util/assert.ts'
+import { assert } from '../../util/assert.ts'
 
 export interface EpochEntry {
   readonly epoch: number

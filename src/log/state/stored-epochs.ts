@@ -1,9 +1,9 @@
 // Changes of a log's leader epochs, written to `meta` as they happen.
 
-import { progressed } from '../append/ackable.ts'
-import type { LeaderEpochs } from '../epochs.ts'
-import { failLog } from '../failure.ts'
-import type { LogState } from '../state.ts'
+import { progressed } from './ackable.ts'
+import type { LeaderEpochs } from './epochs.ts'
+import { failLog } from './failure.ts'
+import type { LogState } from './state.ts'
 
 /**
  * A batch of this epoch, or the epoch's beginning, comes at the log's end, or after a gap there. The log's first epoch begins at the log's

@@ -1,10 +1,10 @@
 // The batches of one log that wait to be written, how far it is written and flushed, and the callers that wait for that. Plain data; the
-// disk is in writer.ts.
+// disk is in ../append/writer.ts.
 
 import type { Timer } from '../../env/env.ts'
 import type { OncePerTurn } from '../../env/once-per-turn.ts'
 import type { Lease } from '../../util/buffer-pool.ts'
-import type { Segment } from '../segments/segment.ts'
+import type { Segment } from './segment.ts'
 
 /** Size of one write. A larger batch is written alone. */
 const WRITE_BYTES = 1024 * 1024

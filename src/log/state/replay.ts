@@ -1,11 +1,11 @@
 // Producer state from stored batches, for recovery and cuts: they need it at an offset for which no snapshot is stored.
 
 import * as batch from '../../protocol/batch.ts'
+import { DamagedLogError, walkFile } from '../batches/walk.ts'
 import { decodeProducers } from '../producers/producer-snapshot.ts'
 import { type CompletedTransaction, ProducerState } from '../producers/producer-state.ts'
 import type { Segment } from '../segments/segment.ts'
-import type { LogState } from '../state.ts'
-import { DamagedLogError, walkFile } from './walk.ts'
+import type { LogState } from './state.ts'
 
 export interface StoredProducers {
   /** The state is that of the log up to here (exclusive). */

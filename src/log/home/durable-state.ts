@@ -6,10 +6,10 @@
 // Keys: "log/" · topic id (16) · partition u32 · kind (1) · for an epoch its number u32. Values: float64; two of them for the high
 // watermark.
 
-import type { Kv, KvOperation } from '../env/env.ts'
-import { type Uuid, uuidToBytes } from '../util/uuid.ts'
-import type { StoredHighWatermark } from './segments/catalog.ts'
-import type { Edition } from './segments/edition.ts'
+import type { Kv, KvOperation } from '../../env/env.ts'
+import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
+import type { StoredHighWatermark } from '../segments/catalog.ts'
+import type { Edition } from '../segments/edition.ts'
 
 /**
  * created: a segment of this log has existed, so a missing folder is damage and not a new log.

@@ -6,7 +6,7 @@
 // The rule is the same on every system, so that a data directory can be moved between them. Existing folders keep their names. Unicode
 // forms, and dots and spaces at the end, need no rule: topic names are ASCII, and a folder's name ends with a digit.
 
-import { type Uuid, uuidToBytes } from '../util/uuid.ts'
+import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
 
 /** Longest part of a topic name that fits after the topic id: a file name has at most 255 bytes. */
 const MAX_TOPIC_LENGTH = 230

@@ -4,8 +4,8 @@
 // missing. The mark is removed once everything is flushed under flush.messages = 1.
 
 import type { LogConfig } from '../config.ts'
-import { failLog } from '../failure.ts'
-import type { LogState } from '../state.ts'
+import { failLog } from './failure.ts'
+import type { LogState } from './state.ts'
 
 /** Records below are on disk, and recovery will find them there. */
 export function flushedOffset({ writer, gapBarrier }: LogState): number {

@@ -3,7 +3,7 @@
 
 import type { Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
-import { flushFile, writeFile } from '../home.ts'
+import { flushFile, isMissing, writeFile } from '../../env/files.ts'
 import type { Segment } from '../segments/segment.ts'
 
 export const SET_ASIDE = 'set-aside'
@@ -170,7 +170,7 @@ export async function listIfThere(disk: Disk, path: string): ReturnType<Disk['li
   try {
     return await disk.list(path)
   } catch (error) {
-    if (error instanceof EnvError && error.code === 'ENOENT') return []
+    if (isMissing(error)) return []
     throw error
   }
 }

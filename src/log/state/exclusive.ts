@@ -1,8 +1,8 @@
 // Cuts, deletions, the swap of compacted files and the close of one log run one after another.
 
-import { reached } from './append/write-queue.ts'
+import { DamagedLogError } from '../batches/walk.ts'
+import { reached } from '../segments/write-queue.ts'
 import { failLog, foundDamage } from './failure.ts'
-import { DamagedLogError } from './recovery/walk.ts'
 import type { LogState } from './state.ts'
 
 /**

@@ -1,17 +1,29 @@
-// The state of one partition's log, as plain data. The functions of this folder read and change it; PartitionLog owns and closes it.
+// The state of one partition's log, as plain data. The functions of src/log read and change it; PartitionLog owns and closes it.
 // Invariant: logStartOffset <= writer.flushedOffset <= writer.writtenOffset <= logEndOffset.
 // Appends are synchronous. Cuts, deletions, the swap of compacted files and the close run one after another (exclusive.ts).
 
-import type { WriterState } from './append/write-queue.ts'
-import type { Checkpoints } from './checkpoints.ts'
-import type { LogConfig } from './config.ts'
+import type { Env } from '../../env/env.ts'
+import type { LogConfig } from '../config.ts'
+import type { CheckpointPace, Checkpoints } from '../home/checkpoints.ts'
+import type { LogHome } from '../home/home.ts'
+import type { ProducerBudget } from '../producers/producer-budget.ts'
+import type { ProducerState } from '../producers/producer-state.ts'
+import type { HotTail, HotTailBudget } from '../segments/hot-tail.ts'
+import type { ReadAhead, ReadAheads } from '../segments/read-ahead.ts'
+import type { Segment } from '../segments/segment.ts'
+import type { WriterState } from '../segments/write-queue.ts'
 import type { LeaderEpochs } from './epochs.ts'
-import type { LogHome } from './home.ts'
-import type { LogWorld } from './log-world.ts'
-import type { ProducerState } from './producers/producer-state.ts'
-import type { HotTail } from './segments/hot-tail.ts'
-import type { ReadAhead } from './segments/read-ahead.ts'
-import type { Segment } from './segments/segment.ts'
+
+/** Objects that all logs of a node share. */
+export interface LogWorld {
+  readonly env: Env
+  readonly hotTails: HotTailBudget
+  readonly readAheads: ReadAheads
+  readonly pace: CheckpointPace
+  readonly producers: ProducerBudget
+  /** Stops the node. */
+  fail(error: Error): void
+}
 
 export interface LogState {
   readonly world: LogWorld
@@ -97,7 +109,7 @@ export interface EpochWrites {
 
 /**
  * The mark `loose` in `meta`: this log has acknowledged records that were written and not flushed. After a power cut nothing else could
- * tell. Rules: append/ackable.ts.
+ * tell. Rules: ackable.ts.
  */
 export interface LooseMark {
   /** The topic's flush.messages is not 1: unflushed records are acknowledged as soon as the mark is durable. */

@@ -3,7 +3,7 @@
 
 import * as batch from '../../protocol/batch.ts'
 import { CORRUPT_MESSAGE, FENCED_LEADER_EPOCH, KafkaError, OFFSET_OUT_OF_RANGE, ProtocolError } from '../../protocol/errors.ts'
-import { type ProducerBatch, readProducerBatch } from '../producers/producer-batch.ts'
+import { type ProducerBatch, readProducerBatch } from './producer-batch.ts'
 import { DamagedLogError, headerFault, type LogSlice } from './walk.ts'
 
 /** Facts about the log against which its batches are checked. */

@@ -1,8 +1,8 @@
 // Finds the place to cut a log so that it ends at an offset: always between two batches.
 
 import * as batch from '../../protocol/batch.ts'
-import { walkSegment } from '../segments/read-segment.ts'
-import type { Segment } from '../segments/segment.ts'
+import { walkSegment } from './read-segment.ts'
+import type { Segment } from './segment.ts'
 
 export interface CutPoint {
   readonly position: number

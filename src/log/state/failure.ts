@@ -1,8 +1,8 @@
 // A log that meets an error takes no more records. Its reason stays in `refusal`.
 
-import { isFullDisk } from '../env/env.ts'
-import { stopWriter } from './append/write-queue.ts'
-import type { DamagedLogError } from './recovery/walk.ts'
+import { isFullDisk } from '../../env/env.ts'
+import type { DamagedLogError } from '../batches/walk.ts'
+import { stopWriter } from '../segments/write-queue.ts'
 import type { LogState } from './state.ts'
 
 /** A write or flush failed, or `meta` could not be written: the node stops. */

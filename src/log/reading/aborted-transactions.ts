@@ -1,11 +1,11 @@
 // Finds the aborted transactions that a consumer with read_committed must know to read a part of a log. Facts: Kafka's TransactionIndex.
 
-import { producersAt, replaySegment } from '../recovery/replay.ts'
-import { segmentAt } from '../segments/cold-reader.ts'
-import { guarded } from '../segments/read-guard.ts'
+import { type AbortedTransaction, abortedFrom, UNKNOWN_COUNT } from '../segments/aborted-index.ts'
 import type { Segment } from '../segments/segment.ts'
-import type { LogState } from '../state.ts'
-import { type AbortedTransaction, abortedFrom, UNKNOWN_COUNT } from './aborted-index.ts'
+import { producersAt, replaySegment } from '../state/replay.ts'
+import type { LogState } from '../state/state.ts'
+import { segmentAt } from './cold-reader.ts'
+import { guarded } from './read-guard.ts'
 
 export interface ReadRange {
   readonly startOffset: number

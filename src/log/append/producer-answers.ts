@@ -1,9 +1,9 @@
 // Answers to a producer without an append: its batch is in the log already, or its sequence is refused.
 import * as batch from '../../protocol/batch.ts'
-import { type AppendResult, rejected } from '../append/append-result.ts'
+import { type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
 import type { LogConfig } from '../config.ts'
-import { type ProducerBatch, readProducerBatch } from './producer-batch.ts'
-import type { ProducerState, RememberedBatch } from './producer-state.ts'
+import type { ProducerState, RememberedBatch } from '../producers/producer-state.ts'
+import { type AppendResult, rejected } from './append-result.ts'
 
 export interface JudgingLog {
   readonly config: LogConfig

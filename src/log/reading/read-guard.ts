@@ -2,10 +2,11 @@
 // compaction begins again with the new file.
 
 import { EnvError } from '../../env/env.ts'
+import { isMissing } from '../../env/files.ts'
 import { CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR, KafkaError, ProtocolError } from '../../protocol/errors.ts'
-import { foundDamage } from '../failure.ts'
-import { DamagedLogError } from '../recovery/walk.ts'
-import type { LogState } from '../state.ts'
+import { DamagedLogError } from '../batches/walk.ts'
+import { foundDamage } from '../state/failure.ts'
+import type { LogState } from '../state/state.ts'
 
 /**
  * Segment files are about to be replaced: reads that miss their file wait.
@@ -29,7 +30,7 @@ export async function guarded<T>(log: LogState, read: () => Promise<T>): Promise
     try {
       return await read()
     } catch (error) {
-      const isGone = error instanceof EnvError && error.code === 'ENOENT'
+      const isGone = isMissing(error)
       if (!isGone || (reads.replacing === undefined && reads.replacedCount === before)) throw answerTo(log, error)
       await reads.replacing
     }

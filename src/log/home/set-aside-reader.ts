@@ -3,9 +3,9 @@
 import type { Disk } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { type DecodedRecord, decodeBatch } from '../../protocol/records.ts'
-import { readProducerBatch } from '../producers/producer-batch.ts'
+import { readProducerBatch } from '../batches/producer-batch.ts'
+import { findHeader, walkFile } from '../batches/walk.ts'
 import { listIfThere, SET_ASIDE, sizeOfFolder } from './set-aside.ts'
-import { findHeader, walkFile } from './walk.ts'
 
 const DATABASE = /^(index|meta)\.damaged-\d+$/
 /** A segment, or its end. */

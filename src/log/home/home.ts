@@ -2,14 +2,15 @@
 // Kafka's format), its part of `meta`, and its part of `index`. A folder belongs to the log whose topic id is in it, whatever its name.
 // Nothing is created before the first append, so an unused partition has no files.
 
-import { type DirectoryEntry, type Disk, type DiskFile, EnvError, type Logger, type Random } from '../env/env.ts'
-import { isUuid, type Uuid } from '../util/uuid.ts'
+import type { DirectoryEntry, Disk, DiskFile, Logger, Random } from '../../env/env.ts'
+import { flushFile, isMissing, isOfOtherKind, writeFile } from '../../env/files.ts'
+import { isUuid, type Uuid } from '../../util/uuid.ts'
+import type { Catalog } from '../segments/catalog.ts'
+import { type Edition, newHistory } from '../segments/edition.ts'
+import type { OpenSegments } from '../segments/open-segments.ts'
+import { Segment, type SegmentPlace } from '../segments/segment.ts'
 import type { DurableState, EditionFacts } from './durable-state.ts'
-import type { SetAside } from './recovery/set-aside.ts'
-import type { Catalog } from './segments/catalog.ts'
-import { type Edition, newHistory } from './segments/edition.ts'
-import type { OpenSegments } from './segments/open-segments.ts'
-import { Segment, type SegmentPlace } from './segments/segment.ts'
+import type { SetAside } from './set-aside.ts'
 
 const IDENTITY_FILE = 'partition.metadata'
 const MAX_IDENTITY_BYTES = 1024
@@ -231,21 +232,4 @@ async function identityIn(disk: Disk, directory: string): Promise<Buffer | undef
     if (isMissing(error) || isOfOtherKind(error)) return undefined
     throw error
   }
-}
-
-/** Whether the error means a file where a folder was expected, or a folder where a file was expected. */
-export function isOfOtherKind(error: unknown): boolean {
-  return error instanceof EnvError && (error.code === 'ENOTDIR' || error.code === 'EISDIR')
-}
-
-export function isMissing(error: unknown): boolean {
-  return error instanceof EnvError && error.code === 'ENOENT'
-}
-
-export function writeFile(file: DiskFile, bytes: Buffer, position: number = file.size): Promise<void> {
-  return new Promise((resolve, reject) => file.write([bytes], position, error => (error === undefined ? resolve() : reject(error))))
-}
-
-export function flushFile(file: DiskFile): Promise<void> {
-  return new Promise((resolve, reject) => file.flush(error => (error === undefined ? resolve() : reject(error))))
 }

@@ -3,8 +3,8 @@
 import * as batch from '../../protocol/batch.ts'
 import type { LogConfig } from '../config.ts'
 import { encodeProducers } from '../producers/producer-snapshot.ts'
-import type { LogState } from '../state.ts'
-import type { Segment } from './segment.ts'
+import type { Segment } from '../segments/segment.ts'
+import type { LogState } from '../state/state.ts'
 
 /** Whether this batch needs a new segment after the active one. */
 export function mustRoll(active: Segment, b: Buffer, config: LogConfig): boolean {

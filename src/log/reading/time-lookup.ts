@@ -4,8 +4,8 @@
 
 import * as batch from '../../protocol/batch.ts'
 import { openBody, walkRecords } from '../../protocol/records.ts'
-import { readBatch, walkSegment } from './read-segment.ts'
-import type { Segment } from './segment.ts'
+import { readBatch, walkSegment } from '../segments/read-segment.ts'
+import type { Segment } from '../segments/segment.ts'
 
 export interface TimestampedOffset {
   readonly offset: number
