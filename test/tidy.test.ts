@@ -69,8 +69,8 @@ const PARTS: readonly string[] = [
   'src/index',
   'src/kafkajs',
   'src/testing',
-  'src/registry',
   'src/console',
+  'src/registry',
   'src/node',
   'src/broker',
   'src/coordinators',
@@ -86,6 +86,7 @@ const PARTS: readonly string[] = [
   'src/limits',
   'src/metrics',
   'src/protocol',
+  'src/http',
   'src/env',
   'src/util',
 ]

@@ -1,25 +1,14 @@
 // Answers the requests of the control API. It knows nothing of sockets: `ottla start --control` serves it over HTTP.
-import { findRoute, type HttpAnswer, type HttpRequest, whyForeign } from '../../env/http.ts'
+import { type HttpAnswer, type HttpRequest, whyForeign } from '../../env/http.ts'
+import { jsonAnswer, jsonBodyOf, Refusal, routeOf } from '../../http/json-call.ts'
+import { openApi } from '../../http/openapi.ts'
+import { fields, text, type Value, whyUnknown } from '../../http/schema.ts'
 import { AssertionError } from '../../util/assert.ts'
-import { nearestName } from '../../util/nearest.ts'
-import { plainText } from '../../util/quote.ts'
 import type { Cluster } from '../cluster.ts'
-import { openApi } from './openapi.ts'
 import type { UsedRegistry } from './reset.ts'
-import { Faults, NotFound, ROUTES, type Route } from './routes.ts'
-import type { Value } from './schema.ts'
+import { Faults, NotFound, ROUTES, TEXT } from './routes.ts'
 
 const TEXT_HEADERS = { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store' }
-
-class Refusal extends Error {
-  readonly status: number
-  readonly headers: Readonly<Record<string, string>>
-  constructor(status: number, message: string, headers: Readonly<Record<string, string>> = {}) {
-    super(message)
-    this.status = status
-    this.headers = headers
-  }
-}
 
 export class ControlApi {
   readonly #cluster: Cluster
@@ -38,35 +27,30 @@ export class ControlApi {
     o: { readonly version: string; readonly hosts?: readonly string[]; readonly registry?: UsedRegistry | undefined },
   ) {
     this.#cluster = cluster
-    this.#description = openApi(ROUTES, o.version)
+    this.#description = describe(o.version)
     this.#hosts = o.hosts ?? []
     this.#registry = o.registry
   }
 
   async answer(request: HttpRequest): Promise<HttpAnswer> {
     try {
-      const stranger = whyForeign(request, this.#hosts)
-      if (stranger !== undefined) throw new Refusal(403, stranger)
+      const foreign = whyForeign(request, this.#hosts)
+      if (foreign !== undefined) throw new Refusal(403, foreign)
       const result = await this.#act(request)
-      return typeof result === 'string' ? { status: 200, headers: TEXT_HEADERS, body: result } : json(200, result)
+      return typeof result === 'string' ? { status: 200, headers: TEXT_HEADERS, body: result } : jsonAnswer(200, result)
     } catch (error) {
       const { status, headers } = error instanceof Refusal ? error : { status: statusOf(error), headers: {} }
       // The cluster's errors name its method, which is no part of this API.
       const message = (error as Error).message.replace(/^cluster\.\w+: /, '')
-      return json(status, { error: message }, headers)
+      return jsonAnswer(status, { error: message }, headers)
     }
   }
 
-  async #act({ method, url, headers, body }: HttpRequest): Promise<unknown> {
+  async #act(request: HttpRequest): Promise<unknown> {
+    const { method, url } = request
     const { pathname, searchParams } = new URL(url, 'http://localhost')
     if (pathname === '/openapi.json' && (method === 'GET' || method === 'HEAD')) return this.#description
-    const found = findRoute(ROUTES, method, pathname.split('/'))
-    if (found.route === undefined) {
-      const allowed = found.methods.join(', ')
-      if (allowed === '') throw new Refusal(404, `There is no ${plainText(pathname)}: GET /openapi.json describes the API.`)
-      throw new Refusal(405, `${pathname} takes ${allowed}, not ${plainText(method)}.`, { allow: allowed })
-    }
-    const { route, values: path } = found
+    const { route, values: path } = routeOf(ROUTES, { method, path: pathname, description: '/openapi.json' })
     const query = Object.fromEntries(searchParams)
     refuseUnknown(query, route.query ?? {}, 'parameter')
     return route.act({
@@ -75,30 +59,23 @@ export class ControlApi {
       faults: this.#faults,
       path,
       query,
-      body: bodyOf(route, headers, body),
+      body: checked(jsonBodyOf(request), route.body),
     })
   }
 }
 
-function json(status: number, value: unknown, headers: Readonly<Record<string, string>> = {}): HttpAnswer {
-  const body = `${JSON.stringify(value)}\n`
-  return { status, headers: { 'content-type': 'application/json', 'cache-control': 'no-store', ...headers }, body }
+function describe(version: string): object {
+  const description = 'Causes faults in a Kafka cluster for tests, and shows what clients asked. Started by `ottla start --control`.'
+  const routes = ROUTES.map(route => ({
+    ...route,
+    query: fields(route.query ?? {}),
+    answerType: route.answer === TEXT ? 'text/plain' : undefined,
+  }))
+  const failure = fields({ error: text('One or more sentences') }, ['error'])
+  return openApi(routes, { info: { title: 'Ottla test control', version, description }, failure })
 }
 
-function bodyOf({ body: schema }: Route, headers: HttpRequest['headers'], text: string): Readonly<Record<string, unknown>> {
-  if (text.trim() === '') return checked({}, schema)
-  if (!/^application\/json\s*(;|$)/i.test(String(headers['content-type'] ?? '')))
-    throw new Refusal(415, 'A body must be JSON, with the header Content-Type: application/json.')
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch (error) {
-    throw new Refusal(400, `The body is not valid JSON: ${(error as Error).message}`)
-  }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Refusal(400, 'The body must be a JSON object.')
-  return checked(value as Record<string, unknown>, schema)
-}
-
+/** The cluster checks the values itself. */
 function checked(body: Readonly<Record<string, unknown>>, schema: Value | undefined): Readonly<Record<string, unknown>> {
   refuseUnknown(body, schema?.properties ?? {}, 'field')
   const missing = schema?.required?.find(name => body[name] === undefined)
@@ -106,13 +83,9 @@ function checked(body: Readonly<Record<string, unknown>>, schema: Value | undefi
   return body
 }
 
-function refuseUnknown(given: object, known: Readonly<Record<string, Value>>, kind: string): void {
-  const names = Object.keys(known)
-  const stranger = Object.keys(given).find(name => !names.includes(name))
-  if (stranger === undefined) return
-  const near = nearestName(stranger, names)
-  const advice = near !== undefined ? ` Did you mean ${near}?` : names.length === 0 ? '' : ` There are ${names.join(', ')}.`
-  throw new Refusal(400, `There is no ${kind} ${plainText(stranger)}.${advice}`)
+function refuseUnknown(...question: Parameters<typeof whyUnknown>): void {
+  const reason = whyUnknown(...question)
+  if (reason !== undefined) throw new Refusal(400, reason)
 }
 
 /** 409: the state of the cluster does not allow it, for example a node that is down already. */

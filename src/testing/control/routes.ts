@@ -1,9 +1,10 @@
 // The control API of `ottla start --control`: one table with the path, the description and the action of each request.
 // The words are those of the embedded cluster (../cluster.ts), which also checks the values.
+
+import { fields, flag, list, text, type Value, whole } from '../../http/schema.ts'
 import type { Cluster } from '../cluster.ts'
 import type { CausedFault, RequestFault, RequestFilter } from '../requests/request-faults.ts'
 import { reset, type UsedRegistry } from './reset.ts'
-import { fields, flag, list, text, type Value, whole } from './schema.ts'
 
 export interface Call {
   readonly cluster: Cluster
