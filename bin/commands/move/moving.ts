@@ -1,30 +1,12 @@
 // Shared by the commands that move replicas: finds where replicas are, starts moves, shows them, and waits until they are finished.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { askWhere, beginAll, type Located, nameOf, type Relocation, targetOf } from '../../../src/index/command-line/moves.ts'
 import type { Admin, OngoingReassignment, Reassignment } from '../../../src/index.ts'
 import { counted } from '../group.ts'
 import { print, printJson, remark, table } from '../output.ts'
-import type { Located, Relocation } from './relocation.ts'
 import { freeAgain, slowDown } from './throttle.ts'
 
-export interface Placed extends Located {
-  readonly leaderId: number
-  readonly isMoving: boolean
-}
-
 const LOOK_MS = 500
-const MOVES_AT_ONCE = 500
-
-/** Returns every partition with its replicas; for a partition that is being moved, with its future replicas. */
-export async function askWhere(admin: Admin): Promise<Placed[]> {
-  const [topics, ongoing] = await Promise.all([admin.describeTopics(null), admin.listPartitionReassignments()])
-  const moving = new Map(ongoing.map(each => [nameOf(each), each]))
-  return topics.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ partition, replicas, leaderId }) => {
-      const move = moving.get(nameOf({ topic, partition }))
-      return { topic, partition, leaderId, replicas: move === undefined ? replicas : targetOf(move), isMoving: move !== undefined }
-    }),
-  )
-}
 
 /**
  * Starts moves.
@@ -42,16 +24,6 @@ export async function begin(admin: Admin, moves: readonly Reassignment[], limit?
     if (limit !== undefined) await freeAgain(admin).catch(() => {})
     throw error
   }
-}
-
-async function beginAll(admin: Admin, moves: readonly Reassignment[]): Promise<void> {
-  const refused: string[] = []
-  for (let at = 0; at < moves.length; at += MOVES_AT_ONCE) {
-    const some = moves.slice(at, at + MOVES_AT_ONCE).map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
-    const results = await admin.alterPartitionReassignments(some)
-    refused.push(...results.flatMap(({ error }) => (error === undefined ? [] : [error.message])))
-  }
-  if (refused.length > 0) throw new Error(`${refused.length} of ${moves.length} were refused:\n${refused.join('\n')}`)
 }
 
 /**
@@ -97,12 +69,4 @@ export async function showOngoing(moves: readonly OngoingReassignment[], json: b
     move.removingReplicas.join(' '),
   ])
   await print(rows.length === 0 ? 'No partition is being moved.\n' : table(['TOPIC', 'PARTITION', 'TO', 'ADDING', 'REMOVING'], rows))
-}
-
-export function nameOf({ topic, partition }: { readonly topic: string; readonly partition: number }): string {
-  return `${topic}-${partition}`
-}
-
-function targetOf({ replicas, removingReplicas }: OngoingReassignment): readonly number[] {
-  return replicas.filter(id => !removingReplicas.includes(id))
 }

@@ -1,12 +1,13 @@
 // `ottla partition reassign`: moves replicas of partitions to other brokers while the partitions stay in service.
+
+import { askWhere, type Located, type Placed, type Relocation, relocate, some } from '../../../src/index/command-line/moves.ts'
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { print } from '../output.ts'
 import { parseTopicPartitions } from '../topic-partitions.ts'
-import { askWhere, begin, type Placed, showOngoing, showPlan, untilMoved } from './moving.ts'
+import { begin, showOngoing, showPlan, untilMoved } from './moving.ts'
 import { movesOf, readPlan } from './plan-file.ts'
-import { type Located, type Relocation, relocate, some } from './relocation.ts'
 import { freeAgain, throttleOf } from './throttle.ts'
 
 export interface ReassignOptions extends ClientOptions {

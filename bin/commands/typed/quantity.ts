@@ -1,91 +1,27 @@
-// Reads durations and sizes as people type them: 7d, 1h30m, 250ms, PT1H; 10GB, 512KiB.
+// Reads the durations and sizes in options and settings.
+import * as written from '../../../src/index/command-line/written-time.ts'
 import { settings, UsageError } from '../failure.ts'
 
-const MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-}
+export const { durationMs } = written
 
-const BYTES: Readonly<Record<string, number>> = {
-  b: 1,
-  kb: 1e3,
-  mb: 1e6,
-  gb: 1e9,
-  tb: 1e12,
-  kib: 2 ** 10,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tib: 2 ** 40,
-}
+/** @throws UsageError for a size with two meanings, such as `10G` */
+export const sizeBytes = (text: string): number | undefined => asUsage(() => written.sizeBytes(text))
 
-/** A number and its unit: `7d`, `1.5h`. */
-const PART = /(\d+(?:\.\d+)?)(ms|min|[smhdw])/gi
-
-/** @returns milliseconds; undefined if the text is no duration, such as a number without a unit */
-export function durationMs(text: string): number | undefined {
-  const iso = /^P(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text)
-  if (iso !== null && text.length > 1) {
-    const [days = 0, hours = 0, minutes = 0, seconds = 0] = iso.slice(1).map(part => Number(part ?? 0))
-    return safe(Math.round(days * MS['d']! + hours * MS['h']! + minutes * MS['m']! + seconds * 1000))
-  }
-  if (text === '' || text.replace(PART, '') !== '') return undefined
-  return safe(Math.round([...text.matchAll(PART)].reduce((sum, [, count, unit]) => sum + Number(count) * MS[unit!.toLowerCase()]!, 0)))
-}
-
-/**
- * @returns bytes; undefined if the text is no size, such as a number without a unit
- * @throws UsageError for `10G`, which some programs read as 10 GB and others as 10 GiB
- */
-export function sizeBytes(text: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?) ?([kmgt]?)(i?b)?$/i.exec(text)
-  if (match === null || (match[2] === '' && match[3] === undefined)) return undefined
-  const [, count, prefix = '', rest] = match
-  if (rest === undefined) {
-    const letter = prefix.toUpperCase()
-    throw new UsageError(`'${text}' has two meanings: write ${count}${letter}B (powers of 1000) or ${count}${letter}iB (powers of 1024)`)
-  }
-  const unit = BYTES[`${prefix}${rest}`.toLowerCase()]
-  return unit === undefined ? undefined : safe(Math.round(Number(count) * unit))
-}
+/** @throws UsageError if the setting cannot have this unit */
+export const plainValue = (key: string, value: string): string => asUsage(() => written.plainValue(key, value))
 
 /** Parses an option's duration; a number without a unit counts milliseconds. */
 export function durationOption(option: string, text: string): number {
-  const ms = /^\d+$/.test(text) ? safe(Number(text)) : durationMs(text)
+  const ms = /^\d+$/.test(text) ? durationMs(`${text}ms`) : durationMs(text)
   if (ms === undefined) throw new UsageError(`${option} is '${text}': expected a duration such as 30s, 15m, 12h or 7d`)
   return ms
 }
 
 /** Parses an option's size; a number without a unit counts bytes. */
 export function sizeOption(option: string, text: string): number {
-  const bytes = /^\d+$/.test(text) ? safe(Number(text)) : sizeBytes(text)
+  const bytes = /^\d+$/.test(text) ? sizeBytes(`${text}b`) : sizeBytes(text)
   if (bytes === undefined || bytes < 1) throw new UsageError(`${option} is '${text}': expected a size such as 500kB, 10MB or 1GiB`)
   return bytes
-}
-
-const TIME_KEY_MS: readonly (readonly [ending: string, unitMs: number])[] = [
-  ['.ms', 1],
-  ['.seconds', MS['s']!],
-  ['.minutes', MS['m']!],
-  ['.hours', MS['h']!],
-]
-
-/**
- * Converts a setting's value with a unit into the number that Kafka expects: `retention.ms=7d`, `retention.bytes=10GB`.
- * Other values stay as they are.
- */
-export function plainValue(key: string, value: string): string {
-  const text = value.trim()
-  if (key.endsWith('.bytes')) return String(sizeBytes(text) ?? value)
-  const unitMs = TIME_KEY_MS.find(([ending]) => key.endsWith(ending))?.[1]
-  const ms = unitMs === undefined ? undefined : durationMs(text)
-  if (ms === undefined) return value
-  if (ms % unitMs! !== 0) throw new UsageError(`${key} is '${text}': it takes whole ${key.slice(key.lastIndexOf('.') + 1)}`)
-  return String(ms / unitMs!)
 }
 
 /**
@@ -96,6 +32,10 @@ export function settingsWithUnits(option: string, texts: readonly string[]): Rec
   return Object.fromEntries(Object.entries(settings(option, texts)).map(([key, value]) => [key, plainValue(key, value)]))
 }
 
-function safe(value: number): number | undefined {
-  return Number.isSafeInteger(value) ? value : undefined
+function asUsage<T>(read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    throw error instanceof RangeError ? new UsageError(error.message) : error
+  }
 }

@@ -1,2 +1,3 @@
-// For the command line: reads dates and times.
-export { parseTime } from '../../console/written-time.ts'
+// For the command line: reads dates, times, positions, durations and sizes.
+export { durationMs, plainValue, sizeBytes } from '../../console/written-quantity.ts'
+export { type Position, parseTime, positionOf } from '../../console/written-time.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { relocate, type Site } from '../../../bin/commands/move/relocation.ts'
+import { relocate, type Site } from '../../../src/console/moves/relocation.ts'
 
 const sites = (...racks: readonly (string | null)[]): Site[] => racks.map((rack, i) => ({ id: i + 1, rack }))
 const located = (...replicas: readonly (readonly number[])[]) =>
