@@ -11,12 +11,16 @@ export interface HttpRequest {
   readonly body: string
   /** Address of the client, and the port that it has reached. Undefined: the request came by no socket. */
   readonly arrival?: { readonly from: string; readonly port: number }
+  /** Aborted when the client has left, or the answer is complete. */
+  readonly signal?: AbortSignal
 }
 
 export interface HttpAnswer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
+  /** Takes the place of `body`. The next piece is asked for when the client has taken the last. If it throws, the connection is cut. */
+  readonly stream?: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>
 }
 
 /** Never rejects. It answers HEAD as GET, and the server leaves out the body. */

@@ -1,9 +1,9 @@
 // Serves an HttpHandler on a TCP port.
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { formatAddress } from '../../../util/address.ts'
 import type { HttpAnswer, HttpHandler } from '../../http.ts'
-import { envError } from '../errors.ts'
+import { listenOn } from './port.ts'
 
 const MOST_BODY_BYTES = 1024 * 1024
 /**
@@ -33,17 +33,12 @@ export interface ServeOptions {
  * @throws EnvError EADDRINUSE, EACCES or EADDRNOTAVAIL
  */
 export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<HttpServer> {
-  const server = createServer((request, response) => void answer(handler, request, response))
-  server.keepAliveTimeout = KEEP_ALIVE_MS
+  const server = httpServerOf(handler)
   if (o.keepsProcess === false) server.unref().on('connection', socket => socket.unref())
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', error => reject(envError(error, `listen for HTTP on ${formatAddress(o)}`)))
-    server.listen(o.port, o.host === '' ? undefined : o.host, resolve)
-  })
-  const { address, port } = server.address() as AddressInfo
+  const { host, port } = await listenOn(server, o)
   let closed: Promise<void> | undefined
   return {
-    url: `http://${formatAddress({ host: address, port })}`,
+    url: `http://${formatAddress({ host, port })}`,
     port,
     close() {
       closed ??= new Promise(resolve => {
@@ -55,16 +50,40 @@ export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<
   }
 }
 
+/** Returns a server that does not listen yet. */
+export function httpServerOf(handler: HttpHandler, o: { readonly maxHeaderSize?: number } = {}): Server {
+  const server = createServer(o, (request, response) => void answer(handler, request, response))
+  server.keepAliveTimeout = KEEP_ALIVE_MS
+  return server
+}
+
 async function answer(handler: HttpHandler, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const arrival = { from: request.socket.remoteAddress ?? '', port: request.socket.localPort ?? 0 }
+  const end = new AbortController()
+  response.once('close', () => end.abort())
   const body = await bodyOf(request).catch(() => undefined)
   const { method = 'GET', url = '/', headers } = request
   const result: HttpAnswer =
     body === undefined
       ? { status: 413, headers: { connection: 'close' }, body: '{"error":"The body is larger than 1 MiB."}\n' }
-      : await handler({ method, url, headers, body, arrival })
+      : await handler({ method, url, headers, body, arrival, signal: end.signal })
+  if (result.stream !== undefined && method !== 'HEAD') {
+    response.writeHead(result.status, result.headers).flushHeaders()
+    return send(result.stream, response, end.signal)
+  }
+  if (result.stream !== undefined) return void response.writeHead(result.status, result.headers).end()
   // Node leaves out the body of an answer to HEAD, which so has the same headers as one to GET.
   response.writeHead(result.status, { ...result.headers, 'content-length': Buffer.byteLength(result.body) }).end(result.body)
+}
+
+async function send(stream: NonNullable<HttpAnswer['stream']>, response: ServerResponse, signal: AbortSignal): Promise<void> {
+  try {
+    for await (const piece of stream) if (!response.write(piece)) await once(response, 'drain', { signal })
+    response.end()
+  } catch {
+    // The client has left, or the stream has failed. Only a missing end can tell the client that the answer is not whole.
+    response.destroy()
+  }
 }
 
 /** Undefined if the body is too large. */
