@@ -5,10 +5,13 @@ import type { NetworkEnv } from '../env/env.ts'
 import type { HttpHandler } from '../env/http.ts'
 import { registryApi } from './api/api.ts'
 import { type Inventory, inventoryOf, restore } from './decide/restore.ts'
+import { RegistryError } from './errors.ts'
 import { SchemasLog } from './log/schemas-log.ts'
-import type { SchemaValue } from './state/records.ts'
+import { decodeRecord, type SchemaValue } from './state/records.ts'
+import { apply, emptyState } from './state/state.ts'
 
 export type { Inventory } from './decide/restore.ts'
+export { FORMATS } from './formats/formats.ts'
 
 export class Registry {
   readonly #log: SchemasLog
@@ -57,5 +60,26 @@ export class Registry {
 
   close(): Promise<void> {
     return this.#log.close()
+  }
+}
+
+/** Answers the requests that change nothing, from records of `_schemas` that its owner reads. It needs no right but to read them. */
+export class RegistryCopy {
+  readonly #state = emptyState()
+  readonly answer: HttpHandler = registryApi({
+    state: () => this.#state,
+    clusterId: '',
+    write: () => Promise.reject(new RegistryError(405, 'A copy of the registry cannot be changed.')),
+    refresh: async () => {},
+  })
+
+  /** Takes the next record of the topic. */
+  apply(key: string, value: string | null): void {
+    try {
+      const record = decodeRecord(key, value)
+      if (record !== undefined) apply(this.#state, record)
+    } catch {
+      // The registry skips a record that cannot be read too, and reports it.
+    }
   }
 }

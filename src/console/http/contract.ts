@@ -69,8 +69,11 @@ export interface Changes {
 
 /** POST, but no change of the cluster. */
 export interface Posts {
-  /** Sets the cookie of the session. Scripts need no session: they send `Authorization: Basic` with each request. */
-  '/api/login': Call<{ readonly user: string; readonly password: string }, Session>
+  /**
+   * Sets the cookie of the session. Browsers send cookies to all ports of a host, so later requests must also have the token: in the header
+   * X-Ottla-Token, or as the parameter `token`. Scripts need no session: they send `Authorization: Basic` with each request.
+   */
+  '/api/login': Call<{ readonly user: string; readonly password: string }, Session & { readonly token: string }>
   '/api/logout': Call<Nothing, Session>
   '/api/schema/check': Call<changes.AddSchema, views.Compatibility>
 }

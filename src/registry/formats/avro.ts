@@ -1,9 +1,12 @@
 // Schemas of Apache Avro.
 import { whyUnreadable } from './avro/compatibility.ts'
+import { parseJson } from './avro/json.ts'
 import { type NamedTypes, parseAvro } from './avro/parse.ts'
 import { normalizedAvro, printAvro } from './avro/print.ts'
-import type { AvroType } from './avro/types.ts'
-import type { ParsedSchema, Reference, SchemaFormat } from './format.ts'
+import { readData } from './avro/read-data.ts'
+import { type AvroType, nameOf } from './avro/types.ts'
+import { writeData } from './avro/write-data.ts'
+import { type Data, fittingJson, type ParsedSchema, type Reference, type SchemaFormat } from './format.ts'
 
 export const AVRO: SchemaFormat = {
   parse(schema, references) {
@@ -51,5 +54,15 @@ class AvroSchema implements ParsedSchema {
 
   inFormat(name: string): string | undefined {
     return name === 'resolved' ? printAvro(this.#type) : undefined
+  }
+
+  read(bytes: Buffer): Data {
+    // Confluent's serializers write a value of the type bytes without its length.
+    return { name: nameOf(this.#type), json: this.#type.kind === 'bytes' ? `"${bytes.toString('base64')}"` : readData(this.#type, bytes) }
+  }
+
+  write(json: string): Buffer {
+    const value = fittingJson(json, parseJson)
+    return this.#type.kind === 'bytes' && typeof value === 'string' ? Buffer.from(value, 'base64') : writeData(this.#type, value)
   }
 }

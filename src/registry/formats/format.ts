@@ -37,6 +37,38 @@ export interface ParsedSchema {
    * `serialized` (PROTOBUF) is a FileDescriptorProto in base64. Returns undefined for a format that this kind does not have.
    */
   inFormat?(name: string): string | undefined
+  /**
+   * Reads a key or value.
+   * @param bytes  without the five bytes that name the schema
+   * @throws UnfitDataError
+   */
+  read(bytes: Buffer): Data
+  /**
+   * The reverse of `read`. A JSON schema takes any JSON, and does not validate it.
+   * @param like  other bytes of this schema; with PROTOBUF they say which message it is
+   * @throws UnfitDataError
+   */
+  write(json: string, like: Buffer): Buffer
+}
+
+export interface Data {
+  /** Name of the record or the message, or the title; '' if there is none. */
+  readonly name: string
+  readonly json: string
+}
+
+/** A key or value does not fit its schema. The message says where. */
+export class UnfitDataError extends Error {
+  override readonly name = 'UnfitDataError'
+}
+
+/** @throws UnfitDataError if `parse` finds that the text is no JSON */
+export function fittingJson<T>(json: string, parse: (json: string) => T): T {
+  try {
+    return parse(json)
+  } catch (error) {
+    throw new UnfitDataError(`it is no JSON: ${(error as Error).message}`, { cause: error })
+  }
 }
 
 /** The message says what is wrong, and where. */

@@ -1,5 +1,5 @@
 // JSON schemas of drafts 4, 6, 7, 2019-09 and 2020-12, as Confluent's server takes them.
-import type { ParsedSchema, Reference, SchemaFormat } from './format.ts'
+import { type Data, fittingJson, type ParsedSchema, type Reference, type SchemaFormat } from './format.ts'
 import { whyUnreadable } from './json/comparison.ts'
 import { Documents } from './json/documents.ts'
 import { Schemas } from './json/schema.ts'
@@ -13,6 +13,7 @@ class JsonSchema implements ParsedSchema {
   readonly text: string
   readonly normalizedText: string
   readonly #documents: Documents
+  #title: string | undefined
 
   constructor(schema: string, references: readonly Reference[]) {
     this.text = compactJson(schema)
@@ -23,5 +24,17 @@ class JsonSchema implements ParsedSchema {
   whyUnreadable(writer: ParsedSchema): readonly string[] {
     if (!(writer instanceof JsonSchema)) throw new TypeError('a JSON schema reads only data of JSON schemas')
     return whyUnreadable(new Schemas(this.#documents).root, new Schemas(writer.#documents).root)
+  }
+
+  read(bytes: Buffer): Data {
+    const json = bytes.toString()
+    fittingJson(json, JSON.parse)
+    this.#title ??= String(JSON.parse(this.text).title ?? '')
+    return { name: this.#title, json }
+  }
+
+  write(json: string): Buffer {
+    fittingJson(json, JSON.parse)
+    return Buffer.from(json)
   }
 }

@@ -1,8 +1,9 @@
 // Schemas in Protobuf's language, as Confluent's server takes them: source text, or a serialized descriptor in base64.
 import { createRegistry, toBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import type { ParsedSchema, Reference, SchemaFormat } from './format.ts'
+import type { Data, ParsedSchema, Reference, SchemaFormat } from './format.ts'
 import { type LinkedSchema, whyUnreadable } from './protobuf/compatibility.ts'
+import { readMessage, writeMessage } from './protobuf/data.ts'
 import { loadImports } from './protobuf/imports.ts'
 import { link, linkExtensions } from './protobuf/link.ts'
 import { printFile } from './protobuf/print.ts'
@@ -41,5 +42,13 @@ class ProtobufSchema implements ParsedSchema {
 
   inFormat(name: string): string | undefined {
     return name === 'serialized' ? Buffer.from(toBinary(FileDescriptorProtoSchema, this.#descriptor)).toString('base64') : undefined
+  }
+
+  read(bytes: Buffer): Data {
+    return readMessage(this.#linked, bytes)
+  }
+
+  write(json: string, like: Buffer): Buffer {
+    return writeMessage(this.#linked, json, like)
   }
 }

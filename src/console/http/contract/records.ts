@@ -46,6 +46,8 @@ export interface RecordList {
   readonly next: string | null
   /** The cursor for `/api/record/follow`: the ends of the partitions at the first call. */
   readonly follow: string
+  /** Names the partitions that are left out because they have no leader. */
+  readonly problem?: string
 }
 
 export interface FollowRequest extends Selection {

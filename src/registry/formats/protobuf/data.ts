@@ -1,0 +1,42 @@
+// Turns Protobuf messages into JSON text and back. Fields keep the names of the schema, and those with their default value are shown.
+// Fact: Confluent's serializers write the place of the message in its file first: a count, then an index for each level of nesting, all as
+// Avro writes numbers. The count 0 stands for the first message.
+import { type DescMessage, fromBinary, fromJsonString, toBinary, toJsonString } from '@bufbuild/protobuf'
+import { DataReader } from '../avro/read-data.ts'
+import { type Data, UnfitDataError } from '../format.ts'
+import type { LinkedSchema } from './compatibility.ts'
+
+/** @throws UnfitDataError */
+export function readMessage(schema: LinkedSchema, bytes: Buffer): Data {
+  const { message, start } = messageOf(schema, bytes)
+  const options = { registry: schema.registry, useProtoFieldName: true, alwaysEmitImplicit: true }
+  return { name: message.typeName, json: fitting(() => toJsonString(message, fromBinary(message, bytes.subarray(start)), options)) }
+}
+
+/**
+ * @param like  bytes of a message of the same type
+ * @throws UnfitDataError
+ */
+export function writeMessage(schema: LinkedSchema, json: string, like: Buffer): Buffer {
+  const { message, start } = messageOf(schema, like)
+  const written = fitting(() => toBinary(message, fromJsonString(message, json, { registry: schema.registry })))
+  return Buffer.concat([like.subarray(0, start), written])
+}
+
+function messageOf({ file }: LinkedSchema, bytes: Buffer): { readonly message: DescMessage; readonly start: number } {
+  const reader = new DataReader(bytes)
+  const count = Number(reader.long())
+  let message = file.messages[count === 0 ? 0 : Number(reader.long())]
+  for (let level = 1; level < count && message !== undefined; level++) message = message.nestedMessages[Number(reader.long())]
+  if (message === undefined) throw new UnfitDataError('it names a message that the schema does not have')
+  return { message, start: bytes.length - reader.leftBytes }
+}
+
+/** The library throws plain errors for data that does not fit. */
+function fitting<T>(convert: () => T): T {
+  try {
+    return convert()
+  } catch (error) {
+    throw new UnfitDataError((error as Error).message, { cause: error })
+  }
+}
