@@ -50,7 +50,9 @@ export class Transactions {
       pauseMs: () => this.#pauseMs(),
       running: stage.running,
     })
-    this.#participants = plan.participants.map(each => new Participant(each.name, life => this.#act(each, world.env(each.name), life)))
+    this.#participants = plan.participants.map(
+      each => new Participant(each.name, processNumber => this.#act(each, world.env(each.name), processNumber)),
+    )
   }
 
   /** All topics that transactions need, also the one of their coordinators. */
@@ -83,12 +85,12 @@ export class Transactions {
     this.#scheduleFault()
   }
 
-  #act({ name, role, raisesEpoch }: ParticipantPlan, env: SimEnv, life: number): Promise<boolean> {
+  #act({ name, role, raisesEpoch }: ParticipantPlan, env: SimEnv, processNumber: number): Promise<boolean> {
     const kafka = kafkaOf(env, name, this.#stage)
     const { transactionTimeoutMs, sessionTimeoutMs } = this.#plan
     const raising = () => new RaisingProducer(env, { ...this.#stage, transactionalId: name, transactionTimeoutMs })
     const clients = raisesEpoch ? { producer: raising, consumer: kafka.consumer.bind(kafka) } : kafka
-    const process = { name, life, clients, sleep: (ms: number) => sleep(env.clock, ms), fraction: () => env.random.fraction() }
+    const process = { name, processNumber, clients, sleep: (ms: number) => sleep(env.clock, ms), fraction: () => env.random.fraction() }
     return this.#bank.employ(role, process, { sessionTimeoutMs, heartbeatIntervalMs: Math.ceil(sessionTimeoutMs / 4) })
   }
 

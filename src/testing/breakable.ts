@@ -1,8 +1,8 @@
 // I/O interfaces for a node of `ottla chaos run`, which runs in its own process: the real ones, with the faults in front of them. The
 // parent reports each fault to every process, because a connection between two nodes is interrupted at the end that opened it.
 import type { Env } from '../env/env.ts'
-import { Life } from './embedded/life.ts'
 import { NodeNet } from './embedded/net.ts'
+import { NodeProcess } from './embedded/node-process.ts'
 import { type DoorFault, Links } from './faults.ts'
 import { MachineFaults } from './machine-faults.ts'
 
@@ -59,7 +59,7 @@ export class BreakableDoors {
   inFrontOf(env: Env): Env {
     const faulty = this.#machine.inFrontOf(env)
     const { clock } = faulty
-    const life = new Life(clock, () => {})
-    return { ...faulty, net: new NodeNet(env.net, life, { ...this.#place, links: this.#links, clock, nodeCount: 1 }) }
+    const process = new NodeProcess(clock, () => {})
+    return { ...faulty, net: new NodeNet(env.net, process, { ...this.#place, links: this.#links, clock, nodeCount: 1 }) }
   }
 }

@@ -41,11 +41,11 @@ export class Invariants {
     this.#isLoose = isLoose
   }
 
-  check(broker: Pick<Broker, 'nodeId' | 'replicas'>, life: number): void {
+  check(broker: Pick<Broker, 'nodeId' | 'replicas'>, processNumber: number): void {
     for (const replica of broker.replicas.all()) {
       const last = this.#looks.get(replica)
       if (last === undefined) this.#looks.set(replica, this.#firstLook(replica))
-      else this.#checkReplica(replica, last, { life, brokerId: broker.nodeId })
+      else this.#checkReplica(replica, last, { processNumber, brokerId: broker.nodeId })
     }
   }
 
@@ -60,7 +60,7 @@ export class Invariants {
     return { logStartOffset, leaderEpoch: -1, highWatermark: 0 }
   }
 
-  #checkReplica(replica: LocalReplica, last: Look, { life, brokerId }: { life: number; brokerId: number }): void {
+  #checkReplica(replica: LocalReplica, last: Look, { processNumber, brokerId }: { processNumber: number; brokerId: number }): void {
     const { log, leader } = replica
     const { logStartOffset, flushedOffset, ackableOffset, writtenOffset, logEndOffset } = log
     if (logStartOffset > logEndOffset) broken(replica, `starts at ${logStartOffset} after its end ${logEndOffset}`)
@@ -77,7 +77,7 @@ export class Invariants {
 
     const { leaderEpoch, highWatermark } = leader
     if (highWatermark > ackableOffset) broken(replica, `shows offsets up to ${highWatermark}, and may acknowledge up to ${ackableOffset}`)
-    if (leaderEpoch !== last.leaderEpoch) this.#noteLeader(replica, leaderEpoch, `${life} of broker ${brokerId}`)
+    if (leaderEpoch !== last.leaderEpoch) this.#noteLeader(replica, leaderEpoch, `${processNumber} of broker ${brokerId}`)
     else if (highWatermark < last.highWatermark)
       broken(replica, `high watermark from ${last.highWatermark} to ${highWatermark} in epoch ${leaderEpoch}`)
     last.leaderEpoch = leaderEpoch
@@ -89,11 +89,12 @@ export class Invariants {
     return this.#isLoose(topic) || (leader === undefined && log.logEndOffset === 0)
   }
 
-  #noteLeader(replica: LocalReplica, leaderEpoch: number, life: string): void {
+  #noteLeader(replica: LocalReplica, leaderEpoch: number, processNumber: string): void {
     const key = `${replica.topicId} ${replica.partition} ${leaderEpoch}`
-    const before = this.#leaders.get(key) ?? life
-    if (before !== life) broken(replica, `is led under epoch ${leaderEpoch} by life ${life}, as before by life ${before}`)
-    this.#leaders.set(key, life)
+    const before = this.#leaders.get(key) ?? processNumber
+    if (before !== processNumber)
+      broken(replica, `is led under epoch ${leaderEpoch} by process ${processNumber}, as before by process ${before}`)
+    this.#leaders.set(key, processNumber)
   }
 }
 

@@ -1,6 +1,7 @@
 // Faults of one machine: a slow disk, a full disk, a clock that jumps. They stand between a node and its I/O interfaces,
 // and last longer than the node's process. Without a fault, everything passes unchanged.
 import { type Clock, type Disk, type DiskFile, type Env, EnvError, type Kv, type KvStore } from '../env/env.ts'
+import { diskThrough, fileThrough, kvThrough } from '../env/through.ts'
 
 export class MachineFaults {
   #slowMs = 0
@@ -96,16 +97,11 @@ const noSpace = (doing: string) => new EnvError('ENOSPC', `${doing}: no space le
 
 function faultyDisk(disk: Disk, faults: DiskFaults): Disk {
   return {
+    ...diskThrough(disk),
     async open(path, mode) {
       if (mode === 'create' && faults.isFull()) throw noSpace(`open ${path}`)
       return faultyFile(await disk.open(path, mode), path, faults)
     },
-    size: path => disk.size(path),
-    list: path => disk.list(path),
-    makeDirectory: path => disk.makeDirectory(path),
-    rename: (from, to) => disk.rename(from, to),
-    remove: path => disk.remove(path),
-    syncDirectory: path => disk.syncDirectory(path),
     async space(path) {
       const space = await disk.space(path)
       return faults.isFull() ? { ...space, freeBytes: 0 } : space
@@ -114,10 +110,7 @@ function faultyDisk(disk: Disk, faults: DiskFaults): Disk {
 }
 
 function faultyFile(file: DiskFile, path: string, { queue, isFull }: DiskFaults): DiskFile {
-  return {
-    get size() {
-      return file.size
-    },
+  return fileThrough(file, {
     write(chunks, position, done) {
       if (isFull() && position + chunks.reduce((sum, { length }) => sum + length, 0) > file.size) {
         // An empty write at the place tells when the disk would have answered.
@@ -125,21 +118,15 @@ function faultyFile(file: DiskFile, path: string, { queue, isFull }: DiskFaults)
       } else file.write(chunks, position, error => queue.add(() => done(error)))
     },
     flush: done => file.flush(error => queue.add(() => done(error))),
-    read: (position, length, into) => file.read(position, length, into),
-    truncate: size => file.truncate(size),
-    close: () => file.close(),
-  }
+  })
 }
 
 function slowKv(kv: Kv, queue: LateQueue): Kv {
   return {
-    get: key => kv.get(key),
+    ...kvThrough(kv),
     async batch(operations, options) {
       await kv.batch(operations, options)
       if (!queue.isIdle) await new Promise<void>(resolve => queue.add(resolve))
     },
-    entries: range => kv.entries(range),
-    clear: range => kv.clear(range),
-    close: () => kv.close(),
   }
 }

@@ -24,7 +24,8 @@ test('disk and stores outlive the environment that made them', async () => {
   await (await first.disk.open('/data/file', 'create')).close()
 
   const second = memoryEnv({ logger: silentLogger, disk: first.disk })
-  second.kv.unlockAll()
+  await expect(second.kv.open('/data/meta')).rejects.toMatchObject({ code: 'ELOCKED' })
+  await store.close()
   expect((await second.disk.list('/data')).map(entry => entry.name)).toEqual(['file', 'meta'])
   const again = await second.kv.open('/data/meta')
   expect((await again.get(Buffer.from('a')))?.toString()).toBe('1')

@@ -5,8 +5,8 @@ import { type Env, type NetListener, type Socket, sleep } from '../../src/env/en
 import { memoryEnv } from '../../src/env/memory/env.ts'
 import { silentLogger } from '../../src/env/real/logger.ts'
 import { doorsOf } from '../../src/testing/embedded/doors.ts'
-import { Life } from '../../src/testing/embedded/life.ts'
-import { MemoryMachine } from '../../src/testing/embedded/memory-disk.ts'
+import { MemoryMachine } from '../../src/testing/embedded/memory-machine.ts'
+import { NodeProcess } from '../../src/testing/embedded/node-process.ts'
 import { Links } from '../../src/testing/faults.ts'
 import { clockContract } from '../contract/clock.ts'
 import { diskContract } from '../contract/disk.ts'
@@ -19,7 +19,7 @@ class Machine {
   readonly memory: MemoryMachine
   readonly base: Env
   readonly #place: { id: number; links: Links; ports: Map<number, number> }
-  life!: Life
+  process!: NodeProcess
   env!: Env
   closed!: () => Promise<void>
 
@@ -33,15 +33,15 @@ class Machine {
 
   begin(): void {
     const { id, links, ports } = this.#place
-    this.life = new Life(this.base.clock, () => {})
+    this.process = new NodeProcess(this.base.clock, () => {})
     const place = { id, links, internalPorts: ports, clock: this.base.clock, nodeCount: 1 }
-    const { env, closed } = doorsOf(this.life, this.base, place)
+    const { env, closed } = doorsOf(this.process, this.base, place)
     this.env = env
     this.closed = closed
   }
 
   async kill(power: boolean): Promise<void> {
-    this.life.end()
+    this.process.end()
     this.memory.processDied({ power })
     await this.closed()
   }
@@ -121,7 +121,7 @@ test('a process that has ended gets no more results, and its operations are not 
 
 test('for a paused process everything waits, and then comes in order, with timers first', async () => {
   const machine = new Machine()
-  const { env, life, base } = machine
+  const { env, process, base } = machine
   const heard: string[] = []
   // Both timers are due when the process resumes. The one that runs first cancels the other.
   const first = env.clock.setTimer(5, () => {
@@ -134,10 +134,10 @@ test('for a paused process everything waits, and then comes in order, with timer
   })
   env.clock.turn(() => heard.push('turn'))
   void env.disk.makeDirectory('/data').then(() => heard.push('disk'))
-  life.pause()
+  process.pause()
   await sleep(base.clock, 20)
   expect(heard).toEqual([])
-  life.resume()
+  process.resume()
   await vi.waitFor(() => expect(heard).toEqual(['timer', 'turn', 'disk']), 10_000)
 })
 
@@ -267,12 +267,12 @@ test('a writer gets its buffers back if a socket with held-back data is destroye
 test('a paused node reads nothing, and notices the end of a connection when it resumes', async () => {
   const pair = await new Pair().open()
   const { heard, near, acceptor } = pair
-  acceptor.life.pause()
+  acceptor.process.pause()
   near.write(bytes('a'))
   near.end()
   await pair.settle()
   expect(heard).toEqual([])
-  acceptor.life.resume()
+  acceptor.process.resume()
   await pair.until(() => heard.includes('far closed'))
   expect(heard[0]).toBe('far a')
   await pair.close()

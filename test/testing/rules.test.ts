@@ -42,7 +42,7 @@ function witness({ id, image, leadsEpoch }: Shown): Witness {
   const quorum = { isLeader: leadsEpoch !== undefined, epoch: leadsEpoch ?? 0 }
   return {
     id,
-    life: 1,
+    processNumber: 1,
     isOpening: false,
     node: { nodeId: id, image, quorum, brokerEpoch: 1, broker },
     logOf: (topic, partition) => ({ disk: env.disk, directory: `/node-${id}/${topic}-${partition}` }),

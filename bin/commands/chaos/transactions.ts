@@ -36,8 +36,8 @@ export class TransactionWorkload {
     })
     this.#participants = ROLES.map((role, i) => {
       const name = `${role}-${i}-${this.topic}`
-      const act = (life: number) => ({ name, life, clients: kafka, sleep: pause, fraction: Math.random })
-      return new Participant(name, life => this.#bank.employ(role, act(life), { sessionTimeoutMs: SESSION_TIMEOUT_MS }))
+      const act = (processNumber: number) => ({ name, processNumber, clients: kafka, sleep: pause, fraction: Math.random })
+      return new Participant(name, processNumber => this.#bank.employ(role, act(processNumber), { sessionTimeoutMs: SESSION_TIMEOUT_MS }))
     })
   }
 

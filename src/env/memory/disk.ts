@@ -1,78 +1,73 @@
 // A disk in memory. Like a real disk, it outlives the node: pass the same one to the next node's environment.
 
 import { type Clock, type DirectoryEntry, type Disk, type DiskFile, EnvError } from '../env.ts'
-import { type FileNode, FileTree } from './tree.ts'
+import { KeptStorage, later, type MemoryStorage } from './storage.ts'
+import type { FileNode } from './tree.ts'
 
 /** Total space that `space` reports, in bytes. */
 const TOTAL_BYTES = 2 ** 40
 
 export class MemoryDisk implements Disk {
-  /** Shared with the key-value stores of the same environment, whose folders are in this tree. */
-  readonly tree = new FileTree()
+  /** Shared with the key-value stores of the same environment, whose folders are on this disk. */
+  readonly storage: MemoryStorage
   readonly #clock: Clock
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, storage: MemoryStorage = new KeptStorage()) {
     this.#clock = clock
+    this.storage = storage
   }
 
   open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile> {
-    return this.#later(() => new MemoryFile(this.#clock, this.tree.openFile(path, mode), { path, readOnly: mode === 'read' }))
+    return later(
+      this.#clock,
+      () => new MemoryFile(this.#clock, this.storage, { node: this.storage.tree.openFile(path, mode), path, readOnly: mode === 'read' }),
+    )
   }
 
   size(path: string): Promise<number> {
-    return this.#later(() => this.tree.openFile(path, 'read').bytes.size)
+    return later(this.#clock, () => this.storage.tree.openFile(path, 'read').bytes.size)
   }
 
   list(path: string): Promise<DirectoryEntry[]> {
-    return this.#later(() => this.tree.list(path))
+    return later(this.#clock, () => this.storage.tree.list(path))
   }
 
   makeDirectory(path: string): Promise<void> {
-    return this.#later(() => void this.tree.makeDirectory(path))
+    return later(this.#clock, () => void this.storage.tree.makeDirectory(path))
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#later(() => this.tree.rename(from, to))
+    return later(this.#clock, () => this.storage.tree.rename(from, to))
   }
 
   remove(path: string): Promise<void> {
-    return this.#later(() => this.tree.remove(path))
+    return later(this.#clock, () => this.storage.tree.remove(path))
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#later(() => void this.tree.directory(path, 'sync directory'))
+    return later(this.#clock, () => this.storage.syncDirectory(this.storage.tree.directory(path, 'sync directory')))
   }
 
   space(path: string): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
-    return this.#later(() => {
-      this.tree.directory(path, 'measure the file system of')
-      return { totalBytes: TOTAL_BYTES, freeBytes: TOTAL_BYTES - this.tree.usedBytes() }
-    })
-  }
-
-  /** Runs the action now but settles the promise later, as the completion rule in src/env/env.ts requires. */
-  #later<T>(action: () => T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      try {
-        const value = action()
-        this.#clock.turn(() => resolve(value))
-      } catch (error) {
-        this.#clock.turn(() => reject(error))
-      }
+    return later(this.#clock, () => {
+      this.storage.tree.directory(path, 'measure the file system of')
+      return { totalBytes: TOTAL_BYTES, freeBytes: TOTAL_BYTES - this.storage.tree.usedBytes() }
     })
   }
 }
 
 class MemoryFile implements DiskFile {
   readonly #clock: Clock
+  readonly #storage: MemoryStorage
   readonly #node: FileNode
   readonly #path: string
   readonly #readOnly: boolean
   #closed = false
 
-  constructor(clock: Clock, node: FileNode, o: { path: string; readOnly: boolean }) {
+  constructor(clock: Clock, storage: MemoryStorage, o: { node: FileNode; path: string; readOnly: boolean }) {
     this.#clock = clock
-    this.#node = node
+    this.#storage = storage
+    this.#node = o.node
     this.#path = o.path
     this.#readOnly = o.readOnly
   }
@@ -83,30 +78,30 @@ class MemoryFile implements DiskFile {
 
   write(chunks: readonly Uint8Array[], position: number, done: (error?: EnvError) => void): void {
     const refusal = this.#refusal('write to', this.#readOnly)
-    if (refusal === undefined) {
-      for (const chunk of chunks) {
-        this.#node.bytes.write(chunk, position)
-        position += chunk.length
-      }
-    }
+    if (refusal === undefined) this.#storage.write(this.#node, chunks, position)
     this.#clock.turn(() => done(refusal))
   }
 
   flush(done: (error?: EnvError) => void): void {
     const refusal = this.#refusal('flush', false)
+    if (refusal === undefined) this.#storage.flush(this.#node)
     this.#clock.turn(() => done(refusal))
   }
 
   read(position: number, length: number, into?: Buffer): Promise<Buffer> {
-    const refusal = this.#refusal('read', false)
-    const bytes = this.#node.bytes.read(position, length, into)
-    return new Promise((resolve, reject) => this.#clock.turn(() => (refusal === undefined ? resolve(bytes) : reject(refusal))))
+    return later(this.#clock, () => {
+      const refusal = this.#refusal('read', false)
+      if (refusal !== undefined) throw refusal
+      return this.#node.bytes.read(position, length, into)
+    })
   }
 
   truncate(size: number): Promise<void> {
-    const refusal = this.#refusal('truncate', this.#readOnly)
-    if (refusal === undefined) this.#node.bytes.truncate(size)
-    return new Promise((resolve, reject) => this.#clock.turn(() => (refusal === undefined ? resolve() : reject(refusal))))
+    return later(this.#clock, () => {
+      const refusal = this.#refusal('truncate', this.#readOnly)
+      if (refusal !== undefined) throw refusal
+      this.#storage.truncate(this.#node, size)
+    })
   }
 
   close(): Promise<void> {

@@ -36,7 +36,7 @@ export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
     net,
     disk,
     userFiles: realFiles(clock),
-    kv: memoryKv(clock, disk),
+    kv: new MemoryKvStore(clock, disk.storage),
     logger,
     poisonsMemory: true,
     isInMemory: true,
@@ -59,9 +59,4 @@ function realFiles(clock: Clock): Pick<Disk, 'open'> {
 
 export function memoryDisk(clock: Clock = new RealClock()): MemoryDisk {
   return new MemoryDisk(clock)
-}
-
-/** @param disk  the stores have their folders on this disk; without it, they have a tree of their own */
-export function memoryKv(clock: Clock = new RealClock(), disk?: MemoryDisk): MemoryKvStore {
-  return new MemoryKvStore(clock, disk?.tree)
 }

@@ -3,6 +3,7 @@
 
 import { formatAddress } from '../../util/address.ts'
 import { EnvError, type Socket, type SocketEvents } from '../env.ts'
+import { acceptsMore, dropWaiting, newPipe, nextDone, type Pipe, put, take } from '../pipe.ts'
 import type { SimProcess } from './host.ts'
 import type { SimNetwork } from './net.ts'
 
@@ -30,18 +31,11 @@ export class SimSocket implements Socket {
   #forgotten: { readonly resets: boolean } | undefined
 
   // Sending.
-  #unsent: Uint8Array[] = []
-  #unsentBytes = 0
+  readonly #unsent: Pipe
   #travellingBytes = 0
-  /** Total bytes sent. */
-  #sentBytes = 0
   /** Total bytes copied from the writers' chunks. The copy is made on arrival, so until then the chunks must not change. */
   #copiedBytes = 0
-  /** `done` callbacks of writes. Each waits until `#copiedBytes` reaches `atBytes`. */
-  #undone: { atBytes: number; readonly done: () => void }[] = []
   #lastArrivalAt = 0
-  readonly #highWaterBytes: number
-  #full = false
   #ending = false
   #endSent = false
 
@@ -57,7 +51,7 @@ export class SimSocket implements Socket {
     this.remoteHost = o.remoteHost
     this.remotePort = o.remotePort
     this.localPort = o.localPort
-    this.#highWaterBytes = network.random.pick([16, 64, 256, 1024]) * 1024
+    this.#unsent = newPipe(network.random.pick([16, 64, 256, 1024]) * 1024)
   }
 
   join(peer: SimSocket): void {
@@ -80,19 +74,13 @@ export class SimSocket implements Socket {
       if (done !== undefined) this.#network.world.soon(this.process, 'write done', done)
       return true
     }
-    for (const chunk of chunks) {
-      if (chunk.length === 0) continue
-      this.#unsent.push(chunk)
-      this.#unsentBytes += chunk.length
-    }
-    if (done !== undefined) this.#undone.push({ atBytes: this.#sentBytes + this.#unsentBytes, done })
+    put(this.#unsent, chunks, done)
     this.#send()
-    this.#full ||= this.#unsentBytes > this.#highWaterBytes
-    return this.#unsentBytes <= this.#highWaterBytes
+    return acceptsMore(this.#unsent)
   }
 
   get bufferedBytes(): number {
-    return this.#unsentBytes
+    return this.#unsent.waitingBytes
   }
 
   pause(): void {
@@ -132,7 +120,7 @@ export class SimSocket implements Socket {
 
   /** The machine that disappeared silently is back. If the peer still has bytes to send, it gets a reset. */
   machineIsBack(): void {
-    if (this.#peer.#gone || this.#peer.#travellingBytes + this.#peer.#unsentBytes === 0) return
+    if (this.#peer.#gone || this.#peer.#travellingBytes + this.#peer.#unsent.waitingBytes === 0) return
     this.#toPeer('reset', () => this.#peer.#reset())
   }
 
@@ -154,27 +142,26 @@ export class SimSocket implements Socket {
   /** Sends as much as the window allows, in pieces of random size. */
   #send(): void {
     const { random } = this.#network
-    while (this.#unsentBytes > 0 && this.#travellingBytes < WINDOW_BYTES) {
-      const room = Math.min(this.#unsentBytes, WINDOW_BYTES - this.#travellingBytes, READ_BYTES)
-      const size = random.chance(0.2) ? 1 + random.integer(room) : room
-      const chunks = this.#take(size)
+    while (this.#unsent.waitingBytes > 0 && this.#travellingBytes < WINDOW_BYTES) {
+      const mostBytes = Math.min(this.#unsent.waitingBytes, WINDOW_BYTES - this.#travellingBytes, READ_BYTES)
+      const size = random.chance(0.2) ? 1 + random.integer(mostBytes) : mostBytes
+      const chunks = take(this.#unsent, size)
       this.#travellingBytes += size
-      this.#sentBytes += size
       // The chunks are copied on arrival. If the writer changed them too early, the peer gets wrong bytes and the test notices.
       this.#toPeer('bytes', () => {
         const bytes = Buffer.concat(chunks, size)
         this.#copiedBytes += size
-        this.#tellDone()
+        this.#finishWrites()
         this.#network.world.trace.bytes(bytes)
         this.#peer.#receive({ type: 'bytes', bytes })
       })
     }
-    if (this.#unsentBytes > 0) return
-    if (this.#full) {
-      this.#full = false
+    if (this.#unsent.waitingBytes > 0) return
+    if (this.#unsent.owesDrain) {
+      this.#unsent.owesDrain = false
       this.process.later(0, 'drain', () => {
-        if (!this.#gone && this.#unsentBytes === 0) this.#events?.drain?.()
-        else if (!this.#gone) this.#full = true
+        if (!this.#gone && this.#unsent.waitingBytes === 0) this.#events?.drain?.()
+        else if (!this.#gone) this.#unsent.owesDrain = true
       })
     }
     if (!this.#ending || this.#endSent) return
@@ -183,28 +170,9 @@ export class SimSocket implements Socket {
     this.#closeWhenDone()
   }
 
-  #tellDone(): void {
-    while (this.#undone.length > 0 && this.#undone[0]!.atBytes <= this.#copiedBytes) {
-      this.#network.world.soon(this.process, 'write done', this.#undone.shift()!.done)
-    }
-  }
-
-  #take(size: number): Uint8Array[] {
-    const taken: Uint8Array[] = []
-    this.#unsentBytes -= size
-    while (size > 0) {
-      const chunk = this.#unsent[0]!
-      if (chunk.length <= size) {
-        taken.push(chunk)
-        this.#unsent.shift()
-        size -= chunk.length
-      } else {
-        taken.push(chunk.subarray(0, size))
-        this.#unsent[0] = chunk.subarray(size)
-        size = 0
-      }
-    }
-    return taken
+  #finishWrites(): void {
+    for (let done = nextDone(this.#unsent, this.#copiedBytes); done !== undefined; done = nextDone(this.#unsent, this.#copiedBytes))
+      this.#network.world.soon(this.process, 'write done', done)
   }
 
   /** Delivers in order: nothing overtakes earlier data. */
@@ -300,12 +268,10 @@ export class SimSocket implements Socket {
 
   #leave(): void {
     this.#gone = true
-    this.#unsent = []
-    this.#unsentBytes = 0
-    if (this.#forgotten !== undefined) this.#copiedBytes = this.#sentBytes
     // Chunks on their way are still read on arrival. Unsent ones are not.
-    for (const waiting of this.#undone) waiting.atBytes = Math.min(waiting.atBytes, this.#sentBytes)
-    this.#tellDone()
+    dropWaiting(this.#unsent)
+    if (this.#forgotten !== undefined) this.#copiedBytes = this.#unsent.takenBytes
+    this.#finishWrites()
     this.#arrived.length = 0
     this.#network.closed(this)
   }

@@ -3,7 +3,7 @@
 
 import { EnvError, type KvOperation } from '../env.ts'
 import { PagedBytes } from '../memory/bytes.ts'
-import { copyOfOperation, KvContents } from '../memory/kv.ts'
+import { copyOfOperation, KvContents } from '../memory/kv-contents.ts'
 import { DirectoryNode, type FileNode, FileTree, type NameObserver, type TreeNode } from '../memory/tree.ts'
 import type { SeededRandom } from './random.ts'
 

@@ -1,6 +1,8 @@
 // Measures how long the flushes of a node take, those of files and those of its databases, and names a slow disk in the log.
 // A disk is slow if it was slow again and again. One long flush says little: the process may have been paused meanwhile.
+
 import type { Disk, DiskFile, Env, Kv, KvStore, Timer } from '../../env/env.ts'
+import { diskThrough, fileThrough, kvThrough } from '../../env/through.ts'
 import { Durations } from '../../metrics/durations.ts'
 
 /** A healthy disk flushes within a few milliseconds. */
@@ -26,7 +28,7 @@ export class FlushTimes {
   readonly #underWay = new Set<Flush>()
   /** Slow flushes that did not overlap, oldest first. */
   #slow: { readonly endedAt: number; readonly tookMs: number }[] = []
-  #isToldSlow = false
+  #isReportedSlow = false
   #timer: Timer | undefined
   #isClosed = false
 
@@ -42,7 +44,7 @@ export class FlushTimes {
     const [oldest] = this.#underWay
     const stuckMs = oldest !== undefined && now - oldest.startedAt > LOOK_MS && oldest.wasSeen ? now - oldest.startedAt : 0
     const recent = this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS).map(({ tookMs }) => tookMs)
-    const isSlow = this.#isToldSlow || (recent.length >= 2 && recent.reduce((sum, ms) => sum + ms) >= SLOW_TOTAL_MS)
+    const isSlow = this.#isReportedSlow || (recent.length >= 2 && recent.reduce((sum, ms) => sum + ms) >= SLOW_TOTAL_MS)
     return Math.round(Math.max(stuckMs, ...(isSlow ? recent : [])))
   }
 
@@ -66,23 +68,23 @@ export class FlushTimes {
     this.durations.add(tookMs, now)
     if (tookMs < SLOW_FLUSH_MS || flush.startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
     this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs }]
-    this.#tell()
+    this.#report()
   }
 
   #lookLater(): void {
     if (this.#timer !== undefined || this.#isClosed) return
     this.#timer = this.env.clock.setTimer(LOOK_MS, () => {
       this.#timer = undefined
-      this.#tell()
+      this.#report()
       for (const flush of this.#underWay) flush.wasSeen = true
-      if (this.#underWay.size > 0 || this.#isToldSlow) this.#lookLater()
+      if (this.#underWay.size > 0 || this.#isReportedSlow) this.#lookLater()
     })
   }
 
-  #tell(): void {
+  #report(): void {
     const flushMs = this.slowMs
-    if (flushMs > 0 === this.#isToldSlow) return
-    this.#isToldSlow = flushMs > 0
+    if (flushMs > 0 === this.#isReportedSlow) return
+    this.#isReportedSlow = flushMs > 0
     const directory = this.#directory
     if (flushMs === 0) this.env.logger.log('info', 'found the disk fast again', { directory })
     else
@@ -98,54 +100,22 @@ export class FlushTimes {
 type Begin = () => () => void
 
 function measuredDisk(disk: Disk, begin: Begin): Disk {
-  return {
-    open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : disk.open(path, mode).then(file => new MeasuredFile(file, begin))),
-    size: path => disk.size(path),
-    list: path => disk.list(path),
-    makeDirectory: path => disk.makeDirectory(path),
-    rename: (from, to) => disk.rename(from, to),
-    remove: path => disk.remove(path),
-    syncDirectory: path => disk.syncDirectory(path),
-    space: path => disk.space(path),
-  }
-}
-
-class MeasuredFile implements DiskFile {
-  readonly #file: DiskFile
-  readonly #begin: Begin
-
-  constructor(file: DiskFile, begin: Begin) {
-    this.#file = file
-    this.#begin = begin
-  }
-
-  get size(): number {
-    return this.#file.size
-  }
-  flush(done: Parameters<DiskFile['flush']>[0]): void {
-    const end = this.#begin()
-    this.#file.flush(error => {
-      end()
-      done(error)
+  const measured = (file: DiskFile): DiskFile =>
+    fileThrough(file, {
+      flush(done) {
+        const end = begin()
+        file.flush(error => {
+          end()
+          done(error)
+        })
+      },
     })
-  }
-  write(chunks: readonly Uint8Array[], position: number, done: Parameters<DiskFile['write']>[2]): void {
-    this.#file.write(chunks, position, done)
-  }
-  read(position: number, length: number, into?: Buffer): Promise<Buffer> {
-    return this.#file.read(position, length, into)
-  }
-  truncate(size: number): Promise<void> {
-    return this.#file.truncate(size)
-  }
-  close(): Promise<void> {
-    return this.#file.close()
-  }
+  return { ...diskThrough(disk), open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : disk.open(path, mode).then(measured)) }
 }
 
 function measuredStore(store: KvStore, begin: Begin): KvStore {
   const measured = (kv: Kv): Kv => ({
-    get: key => kv.get(key),
+    ...kvThrough(kv),
     batch: (operations, options) => {
       const written = kv.batch(operations, options)
       if (options.sync) {
@@ -154,9 +124,6 @@ function measuredStore(store: KvStore, begin: Begin): KvStore {
       }
       return written
     },
-    entries: range => kv.entries(range),
-    clear: range => kv.clear(range),
-    close: () => kv.close(),
   })
   return { open: (path, options) => store.open(path, options).then(measured) }
 }

@@ -1,38 +1,26 @@
 // The I/O interfaces of one process of an embedded node. They use the machine's interfaces,
 // and turn each result into an event of that process. When the process ends, everything it left open is closed, as a kernel does.
-import type {
-  Clock,
-  Disk,
-  DiskFile,
-  Env,
-  EnvError,
-  Kv,
-  KvOpenOptions,
-  KvOperation,
-  KvRange,
-  KvStore,
-  Logger,
-  Timer,
-} from '../../env/env.ts'
-import type { Life } from './life.ts'
+import type { Clock, Disk, DiskFile, Env, Kv, KvStore, Logger, Timer } from '../../env/env.ts'
+import { diskThrough, fileThrough, type Guard, kvThrough } from '../../env/through.ts'
 import { NodeNet, type NodePlace } from './net.ts'
+import type { NodeProcess } from './node-process.ts'
 
-export interface LifeDoors {
+export interface ProcessDoors {
   readonly env: Env
   /** Resolves when nothing of the process is open any more. Only for processes that have ended. */
   closed(): Promise<void>
 }
 
-export function doorsOf(life: Life, base: Env, place: NodePlace): LifeDoors {
-  const left = new LeftOpen(life)
-  const net = new NodeNet(base.net, life, place)
+export function doorsOf(process: NodeProcess, base: Env, place: NodePlace): ProcessDoors {
+  const storage = new GuardedStorage(process)
+  const net = new NodeNet(base.net, process, place)
   const env: Env = {
-    clock: new LifeClock(base.clock, life),
+    clock: new ProcessClock(base.clock, process),
     random: base.random,
     net,
-    disk: new LifeDisk(base.disk, life, left),
-    kv: new LifeKvStore(base.kv, life, left),
-    logger: lifeLogger(base.logger, life),
+    disk: storage.disk(base.disk),
+    kv: storage.stores(base.kv),
+    logger: processLogger(base.logger, process),
     poisonsMemory: base.poisonsMemory,
     memoryLimitBytes: base.memoryLimitBytes,
     get heapLimitBytes() {
@@ -40,27 +28,27 @@ export function doorsOf(life: Life, base: Env, place: NodePlace): LifeDoors {
     },
     unpackedBytes: base.unpackedBytes,
   }
-  return { env, closed: async () => void (await Promise.all([left.closed(), net.closed()])) }
+  return { env, closed: async () => void (await Promise.all([storage.closed(), net.closed()])) }
 }
 
 /** Drops the log lines of a process that has ended. */
-function lifeLogger(base: Logger, life: Life): Logger {
+function processLogger(base: Logger, process: NodeProcess): Logger {
   return {
     log(level, event, fields) {
-      if (!life.isOver) base.log(level, event, fields)
+      if (!process.isOver) base.log(level, event, fields)
     },
   }
 }
 
-class LifeClock implements Clock {
+class ProcessClock implements Clock {
   readonly #base: Clock
-  readonly #life: Life
+  readonly #process: NodeProcess
   readonly #timers = new Set<Timer>()
 
-  constructor(base: Clock, life: Life) {
+  constructor(base: Clock, process: NodeProcess) {
     this.#base = base
-    this.#life = life
-    life.listen({
+    this.#process = process
+    process.listen({
       changed: () => {},
       over: () => {
         for (const timer of this.#timers) timer.cancel()
@@ -78,12 +66,12 @@ class LifeClock implements Clock {
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    if (this.#life.isOver) return { cancel: () => {} }
+    if (this.#process.isOver) return { cancel: () => {} }
     let isCancelled = false
     const timer = this.#base.setTimer(delayMs, () => {
       this.#timers.delete(timer)
       // A paused node may still cancel the timer when it resumes, in the callback of an earlier timer.
-      this.#life.timerFired(() => {
+      this.#process.timerFired(() => {
         if (!isCancelled) callback()
       })
     })
@@ -98,7 +86,7 @@ class LifeClock implements Clock {
   }
 
   turn(callback: () => void): void {
-    if (!this.#life.isOver) this.#base.turn(() => this.#life.arrived(callback))
+    if (!this.#process.isOver) this.#base.turn(() => this.#process.arrived(callback))
   }
 }
 
@@ -106,195 +94,84 @@ interface Closable {
   close(): Promise<void>
 }
 
-/**
- * Open files and stores, and operations that are still running. A disk completes an operation even if the process that started it is gone.
- */
-class LeftOpen {
-  readonly #life: Life
+/** The disk and the stores of one process, with the files and stores that it has open. */
+class GuardedStorage {
+  readonly #process: NodeProcess
   readonly #open = new Set<Closable>()
   readonly #underWay = new Set<Promise<unknown>>()
 
-  constructor(life: Life) {
-    this.#life = life
+  constructor(process: NodeProcess) {
+    this.#process = process
   }
 
-  opens<B extends Closable, T>(opening: Promise<B>, wrap: (opened: B) => T): Promise<T> {
-    const wrapped = opening.then(opened => {
-      this.#open.add(opened)
-      return wrap(opened)
-    })
-    return this.awaits(wrapped)
+  disk(base: Disk): Disk {
+    return {
+      ...diskThrough(base, this.#awaited),
+      open: (path, mode) => this.#awaited(() => base.open(path, mode).then(file => this.#file(file))),
+    }
   }
 
-  closes(opened: Closable): Promise<void> {
-    this.#open.delete(opened)
-    return this.awaits(opened.close())
-  }
-
-  awaits<T>(outcome: Promise<T>): Promise<T> {
-    this.#underWay.add(outcome)
-    return new Promise((resolve, reject) => {
-      const settled = (tell: () => void) => {
-        this.#underWay.delete(outcome)
-        this.#life.arrived(tell)
-      }
-      outcome.then(
-        value => settled(() => resolve(value)),
-        (error: unknown) => settled(() => reject(error)),
-      )
-    })
+  stores(base: KvStore): KvStore {
+    return { open: (path, options) => this.#awaited(() => base.open(path, options).then(kv => this.#kv(kv))) }
   }
 
   async closed(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay)
     await Promise.all([...this.#open].map(each => each.close().catch(() => {})))
   }
-}
 
-const never = <T>(): Promise<T> => new Promise(() => {})
+  /** The same guard for changes of names, opening and closing. A disk completes them even if the process is gone, so `closed` waits. */
+  readonly #awaited: Guard = operation =>
+    this.#process.guard(() => {
+      const outcome = operation()
+      const ended = () => this.#underWay.delete(outcome)
+      this.#underWay.add(outcome)
+      outcome.then(ended, ended)
+      return outcome
+    })
 
-class LifeDisk implements Disk {
-  readonly #base: Disk
-  readonly #life: Life
-  readonly #left: LeftOpen
-
-  constructor(base: Disk, life: Life, left: LeftOpen) {
-    this.#base = base
-    this.#life = life
-    this.#left = left
+  #file(file: DiskFile): DiskFile {
+    const process = this.#process
+    this.#open.add(file)
+    const own: Parameters<typeof fileThrough>[1] = {
+      write(chunks, position, done) {
+        if (!process.isOver) file.write(chunks, position, error => process.arrived(() => done(error)))
+      },
+      flush(done) {
+        if (!process.isOver) file.flush(error => process.arrived(() => done(error)))
+      },
+      close: () => this.#close(file),
+    }
+    return fileThrough(file, own, process.guard)
   }
 
-  open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile> {
-    if (this.#life.isOver) return never()
-    return this.#left.opens(this.#base.open(path, mode), file => new LifeFile(file, this.#life, this.#left))
-  }
-
-  size(path: string): Promise<number> {
-    return this.#do(disk => disk.size(path))
-  }
-
-  list(path: string): ReturnType<Disk['list']> {
-    return this.#do(disk => disk.list(path))
-  }
-
-  makeDirectory(path: string): Promise<void> {
-    return this.#do(disk => disk.makeDirectory(path))
-  }
-
-  rename(from: string, to: string): Promise<void> {
-    return this.#do(disk => disk.rename(from, to))
-  }
-
-  remove(path: string): Promise<void> {
-    return this.#do(disk => disk.remove(path))
-  }
-
-  syncDirectory(path: string): Promise<void> {
-    return this.#do(disk => disk.syncDirectory(path))
-  }
-
-  space(path: string): ReturnType<Disk['space']> {
-    return this.#do(disk => disk.space(path))
-  }
-
-  #do<T>(operation: (disk: Disk) => Promise<T>): Promise<T> {
-    return this.#life.isOver ? never() : this.#left.awaits(operation(this.#base))
-  }
-}
-
-class LifeFile implements DiskFile {
-  readonly #base: DiskFile
-  readonly #life: Life
-  readonly #left: LeftOpen
-
-  constructor(base: DiskFile, life: Life, left: LeftOpen) {
-    this.#base = base
-    this.#life = life
-    this.#left = left
-  }
-
-  get size(): number {
-    return this.#base.size
-  }
-
-  write(chunks: readonly Uint8Array[], position: number, done: (error?: EnvError) => void): void {
-    if (!this.#life.isOver) this.#base.write(chunks, position, error => this.#life.arrived(() => done(error)))
-  }
-
-  flush(done: (error?: EnvError) => void): void {
-    if (!this.#life.isOver) this.#base.flush(error => this.#life.arrived(() => done(error)))
-  }
-
-  read(position: number, length: number, into?: Buffer): Promise<Buffer> {
-    return this.#life.isOver ? never() : this.#life.settles(this.#base.read(position, length, into))
-  }
-
-  truncate(size: number): Promise<void> {
-    return this.#life.isOver ? never() : this.#life.settles(this.#base.truncate(size))
-  }
-
-  close(): Promise<void> {
-    return this.#life.isOver ? never() : this.#left.closes(this.#base)
-  }
-}
-
-class LifeKvStore implements KvStore {
-  readonly #base: KvStore
-  readonly #life: Life
-  readonly #left: LeftOpen
-
-  constructor(base: KvStore, life: Life, left: LeftOpen) {
-    this.#base = base
-    this.#life = life
-    this.#left = left
-  }
-
-  open(path: string, options?: KvOpenOptions): Promise<Kv> {
-    if (this.#life.isOver) return never()
-    return this.#left.opens(this.#base.open(path, options), kv => new LifeKv(kv, this.#life, this.#left))
-  }
-}
-
-class LifeKv implements Kv {
-  readonly #base: Kv
-  readonly #life: Life
-  readonly #left: LeftOpen
-
-  constructor(base: Kv, life: Life, left: LeftOpen) {
-    this.#base = base
-    this.#life = life
-    this.#left = left
-  }
-
-  get(key: Uint8Array): Promise<Buffer | undefined> {
-    return this.#do(kv => kv.get(key))
-  }
-
-  batch(operations: readonly KvOperation[], options: { readonly sync: boolean }): Promise<void> {
-    return this.#do(kv => kv.batch(operations, options))
-  }
-
-  clear(range: { readonly gte: Uint8Array; readonly lt: Uint8Array }): Promise<void> {
-    return this.#do(kv => kv.clear(range))
-  }
-
-  entries(range: KvRange): AsyncIterable<readonly [key: Buffer, value: Buffer]> {
-    const entries = this.#life.isOver ? undefined : this.#base.entries(range)
-    return { [Symbol.asyncIterator]: () => this.#iterator(entries?.[Symbol.asyncIterator]()) }
-  }
-
-  close(): Promise<void> {
-    return this.#life.isOver ? never() : this.#left.closes(this.#base)
-  }
-
-  #iterator<T>(base: AsyncIterator<T> | undefined): AsyncIterator<T> {
+  #kv(kv: Kv): Kv {
+    const process = this.#process
+    this.#open.add(kv)
     return {
-      next: () => (base === undefined || this.#life.isOver ? never() : this.#life.settles(base.next())),
-      return: () => (base?.return === undefined || this.#life.isOver ? Promise.resolve({ done: true, value: undefined }) : base.return()),
+      ...kvThrough(kv, process.guard),
+      entries: range => guardedEntries(process, process.isOver ? undefined : kv.entries(range)),
+      close: () => this.#close(kv),
     }
   }
 
-  #do<T>(operation: (kv: Kv) => Promise<T>): Promise<T> {
-    return this.#life.isOver ? never() : this.#life.settles(operation(this.#base))
+  #close(opened: Closable): Promise<void> {
+    return this.#awaited(() => {
+      this.#open.delete(opened)
+      return opened.close()
+    })
+  }
+}
+
+/** @param entries  undefined if the process had ended when it asked for them */
+function guardedEntries<T>(process: NodeProcess, entries: AsyncIterable<T> | undefined): AsyncIterable<T> {
+  return {
+    [Symbol.asyncIterator]() {
+      const base = entries?.[Symbol.asyncIterator]()
+      return {
+        next: () => process.guard(() => base!.next()),
+        return: () => (base?.return === undefined || process.isOver ? Promise.resolve({ done: true, value: undefined }) : base.return()),
+      }
+    },
   }
 }

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../env/real/process.ts'
 import { prepareDirectory } from '../../node/prepare.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import type { DiskImage } from '../snapshot/disk-image.ts'
-import { MemoryMachine } from './memory-disk.ts'
+import { MemoryMachine } from './memory-machine.ts'
 import type { NodeProperties } from './properties.ts'
 import { StoredMachine } from './stored-machine.ts'
 

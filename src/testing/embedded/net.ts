@@ -15,7 +15,7 @@ import {
   type TlsKeys,
 } from '../../env/env.ts'
 import type { Links, Place } from '../faults.ts'
-import type { Life } from './life.ts'
+import type { NodeProcess } from './node-process.ts'
 import { NodeSocket } from './socket.ts'
 
 export interface NodePlace {
@@ -34,18 +34,18 @@ export interface NodePlace {
 
 export class NodeNet implements Net {
   readonly #base: Net
-  readonly #life: Life
+  readonly #process: NodeProcess
   readonly #place: NodePlace
   readonly #listeners = new Set<NetListener>()
   readonly #sockets = new Set<NodeSocket>()
   readonly #underWay = new Set<Promise<unknown>>()
   #closedAll: (() => void) | undefined
 
-  constructor(base: Net, life: Life, place: NodePlace) {
+  constructor(base: Net, process: NodeProcess, place: NodePlace) {
     this.#base = base
-    this.#life = life
+    this.#process = process
     this.#place = place
-    life.listen({
+    process.listen({
       changed: () => {},
       over: () => {
         for (const listener of this.#listeners) this.#track(listener.close())
@@ -63,16 +63,16 @@ export class NodeNet implements Net {
     const opening = this.#base.listen({
       ...options,
       onConnection: accepted => {
-        if (this.#life.isOver) return accepted.destroy()
+        if (this.#process.isOver) return accepted.destroy()
         // On a connection between nodes, the other end applies the faults.
         const socket = this.#wrap(accepted, internalPorts.get(accepted.localPort) === id ? undefined : 'clients')
-        this.#life.arrived(() => options.onConnection(socket))
+        this.#process.arrived(() => options.onConnection(socket))
       },
     })
-    const listener = await this.#life.settles(
+    const listener = await this.#process.settles(
       this.#track(
         opening.then(opened => {
-          if (this.#life.isOver) this.#track(opened.close())
+          if (this.#process.isOver) this.#track(opened.close())
           else this.#listeners.add(opened)
           return opened
         }),
@@ -81,24 +81,24 @@ export class NodeNet implements Net {
     const { host, port } = listener
     const close = () => {
       this.#listeners.delete(listener)
-      return this.#life.settles(this.#track(listener.close()))
+      return this.#process.settles(this.#track(listener.close()))
     }
     return { host, port, close, changeKeys: keys => listener.changeKeys?.(keys) }
   }
 
   certificateOf(keys: TlsKeys): Promise<CertificateNames> {
-    return this.#life.settles(this.#track(this.#base.certificateOf(keys)))
+    return this.#process.settles(this.#track(this.#base.certificateOf(keys)))
   }
 
   connect(options: ConnectOptions): Promise<Socket> {
     const target = this.#place.internalPorts.get(options.port)
     const dialled = this.#dial(target, options).then(socket => {
       // The socket gets its handlers in the same turn in which it was opened, even if the node learns of it later.
-      if (!this.#life.isOver) return this.#wrap(socket, target)
+      if (!this.#process.isOver) return this.#wrap(socket, target)
       socket.destroy()
       throw new EnvError('ECANCELED', 'the process is gone')
     })
-    return this.#life.settles(this.#track(dialled))
+    return this.#process.settles(this.#track(dialled))
   }
 
   /** Resolves when all sockets are closed, except those whose end a cut hides from the other side. */
@@ -110,7 +110,7 @@ export class NodeNet implements Net {
   #wrap(socket: Socket, other: Place | undefined): NodeSocket {
     const { id, links, clock } = this.#place
     const wrapped = new NodeSocket(socket, {
-      life: this.#life,
+      process: this.#process,
       clock,
       links,
       isSendingCut: () => other !== undefined && links.isCut(id, other),
@@ -146,7 +146,7 @@ export class NodeNet implements Net {
       const settle = (error?: EnvError) => {
         timer.cancel()
         unlink()
-        unlive()
+        unlisten()
         if (error === undefined) resolve()
         else reject(error)
       }
@@ -154,7 +154,7 @@ export class NodeNet implements Net {
       const unlink = links.listen(() => {
         if (!this.#isApart(other)) settle()
       })
-      const unlive = this.#life.listen({
+      const unlisten = this.#process.listen({
         changed: () => {},
         over: () => settle(new EnvError('ECANCELED', 'the process is gone')),
       })

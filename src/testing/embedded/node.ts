@@ -7,10 +7,10 @@ import { type Env, EnvError, sleep } from '../../env/env.ts'
 import type { KnownAddress } from '../../node/membership/formation.ts'
 import { Node } from '../../node/node.ts'
 import { formatAddress } from '../../util/address.ts'
-import { doorsOf, type LifeDoors } from './doors.ts'
-import { Life } from './life.ts'
-import type { MemoryMachine } from './memory-disk.ts'
+import { doorsOf, type ProcessDoors } from './doors.ts'
+import type { MemoryMachine } from './memory-machine.ts'
 import type { NodePlace } from './net.ts'
+import { NodeProcess } from './node-process.ts'
 import type { Witness } from './rules.ts'
 import type { StoredLog } from './stored-log.ts'
 
@@ -42,25 +42,25 @@ export interface EmbeddedNodeOptions {
 
 /** One run of the node, from start to end. */
 interface Process {
-  readonly life: Life
-  readonly doors: LifeDoors
+  readonly events: NodeProcess
+  readonly doors: ProcessDoors
   /** Rejects when the node is killed. Calls to the node would otherwise wait forever. */
   readonly killed: Promise<never>
   readonly tellKilled: (error: Error) => void
 }
 
-function newProcess(life: Life, doors: LifeDoors): Process {
+function newProcess(events: NodeProcess, doors: ProcessDoors): Process {
   let tellKilled!: (error: Error) => void
   const killed = new Promise<never>((_, reject) => (tellKilled = reject))
   killed.catch(() => {}) // Handled here, because nobody may be waiting for it.
-  return { life, doors, killed, tellKilled }
+  return { events, doors, killed, tellKilled }
 }
 
 export class EmbeddedNode implements Witness {
   readonly id: number
   readonly #o: EmbeddedNodeOptions
   #state: NodeState = 'stopped'
-  #life = 0
+  #processNumber = 0
   #process: Process | undefined
   #node: Node | undefined
   #listeners: string | undefined
@@ -76,8 +76,8 @@ export class EmbeddedNode implements Witness {
     return this.#state
   }
 
-  get life(): number {
-    return this.#life
+  get processNumber(): number {
+    return this.#processNumber
   }
 
   get node(): Node | undefined {
@@ -101,9 +101,9 @@ export class EmbeddedNode implements Witness {
   async start(): Promise<void> {
     const { env, place, happened } = this.#o
     this.#state = 'starting'
-    this.#life++
-    const life = new Life(env.clock, () => happened(this))
-    const process = newProcess(life, doorsOf(life, env, place))
+    this.#processNumber++
+    const events = new NodeProcess(env.clock, () => happened(this))
+    const process = newProcess(events, doorsOf(events, env, place))
     this.#process = process
     let node: Node
     try {
@@ -113,7 +113,7 @@ export class EmbeddedNode implements Witness {
       throw error
     }
     this.#node = node
-    this.#state = life.isPaused ? 'paused' : 'running'
+    this.#state = events.isPaused ? 'paused' : 'running'
     this.#remember(node)
     node.failed.then(async cause => {
       if (this.#process !== process) return
@@ -169,12 +169,12 @@ export class EmbeddedNode implements Witness {
 
   pause(): void {
     this.#state = 'paused'
-    this.#process?.life.pause()
+    this.#process?.events.pause()
   }
 
   resume(): void {
     this.#state = 'running'
-    this.#process?.life.resume()
+    this.#process?.events.resume()
   }
 
   async #end(state: NodeState): Promise<void> {
@@ -183,7 +183,7 @@ export class EmbeddedNode implements Witness {
     this.#node = undefined
     this.#state = state
     if (process === undefined) return
-    process.life.end()
+    process.events.end()
     await process.doors.closed()
     if (state !== 'killed') this.#o.machine?.processDied({ power: false })
   }

@@ -23,7 +23,7 @@ export interface RunningNode {
 export interface Witness {
   readonly id: number
   /** Number of processes that the node has had. */
-  readonly life: number
+  readonly processNumber: number
   /** Undefined if the node is down or starting. */
   readonly node: RunningNode | undefined
   /** True while the node starts and may change its disk. */
@@ -52,7 +52,7 @@ export class Rules {
   }
 
   /** Checks a single running node. This is cheap. */
-  look({ id, life, node }: Witness): void {
+  look({ id, processNumber, node }: Witness): void {
     if (node === undefined) return
     this.#lookAtController(node)
     for (const topic of node.image.topics.values()) for (const state of topic.partitions) this.#lookAtPartition(topic, state)
@@ -60,7 +60,7 @@ export class Rules {
     let invariants = this.#invariants.get(id)
     if (invariants === undefined) this.#invariants.set(id, (invariants = new Invariants(this.#leadersOfReplicas)))
     try {
-      invariants.check(node.broker, life)
+      invariants.check(node.broker, processNumber)
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error
       this.broke('offsets of a replica never contradict each other, nor go back', `node ${id}, ${error.message}`)

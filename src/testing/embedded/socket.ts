@@ -3,14 +3,15 @@
 // also waits for its turn. If a process ends while a cut separates it from its peer, the peer does not notice: the socket stays open until
 // the cut is healed.
 import type { Clock, EnvError, Socket, SocketEvents } from '../../env/env.ts'
+import { acceptsMore, dropWaiting, newPipe, nextDone, put, take } from '../../env/pipe.ts'
 import type { Links } from '../faults.ts'
-import type { Life } from './life.ts'
+import type { NodeProcess } from './node-process.ts'
 
 /** Number of held-back bytes from which on the writer is asked to stop, as a real socket does. */
 const HIGH_WATER_BYTES = 1024 * 1024
 
 export interface NodeSocketOptions {
-  readonly life: Life
+  readonly process: NodeProcess
   readonly clock: Clock
   readonly links: Links
   readonly isSendingCut: () => boolean
@@ -24,11 +25,6 @@ type Arrival =
   | { readonly type: 'end' }
   | { readonly type: 'close'; readonly error: EnvError | undefined }
 
-interface Held {
-  readonly chunks: readonly Uint8Array[]
-  readonly done: (() => void) | undefined
-}
-
 export class NodeSocket implements Socket {
   readonly remoteHost: string
   readonly remotePort: number
@@ -39,16 +35,15 @@ export class NodeSocket implements Socket {
   readonly #unlisten: readonly (() => void)[]
   #events: SocketEvents | undefined
   readonly #arrivals: Arrival[] = []
-  #held: Held[] = []
-  #heldBytes = 0
-  #isFull = false
+  /** Writes that a cut holds back. */
+  readonly #held = newPipe(HIGH_WATER_BYTES)
   /** True if the code that uses the socket paused it. */
   #isPaused = false
   #isEnding = false
   #isDestroyed = false
   /** True if the real socket is closed. */
   #isClosed = false
-  #closeTold = false
+  #isCloseAnnounced = false
 
   constructor(inner: Socket, o: NodeSocketOptions) {
     this.#inner = inner
@@ -57,10 +52,10 @@ export class NodeSocket implements Socket {
     this.remotePort = inner.remotePort
     this.localPort = inner.localPort
     this.peerSubject = inner.peerSubject
-    this.#unlisten = [o.life.listen({ changed: () => this.#look(), over: () => this.#orphan() }), o.links.listen(() => this.#look())]
+    this.#unlisten = [o.process.listen({ changed: () => this.#look(), over: () => this.#orphan() }), o.links.listen(() => this.#look())]
     inner.handle({
       data: chunk => this.#data(chunk),
-      drain: () => o.life.arrived(() => this.#events?.drain?.()),
+      drain: () => o.process.arrived(() => this.#events?.drain?.()),
       end: () => this.#arrived({ type: 'end' }),
       close: error => this.#closed(error),
     })
@@ -73,20 +68,22 @@ export class NodeSocket implements Socket {
   }
 
   write(chunks: readonly Uint8Array[], done?: () => void): boolean {
-    const { life, isSendingCut } = this.#o
+    const { process, isSendingCut } = this.#o
     if (this.#isDestroyed || this.#isEnding) {
       if (done !== undefined) this.#later(done)
       return true
     }
-    if (this.#held.length === 0 && !isSendingCut()) return this.#inner.write(chunks, done && (() => life.arrived(done)))
-    this.#held.push({ chunks, done })
-    for (const chunk of chunks) this.#heldBytes += chunk.length
-    this.#isFull ||= this.#heldBytes > HIGH_WATER_BYTES
-    return this.#heldBytes <= HIGH_WATER_BYTES
+    if (!this.#isHolding && !isSendingCut()) return this.#inner.write(chunks, done && (() => process.arrived(done)))
+    put(this.#held, chunks, done)
+    return acceptsMore(this.#held)
   }
 
   get bufferedBytes(): number {
-    return this.#inner.bufferedBytes + this.#heldBytes
+    return this.#inner.bufferedBytes + this.#held.waitingBytes
+  }
+
+  get #isHolding(): boolean {
+    return this.#held.waitingBytes > 0 || this.#held.undone.length > 0
   }
 
   pause(): void {
@@ -103,16 +100,16 @@ export class NodeSocket implements Socket {
   end(): void {
     if (this.#isEnding || this.#isDestroyed) return
     this.#isEnding = true
-    if (this.#held.length === 0 && !this.#o.isSendingCut()) this.#inner.end()
+    if (!this.#isHolding && !this.#o.isSendingCut()) this.#inner.end()
   }
 
   destroy(): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
     this.#arrivals.length = 0
-    for (const { done } of this.#held) if (done !== undefined) this.#later(done)
-    this.#dropHeld()
-    if (this.#isClosed || this.#o.isSendingCut()) this.#later(() => this.#tellClose(undefined))
+    dropWaiting(this.#held)
+    for (let done = nextDone(this.#held); done !== undefined; done = nextDone(this.#held)) this.#later(done)
+    if (this.#isClosed || this.#o.isSendingCut()) this.#later(() => this.#announceClose(undefined))
     this.#leave()
   }
 
@@ -120,7 +117,7 @@ export class NodeSocket implements Socket {
   #orphan(): void {
     this.#isDestroyed = true
     this.#arrivals.length = 0
-    this.#dropHeld()
+    dropWaiting(this.#held)
     this.#leave()
   }
 
@@ -132,11 +129,6 @@ export class NodeSocket implements Socket {
     }
     this.#inner.pause()
     this.#o.gone()
-  }
-
-  #dropHeld(): void {
-    this.#held = []
-    this.#heldBytes = 0
   }
 
   /** Called when a cut was made or healed, and when the node was paused or resumed. */
@@ -151,29 +143,27 @@ export class NodeSocket implements Socket {
   }
 
   #send(): void {
-    const held = this.#held
-    this.#dropHeld()
-    let taken = true
-    for (const { chunks, done } of held) taken = this.#inner.write(chunks, done && (() => this.#o.life.arrived(done)))
-    // If the real socket is full, its own event follows.
-    if (this.#isFull && taken) this.#later(() => this.#events?.drain?.())
-    this.#isFull = false
-    if (held.length > 0 || this.#isEnding) this.#finishEnd()
-  }
-
-  #finishEnd(): void {
+    if (this.#isHolding) {
+      const writes = this.#held.undone.splice(0)
+      const isTaken = this.#inner.write(take(this.#held, this.#held.waitingBytes), () => {
+        for (const { done } of writes) this.#o.process.arrived(done)
+      })
+      // If the real socket is full, its own event follows.
+      if (this.#held.owesDrain && isTaken) this.#later(() => this.#events?.drain?.())
+      this.#held.owesDrain = false
+    }
     if (this.#isEnding) this.#inner.end()
   }
 
   #isBlocked(): boolean {
-    return !this.#o.life.isCurrent || this.#o.isReceivingCut()
+    return !this.#o.process.isCurrent || this.#o.isReceivingCut()
   }
 
   #data(chunk: Buffer): void {
     if (this.#isDestroyed) return
     if (this.#arrivals.length === 0 && this.#events !== undefined && !this.#isBlocked()) {
       const events = this.#events
-      this.#o.life.arrived(() => events.data(chunk))
+      this.#o.process.arrived(() => events.data(chunk))
     } else this.#arrived({ type: 'data', chunk: Buffer.from(chunk) })
   }
 
@@ -181,21 +171,21 @@ export class NodeSocket implements Socket {
     this.#isClosed = true
     for (const unlisten of this.#unlisten) unlisten()
     this.#o.gone()
-    if (this.#isDestroyed) this.#o.life.arrived(() => this.#tellClose(error))
-    else if (this.#isBlocked()) this.#waitToTell(error)
+    if (this.#isDestroyed) this.#o.process.arrived(() => this.#announceClose(error))
+    else if (this.#isBlocked()) this.#announceCloseLater(error)
     else this.#arrived({ type: 'close', error })
   }
 
   /** The real socket is closed, but the process learns it only after the cut or the pause. */
-  #waitToTell(error: EnvError | undefined): void {
+  #announceCloseLater(error: EnvError | undefined): void {
     this.#arrivals.push({ type: 'close', error })
-    const { life, links } = this.#o
+    const { process, links } = this.#o
     const look = () => {
-      if (this.#isBlocked() && !life.isOver) return
+      if (this.#isBlocked() && !process.isOver) return
       stop()
       this.#deliverLater()
     }
-    const unlisten = [life.listen({ changed: look, over: look }), links.listen(look)]
+    const unlisten = [process.listen({ changed: look, over: look }), links.listen(look)]
     const stop = () => {
       for (const each of unlisten) each()
     }
@@ -205,7 +195,7 @@ export class NodeSocket implements Socket {
     if (this.#isDestroyed) return
     this.#arrivals.push(arrival)
     if (this.#isBlocked()) this.#inner.pause()
-    else if (this.#events !== undefined) this.#o.life.arrived(() => this.#deliver())
+    else if (this.#events !== undefined) this.#o.process.arrived(() => this.#deliver())
   }
 
   #deliverLater(): void {
@@ -218,21 +208,21 @@ export class NodeSocket implements Socket {
       if (this.#isPaused && next.type !== 'close') return
       this.#arrivals.shift()
       if (next.type === 'data') this.#events.data(next.chunk)
-      else if (next.type === 'close') this.#tellClose(next.error)
+      else if (next.type === 'close') this.#announceClose(next.error)
       else if (this.#events.end !== undefined) this.#events.end()
       else this.end()
     }
     if (this.#arrivals.length === 0 && !this.#isPaused && !this.#isClosed && !this.#isDestroyed && !this.#isBlocked()) this.#inner.resume()
   }
 
-  #tellClose(error: EnvError | undefined): void {
-    if (this.#closeTold || this.#events === undefined) return
-    this.#closeTold = true
+  #announceClose(error: EnvError | undefined): void {
+    if (this.#isCloseAnnounced || this.#events === undefined) return
+    this.#isCloseAnnounced = true
     this.#events.close(error)
   }
 
   #later(run: () => void): void {
-    const { clock, life } = this.#o
-    clock.turn(() => life.arrived(run))
+    const { clock, process } = this.#o
+    clock.turn(() => process.arrived(run))
   }
 }

@@ -34,7 +34,7 @@ export interface Process {
   /** The same for each process of the participant. It is also the transactional id. */
   readonly name: string
   /** The process's number, which is different for each. */
-  readonly life: number
+  readonly processNumber: number
   readonly clients: Clients
   readonly sleep: (ms: number) => Promise<void>
   /** Returns a random number from 0 to 1, exclusive. */
@@ -105,9 +105,9 @@ export class Bank {
     return !isFenced
   }
 
-  #producerOf({ name, life, clients }: Process): RecordedProducer {
+  #producerOf({ name, processNumber, clients }: Process): RecordedProducer {
     const { recorder, transactionTimeoutMs } = this.#o
-    return recorder.producer(clients, `${name}.${life}`, { transactionalId: name, transactionTimeoutMs })
+    return recorder.producer(clients, `${name}.${processNumber}`, { transactionalId: name, transactionTimeoutMs })
   }
 
   /** Writes amounts that add up to 0, to one to three partitions. */
@@ -152,7 +152,7 @@ export class Bank {
   async #keepBooks(process: Process, settings: MemberSettings): Promise<boolean> {
     const { recorder, transfers } = this.#o
     const producer = this.#producerOf(process)
-    const consumer = recorder.consumer(process.clients, `${process.name}.${process.life}`, {
+    const consumer = recorder.consumer(process.clients, `${process.name}.${process.processNumber}`, {
       groupId: this.group,
       autoOffsetReset: 'earliest',
       ...COMMITTED,
@@ -190,9 +190,9 @@ export class Bank {
    * Reads everything from the beginning, and looks at last stable offsets, until the bank is closed.
    * @throws Error if the transfers do not add up to 0 then
    */
-  async #audit({ name, life, clients, sleep }: Process): Promise<boolean> {
+  async #audit({ name, processNumber, clients, sleep }: Process): Promise<boolean> {
     const { recorder, transfers, entries } = this.#o
-    const consumer = recorder.consumer(clients, `${name}.${life}`, COMMITTED)
+    const consumer = recorder.consumer(clients, `${name}.${processNumber}`, COMMITTED)
     const places = [...this.#placesOf(transfers), ...this.#placesOf(entries)]
     consumer.assign(places.map(place => ({ ...place, position: 'earliest' as const })))
     let sum = 0

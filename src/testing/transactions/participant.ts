@@ -3,9 +3,9 @@
 
 export class Participant {
   readonly name: string
-  readonly #act: (life: number) => Promise<boolean>
+  readonly #act: (processNumber: number) => Promise<boolean>
   /** Number of the last process. */
-  #life = 0
+  #processNumber = 0
   /** Numbers of the processes that have not ended. */
   readonly #alive = new Set<number>()
   /** The last process has finished the work. */
@@ -14,7 +14,7 @@ export class Participant {
   #fail!: (error: Error) => void
 
   /** @param act  runs a process with this number. Its result is false if it stopped before the work was finished */
-  constructor(name: string, act: (life: number) => Promise<boolean>) {
+  constructor(name: string, act: (processNumber: number) => Promise<boolean>) {
     this.name = name
     this.#act = act
   }
@@ -31,11 +31,11 @@ export class Participant {
   /** Begins the next process, unless the work is done. */
   begin(): void {
     if (this.isDone) return
-    const life = ++this.#life
-    this.#alive.add(life)
-    this.#act(life).then(isDone => {
-      this.#alive.delete(life)
-      if (life === this.#life) {
+    const processNumber = ++this.#processNumber
+    this.#alive.add(processNumber)
+    this.#act(processNumber).then(isDone => {
+      this.#alive.delete(processNumber)
+      if (processNumber === this.#processNumber) {
         this.isDone = isDone
         this.begin()
       }

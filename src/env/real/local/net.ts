@@ -4,7 +4,7 @@ import { formatAddress } from '../../../util/address.ts'
 import type { CertificateNames, Clock, ConnectOptions, ListenOptions, Logger, Net, NetListener, Socket, TlsKeys } from '../../env.ts'
 import { RealNet, type RealNetOptions } from '../net.ts'
 import { processWide } from '../process-wide.ts'
-import { type LocalEnd, LocalSocket, newPipe } from './socket.ts'
+import { type LocalEnd, LocalSocket, newDirection } from './socket.ts'
 
 interface Registry {
   /** By address. Each function accepts a connection. */
@@ -13,7 +13,7 @@ interface Registry {
 }
 
 /** Changes with the shape of `Registry` and `LocalEnd`, because several releases may be loaded in one process. */
-const REGISTRY = 'listeners.1'
+const REGISTRY = 'listeners.2'
 const ALL_INTERFACES = ['0.0.0.0', '::']
 const FIRST_CLIENT_PORT = 32_768
 const LAST_CLIENT_PORT = 60_999
@@ -61,7 +61,7 @@ export class LocalNet implements Net {
     const { port } = options
     const host = numeric(options.host)
     const clientPort = this.#nextClientPort()
-    const [there, back] = [newPipe(), newPipe()]
+    const [there, back] = [newDirection(), newDirection()]
     accept({ incoming: there, outgoing: back, remoteHost: host, remotePort: clientPort, localPort: port })
     return new Promise(resolve => {
       this.#clock.turn(() =>

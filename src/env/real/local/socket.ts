@@ -3,16 +3,14 @@
 // Everything else is as with TCP: pieces of a limited size, back-pressure, half-open connections, and resets.
 import { formatAddress } from '../../../util/address.ts'
 import { type Clock, EnvError, type Socket, type SocketEvents } from '../../env.ts'
+import { acceptsMore, dropWaiting, newPipe, nextDone, type Pipe, put, take } from '../../pipe.ts'
 import { HIGH_WATER_BYTES, SharedReader } from '../net.ts'
 
 /** The most bytes of a closed connection that still reach the other end. With TCP, they would be in the buffers of the kernel. */
 const ON_THEIR_WAY_BYTES = HIGH_WATER_BYTES
 
-/** One direction of a connection. It is plain data, because a test runner may load the code of the two ends separately. */
-export interface Pipe {
-  /** Written but not read yet. */
-  readonly chunks: Uint8Array[]
-  unreadBytes: number
+/** One direction of a connection. Both ends use it. */
+export interface Direction extends Pipe {
   /** The writer sends no more. */
   isEnded: boolean
   /** `reset`: the reader closed before it had read everything. */
@@ -23,13 +21,13 @@ export interface Pipe {
   read: () => void
 }
 
-export function newPipe(): Pipe {
-  return { chunks: [], unreadBytes: 0, isEnded: false, reader: 'open', written: () => {}, read: () => {} }
+export function newDirection(): Direction {
+  return { ...newPipe(HIGH_WATER_BYTES), isEnded: false, reader: 'open', written: () => {}, read: () => {} }
 }
 
 export interface LocalEnd {
-  readonly incoming: Pipe
-  readonly outgoing: Pipe
+  readonly incoming: Direction
+  readonly outgoing: Direction
   readonly remoteHost: string
   readonly remotePort: number
   readonly localPort: number
@@ -41,15 +39,10 @@ export class LocalSocket implements Socket {
   readonly localPort: number
   readonly isLocal = true
   readonly #clock: Clock
-  readonly #in: Pipe
-  readonly #out: Pipe
+  readonly #in: Direction
+  readonly #out: Direction
   readonly #reader = new SharedReader()
   #events: SocketEvents | undefined
-  #writtenBytes = 0
-  /** `done` callbacks of writes. Each waits until the bytes up to `atBytes` were read. */
-  readonly #undone: { readonly atBytes: number; readonly done: () => void }[] = []
-  /** True if `write` returned false and `drain` has not followed. */
-  #isFull = false
   #isPaused = false
   #isReading = false
   #hasSeenEnd = false
@@ -71,7 +64,7 @@ export class LocalSocket implements Socket {
   handle(events: SocketEvents): void {
     this.#events = events
     this.#reader.events = events
-    if (this.#isOver) this.#tellClose()
+    if (this.#isOver) this.#announceClose()
     else this.#readLater()
   }
 
@@ -83,23 +76,14 @@ export class LocalSocket implements Socket {
       if (!this.#isOver && !out.isEnded) this.#clock.turn(() => this.#reset())
       return true
     }
-    for (const chunk of chunks) {
-      if (chunk.length === 0) continue
-      out.chunks.push(chunk)
-      out.unreadBytes += chunk.length
-      this.#writtenBytes += chunk.length
-    }
-    if (done !== undefined) {
-      this.#undone.push({ atBytes: this.#writtenBytes, done })
-      if (out.unreadBytes === 0) this.#clock.turn(() => this.#tellDone())
-    }
+    put(out, chunks, done)
+    if (done !== undefined && out.waitingBytes === 0) this.#clock.turn(() => this.#finishWrites())
     out.written()
-    this.#isFull ||= out.unreadBytes > HIGH_WATER_BYTES
-    return out.unreadBytes <= HIGH_WATER_BYTES
+    return acceptsMore(out)
   }
 
   get bufferedBytes(): number {
-    return this.#isOver ? 0 : this.#out.unreadBytes
+    return this.#isOver ? 0 : this.#out.waitingBytes
   }
 
   pause(): void {
@@ -120,13 +104,13 @@ export class LocalSocket implements Socket {
 
   destroy(): void {
     if (this.#isOver) return
-    this.#leave(this.#in.unreadBytes > 0 ? 'reset' : 'closed')
+    this.#leave(this.#in.waitingBytes > 0 ? 'reset' : 'closed')
   }
 
   #readLater(): void {
-    const { unreadBytes, isEnded } = this.#in
-    const hasNews = unreadBytes > 0 || (isEnded && !this.#hasSeenEnd)
-    if (!hasNews || this.#isReading || this.#isPaused || this.#isOver || this.#events === undefined) return
+    const { waitingBytes, isEnded } = this.#in
+    const hasInput = waitingBytes > 0 || (isEnded && !this.#hasSeenEnd)
+    if (!hasInput || this.#isReading || this.#isPaused || this.#isOver || this.#events === undefined) return
     this.#isReading = true
     this.#clock.turn(() => this.#read())
   }
@@ -135,9 +119,9 @@ export class LocalSocket implements Socket {
     this.#isReading = false
     if (this.#isPaused || this.#isOver) return
     const { onread } = this.#reader
-    if (this.#in.unreadBytes > 0) {
+    if (this.#in.waitingBytes > 0) {
       const buffer = onread.buffer()
-      const byteCount = take(this.#in, buffer)
+      const byteCount = copyOut(this.#in, buffer)
       try {
         onread.callback(byteCount, buffer)
       } finally {
@@ -155,22 +139,21 @@ export class LocalSocket implements Socket {
   /** The other end has read some of our bytes, or has closed. */
   #wasRead(): void {
     if (this.#out.reader === 'reset') this.#reset()
-    this.#tellDone()
-    if (this.#isOver || this.#out.unreadBytes > 0) return
-    if (this.#isFull) {
-      this.#isFull = false
+    this.#finishWrites()
+    if (this.#isOver || this.#out.waitingBytes > 0) return
+    if (this.#out.owesDrain) {
+      this.#out.owesDrain = false
       this.#events?.drain?.()
     }
     this.#closeIfDone()
   }
 
-  #tellDone(): void {
-    const readBytes = this.#writtenBytes - this.bufferedBytes
-    while (this.#undone.length > 0 && this.#undone[0]!.atBytes <= readBytes) this.#undone.shift()!.done()
+  #finishWrites(): void {
+    for (let done = nextDone(this.#out); done !== undefined; done = nextDone(this.#out)) done()
   }
 
   #closeIfDone(): void {
-    if (!this.#isOver && this.#hasSeenEnd && this.#out.isEnded && this.#out.unreadBytes === 0) this.#leave('closed')
+    if (!this.#isOver && this.#hasSeenEnd && this.#out.isEnded && this.#out.waitingBytes === 0) this.#leave('closed')
   }
 
   #reset(): void {
@@ -184,45 +167,34 @@ export class LocalSocket implements Socket {
     this.#isOver = true
     this.#out.isEnded = true
     this.#in.reader = reader
-    cut(this.#in, 0)
-    cut(this.#out, reader === 'closed' && this.#out.reader === 'open' ? ON_THEIR_WAY_BYTES : 0)
+    dropWaiting(this.#in)
+    keepCopy(this.#out, reader === 'closed' && this.#out.reader === 'open' ? ON_THEIR_WAY_BYTES : 0)
     this.#clock.turn(() => {
-      this.#tellDone()
+      this.#finishWrites()
       this.#in.read()
       this.#out.written()
     })
-    if (this.#events !== undefined) this.#tellClose()
+    if (this.#events !== undefined) this.#announceClose()
   }
 
-  #tellClose(): void {
+  #announceClose(): void {
     this.#clock.turn(() => this.#events!.close(this.#error))
   }
 }
 
 /** Keeps a copy of the first bytes, because the writer may change its own from now on, and drops the others. */
-function cut(pipe: Pipe, maxBytes: number): void {
-  const kept = Buffer.allocUnsafe(Math.min(pipe.unreadBytes, maxBytes))
-  take(pipe, kept)
-  pipe.chunks.length = 0
-  if (kept.length > 0) pipe.chunks.push(kept)
-  pipe.unreadBytes = kept.length
+function keepCopy(pipe: Pipe, maxBytes: number): void {
+  const kept = Buffer.concat(take(pipe, maxBytes))
+  dropWaiting(pipe)
+  put(pipe, [kept], undefined)
 }
 
-/** Copies bytes from the beginning of the pipe, as many as fit. */
-function take(pipe: Pipe, into: Buffer): number {
-  let size = 0
-  let whole = 0
-  for (const chunk of pipe.chunks) {
-    const part = chunk.length <= into.length - size ? chunk : chunk.subarray(0, into.length - size)
-    into.set(part, size)
-    size += part.length
-    if (part.length < chunk.length) {
-      pipe.chunks[whole] = chunk.subarray(part.length)
-      break
-    }
-    whole++
+/** Copies bytes from the beginning of the pipe, as many as fit. @returns their number */
+function copyOut(pipe: Pipe, into: Buffer): number {
+  let sizeBytes = 0
+  for (const chunk of take(pipe, into.length)) {
+    into.set(chunk, sizeBytes)
+    sizeBytes += chunk.length
   }
-  pipe.chunks.splice(0, whole)
-  pipe.unreadBytes -= size
-  return size
+  return sizeBytes
 }

@@ -2,17 +2,18 @@
 // After the process has ended, there are no more events; while it is paused, they wait.
 // Microtasks of an event that has begun still run to their end, but can do no more I/O.
 import type { Clock } from '../../env/env.ts'
+import type { Guard } from '../../env/through.ts'
 
-export interface LifeListener {
+export interface ProcessListener {
   /** Called when the process is paused or resumed. */
   changed(): void
   over(): void
 }
 
-export class Life {
+export class NodeProcess {
   readonly #clock: Clock
   readonly #afterEvent: () => void
-  readonly #listeners = new Set<LifeListener>()
+  readonly #listeners = new Set<ProcessListener>()
   #state: 'running' | 'paused' | 'over' = 'running'
   /** Events that came while the process was paused or was catching up. As in Node, timers run first. */
   readonly #timers: (() => void)[] = []
@@ -39,19 +40,19 @@ export class Life {
   }
 
   /** @returns a function that removes the listener */
-  listen(listener: LifeListener): () => void {
+  listen(listener: ProcessListener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
   /** Handles the result of an I/O operation. */
   arrived(run: () => void): void {
-    if (this.isCurrent) this.#live(run)
+    if (this.isCurrent) this.#handle(run)
     else if (this.#state !== 'over') this.#arrivals.push(run)
   }
 
   timerFired(run: () => void): void {
-    if (this.isCurrent) this.#live(run)
+    if (this.isCurrent) this.#handle(run)
     else if (this.#state !== 'over') this.#timers.push(run)
   }
 
@@ -66,6 +67,9 @@ export class Life {
       )
     })
   }
+
+  /** Stands before all I/O. A process that has ended starts no operation, and waits for ever. */
+  readonly guard: Guard = operation => (this.isOver ? new Promise(() => {}) : this.settles(operation()))
 
   pause(): void {
     this.#state = 'paused'
@@ -89,7 +93,7 @@ export class Life {
     this.#listeners.clear()
   }
 
-  #live(run: () => void): void {
+  #handle(run: () => void): void {
     run()
     this.#afterEvent()
   }
@@ -106,7 +110,7 @@ export class Life {
       for (const listener of this.#listeners) listener.changed()
       return
     }
-    this.#live(next)
+    this.#handle(next)
     this.#clock.turn(() => this.#catchUp())
   }
 }
