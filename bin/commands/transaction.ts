@@ -16,7 +16,7 @@ export async function list(options: ClientOptions & { readonly state: readonly s
   const states = options.state.length === 0 ? undefined : options.state.map(stateNamed)
   if (options.hanging === true) return listHanging(options)
   await withAdmin(options, async admin => {
-    const transactions = await admin.transactions.list({ states })
+    const transactions = await admin.listTransactions({ states })
     if (options.json) for (const transaction of transactions) await printJson(transaction)
     else if (transactions.length > 0) {
       const rows = transactions.map(it => [it.transactionalId, it.state, String(it.producerId), String(it.coordinatorId)])
@@ -58,12 +58,12 @@ async function findHanging(admin: Admin): Promise<OpenTransaction[]> {
   const partitions = topics.flatMap(({ name, partitions }) =>
     partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partition }) => ({ topic: name, partition })),
   )
-  const open = await admin.transactions.listOpen(partitions)
+  const open = await admin.listOpenTransactions(partitions)
   // The coordinators are asked last: a transaction that began meanwhile is known to them.
-  const known = new Set((await admin.transactions.list()).filter(({ state }) => OPEN.has(state)).map(({ producerId }) => producerId))
+  const known = new Set((await admin.listTransactions()).filter(({ state }) => OPEN.has(state)).map(({ producerId }) => producerId))
   const suspects = open.filter(({ producerId }) => !known.has(producerId))
   // One that ended meanwhile is not open any more.
-  const still = await admin.transactions.listOpen(suspects.map(({ topic, partition }) => ({ topic, partition })))
+  const still = await admin.listOpenTransactions(suspects.map(({ topic, partition }) => ({ topic, partition })))
   const keyOf = (it: OpenTransaction): string => `${it.topic}:${it.partition}:${it.startOffset}`
   const suspected = new Set(suspects.map(keyOf))
   return [...new Map(still.filter(it => suspected.has(keyOf(it))).map(it => [keyOf(it), it])).values()]
@@ -71,7 +71,7 @@ async function findHanging(admin: Admin): Promise<OpenTransaction[]> {
 
 export async function describe(transactionalId: string, options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
-    const [transaction] = await admin.transactions.describe([transactionalId])
+    const [transaction] = await admin.describeTransactions([transactionalId])
     if (options.json) return printJson(transaction)
     const { state, producerId, producerEpoch, coordinatorId, timeoutMs, startedAt, partitions } = transaction!
     await print(
@@ -100,7 +100,7 @@ export async function abort(
     )
   if (transactionalId === undefined) return abortHanging(topic!, startOffset, options)
   await withAdmin(options, async admin => {
-    await admin.transactions.abort([transactionalId])
+    await admin.abortTransactions([transactionalId])
     if (options.json) await printJson({ transactionalId, aborted: true })
     else await print(`Aborted the transaction of ${visible(transactionalId)}, if one was open. Its producer has to start again.\n`)
   })
@@ -113,7 +113,7 @@ async function abortHanging(text: string, startOffset: string | undefined, optio
   if (startOffset === undefined) throw new UsageError('--start-offset is missing. To find it: ottla transaction list --hanging')
   const offset = whole('--start-offset', startOffset, 0)
   await withAdmin(options, async admin => {
-    await admin.transactions.abortHanging({ topic, partition, startOffset: offset })
+    await admin.abortHangingTransaction({ topic, partition, startOffset: offset })
     if (options.json) await printJson({ topic, partition, startOffset: offset, aborted: true })
     else await print(`Aborted the transaction at offset ${offset} of ${topic}-${partition}.\n`)
   })

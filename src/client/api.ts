@@ -1,13 +1,15 @@
 // The public names of the client library. `ottla/client` exports them all, and other parts of Ottla import them from here.
 
 export type { TopicPartition } from '../protocol/assignment/topic-partition.ts'
-export type { Acl, AclAdmin, AclFilter, NewAcl } from './admin/access/acls.ts'
-export type { ClientQuota, QuotaAdmin, QuotaChange, QuotaTarget } from './admin/access/quotas.ts'
-export type { NewUser, UserAdmin, UserDescription, UserMechanism } from './admin/access/users.ts'
-export type { Admin, AdminOptions } from './admin/admin.ts'
+export type { Acl, AclFilter, NewAcl } from './admin/access/acls.ts'
+export type { ClientQuota, QuotaChange, QuotaTarget } from './admin/access/quotas.ts'
+export type { NewUser, RemoveUserOptions, UserDescription, UserMechanism } from './admin/access/users.ts'
+export type { Admin } from './admin/admin.ts'
+export type { AdminOptions, ChangeOptions } from './admin/call.ts'
 export type {
   BrokerDescription,
   ClusterDescription,
+  DescribeClusterOptions,
   LogDescription,
   LogDirDescription,
   QuorumDescription,
@@ -15,15 +17,31 @@ export type {
   RaftVoter,
 } from './admin/cluster.ts'
 export type { ConfigDescription, ConfigEntry, ConfigResource, ConfigUpdate } from './admin/configs.ts'
-export type { DeletedRecords, RecordsToDelete } from './admin/delete-records.ts'
 export type { Election, ElectionType } from './admin/elections.ts'
 export type { FeatureDescription } from './admin/features.ts'
-export type { GroupDescription, GroupFilter, GroupListing, GroupMemberDescription, GroupState } from './admin/groups/groups.ts'
-export type { OngoingReassignment, Reassignment, ReassignmentResult } from './admin/reassignments.ts'
-export type { CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing } from './admin/topics.ts'
+export type { AclAdmin, QuotaAdmin, TransactionAdmin, UserAdmin } from './admin/former-names.ts'
 export type {
+  GroupDescription,
+  GroupFilter,
+  GroupListing,
+  GroupMemberDescription,
+  GroupState,
+  ListGroupOffsetsOptions,
+} from './admin/groups/groups.ts'
+export type { OngoingReassignment, Reassignment, ReassignmentResult } from './admin/reassignments.ts'
+export type { DeletedRecords, ListOffsetsOptions, OffsetQuery, RecordsToDelete } from './admin/records.ts'
+export type {
+  CreatedTopic,
+  ListTopicsOptions,
+  NewPartitions,
+  NewTopic,
+  PartitionDescription,
+  TopicDescription,
+  TopicListing,
+} from './admin/topics.ts'
+export type {
+  HangingTransaction,
   OpenTransaction,
-  TransactionAdmin,
   TransactionDescription,
   TransactionFilter,
   TransactionListing,

@@ -7,11 +7,7 @@ import { type Address, parseAddress } from '../util/address.ts'
 import { shown } from '../util/quote.ts'
 import { checkCalls, readInput, refuseUnknown, type TellUnknown, name as topicName } from '../util/shape.ts'
 import { tellUnknownTo } from '../util/tell-unknown.ts'
-import { AclAdmin } from './admin/access/acls.ts'
-import { QuotaAdmin } from './admin/access/quotas.ts'
-import { UserAdmin } from './admin/access/users.ts'
 import { Admin } from './admin/admin.ts'
-import { TransactionAdmin } from './admin/transactions.ts'
 import type { AssignorName, AutoOffsetReset, Connectivity, IsolationLevel, Partitioner } from './api.ts'
 import { Consumer } from './consumer/consumer.ts'
 import {
@@ -25,20 +21,15 @@ import {
   Reachability,
 } from './engine.ts'
 import {
-  ACL_ADMIN_CALLS,
-  ADMIN_CALLS,
   ADMIN_SETTINGS,
   CONSUMER_CALLS,
   CONSUMER_SETTINGS,
   KAFKA_SETTINGS,
   PRODUCER_CALLS,
   PRODUCER_SETTINGS,
-  QUOTA_ADMIN_CALLS,
   SHARE_CONSUMER_CALLS,
   SHARE_CONSUMER_SETTINGS,
   TOPIC_FORMATS,
-  TRANSACTION_ADMIN_CALLS,
-  USER_ADMIN_CALLS,
 } from './input.ts'
 import { Producer } from './producer/producer.ts'
 import type { SaslOptions } from './sasl.ts'
@@ -338,7 +329,10 @@ export class Kafka {
    */
   admin(given: AdminSettings = {}): Admin {
     const settings = readInput({ call: 'kafka.admin' }, ADMIN_SETTINGS, given, this.#tellUnknown)
-    const admin: Admin = new Admin(this.openCluster({}), { timeoutMs: settings.timeoutMs ?? 60_000 }, () => this.#open.delete(admin))
+    const admin: Admin = new Admin(
+      { cluster: this.openCluster({}), timeoutMs: settings.timeoutMs ?? 60_000, tellUnknown: this.#tellUnknown },
+      () => this.#open.delete(admin),
+    )
     return this.#opened(admin)
   }
 
@@ -362,7 +356,7 @@ export class Kafka {
     const call = 'kafka.topic'
     return typedTopic(
       readInput({ call, name: 'name' }, topicName, name, refuseUnknown),
-      readInput({ call, name: 'formats' }, TOPIC_FORMATS, formats, refuseUnknown),
+      readInput({ call, name: 'formats' }, TOPIC_FORMATS, formats, refuseUnknown) as typeof formats,
     )
   }
 
@@ -474,8 +468,3 @@ const tellUnknown = (client: object): TellUnknown => tellers.get(client) ?? (() 
 checkCalls(Producer.prototype, PRODUCER_CALLS, { instance: 'producer', tellUnknown })
 checkCalls(Consumer.prototype, CONSUMER_CALLS, { instance: 'consumer', tellUnknown })
 checkCalls(ShareConsumer.prototype, SHARE_CONSUMER_CALLS, { instance: 'consumer', tellUnknown })
-checkCalls(Admin.prototype, ADMIN_CALLS, { instance: 'admin', tellUnknown })
-checkCalls(UserAdmin.prototype, USER_ADMIN_CALLS, { instance: 'admin.users', tellUnknown })
-checkCalls(AclAdmin.prototype, ACL_ADMIN_CALLS, { instance: 'admin.acls', tellUnknown })
-checkCalls(QuotaAdmin.prototype, QUOTA_ADMIN_CALLS, { instance: 'admin.quotas', tellUnknown })
-checkCalls(TransactionAdmin.prototype, TRANSACTION_ADMIN_CALLS, { instance: 'admin.transactions', tellUnknown })

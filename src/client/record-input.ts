@@ -1,8 +1,10 @@
 // Checks and converts the records that a program passes to the producer.
 // Checking here means that only the faulty record fails; a broker would refuse the whole batch.
+
 import type { RecordHeader, RecordInput } from '../protocol/records.ts'
 import { plainText } from '../util/quote.ts'
 import { Mistake, matching, name, nullable, objectOf, optional, type Parameter, readInput, type TellUnknown, time } from '../util/shape.ts'
+import { OF_RESULTS } from './input/values.ts'
 
 /** A record to write. */
 export interface ProducerRecord {
@@ -25,15 +27,6 @@ export interface ProducerRecord {
   /** Milliseconds since 1970; fractions are dropped. Default: the current time. */
   readonly timestamp?: number | undefined
 }
-
-/**
- * Fields of the client's own results, which are accepted and ignored.
- * So a program can pass a consumed record as a partition, or send it to another topic.
- */
-export const OF_RESULTS: ReadonlySet<string> = new Set([
-  ...['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers', 'leaderEpoch', 'metadata', 'position', 'spec'],
-  ...['logStartOffset', 'error', 'elected', 'replicas', 'addingReplicas', 'removingReplicas', 'leaderId', 'isr'],
-])
 
 const RECORD = objectOf<ProducerRecord>(
   {

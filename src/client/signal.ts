@@ -1,17 +1,21 @@
 // The option `signal` of calls that wait.
-import { matching, nullable, objectOf, whereObject } from '../util/shape.ts'
+import { type Given, option, optionsOf } from '../util/input/options.ts'
+import { matching, whereObject } from '../util/shape.ts'
 
-/** Options of calls that wait. */
-export interface WaitOptions {
+export const SIGNAL = matching<AbortSignal>('an AbortSignal', value => typeof value === 'object' && value !== null && 'aborted' in value)
+
+export const WAIT_OPTIONS = {
   /**
    * Ends the wait when it is aborted: the call rejects with `signal.reason`. A request that was sent before may still take effect.
    * `AbortSignal.timeout(5000)` sets a time limit.
    */
-  readonly signal?: AbortSignal | undefined
+  signal: option(SIGNAL),
 }
 
-export const SIGNAL = matching('an AbortSignal', value => typeof value === 'object' && value !== null && 'aborted' in value)
-export const WAIT_OPTIONS = whereObject(objectOf<WaitOptions>({ signal: nullable(SIGNAL) }))
+/** Options of calls that wait. */
+export interface WaitOptions extends Given<typeof WAIT_OPTIONS> {}
+
+export const WAITING = whereObject(optionsOf(WAIT_OPTIONS))
 
 /** Callbacks by signal, since Node warns of a signal with more than ten listeners. */
 const callbacks = new WeakMap<AbortSignal, Set<() => void>>()

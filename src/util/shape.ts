@@ -37,36 +37,43 @@ export interface UnknownField {
  * @param unknown  unknown fields are added to this list
  * @returns the value, converted if necessary, or a Mistake
  */
-export type Shape = (value: unknown, unknown: UnknownField[]) => unknown
+export type Shape<T = unknown> = (value: unknown, unknown: UnknownField[]) => T | Mistake
 
 // -------------------------------------------------------------------------------------------------------------------------------- shapes
 
-export function matching(expected: string, fits: (value: unknown) => boolean): Shape {
-  return value => (fits(value) ? value : new Mistake(value, expected))
+export function matching<T = unknown>(expected: string, fits: (value: unknown) => boolean): Shape<T> {
+  return value => (fits(value) ? (value as T) : new Mistake(value, expected))
 }
 
 export const anything: Shape = value => value
-export const text = matching('a string', value => typeof value === 'string')
+export const text = matching<string>('a string', value => typeof value === 'string')
 /** Text whose wrong values are not shown in messages. */
-export const secret: Shape = value => (typeof value === 'string' ? value : new Mistake(typeof value, 'a string'))
+export const secret: Shape<string> = value => (typeof value === 'string' ? value : new Mistake(typeof value, 'a string'))
 /** Also accepts 'true', 'false', 1 and 0, which environment variables and databases contain. */
-export const flag: Shape = value => {
+export const flag: Shape<boolean> = value => {
   if (typeof value === 'boolean') return value
   if (value === 1 || value === 'true') return true
   return value === 0 || value === 'false' ? false : new Mistake(value, 'true or false')
 }
-export const callback = matching('a function', value => typeof value === 'function')
+
+/** Any function. `callback<Partitioner>` gives it a type. */
+export function callback<F>(value: unknown): F | Mistake {
+  return typeof value === 'function' ? (value as F) : new Mistake(value, 'a function')
+}
+
 /** An object with this method; other fields are not checked. */
-export function having(method: string, expected: string): Shape {
+export function having<T = unknown>(method: string, expected: string): Shape<T> {
   return matching(expected, value => isObject(value) && typeof value[method] === 'function')
 }
 
-export const logger = having('log', 'an object with a method log(level, event, fields)')
+export function logger<L>(value: unknown): L | Mistake {
+  return having<L>('log', 'an object with a method log(level, event, fields)')(value, [])
+}
 
-export const name: Shape = value =>
+export const name: Shape<string> = value =>
   typeof value === 'string' && value !== '' ? value : new Mistake(value, 'a name that is not empty', { isRange: value === '' })
 
-export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape {
+export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape<number> {
   const expected = `a whole number ${most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`}`
   return value => {
     const number = numberOf(value)
@@ -76,7 +83,7 @@ export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape {
 }
 
 /** A number of bytes, records or milliseconds. Fractions are dropped. A value above `most`, even Infinity, is read as `most`. */
-export function amount(most = Number.POSITIVE_INFINITY): Shape {
+export function amount(most = Number.POSITIVE_INFINITY): Shape<number> {
   return value => {
     const number = numberOf(value)
     if (Number.isNaN(number)) return new Mistake(value, 'a number from 0 on')
@@ -85,7 +92,7 @@ export function amount(most = Number.POSITIVE_INFINITY): Shape {
 }
 
 /** A duration. A negative one is allowed and means no time, so a caller can pass the time left until a deadline. */
-export const milliseconds: Shape = value => {
+export const milliseconds: Shape<number> = value => {
   const number = numberOf(value)
   return Number.isNaN(number) ? new Mistake(value, 'a number of milliseconds') : number
 }
@@ -94,13 +101,13 @@ export const milliseconds: Shape = value => {
  * A point in time as whole milliseconds since 1970. Fractions are dropped only here,
  * so a record is found by the same time with which it was sent.
  */
-export const time: Shape = value => {
+export const time: Shape<number> = value => {
   const number = isDate(value) ? value.getTime() : numberOf(value)
   return Number.isFinite(number) ? Math.floor(number) : new Mistake(value, 'a time in milliseconds since 1970')
 }
 
 /** The value of a Kafka configuration key, as in server.properties. Numbers and booleans become text. */
-export const configValue: Shape = value => {
+export const configValue: Shape<string> = value => {
   if (typeof value === 'boolean' || typeof value === 'bigint') return String(value)
   // The largest 64-bit integer cannot be represented exactly as a JavaScript number.
   if (typeof value === 'number' && Number.isFinite(value)) return value === 2 ** 63 ? '9223372036854775807' : String(value)
@@ -108,41 +115,41 @@ export const configValue: Shape = value => {
 }
 
 /** Kafka's configuration keys with their values, as in server.properties. Keys whose value is undefined are removed. */
-export const properties: Shape = (value, unknown) => {
+export const properties: Shape<Readonly<Record<string, string>>> = (value, unknown) => {
   const read = mapOf(optional(configValue))(value, unknown)
   if (read instanceof Mistake) return read
-  return Object.fromEntries(Object.entries(read as object).filter(([, text]) => text !== undefined))
+  return Object.fromEntries(Object.entries(read).filter((entry): entry is [string, string] => entry[1] !== undefined))
 }
 
-export function oneOf(...values: readonly (string | number)[]): Shape {
+export function oneOf<const T extends string | number>(...values: readonly T[]): Shape<T> {
   const expected = `one of ${values.map(value => (typeof value === 'string' ? `'${value}'` : value)).join(', ')}`
   return value =>
-    values.includes(value as string)
-      ? value
+    values.includes(value as T)
+      ? (value as T)
       : new Mistake(value, expected, { isRange: values.some(known => typeof known === typeof value) })
 }
 
 /** The field may be left out, or be undefined. */
-export function optional(shape: Shape): Shape {
+export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
   return (value, unknown) => (value === undefined ? undefined : shape(value, unknown))
 }
 
 /** Like `optional`, but null is allowed too. */
-export function nullable(shape: Shape): Shape {
+export function nullable<T>(shape: Shape<T>): Shape<T | null | undefined> {
   return (value, unknown) => (value === undefined || value === null ? value : shape(value, unknown))
 }
 
 /** The field is required, but may be null. */
-export function orNull(shape: Shape): Shape {
+export function orNull<T>(shape: Shape<T>): Shape<T | null> {
   return (value, unknown) => (value === null ? null : shape(value, unknown))
 }
 
 /** Accepts any iterable, such as a Set, and returns an array. */
-export function listOf(shape: Shape, expected = 'a list'): Shape {
+export function listOf<T>(shape: Shape<T>, expected = 'a list'): Shape<readonly T[]> {
   return (given, unknown) => {
     const value = isObject(given) && isIterable(given) ? [...given] : given
     if (!Array.isArray(value)) return new Mistake(value, expected)
-    let read: unknown[] = value
+    let read: T[] = value
     for (let i = 0; i < value.length; i++) {
       const item = shape(value[i], unknown)
       if (item instanceof Mistake) return item.inside(`[${i}]`)
@@ -155,7 +162,7 @@ export function listOf(shape: Shape, expected = 'a list'): Shape {
 }
 
 /** An object or a Map whose keys are chosen by the user. */
-export function mapOf(shape: Shape): Shape {
+export function mapOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
   return (given, unknown) => {
     const value = given instanceof Map ? Object.fromEntries(given) : given
     return isObject(value)
@@ -168,10 +175,10 @@ export function mapOf(shape: Shape): Shape {
 export type Fields<T> = { readonly [K in keyof T]-?: Shape }
 
 /**
- * A value that is not an object counts as undefined: event emitters and promises pass arguments of their own to the functions they call.
+ * A value that is not an object counts as an empty one: event emitters and promises pass arguments of their own to the functions they call.
  */
-export function whereObject(shape: Shape): Shape {
-  return (value, unknown) => (isObject(value) ? shape(value, unknown) : undefined)
+export function whereObject<T>(shape: Shape<T>): Shape<T> {
+  return (value, unknown) => shape(isObject(value) ? value : {}, unknown)
 }
 
 export interface ObjectFacts {
@@ -186,25 +193,36 @@ export interface ObjectFacts {
   readonly tolerated?: ReadonlySet<string>
 }
 
-export function objectOf<T>(fields: Fields<T>, { expected = 'an object', instead = {}, tolerated }: ObjectFacts = {}): Shape {
+/** Data whose type is an interface of its own, such as a partition. Options have a table instead: input/options.ts. */
+export function objectOf<T>(fields: Fields<T>, facts: ObjectFacts = {}): Shape<T> {
   const shapes = new Map<string, Shape>(Object.entries(fields))
   const names = [...shapes.keys()]
   return (value, unknown) => {
-    if (!isObject(value)) return new Mistake(value, expected)
-    for (const key in value) {
-      if (shapes.has(key) || value[key] === undefined || tolerated?.has(key) === true) continue
-      const near = nearestName(key, names)
-      const advice = Object.hasOwn(instead, key) ? instead[key] : near === undefined ? undefined : `Did you mean ${near}?`
-      if (advice !== undefined || tolerated === undefined) unknown.push({ name: key, advice })
-    }
-    return readFields(value, names, { shapeOf: key => shapes.get(key)!, stepTo: key => `.${key}`, unknown })
+    if (!isObject(value)) return new Mistake(value, facts.expected ?? 'an object')
+    noteUnknown(value, shapes, facts, unknown)
+    return readFields<T>(value, names, { shapeOf: key => shapes.get(key)!, stepTo: key => `.${key}`, unknown })
+  }
+}
+
+/** Adds to `unknown` the fields of `value` that are not among the keys of `known`. */
+export function noteUnknown(
+  value: Readonly<Record<string, unknown>>,
+  known: ReadonlyMap<string, unknown>,
+  { instead, tolerated }: ObjectFacts,
+  unknown: UnknownField[],
+): void {
+  for (const key in value) {
+    if (known.has(key) || value[key] === undefined || tolerated?.has(key) === true) continue
+    const near = nearestName(key, [...known.keys()])
+    const advice = instead !== undefined && Object.hasOwn(instead, key) ? instead[key] : near && `Did you mean ${near}?`
+    if (advice !== undefined || tolerated === undefined) unknown.push({ name: key, advice })
   }
 }
 
 /**
  * A value that fits at least one of the shapes. If none fits, the error comes from the first shape that found a mistake inside the value.
  */
-export function either(expected: string, ...shapes: readonly Shape[]): Shape {
+export function either<T = unknown>(expected: string, ...shapes: readonly Shape[]): Shape<T> {
   return (value, unknown) => {
     let inner: Mistake | undefined
     for (const shape of shapes) {
@@ -212,7 +230,7 @@ export function either(expected: string, ...shapes: readonly Shape[]): Shape {
       const read = shape(value, seen)
       if (!(read instanceof Mistake)) {
         unknown.push(...seen)
-        return read
+        return read as T
       }
       if (read.path !== '' && read.value !== undefined) inner ??= read
     }
@@ -220,11 +238,11 @@ export function either(expected: string, ...shapes: readonly Shape[]): Shape {
   }
 }
 
-function readFields(
+function readFields<T>(
   value: Readonly<Record<string, unknown>>,
   names: readonly string[],
   o: { readonly shapeOf: (key: string) => Shape; readonly stepTo: (key: string) => string; readonly unknown: UnknownField[] },
-): unknown {
+): T | Mistake {
   let read: Record<string, unknown> | undefined
   for (const key of names) {
     const given = value[key]
@@ -232,7 +250,7 @@ function readFields(
     if (field instanceof Mistake) return field.inside(o.stepTo(key))
     if (field !== given) (read ??= { ...value })[key] = field
   }
-  return read ?? value
+  return (read ?? value) as T
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {
@@ -277,12 +295,12 @@ export interface Parameter {
  * @returns the value, converted if necessary
  * @throws TypeError RangeError with the name of the field
  */
-export function readInput<T>(parameter: Parameter, shape: Shape, value: T, tell: TellUnknown): T {
+export function readInput<T>(parameter: Parameter, shape: Shape<T>, value: unknown, tell: TellUnknown): T {
   const unknown: UnknownField[] = []
   const read = shape(value, unknown)
   if (read instanceof Mistake) throw mistakeError(parameter, read, unknown)
   for (const field of unknown) tell(parameter.call, field)
-  return read as T
+  return read
 }
 
 function mistakeError(

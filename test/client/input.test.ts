@@ -93,6 +93,9 @@ describe('an error names the wrong field of a call', () => {
       () => admin.listGroups({ states: ['stable'] }),
       "RangeError: admin.listGroups: options.states[0] must be one of 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Assigning', 'Reconciling', 'NotReady', 'Unknown', not 'stable'",
     ],
+    [() => admin.deleteAcls({ topic: 't' }), 'TypeError: admin.deleteAcls: there is no option topic.'],
+    [() => admin.removeUser(''), "RangeError: admin.removeUser: name must be a name that is not empty, not ''"],
+    [() => admin.users.remove(''), "RangeError: admin.users.remove: name must be a name that is not empty, not ''"],
     [
       () => producer.sendBatch({ topic: 't', messages: [] }),
       "TypeError: producer.sendBatch: records must be a list of records, such as [{ topic: 'orders', value: '3 apples' }], not an object with topic, messages",
@@ -127,7 +130,7 @@ describe('an error names the wrong field of a call', () => {
 })
 
 describe('an option without effect causes one warning, and the program continues', () => {
-  const toldOf = (call: () => unknown): object[] => {
+  const warningsOf = (call: () => unknown): object[] => {
     warnings.length = 0
     call()
     call()
@@ -142,6 +145,7 @@ describe('an option without effect causes one warning, and the program continues
     [() => kafka.producer({ lingerMS: 5 }), [{ call: 'kafka.producer', option: 'lingerMS', advice: 'Did you mean lingerMs?' }]],
     [() => kafka.admin({ colour: 'red' }), [{ call: 'kafka.admin', option: 'colour', advice: undefined }]],
     [() => new Kafka(env, { bootstrapServers: 'a:1', ssl: true } as never), [{ call: 'new Kafka', option: 'ssl', advice: 'Use tls.' }]],
+    [() => admin.quotas.list({ timeout: 1 }), [{ call: 'admin.quotas.list', option: 'timeout', advice: 'Use timeoutMs.' }]],
     // Objects with data may have more fields than the client reads. Only a field that has another name here is reported.
     [
       () => consumer.assign([{ topic: 't', partition: 0, position: 'earliest', lag: 5, positon: 'latest' }]),
@@ -155,7 +159,7 @@ describe('an option without effect causes one warning, and the program continues
         ]),
       [],
     ],
-  ])('%s', (call, told) => {
-    expect(toldOf(call)).toEqual(told)
+  ])('%s', (call, expected) => {
+    expect(warningsOf(call)).toEqual(expected)
   })
 })

@@ -143,5 +143,5 @@ async function clear(bootstrapServers: string): Promise<void> {
   if (topics.length > 0) await admin.deleteTopics(topics)
   const groups = (await admin.listGroups()).map(({ groupId }) => groupId)
   if (groups.length > 0) await admin.deleteGroups(groups)
-  await admin.acls.delete({})
+  await admin.deleteAcls({})
 }

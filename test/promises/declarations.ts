@@ -225,6 +225,8 @@ class Collector {
         return
       }
     }
+    const imported = node.type === 'TSImportType' ? this.#imported(module, node) : undefined
+    if (imported !== undefined) edits.push({ start: node.start, end: (node['qualifier'] as Syntax).end, text: this.#nameOf(imported) })
     const reference = referenceIn(node)
     if (reference !== undefined && !inner.has(reference['name'] as string)) {
       const declaration = this.#find(module, reference['name'] as string)
@@ -233,11 +235,23 @@ class Collector {
       } else if (module.foreign.has(reference['name'] as string)) {
         edits.push({ start: reference.start, end: reference.end, text: module.foreign.get(reference['name'] as string)! })
       } else if (declaration !== undefined) {
-        if (!this.#names.has(declaration.node)) this.#enlist(declaration, declaration.name)
-        edits.push({ start: reference.start, end: reference.end, text: this.#names.get(declaration.node)! })
+        edits.push({ start: reference.start, end: reference.end, text: this.#nameOf(declaration) })
       }
     }
     for (const child of childrenOf(node)) if (child !== reference) this.#visit(module, child, inner, edits)
+  }
+
+  #nameOf(declaration: Declaration): string {
+    if (!this.#names.has(declaration.node)) this.#enlist(declaration, declaration.name)
+    return this.#names.get(declaration.node)!
+  }
+
+  /** Resolves a type that is imported where it is used, as the compiler writes the types that it has inferred. */
+  #imported(module: Module, node: Syntax): Declaration | undefined {
+    const { value: source } = node['source'] as { value: string }
+    if (!source.startsWith('.')) return undefined
+    const { name } = node['qualifier'] as { name: string }
+    return this.#resolve({ path: declarationFile(module.path, source), name, typeOnly: true }).declaration
   }
 
   /** Resolves types such as `Node['listeners']`, so that the rest of the class is not needed. */
@@ -302,7 +316,7 @@ function readModule(path: string): Module {
   const foreign = new Map<string, string>()
   const exports = new Map<string, Link>()
   const stars: { path: string; typeOnly: boolean }[] = []
-  const target = (node: Syntax) => join(dirname(path), (node['source'] as { value: string }).value.replace(/\.ts$/, '.d.ts'))
+  const target = (node: Syntax) => declarationFile(path, (node['source'] as { value: string }).value)
   const nameOf = (node: unknown) => (node as { name: string }).name
   for (const statement of program.body as unknown as Syntax[]) {
     const typeOnly = statement['exportKind'] === 'type' || statement['importKind'] === 'type'
@@ -329,6 +343,10 @@ function readModule(path: string): Module {
     }
   }
   return { path, source, declarations, links, foreign, exports, stars }
+}
+
+function declarationFile(importer: string, source: string): string {
+  return join(dirname(importer), source.replace(/\.ts$/, '.d.ts'))
 }
 
 const INTERNAL = '/*internal*/'

@@ -105,7 +105,7 @@ test('with ACLs, the rights that docs/schema-registry.md names are enough', asyn
   )
   await admin
     .admin()
-    .acls.create([...ofTopic, { principal, operation: 'WRITE', resourceType: 'TRANSACTIONAL_ID', resourceName: 'schema-registry' }])
+    .createAcls([...ofTopic, { principal, operation: 'WRITE', resourceType: 'TRANSACTIONAL_ID', resourceName: 'schema-registry' }])
   await using registry = await startSchemaRegistry({ bootstrapServers, port: 0, ...login('registry', 'secret') })
   expect(await register(registry, 'orders', person('id'))).toBe(1)
 })

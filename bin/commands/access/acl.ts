@@ -24,7 +24,7 @@ export async function list(user: string | undefined, options: AclOptions): Promi
   const filters: AclFilter[] =
     resources.length === 0 ? [{}] : resources.map(each => ({ ...each, patternType: hasPattern(each) ? each.patternType : 'MATCH' }))
   await withAdmin(options, async admin => {
-    const found = (await Promise.all(filters.map(filter => admin.acls.list({ ...filter, ...ofUser(user) })))).flat()
+    const found = (await Promise.all(filters.map(filter => admin.describeAcls({ ...filter, ...ofUser(user) })))).flat()
     if (options.json) for (const acl of found) await printJson(acl)
     else if (found.length > 0) await show(found)
     else await print(user === undefined && resources.length === 0 ? 'There are no ACLs.\n' : 'There are no such ACLs.\n')
@@ -34,7 +34,7 @@ export async function list(user: string | undefined, options: AclOptions): Promi
 export async function add(user: string, options: AclOptions): Promise<void> {
   const acls = aclsOf(principalOf(user), options)
   await withAdmin(options, async admin => {
-    await admin.acls.create(acls)
+    await admin.createAcls(acls)
     await report(acls as readonly Acl[], options)
   })
 }
@@ -56,7 +56,7 @@ export async function remove(user: string | undefined, options: AclOptions): Pro
   )
   await withAdmin(options, async admin => {
     const removed: Acl[] = []
-    for (const filter of filters) removed.push(...(await admin.acls.delete(filter)))
+    for (const filter of filters) removed.push(...(await admin.deleteAcls(filter)))
     if (removed.length === 0 && !options.json) await print('There are no such ACLs, so none was removed.\n')
     else await report(removed, options, 'removed:\n')
   })

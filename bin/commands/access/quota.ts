@@ -31,7 +31,7 @@ const NAMES = Object.keys(QUOTAS) as (keyof typeof QUOTAS)[]
 
 export async function list(options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
-    const found = await admin.quotas.list()
+    const found = await admin.describeClientQuotas()
     if (options.json) for (const quota of found) await printJson(quota)
     else if (found.length === 0) await print('There are no quotas.\n')
     else await print(table(['CLIENTS', 'QUOTAS'], found.map(quota => [nameOf(quota), shown(quota)]).sort()))
@@ -45,7 +45,7 @@ export async function set(options: QuotaOptions): Promise<void> {
   )
   if (Object.keys(quotas).length === 0) throw new UsageError(`say how much: ${NAMES.map(name => `--${name}`).join(', ')}`)
   await withAdmin(loginOf(options), async admin => {
-    await admin.quotas.alter([{ ...target, quotas }])
+    await admin.alterClientQuotas([{ ...target, quotas }])
     if (options.json) await printJson({ ...target, quotas })
     else await print(`${visible(nameOf(target))}: ${shown({ quotas })}\n`)
   })
@@ -55,10 +55,10 @@ export async function set(options: QuotaOptions): Promise<void> {
 export async function remove(options: QuotaOptions): Promise<void> {
   const target = targetOf(options)
   await withAdmin(loginOf(options), async admin => {
-    const found = (await admin.quotas.list()).find(quota => nameOf(quota) === nameOf(target))
+    const found = (await admin.describeClientQuotas()).find(quota => nameOf(quota) === nameOf(target))
     if (found === undefined) throw new Error(`${visible(nameOf(target))} has no quotas. To list all: ottla quota list`)
     const quotas = Object.fromEntries(Object.keys(found.quotas).map(key => [key, null]))
-    await admin.quotas.alter([{ ...target, quotas }])
+    await admin.alterClientQuotas([{ ...target, quotas }])
     if (options.json) await printJson(found)
     else await print(`${visible(nameOf(target))} has no quotas any more.\n`)
   })

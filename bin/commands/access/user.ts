@@ -5,7 +5,7 @@ import { credentials } from '../typed/credentials.ts'
 
 export async function list(options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
-    const users = await admin.users.list()
+    const users = await admin.listUsers()
     if (options.json) for (const user of users) await printJson(user)
     else if (users.length === 0) await print('No users are stored in the cluster. There may be others in the settings of its brokers.\n')
     else {
@@ -20,7 +20,7 @@ export async function add(text: string, options: ClientOptions): Promise<void> {
   const secret = process.env['OTTLA_PASSWORD']
   const { username: name, password } = credentials(text.includes(':') || secret === undefined ? text : `${text}:${secret}`)
   await withAdmin(options, async admin => {
-    await admin.users.add({ name, password })
+    await admin.addUser({ name, password })
     if (options.json) await printJson({ user: name })
     else await print(`User ${visible(name)} can log in by SCRAM.\n`)
   })
@@ -28,7 +28,7 @@ export async function add(text: string, options: ClientOptions): Promise<void> {
 
 export async function remove(name: string, options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
-    await admin.users.remove(name)
+    await admin.removeUser(name)
     if (options.json) await printJson({ user: name })
     else await print(`User ${visible(name)} can no longer log in. Open connections stay open.\n`)
   })

@@ -59,7 +59,7 @@ type Pattern = (typeof PATTERN_TYPES)[number]
 async function list(admin: Admin, given: Given, pattern: Pattern): Promise<void> {
   const resources = resourcesOf(given, pattern)
   const filters = resources.length === 0 ? [{}] : resources.map(resource => filterOf(resource, pattern))
-  const found = (await Promise.all(filters.map(filter => admin.acls.list(filter)))).flat()
+  const found = (await Promise.all(filters.map(filter => admin.describeAcls(filter)))).flat()
   if (!given.has('principal')) return show(found)
   for (const principal of given.all('principal')) {
     await print(`ACLs for principal \`${visible(principal)}\`\n`)
@@ -84,14 +84,14 @@ async function add(admin: Admin, given: Given, pattern: Pattern): Promise<void> 
     if (entries.length === 0) throw new ToolError('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.')
     const patternType = resource === CLUSTER ? 'LITERAL' : pattern
     const shown = patternText(resource, patternType)
-    const existing = new Set((await admin.acls.list({ ...resource, patternType })).map(entryText))
+    const existing = new Set((await admin.describeAcls({ ...resource, patternType })).map(entryText))
     const isNew = (entry: Entry) => !existing.has(entryText(entry))
     for (const entry of entries.filter(each => !isNew(each)))
       await print(`Acl (pattern=${shown}, entry=${visible(entryText(entry))}) already exists.\n`)
     const created = entries.filter(isNew)
     if (created.length === 0) continue
     await print(`Adding ACLs for resource \`${shown}\`: \n ${created.map(entry => `\t${visible(entryText(entry))}`).join('\n')}\n\n`)
-    await admin.acls.create(created.map(entry => ({ ...resource, patternType, ...entry })))
+    await admin.createAcls(created.map(entry => ({ ...resource, patternType, ...entry })))
   }
 }
 
@@ -104,7 +104,7 @@ async function remove(admin: Admin, given: Given, pattern: Pattern): Promise<voi
         ? `Are you sure you want to delete all ACLs for resource filter \`${shown}\`? (y/n)`
         : `Are you sure you want to remove ACLs: \n ${entries.map(entry => `\t${visible(entryText(entry))}`).join('\n')}\n from resource filter \`${shown}\`? (y/n)`
     if (!given.has('force') && !(await confirmed(question))) continue
-    for (const entry of entries.length === 0 ? [{}] : entries) await admin.acls.delete({ ...filter, ...entry })
+    for (const entry of entries.length === 0 ? [{}] : entries) await admin.deleteAcls({ ...filter, ...entry })
   }
 }
 

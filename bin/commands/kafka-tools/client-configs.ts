@@ -40,8 +40,8 @@ export async function alterClients(admin: Admin, entities: readonly ClientEntity
     mechanisms: [key.toLowerCase() as Mechanism],
     ...credentialOf(key, text),
   }))
-  for (const key of changes.deleted) await admin.users.remove(name, { mechanisms: [key.toLowerCase() as Mechanism] })
-  for (const user of users) await admin.users.add(user)
+  for (const key of changes.deleted) await admin.removeUser(name, { mechanisms: [key.toLowerCase() as Mechanism] })
+  for (const user of users) await admin.addUser(user)
 }
 
 /** As in Kafka, the password is all that follows `password=`. Messages do not quote it. */
@@ -67,7 +67,7 @@ async function alterQuotas(admin: Admin, entities: readonly ClientEntity[], { ad
     const absent = deleted.filter(key => present?.quotas[key] === undefined)
     if (absent.length > 0) throw new Error(`Invalid config(s): ${absent.join(',')}`)
   }
-  await admin.quotas.alter([{ ...Object.fromEntries(entities.map(({ type, name }) => [KINDS[type].field, name || null])), quotas }])
+  await admin.alterClientQuotas([{ ...Object.fromEntries(entities.map(({ type, name }) => [KINDS[type].field, name || null])), quotas }])
 }
 
 export async function describeClients(admin: Admin, entities: readonly ClientEntity[]): Promise<void> {
@@ -79,7 +79,7 @@ export async function describeClients(admin: Admin, entities: readonly ClientEnt
     return `Quota configs for ${names.join(', ')} are ${values.join(', ')}`
   })
   const { type, name } = entities[0]!
-  const users = entities.length === 1 && type === 'users' && name !== '' ? await admin.users.list() : []
+  const users = entities.length === 1 && type === 'users' && name !== '' ? await admin.listUsers() : []
   for (const user of users.filter(each => name === undefined || each.name === name)) {
     const credentials = user.mechanisms.map(({ mechanism, iterations }) => `${mechanism.toUpperCase()}=iterations=${iterations}`)
     lines.push(`SCRAM credential configs for user-principal '${user.name}' are ${credentials.join(', ')}`)
@@ -94,7 +94,7 @@ async function quotasOf(admin: Admin, entities: readonly ClientEntity[]): Promis
     if (wanted === undefined || name === undefined) return wanted === name
     return wanted.name === undefined || wanted.name === (name ?? '')
   }
-  return (await admin.quotas.list()).filter(quota => CLIENT_TYPES.every(type => fits(quota, type)))
+  return (await admin.describeClientQuotas()).filter(quota => CLIENT_TYPES.every(type => fits(quota, type)))
 }
 
 /** Java prints 1024.0, 1.048576E7 and 5.0E-4. */

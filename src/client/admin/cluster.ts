@@ -1,17 +1,23 @@
 // Requests of the admin client about the cluster itself: the metadata quorum, brokers (fenced ones too) and log directories.
 // Facts: KIP-595, KIP-836 and KIP-853 (DescribeQuorum; every broker forwards it to the leader of the metadata log), KIP-700 and KIP-1073
 // (DescribeCluster, fenced brokers from version 2 on), KIP-113 and KIP-827 (DescribeLogDirs, which asks one broker at a time).
+
 import { type NodeReport, olderRelease } from '../../metrics/node-report.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
+import { UnregisterBroker } from '../../protocol/api/64-unregister-broker.ts'
 import { AddRaftVoter } from '../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../protocol/api/81-remove-raft-voter.ts'
 import { KafkaError, NONE, UNKNOWN_SERVER_ERROR, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
+import { type Given, option } from '../../util/input/options.ts'
+import { flag } from '../../util/shape.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import { type BrokerEndpoint, refusal } from '../engine.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, type AdminOptions, askAny, askBroker, askController, metadataOf } from './call.ts'
 import { askForFeatures } from './features.ts'
 
 /** The metadata quorum: its leader, and how far each node has followed the metadata log. */
@@ -89,6 +95,49 @@ export interface LogDescription {
   readonly isFuture: boolean
 }
 
+export const DESCRIBE_CLUSTER_OPTIONS = {
+  /** True: also list brokers that are registered but out of service. Needs Ottla or Apache Kafka 4.0. Default: false. */
+  includeFencedBrokers: option(flag, false),
+}
+
+/** Options of `describeCluster`. */
+export interface DescribeClusterOptions extends AdminOptions, Given<typeof DESCRIBE_CLUSTER_OPTIONS> {}
+
+export async function describeCluster(call: AdminCall, { options }: Arguments<'describeCluster'>): Promise<ClusterDescription> {
+  const { clusterId, controllerId, brokers } = await metadataOf(call, [])
+  const fenced = options.includeFencedBrokers ? await askAny(call, askForFencedBrokers) : undefined
+  const live = brokers.map(({ nodeId, host, port, rack }) => ({ nodeId, host, port, rack, isFenced: false }))
+  const gone = (fenced ?? []).filter(({ nodeId }) => !brokers.some(broker => broker.nodeId === nodeId))
+  return { clusterId, controllerId, brokers: [...live, ...gone].sort((a, b) => a.nodeId - b.nodeId) }
+}
+
+export function describeMetadataQuorum(call: AdminCall): Promise<QuorumDescription> {
+  return askAny(call, askForQuorum)
+}
+
+export function addRaftVoter(call: AdminCall, { voter }: Arguments<'addRaftVoter'>): Promise<void> {
+  return askAny(call, (connection, ask) => askToChangeVoters(connection, { type: 'add', voter }, ask))
+}
+
+export function removeRaftVoter(call: AdminCall, { voter }: Arguments<'removeRaftVoter'>): Promise<void> {
+  return askAny(call, (connection, ask) => askToChangeVoters(connection, { type: 'remove', voter }, ask))
+}
+
+export function describeLogDirs(call: AdminCall, { brokerId }: Arguments<'describeLogDirs'>): Promise<LogDirDescription[]> {
+  return askBroker(call, brokerId, askForLogDirs)
+}
+
+export function describeNode(call: AdminCall, { brokerId }: Arguments<'describeNode'>): Promise<NodeReport | undefined> {
+  return askBroker(call, brokerId, (connection, ask) => askForNodeReport(connection, brokerId, ask))
+}
+
+export function unregisterBroker(call: AdminCall, { brokerId }: Arguments<'unregisterBroker'>): Promise<void> {
+  return askController(call, async (connection, ask) => {
+    const answer = await connection.request(UnregisterBroker, { brokerId }, ask)
+    if (answer.errorCode !== NONE) throw refusal(answer.errorCode, `broker ${brokerId}`, answer.errorMessage)
+  })
+}
+
 const METADATA_TOPIC = '__cluster_metadata'
 const FIRST_VERSION_WITH_FENCED = 2
 
@@ -100,7 +149,7 @@ interface AskOptions {
  * Sends DescribeQuorum.
  * @throws KafkaError NOT_LEADER_OR_FOLLOWER while there is no leader; UNSUPPORTED_VERSION if the broker has no metadata quorum
  */
-export async function askForQuorum(connection: Connection, options: AskOptions): Promise<QuorumDescription> {
+async function askForQuorum(connection: Connection, options: AskOptions): Promise<QuorumDescription> {
   if (connection.versionOf(DescribeQuorum) === undefined)
     throw new KafkaError(UNSUPPORTED_VERSION, 'the broker has no metadata quorum: it does not run in KRaft mode')
   const request = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] }
@@ -135,7 +184,7 @@ export interface RaftVoter {
  * Sends AddRaftVoter or RemoveRaftVoter.
  * @throws KafkaError with the code with which the leader of the metadata log refuses the change
  */
-export async function askToChangeVoters(
+async function askToChangeVoters(
   connection: Connection,
   { type, voter }: { readonly type: 'add' | 'remove'; readonly voter: RaftVoter },
   options: AskOptions,
@@ -158,7 +207,7 @@ function quorumReplica({ replicaId, replicaDirectoryId, logEndOffset, ...times }
 }
 
 /** Returns the fenced brokers; undefined if the broker is too old to report them. */
-export async function askForFencedBrokers(connection: Connection, options: AskOptions): Promise<BrokerDescription[] | undefined> {
+async function askForFencedBrokers(connection: Connection, options: AskOptions): Promise<BrokerDescription[] | undefined> {
   if ((connection.versionOf(DescribeCluster) ?? 0) < FIRST_VERSION_WITH_FENCED) return undefined
   const answer = await connection.request(
     DescribeCluster,
@@ -172,7 +221,7 @@ export async function askForFencedBrokers(connection: Connection, options: AskOp
 }
 
 /** Returns the log directories of the broker at the other end of the connection, with all their logs. */
-export async function askForLogDirs(connection: Connection, options: AskOptions): Promise<LogDirDescription[]> {
+async function askForLogDirs(connection: Connection, options: AskOptions): Promise<LogDirDescription[]> {
   const answer = await connection.request(DescribeLogDirs, { topics: null }, options)
   if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the log directories', null)
   return answer.results.map(({ errorCode, logDir, topics, totalBytes, usableBytes }) => ({
@@ -193,7 +242,7 @@ export async function askForLogDirs(connection: Connection, options: AskOptions)
 }
 
 /** Returns the report of the broker at the other end of the connection; undefined if it is not Ottla. */
-export async function askForNodeReport(connection: Connection, nodeId: number, options: AskOptions): Promise<NodeReport | undefined> {
+async function askForNodeReport(connection: Connection, nodeId: number, options: AskOptions): Promise<NodeReport | undefined> {
   const { errorCode, reports } = await connection.request(DescribeLogDirs, { topics: [], wantsReport: true }, options)
   if (errorCode !== NONE) throw refusal(errorCode, 'the node', null)
   if (reports.length > 0) return reports[0]

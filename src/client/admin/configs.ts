@@ -1,8 +1,14 @@
-// Types of configurations in the admin client. They use names where Kafka's protocol has numbers (ConfigResource.Type,
-// ConfigEntry.ConfigSource, ConfigEntry.ConfigType, AlterConfigOp.OpType).
+// Requests of the admin client about configurations. The types use names where Kafka's protocol has numbers (ConfigResource.Type,
+// ConfigEntry.ConfigSource, ConfigEntry.ConfigType, AlterConfigOp.OpType). A broker's configuration is read from that broker.
+import type { Connection } from '../../net/kafka/connection.ts'
+import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
+import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { INVALID_REQUEST, KafkaError } from '../../protocol/errors.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, ANY_NODE, askBroker, askController } from './call.ts'
+import { outcomeOf, valuesOf } from './outcomes.ts'
 
-const RESOURCE_TYPES = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const
+export const RESOURCE_NUMBERS = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const
 const SOURCES = [
   'unknown',
   'topic',
@@ -16,11 +22,10 @@ const SOURCES = [
 ] as const
 const TYPES = ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'class', 'password'] as const
 
-export const RESOURCE_NUMBERS = RESOURCE_TYPES
 export const OPERATION_NUMBERS = { set: 0, delete: 1, append: 2, subtract: 3 } as const
 
 /** Kind of thing that has a configuration. */
-export type ConfigResourceType = keyof typeof RESOURCE_TYPES
+export type ConfigResourceType = keyof typeof RESOURCE_NUMBERS
 /** Where a value was set. `default`: nowhere, it is the built-in default. */
 export type ConfigSource = (typeof SOURCES)[number]
 export type ConfigType = (typeof TYPES)[number]
@@ -75,6 +80,50 @@ export interface ConfigEntry {
   readonly synonyms: readonly { readonly name: string; readonly value: string | null; readonly source: ConfigSource }[]
 }
 
+export async function describeConfigs(call: AdminCall, { resources }: Arguments<'describeConfigs'>): Promise<ConfigDescription[]> {
+  const described = await Promise.all(
+    [...groupByNode(resources)].map(([nodeId, group]) =>
+      askBroker(call, nodeId, async (connection, ask) => {
+        const asked = group.map(({ type, name, keys }) => ({
+          resourceType: RESOURCE_NUMBERS[type],
+          resourceName: name,
+          configurationKeys: keys ?? null,
+        }))
+        const request = { resources: asked, includeSynonyms: true, includeDocumentation: false }
+        const answer = await connection.request(DescribeConfigs, request, ask)
+        return answer.results.map(result => {
+          const description = configDescription(result)
+          const what = `configuration of ${description.type} '${description.name}'`
+          return outcomeOf(result.errorCode, what, result.errorMessage, description)
+        })
+      }),
+    ),
+  )
+  const found = new Map(valuesOf(described.flat()).map(description => [`${description.type}/${description.name}`, description]))
+  return resources.map(({ type, name }) => found.get(`${type}/${name}`)!)
+}
+
+export async function incrementalAlterConfigs(call: AdminCall, { updates, options }: Arguments<'incrementalAlterConfigs'>): Promise<void> {
+  for (const [nodeId, group] of groupByNode(updates)) {
+    const resources = group.map(({ type, name, operations }) => ({
+      resourceType: RESOURCE_NUMBERS[type],
+      resourceName: name,
+      configs: operations.map(operation => ({
+        name: operation.name,
+        configOperation: OPERATION_NUMBERS[operation.operation],
+        value: (operation.value as string | null | undefined) ?? null,
+      })),
+    }))
+    const alter = async (connection: Connection, ask: { readonly timeoutMs: number }) => {
+      const answer = await connection.request(IncrementalAlterConfigs, { resources, validateOnly: options.validateOnly }, ask)
+      return answer.responses.map(({ errorCode, errorMessage, resourceName }) =>
+        outcomeOf(errorCode, `configuration of '${resourceName}'`, errorMessage, undefined),
+      )
+    }
+    valuesOf(await (nodeId === ANY_NODE ? askController(call, alter) : askBroker(call, nodeId, alter)))
+  }
+}
+
 interface DescribedResource {
   readonly resourceType: number
   readonly resourceName: string
@@ -89,8 +138,8 @@ interface DescribedResource {
   }[]
 }
 
-export function configDescription({ resourceType, resourceName, configs }: DescribedResource): ConfigDescription {
-  const type = (Object.keys(RESOURCE_TYPES) as ConfigResourceType[]).find(name => RESOURCE_TYPES[name] === resourceType)
+function configDescription({ resourceType, resourceName, configs }: DescribedResource): ConfigDescription {
+  const type = (Object.keys(RESOURCE_NUMBERS) as ConfigResourceType[]).find(name => RESOURCE_NUMBERS[name] === resourceType)
   return {
     type: type ?? 'topic',
     name: resourceName,
@@ -111,14 +160,11 @@ function sourceOf(number: number): ConfigSource {
   return SOURCES[number] ?? 'unknown'
 }
 
-/** Stands for any broker in the result of `groupByNode`. */
-export const ANY_NODE = -1
-
 /**
  * Groups resources by the node id of the broker that has to be asked.
  * A broker answers only for its own configuration; any broker answers for topics and for the defaults of all brokers ('').
  */
-export function groupByNode<T extends { readonly type: ConfigResource['type']; readonly name: string }>(
+function groupByNode<T extends { readonly type: ConfigResource['type']; readonly name: string }>(
   resources: readonly T[],
 ): Map<number, T[]> {
   const groups = new Map<number, T[]>()

@@ -1,9 +1,12 @@
 // ElectLeaders for the admin client. Facts: KIP-183, KIP-460. Brokers that only know version 0 elect preferred leaders only.
+
 import type { Connection } from '../../net/kafka/connection.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { byTopic } from '../../protocol/assignment/topic-partition.ts'
 import { ELECTION_NOT_NEEDED, KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { ANSWER_MARGIN_MS, refusal } from '../engine.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, askController } from './call.ts'
 
 /**
  * `preferred`: the first replica in each partition's list becomes leader again.
@@ -23,11 +26,15 @@ export interface Election {
 
 const FIRST_VERSION_WITH_TYPE = 1
 
+export function electLeaders(call: AdminCall, { type, partitions }: Arguments<'electLeaders'>): Promise<Election[]> {
+  return askController(call, (connection, ask) => askForElection(connection, { type, partitions, ...ask }))
+}
+
 /**
  * Sends ElectLeaders.
  * @param o.partitions  null: all partitions of the cluster
  */
-export async function askForElection(
+async function askForElection(
   connection: Connection,
   o: {
     readonly type: ElectionType

@@ -1,12 +1,15 @@
 // Feature levels for the admin client. Facts: KIP-584, KIP-778.
 // Each broker reports the levels it supports and the level the cluster uses (ApiVersions, from version 3 on).
 // The controller raises levels (UpdateFeatures); from version 1 on it can also check a change without making it.
+
 import { CLIENT_SOFTWARE, FIRST_ASKED } from '../../net/kafka/api-versions.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { refusal } from '../engine.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, askAny, askBroker } from './call.ts'
 
 /** Level of a feature, for example `metadata.version`. */
 export interface FeatureDescription {
@@ -21,6 +24,14 @@ export interface FeatureDescription {
 
 const UPGRADE = 1
 const FIRST_VERSION_WITH_VALIDATION = 1
+
+export function describeFeatures(call: AdminCall, { brokerId }: Arguments<'describeFeatures'>): Promise<FeatureDescription[]> {
+  return askBroker(call, brokerId, askForFeatures)
+}
+
+export function upgradeFeatures(call: AdminCall, { levels, options: { validateOnly } }: Arguments<'upgradeFeatures'>): Promise<void> {
+  return askAny(call, (connection, ask) => askToUpgradeFeatures(connection, levels, { ...ask, validateOnly }))
+}
 
 /** Reads the feature levels from the broker at the other end of the connection. */
 export async function askForFeatures(connection: Connection, { timeoutMs }: { readonly timeoutMs: number }): Promise<FeatureDescription[]> {
@@ -37,7 +48,7 @@ export async function askForFeatures(connection: Connection, { timeoutMs }: { re
 }
 
 /** Raises the given features to the given levels. Either all are raised or none. */
-export async function askToUpgradeFeatures(
+async function askToUpgradeFeatures(
   connection: Connection,
   levels: Readonly<Record<string, number>>,
   { validateOnly, timeoutMs }: { readonly validateOnly: boolean; readonly timeoutMs: number },

@@ -1,6 +1,9 @@
 // Requests about several items, such as topics, are answered for each item. An item's error is either its outcome, or a reason to retry.
+
+import type { Connection } from '../../net/kafka/connection.ts'
 import { INVALID_REQUEST, KafkaError, NONE, NOT_CONTROLLER, THROTTLING_QUOTA_EXCEEDED } from '../../protocol/errors.ts'
-import { type Cluster, type Deadline, refusal, retrying } from '../engine.ts'
+import { refusal } from '../engine.ts'
+import { type AdminCall, askController } from './call.ts'
 
 /** True if the same change may succeed a moment later. An unknown topic is final, because the caller named it. */
 function isTransient(code: number): boolean {
@@ -29,7 +32,7 @@ export function valuesOf<T>(outcomes: readonly (T | KafkaError)[]): T[] {
   })
 }
 
-export interface ItemResult {
+interface ItemResult {
   readonly errorCode: number
   readonly errorMessage?: string | null
 }
@@ -40,13 +43,12 @@ export interface ItemResult {
  * @throws KafkaError with all refusals in its message
  */
 export async function changeEach<T, R extends ItemResult>(
-  cluster: Cluster,
-  deadline: Deadline,
+  call: AdminCall,
   o: {
     readonly operation: string
     readonly items: readonly T[]
     readonly nameOf: (item: T) => string
-    readonly send: (pending: readonly T[]) => Promise<(readonly [string, R])[]>
+    readonly send: (connection: Connection, pending: readonly T[], timeoutMs: number) => Promise<(readonly [string, R])[]>
   },
 ): Promise<Map<string, R>> {
   const { operation, items, nameOf, send } = o
@@ -54,8 +56,8 @@ export async function changeEach<T, R extends ItemResult>(
   const refused: KafkaError[] = []
   let pending = items
   if (pending.length > 0) {
-    await retrying(cluster, deadline, async () => {
-      const results = new Map(await send(pending))
+    await askController(call, async (connection, { timeoutMs }) => {
+      const results = new Map(await send(connection, pending, timeoutMs))
       let again: KafkaError | undefined
       pending = pending.filter(item => {
         const name = nameOf(item)

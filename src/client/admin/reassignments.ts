@@ -1,9 +1,12 @@
 // AlterPartitionReassignments and ListPartitionReassignments for the admin client. Facts: KIP-455, KIP-860.
+
 import type { Connection } from '../../net/kafka/connection.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../protocol/api/46-list-partition-reassignments.ts'
 import { INVALID_REQUEST, type KafkaError, NONE } from '../../protocol/errors.ts'
 import { ANSWER_MARGIN_MS, refusal } from '../engine.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, askController } from './call.ts'
 
 /** New replicas for one partition. */
 export interface Reassignment {
@@ -33,12 +36,23 @@ export interface OngoingReassignment {
   readonly removingReplicas: readonly number[]
 }
 
+export function alterPartitionReassignments(
+  call: AdminCall,
+  { reassignments }: Arguments<'alterPartitionReassignments'>,
+): Promise<ReassignmentResult[]> {
+  return askController(call, (connection, ask) => askToReassign(connection, reassignments, ask))
+}
+
+export function listPartitionReassignments(call: AdminCall): Promise<OngoingReassignment[]> {
+  return askController(call, askForReassignments)
+}
+
 interface AskOptions {
   readonly timeoutMs: number
 }
 
 /** Sends AlterPartitionReassignments; returns one result for each partition, in the order given. */
-export async function askToReassign(
+async function askToReassign(
   connection: Connection,
   reassignments: readonly Reassignment[],
   { timeoutMs }: AskOptions,
@@ -60,7 +74,7 @@ export async function askToReassign(
 }
 
 /** Lists all partitions that are being moved. */
-export async function askForReassignments(connection: Connection, { timeoutMs }: AskOptions): Promise<OngoingReassignment[]> {
+async function askForReassignments(connection: Connection, { timeoutMs }: AskOptions): Promise<OngoingReassignment[]> {
   const answer = await connection.request(
     ListPartitionReassignments,
     { timeoutMs, topics: null },

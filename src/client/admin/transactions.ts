@@ -1,6 +1,7 @@
 // Requests of the admin client about transactions. Facts: KIP-664. Each broker lists the transactional ids that it coordinates. A
 // transaction is aborted by a new producer with its id: the coordinator then ends it. If the coordinator does not know a transaction that
 // is open in a partition, nobody ends it: it hangs, and only a marker that the admin client writes to the partition helps.
+
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import { DescribeProducers } from '../../protocol/api/61-describe-producers.ts'
@@ -8,14 +9,17 @@ import { DescribeTransactions } from '../../protocol/api/65-describe-transaction
 import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../protocol/errors.ts'
+import { type Given, option } from '../../util/input/options.ts'
+import { listOf, oneOf } from '../../util/shape.ts'
 import { type Cluster, type Deadline, GroupCoordinator, refusal, retrying } from '../engine.ts'
-import type { AdminOptions } from './admin.ts'
-import { leaderNode } from './delete-records.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, connectedBrokers } from './call.ts'
+import { leaderNode } from './records.ts'
 
 /** State of a transactional id. Empty, CompleteCommit and CompleteAbort: no transaction is open. */
 export type TransactionState = 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort'
 
-export const TRANSACTION_STATES: readonly TransactionState[] = [
+const TRANSACTION_STATES: readonly TransactionState[] = [
   'Empty',
   'Ongoing',
   'PrepareCommit',
@@ -43,10 +47,13 @@ export interface TransactionDescription extends TransactionListing {
   readonly partitions: readonly TopicPartition[]
 }
 
-/** Limits `listTransactions` to some transactional ids. */
-export interface TransactionFilter {
-  readonly states?: readonly TransactionState[] | undefined
+export const TRANSACTION_FILTER = {
+  /** Only transactional ids in one of these states. */
+  states: option(listOf(oneOf(...TRANSACTION_STATES)), []),
 }
+
+/** Limits `listTransactions` to some transactional ids. */
+export interface TransactionFilter extends Given<typeof TRANSACTION_FILTER> {}
 
 /** A transaction that is open in a partition. */
 export interface OpenTransaction extends TopicPartition {
@@ -60,77 +67,52 @@ export interface OpenTransaction extends TopicPartition {
   readonly lastTimestamp: number
 }
 
-/** The part of the admin client for transactions: `admin.transactions`. */
-export class TransactionAdmin {
-  readonly #cluster: Cluster
-  readonly #parts: AdminParts
-
-  /** @internal */
-  constructor(cluster: Cluster, parts: AdminParts) {
-    this.#cluster = cluster
-    this.#parts = parts
-  }
-
-  /** Lists the transactional ids of all brokers, sorted. */
-  async list(options: AdminOptions & TransactionFilter = {}): Promise<TransactionListing[]> {
-    const deadline = this.#parts.deadline(options)
-    return listTransactions(this.#cluster, await this.#parts.brokers(deadline), options, deadline)
-  }
-
-  /**
-   * Describes transactional ids with their producers and the partitions of their open transactions.
-   * @throws KafkaError TRANSACTIONAL_ID_NOT_FOUND … for the first id that failed
-   */
-  describe(transactionalIds: readonly string[], options: AdminOptions = {}): Promise<TransactionDescription[]> {
-    const deadline = this.#parts.deadline(options)
-    return Promise.all(transactionalIds.map(id => describeTransaction(this.#cluster, id, deadline)))
-  }
-
-  /**
-   * Aborts the open transactions of these ids. Their producers are fenced: they fail with PRODUCER_FENCED and have to start again.
-   * @throws KafkaError TRANSACTIONAL_ID_NOT_FOUND … for the first id that failed
-   */
-  async abort(transactionalIds: readonly string[], options: AdminOptions = {}): Promise<void> {
-    const deadline = this.#parts.deadline(options)
-    await Promise.all(transactionalIds.map(id => fenceProducer(this.#cluster, id, deadline)))
-  }
-
-  /** Finds the transactions that are open in partitions, also those that no coordinator is going to end. */
-  async listOpen(partitions: readonly TopicPartition[], options: AdminOptions = {}): Promise<OpenTransaction[]> {
-    const deadline = this.#parts.deadline(options)
-    return (await Promise.all(partitions.map(target => openTransactions(this.#cluster, target, deadline)))).flat()
-  }
-
-  /**
-   * Ends a transaction that hangs in a partition, so that consumers with `read_committed` can read on. For any other transaction, use
-   * `abort`: only the coordinator can end it in all of its partitions.
-   * @param target.startOffset  offset of its first record, as `listOpen` returns it
-   * @throws KafkaError INVALID_TXN_STATE if no transaction begins there
-   */
-  async abortHanging(target: TopicPartition & { readonly startOffset: number }, options: AdminOptions = {}): Promise<void> {
-    const deadline = this.#parts.deadline(options)
-    const open = await openTransactions(this.#cluster, target, deadline)
-    const found = open.find(({ startOffset }) => startOffset === target.startOffset)
-    if (found === undefined) {
-      const where = `offset ${target.startOffset} of ${target.topic}-${target.partition}`
-      throw new errors.KafkaError(errors.INVALID_TXN_STATE, `no open transaction begins at ${where}`).about(target)
-    }
-    await abortInPartition(this.#cluster, found, deadline)
-  }
+/** A transaction that hangs in a partition. */
+export interface HangingTransaction extends TopicPartition {
+  /** Offset of its first record, as `listOpenTransactions` returns it. */
+  readonly startOffset: number
 }
 
-interface AdminParts {
-  deadline(options: AdminOptions): Deadline
-  /** The ids of all brokers. */
-  brokers(deadline: Deadline): Promise<readonly number[]>
+export function describeTransactions(
+  { cluster, deadline }: AdminCall,
+  { transactionalIds }: Arguments<'describeTransactions'>,
+): Promise<TransactionDescription[]> {
+  return Promise.all(transactionalIds.map(id => describeTransaction(cluster, id, deadline)))
 }
 
-async function listTransactions(
-  cluster: Cluster,
-  nodeIds: readonly number[],
-  { states = [] }: TransactionFilter,
-  deadline: Deadline,
+export async function abortTransactions(
+  { cluster, deadline }: AdminCall,
+  { transactionalIds }: Arguments<'abortTransactions'>,
+): Promise<void> {
+  await Promise.all(transactionalIds.map(id => fenceProducer(cluster, id, deadline)))
+}
+
+export async function listOpenTransactions(
+  { cluster, deadline }: AdminCall,
+  { partitions }: Arguments<'listOpenTransactions'>,
+): Promise<OpenTransaction[]> {
+  return (await Promise.all(partitions.map(target => openTransactions(cluster, target, deadline)))).flat()
+}
+
+export async function abortHangingTransaction(
+  { cluster, deadline }: AdminCall,
+  { target }: Arguments<'abortHangingTransaction'>,
+): Promise<void> {
+  const open = await openTransactions(cluster, target, deadline)
+  const found = open.find(({ startOffset }) => startOffset === target.startOffset)
+  if (found === undefined) {
+    const where = `offset ${target.startOffset} of ${target.topic}-${target.partition}`
+    throw new errors.KafkaError(errors.INVALID_TXN_STATE, `no open transaction begins at ${where}`).about(target)
+  }
+  await abortInPartition(cluster, found, deadline)
+}
+
+export async function listTransactions(
+  call: AdminCall,
+  { options: { states } }: Arguments<'listTransactions'>,
 ): Promise<TransactionListing[]> {
+  const { cluster, deadline } = call
+  const nodeIds = await connectedBrokers(call)
   const listed = await Promise.all(
     nodeIds.map(nodeId =>
       retrying(cluster, deadline, async () => {

@@ -38,7 +38,7 @@ import {
 import { BatchTicket, expectRecords, RecordTicket, tellDelivered, tellFailed, type Wave } from '../engine/sender/tickets.ts'
 import { TransactionSession, type TransactionSettings } from '../engine/sender/transaction-session.ts'
 import { type ProducerRecord, readRecords } from '../record-input.ts'
-import { unlessAborted, WAIT_OPTIONS, type WaitOptions } from '../signal.ts'
+import { unlessAborted, WAITING, type WaitOptions } from '../signal.ts'
 import { Transaction } from './transaction.ts'
 
 export type { DeliveredRecord } from '../engine/sender/accumulator.ts'
@@ -132,8 +132,8 @@ export class Producer {
 
   /** For the methods that programs call once for each record: they check their options only if there are some. */
   async #unlessAborted<T>(method: string, options: WaitOptions, operation: () => Promise<T>): Promise<T> {
-    const read = readInput({ call: `producer.${method}`, name: 'options' }, WAIT_OPTIONS, options, this.#options.tellUnknown)
-    return unlessAborted(read?.signal, operation)
+    const read = readInput({ call: `producer.${method}`, name: 'options' }, WAITING, options, this.#options.tellUnknown)
+    return unlessAborted(read.signal, operation)
   }
 
   /** @param headers  those of the trace; undefined: the trace of the record has not begun */

@@ -41,7 +41,7 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
       throw new KafkaJSNonRetriableError(`The offsets of group "${groupId}" can be set while it has no members. Its state is ${state}`)
     await brokers.read(cluster => {
       const deadline = deadlineOf(cluster)
-      return withNewTopic(cluster, () => alterGroupOffsets(cluster, groupId, offsets, deadline))
+      return withNewTopic(cluster, () => alterGroupOffsets({ cluster, deadline }, { groupId, offsets }))
     }, COORDINATOR_MOVES)
   }
 

@@ -15,7 +15,7 @@ beforeAll(async () => {
   await admin.createTopics([{ name: 'orders' }])
   await kafka.producer().send({ topic: 'orders', key: NAME, value: NAME, headers: { [NAME]: NAME } })
   await admin.alterGroupOffsets(NAME, [{ topic: 'orders', partition: 0, offset: 0 }])
-  await admin.quotas.alter([{ clientId: NAME, quotas: { producer_byte_rate: 1000 } }])
+  await admin.alterClientQuotas([{ clientId: NAME, quotas: { producer_byte_rate: 1000 } }])
   await kafka.close()
 })
 

@@ -43,10 +43,10 @@ const ADMIN_CALLS: Readonly<Record<string, (admin: Admin) => Promise<unknown>>> 
   listGroupOffsets: admin => admin.listGroupOffsets('g'),
   alterGroupOffsets: admin => admin.alterGroupOffsets('g', [{ ...TARGET, offset: 0 }]),
   deleteGroups: admin => admin.deleteGroups(['g']),
-  'users.add': admin => admin.users.add({ name: 'alice', password: 'secret' }),
-  'transactions.list': admin => admin.transactions.list(),
-  'transactions.abort': admin => admin.transactions.abort(['billing']),
-  'transactions.listOpen': admin => admin.transactions.listOpen([TARGET]),
+  addUser: admin => admin.addUser({ name: 'alice', password: 'secret' }),
+  listTransactions: admin => admin.listTransactions(),
+  abortTransactions: admin => admin.abortTransactions(['billing']),
+  listOpenTransactions: admin => admin.listOpenTransactions([TARGET]),
 }
 
 const CALLS: Readonly<Record<string, Prepare>> = {

@@ -27,8 +27,8 @@ const WAITS: Record<string, Wait> = {
   'admin.deleteRecords': (kafka, signal) => kafka.admin().deleteRecords([{ ...target, beforeOffset: 'all' }], { signal }),
   'admin.listOffsets': (kafka, signal) => kafka.admin().listOffsets([{ ...target, spec: 'latest' }], { signal }),
   'admin.describeGroups': (kafka, signal) => kafka.admin().describeGroups(['g'], { signal }),
-  'admin.transactions.list': (kafka, signal) => kafka.admin().transactions.list({ signal }),
-  'admin.acls.list': (kafka, signal) => kafka.admin().acls.list({}, { signal }),
+  'admin.listTransactions': (kafka, signal) => kafka.admin().listTransactions({ signal }),
+  'admin.describeAcls': (kafka, signal) => kafka.admin().describeAcls({}, { signal }),
   'producer.transaction': (kafka, signal) => kafka.producer({ transactionalId: 'x' }).transaction(tx => tx.send(record), { signal }),
 }
 /** After the call has ended, the record is still on its way, or the position still looked up. So these keep the process alive. */

@@ -1,4 +1,4 @@
-// `admin.users` against a node with logins.
+// The admin client's methods for users, against a node with logins.
 import { expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { SaslHandshake } from '../../../src/protocol/api/17-sasl-handshake.ts'
@@ -24,10 +24,10 @@ test('a user that was added logs in, with the password of the last change, until
       return outcome
     }
     const kafka = as('admin', 'secret')
-    const { users } = kafka.admin()
-    await users.add({ name: 'alice', password: 'one' })
-    await users.add({ name: 'bob', password: 'two', mechanisms: ['scram-sha-512'], iterations: 8192 })
-    expect(await users.list()).toEqual([
+    const admin = kafka.admin()
+    await admin.addUser({ name: 'alice', password: 'one' })
+    await admin.addUser({ name: 'bob', password: 'two', mechanisms: ['scram-sha-512'], iterations: 8192 })
+    expect(await admin.listUsers()).toEqual([
       {
         name: 'alice',
         mechanisms: [
@@ -40,10 +40,10 @@ test('a user that was added logs in, with the password of the last change, until
     expect(await canLogIn('alice', 'one')).toBe(true)
     expect(await canLogIn('bob', 'two')).toBe(false)
     expect(await canLogIn('bob', 'two', 'scram-sha-512')).toBe(true)
-    await users.add({ name: 'alice', password: 'new' })
+    await admin.addUser({ name: 'alice', password: 'new' })
     expect([await canLogIn('alice', 'one'), await canLogIn('alice', 'new')]).toEqual([false, true])
-    await users.remove('bob')
-    await expect(users.remove('bob')).rejects.toMatchObject({ codeName: 'RESOURCE_NOT_FOUND' })
+    await admin.removeUser('bob')
+    await expect(admin.removeUser('bob')).rejects.toMatchObject({ codeName: 'RESOURCE_NOT_FOUND' })
     await kafka.close()
     await restart('after a crash')
     expect([await canLogIn('alice', 'new'), await canLogIn('bob', 'two', 'scram-sha-512')]).toEqual([true, false])
@@ -55,7 +55,7 @@ test('the salt of a user that was added looks like that of a name that does not 
       bootstrapServers: 'broker:9092',
       sasl: { mechanism: 'plain', username: 'admin', password: 'secret' },
     })
-    await kafka.admin().users.add({ name: 'alice', password: 'one' })
+    await kafka.admin().addUser({ name: 'alice', password: 'one' })
     const saltOf = async (name: string) => {
       const client = await connect()
       await client.ask(SaslHandshake, 1, { mechanism: 'SCRAM-SHA-256' })

@@ -1,5 +1,5 @@
 // Requests of the admin client about access: who may do what (KIP-140, KIP-290). A broker passes changes on to the controller.
-import type { Connection } from '../../../net/kafka/connection.ts'
+
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
@@ -13,7 +13,8 @@ import {
   WILDCARD,
 } from '../../../security/acl/acl.ts'
 import { refusal } from '../../engine.ts'
-import type { AdminOptions } from '../admin.ts'
+import type { Arguments } from '../arguments.ts'
+import { type AdminCall, askAny } from '../call.ts'
 
 type Name<Codes> = Exclude<keyof Codes & string, 'ANY' | 'MATCH'>
 
@@ -48,69 +49,38 @@ export const ACL_WORDS = {
   patternTypes: ['LITERAL', 'PREFIXED'] as const,
 }
 
-/** Sends a request to any broker, and repeats it while its errors may pass. */
-export type AskAny = <T>(
-  options: AdminOptions,
-  ask: (connection: Connection, options: { readonly timeoutMs: number }) => Promise<T>,
-) => Promise<T>
+export function describeAcls(call: AdminCall, { filter }: Arguments<'describeAcls'>): Promise<Acl[]> {
+  return askAny(call, async (connection, ask) => {
+    const answer = await connection.request(DescribeAcls, filterCodes(filter), ask)
+    if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the ACLs', answer.errorMessage)
+    return answer.resources.flatMap(({ acls, ...resource }) => acls.map(acl => aclOf({ ...resource, ...acl })))
+  })
+}
 
-/** The part of the admin client for ACLs: `admin.acls`. */
-export class AclAdmin {
-  readonly #askAny: AskAny
+export function createAcls(call: AdminCall, { acls }: Arguments<'createAcls'>): Promise<void> {
+  return askAny(call, async (connection, ask) => {
+    const creations = acls.map(({ permission = 'ALLOW', patternType = 'LITERAL', host = WILDCARD, ...acl }) => ({
+      principal: acl.principal,
+      host,
+      resourceType: RESOURCE_TYPE_CODES[acl.resourceType],
+      resourceName: acl.resourceName,
+      resourcePatternType: PATTERN_TYPE_CODES[patternType],
+      operation: ACL_OPERATION_CODES[acl.operation],
+      permissionType: PERMISSION_CODES[permission],
+    }))
+    const { results } = await connection.request(CreateAcls, { creations }, ask)
+    const refused = results.findIndex(({ errorCode }) => errorCode !== NONE)
+    if (refused !== -1) throw refusal(results[refused]!.errorCode, `ACL for ${acls[refused]?.principal}`, results[refused]!.errorMessage)
+  })
+}
 
-  /** @internal */
-  constructor(askAny: AskAny) {
-    this.#askAny = askAny
-  }
-
-  /**
-   * Lists the ACLs that match the filter. Without a filter: all.
-   * @throws KafkaError SECURITY_DISABLED if the brokers have no authorizer
-   * @example const acls = await admin.acls.list({ resourceType: 'TOPIC', resourceName: 'orders', patternType: 'MATCH' })
-   */
-  list(filter: AclFilter = {}, options: AdminOptions = {}): Promise<Acl[]> {
-    return this.#askAny(options, async (connection, ask) => {
-      const answer = await connection.request(DescribeAcls, filterCodes(filter), ask)
-      if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the ACLs', answer.errorMessage)
-      return answer.resources.flatMap(({ acls, ...resource }) => acls.map(acl => aclOf({ ...resource, ...acl })))
-    })
-  }
-
-  /**
-   * Creates ACLs. Each of them is created or refused alone, and one that exists already is left as it is.
-   * @throws KafkaError SECURITY_DISABLED, INVALID_REQUEST … for the first ACL that failed
-   * @example await admin.acls.create([{ principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'orders' }])
-   */
-  create(acls: readonly NewAcl[], options: AdminOptions = {}): Promise<void> {
-    return this.#askAny(options, async (connection, ask) => {
-      const creations = acls.map(({ permission = 'ALLOW', patternType = 'LITERAL', host = WILDCARD, ...acl }) => ({
-        principal: acl.principal,
-        host,
-        resourceType: RESOURCE_TYPE_CODES[acl.resourceType],
-        resourceName: acl.resourceName,
-        resourcePatternType: PATTERN_TYPE_CODES[patternType],
-        operation: ACL_OPERATION_CODES[acl.operation],
-        permissionType: PERMISSION_CODES[permission],
-      }))
-      const { results } = await connection.request(CreateAcls, { creations }, ask)
-      const refused = results.findIndex(({ errorCode }) => errorCode !== NONE)
-      if (refused !== -1) throw refusal(results[refused]!.errorCode, `ACL for ${acls[refused]?.principal}`, results[refused]!.errorMessage)
-    })
-  }
-
-  /**
-   * Deletes the ACLs that match the filter. An empty filter deletes all.
-   * @returns the deleted ACLs
-   * @throws KafkaError SECURITY_DISABLED if the brokers have no authorizer
-   */
-  delete(filter: AclFilter, options: AdminOptions = {}): Promise<Acl[]> {
-    return this.#askAny(options, async (connection, ask) => {
-      const { filterResults } = await connection.request(DeleteAcls, { filters: [filterCodes(filter)] }, ask)
-      const { errorCode, errorMessage, matchingAcls } = filterResults[0]!
-      if (errorCode !== NONE) throw refusal(errorCode, 'the ACLs', errorMessage)
-      return matchingAcls.map(aclOf)
-    })
-  }
+export function deleteAcls(call: AdminCall, { filter }: Arguments<'deleteAcls'>): Promise<Acl[]> {
+  return askAny(call, async (connection, ask) => {
+    const { filterResults } = await connection.request(DeleteAcls, { filters: [filterCodes(filter)] }, ask)
+    const { errorCode, errorMessage, matchingAcls } = filterResults[0]!
+    if (errorCode !== NONE) throw refusal(errorCode, 'the ACLs', errorMessage)
+    return matchingAcls.map(aclOf)
+  })
 }
 
 function filterCodes({ resourceType, resourceName, patternType, principal, host, operation, permission }: AclFilter) {

@@ -1,10 +1,11 @@
 // Requests of the admin client about the quotas of clients. KIP-546. A broker passes changes on to the controller.
+
 import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { NONE } from '../../../protocol/errors.ts'
 import { refusal } from '../../engine.ts'
-import type { AdminOptions } from '../admin.ts'
-import type { AskAny } from './acls.ts'
+import type { Arguments } from '../arguments.ts'
+import { type AdminCall, askAny } from '../call.ts'
 
 /**
  * The clients that a quota is for. Null stands for every user, client id or address without a quota of its own. An address stands alone.
@@ -31,46 +32,30 @@ export interface QuotaChange extends QuotaTarget {
 const TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 const FIELDS = Object.keys(TYPES) as (keyof typeof TYPES)[]
 
-/** The part of the admin client for quotas: `admin.quotas`. */
-export class QuotaAdmin {
-  readonly #askAny: AskAny
+export function describeClientQuotas(call: AdminCall): Promise<ClientQuota[]> {
+  return askAny(call, async (connection, ask) => {
+    const answer = await connection.request(DescribeClientQuotas, { components: [], strict: false }, ask)
+    if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the quotas', answer.errorMessage)
+    return (answer.entries ?? []).map(({ entity, values }) => ({
+      ...Object.fromEntries(
+        entity.map(({ entityType, entityName }) => [FIELDS.find(field => TYPES[field] === entityType) ?? entityType, entityName]),
+      ),
+      quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+    }))
+  })
+}
 
-  /** @internal */
-  constructor(askAny: AskAny) {
-    this.#askAny = askAny
-  }
-
-  /** Lists the quotas of all users, client ids and addresses. */
-  list(options: AdminOptions = {}): Promise<ClientQuota[]> {
-    return this.#askAny(options, async (connection, ask) => {
-      const answer = await connection.request(DescribeClientQuotas, { components: [], strict: false }, ask)
-      if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the quotas', answer.errorMessage)
-      return (answer.entries ?? []).map(({ entity, values }) => ({
-        ...Object.fromEntries(
-          entity.map(({ entityType, entityName }) => [FIELDS.find(field => TYPES[field] === entityType) ?? entityType, entityName]),
-        ),
-        quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
-      }))
-    })
-  }
-
-  /**
-   * Sets and removes quotas. The quotas of each target are changed together, or not at all.
-   * @throws KafkaError INVALID_REQUEST … for the first target that failed
-   * @example await admin.quotas.alter([{ user: 'alice', quotas: { producer_byte_rate: 1_000_000 } }])
-   */
-  alter(changes: readonly QuotaChange[], options: AdminOptions = {}): Promise<void> {
-    return this.#askAny(options, async (connection, ask) => {
-      const entries = changes.map(({ quotas, ...target }) => ({
-        entity: FIELDS.flatMap(field => {
-          const entityName = target[field]
-          return entityName === undefined ? [] : [{ entityType: TYPES[field], entityName }]
-        }),
-        ops: Object.entries(quotas).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
-      }))
-      const answer = await connection.request(AlterClientQuotas, { entries, validateOnly: false }, ask)
-      const refused = answer.entries.find(({ errorCode }) => errorCode !== NONE)
-      if (refused !== undefined) throw refusal(refused.errorCode, 'the quotas', refused.errorMessage)
-    })
-  }
+export function alterClientQuotas(call: AdminCall, { changes }: Arguments<'alterClientQuotas'>): Promise<void> {
+  return askAny(call, async (connection, ask) => {
+    const entries = changes.map(({ quotas, ...target }) => ({
+      entity: FIELDS.flatMap(field => {
+        const entityName = target[field]
+        return entityName === undefined ? [] : [{ entityType: TYPES[field], entityName }]
+      }),
+      ops: Object.entries(quotas).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
+    }))
+    const answer = await connection.request(AlterClientQuotas, { entries, validateOnly: false }, ask)
+    const refused = answer.entries.find(({ errorCode }) => errorCode !== NONE)
+    if (refused !== undefined) throw refusal(refused.errorCode, 'the quotas', refused.errorMessage)
+  })
 }

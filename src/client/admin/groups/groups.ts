@@ -13,8 +13,13 @@ import { byTopic, type TopicPartition } from '../../../protocol/assignment/topic
 import * as errors from '../../../protocol/errors.ts'
 import type { ResponseOut } from '../../../protocol/schema.ts'
 import { formatAddress } from '../../../util/address.ts'
-import type { CommittedOffset, OffsetToCommit } from '../../api.ts'
+import { type Given, option } from '../../../util/input/options.ts'
+import { listOf, oneOf, text } from '../../../util/shape.ts'
+import type { CommittedOffset } from '../../api.ts'
 import { type Cluster, commitOffsets, type Deadline, fetchCommitted, GroupCoordinator, OUTSIDER, refusal, retrying } from '../../engine.ts'
+import { TOPIC_PARTITIONS } from '../../input/values.ts'
+import type { Arguments } from '../arguments.ts'
+import { type AdminCall, type AdminOptions, connectedBrokers } from '../call.ts'
 import { describeAssigned } from './assigned-groups.ts'
 
 /**
@@ -68,13 +73,35 @@ export interface GroupDescription {
   readonly members: readonly GroupMemberDescription[]
 }
 
-/** Limits `listGroups` to some groups. */
-export interface GroupFilter {
+const GROUP_STATES: readonly GroupState[] = [
+  'Empty',
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Stable',
+  'Dead',
+  'Assigning',
+  'Reconciling',
+  'NotReady',
+  'Unknown',
+]
+
+export const GROUP_FILTER = {
   /** Only groups in one of these states. Needs brokers of Kafka 2.6 or newer. */
-  readonly states?: readonly GroupState[] | undefined
+  states: option(listOf(oneOf(...GROUP_STATES)), []),
   /** Only groups of one of these types, such as 'classic'. Needs brokers of Kafka 3.8 or newer. */
-  readonly types?: readonly string[] | undefined
+  types: option(listOf(text), []),
 }
+
+/** Limits `listGroups` to some groups. */
+export interface GroupFilter extends Given<typeof GROUP_FILTER> {}
+
+export const LIST_GROUP_OFFSETS_OPTIONS = {
+  /** Partitions to look up. Default: all. */
+  partitions: option(TOPIC_PARTITIONS),
+}
+
+/** Options of `listGroupOffsets`. */
+export interface ListGroupOffsetsOptions extends AdminOptions, Given<typeof LIST_GROUP_OFFSETS_OPTIONS> {}
 
 const FIRST_VERSION_WITH_STATES = 4
 const FIRST_VERSION_WITH_TYPES = 5
@@ -82,17 +109,9 @@ const CONSUMER = 'consumer'
 /** `protocolType` of share groups. */
 export const SHARE = 'share'
 
-/**
- * Lists the groups of all brokers, sorted by id.
- * @param nodeIds  ids of all brokers
- */
-export async function listGroups(
-  cluster: Cluster,
-  nodeIds: readonly number[],
-  filter: GroupFilter,
-  deadline: Deadline,
-): Promise<GroupListing[]> {
-  const { states = [], types = [] } = filter
+export async function listGroups(call: AdminCall, { options: { states, types } }: Arguments<'listGroups'>): Promise<GroupListing[]> {
+  const { cluster, deadline } = call
+  const nodeIds = await connectedBrokers(call)
   const listed = await Promise.all(
     nodeIds.map(nodeId =>
       retrying(cluster, deadline, async () => {
@@ -118,11 +137,11 @@ export async function listGroups(
   return [...groups.values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
 }
 
-/**
- * Describes one group.
- * @throws KafkaError GROUP_ID_NOT_FOUND, GROUP_AUTHORIZATION_FAILED …
- */
-export function describeGroup(cluster: Cluster, groupId: string, deadline: Deadline): Promise<GroupDescription> {
+export function describeGroups({ cluster, deadline }: AdminCall, { groupIds }: Arguments<'describeGroups'>): Promise<GroupDescription[]> {
+  return Promise.all(groupIds.map(groupId => describeGroup(cluster, groupId, deadline)))
+}
+
+function describeGroup(cluster: Cluster, groupId: string, deadline: Deadline): Promise<GroupDescription> {
   const coordinator = new GroupCoordinator(cluster, groupId)
   return coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(DescribeGroups, { groups: [groupId], includeAuthorizedOperations: false })
@@ -176,33 +195,18 @@ function readAssignment(protocolType: string, bytes: Buffer): TopicPartition[] {
   }
 }
 
-export const GROUP_STATES: ReadonlySet<string> = new Set([
-  'Empty',
-  'PreparingRebalance',
-  'CompletingRebalance',
-  'Stable',
-  'Dead',
-  'Assigning',
-  'Reconciling',
-  'NotReady',
-] satisfies GroupState[])
-
 function stateOf(text: string): GroupState {
-  return GROUP_STATES.has(text) ? (text as GroupState) : 'Unknown'
+  return GROUP_STATES.find(state => state === text) ?? 'Unknown'
 }
 
-/**
- * Reads a group's committed offsets, sorted by topic and partition.
- * @param partitions  null: all partitions that have a committed offset
- */
 export async function listGroupOffsets(
-  cluster: Cluster,
-  groupId: string,
-  partitions: readonly TopicPartition[] | null,
-  deadline: Deadline,
+  { cluster, deadline }: AdminCall,
+  { groupId, options }: Arguments<'listGroupOffsets'>,
 ): Promise<CommittedOffset[]> {
   const coordinator = new GroupCoordinator(cluster, groupId)
-  const found = await coordinator.retrying(deadline, () => fetchCommitted(coordinator, partitions, { requireStable: false }))
+  const found = await coordinator.retrying(deadline, () =>
+    fetchCommitted(coordinator, options.partitions ?? null, { requireStable: false }),
+  )
   return found.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
 }
 
@@ -211,10 +215,8 @@ export async function listGroupOffsets(
  * @throws KafkaError UNKNOWN_MEMBER_ID if the group has members, UNKNOWN_TOPIC_OR_PARTITION …: the first refusal
  */
 export async function alterGroupOffsets(
-  cluster: Cluster,
-  groupId: string,
-  offsets: readonly OffsetToCommit[],
-  deadline: Deadline,
+  { cluster, deadline }: AdminCall,
+  { groupId, offsets }: Omit<Arguments<'alterGroupOffsets'>, 'options'>,
 ): Promise<void> {
   if (offsets.length === 0) return
   const coordinator = new GroupCoordinator(cluster, groupId)
@@ -227,15 +229,9 @@ export async function alterGroupOffsets(
   if (refused !== undefined) throw refused
 }
 
-/**
- * Deletes committed offsets of a group.
- * @throws KafkaError GROUP_SUBSCRIBED_TO_TOPIC, GROUP_ID_NOT_FOUND, UNKNOWN_TOPIC_OR_PARTITION …: the first refusal
- */
 export async function deleteGroupOffsets(
-  cluster: Cluster,
-  groupId: string,
-  partitions: readonly TopicPartition[],
-  deadline: Deadline,
+  { cluster, deadline }: AdminCall,
+  { groupId, partitions }: Arguments<'deleteGroupOffsets'>,
 ): Promise<void> {
   const coordinator = new GroupCoordinator(cluster, groupId)
   const topics = byTopic(partitions).map(entry => ({
@@ -257,11 +253,11 @@ export async function deleteGroupOffsets(
   if (refused !== undefined) throw refused
 }
 
-/**
- * Deletes a group with its committed offsets.
- * @throws KafkaError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND …
- */
-export function deleteGroup(cluster: Cluster, groupId: string, deadline: Deadline): Promise<void> {
+export async function deleteGroups({ cluster, deadline }: AdminCall, { groupIds }: Arguments<'deleteGroups'>): Promise<void> {
+  await Promise.all(groupIds.map(groupId => deleteGroup(cluster, groupId, deadline)))
+}
+
+function deleteGroup(cluster: Cluster, groupId: string, deadline: Deadline): Promise<void> {
   const coordinator = new GroupCoordinator(cluster, groupId)
   return coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(DeleteGroups, { groupsNames: [groupId] })

@@ -6,9 +6,10 @@ import { countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import { asFailure, type Cluster, connectedInTime, Deadline, leaderOf } from '../../engine.ts'
+import { asFailure, connectedInTime, Deadline, leaderOf } from '../../engine.ts'
 import type { Admin } from '../admin.ts'
-import { listGroupOffsets, SHARE } from './groups.ts'
+import { type AdminContext, beginCall } from '../call.ts'
+import { SHARE } from './groups.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
 
 /** A group as `listGroups` or `describeGroups` returns it. */
@@ -38,33 +39,29 @@ const FETCH_VERSION = 12
 
 export class ProgressAdmin {
   readonly #admin: Admin
-  readonly #cluster: Cluster
-  readonly #deadline: () => Deadline
+  readonly #context: AdminContext
 
-  constructor(admin: Admin, cluster: Cluster, deadline: () => Deadline) {
+  constructor(admin: Admin, context: AdminContext) {
     this.#admin = admin
-    this.#cluster = cluster
-    this.#deadline = deadline
+    this.#context = context
   }
 
   /** Sorted by topic and partition. */
   offsets({ groupId, protocolType }: KnownGroup): Promise<GroupOffset[]> {
-    return protocolType === SHARE
-      ? listShareOffsets(this.#cluster, groupId, this.#deadline())
-      : listGroupOffsets(this.#cluster, groupId, null, this.#deadline())
+    return protocolType === SHARE ? listShareOffsets(beginCall(this.#context), groupId) : this.#admin.listGroupOffsets(groupId)
   }
 
   /** The group must have no members. */
   alterOffsets({ groupId, protocolType }: KnownGroup, offsets: readonly (TopicPartition & { readonly offset: number })[]): Promise<void> {
     return protocolType === SHARE
-      ? alterShareOffsets(this.#cluster, groupId, offsets, this.#deadline())
+      ? alterShareOffsets(beginCall(this.#context), groupId, offsets)
       : this.#admin.alterGroupOffsets(groupId, offsets)
   }
 
   /** A share group forgets all partitions of these topics. */
   deleteOffsets({ groupId, protocolType }: KnownGroup, partitions: readonly TopicPartition[]): Promise<void> {
     return protocolType === SHARE
-      ? deleteShareOffsets(this.#cluster, groupId, [...new Set(partitions.map(({ topic }) => topic))], this.#deadline())
+      ? deleteShareOffsets(beginCall(this.#context), groupId, [...new Set(partitions.map(({ topic }) => topic))])
       : this.#admin.deleteGroupOffsets(groupId, partitions)
   }
 
@@ -92,8 +89,9 @@ export class ProgressAdmin {
       const range = known.get(nameOf(of))
       return range === undefined ? [] : [{ of, startOffset: Math.max(of.offset, range.start), endOffset: range.end }]
     })
-    const deadline = new Deadline(this.#cluster.env.clock, READING_MS)
-    const lags = await this.#cluster.occupancy.during(() =>
+    const { cluster } = this.#context
+    const deadline = new Deadline(cluster.env.clock, READING_MS)
+    const lags = await cluster.occupancy.during(() =>
       countLags(backlogs, ({ of }, bounds, take) => this.#read({ ...bounds, target: of, deadline }, take), LAG_LIMITS),
     )
     return new Map(backlogs.map(({ of }, i) => [of, shareLag(lags[i]!, of.reportedLag ?? -1)]))
@@ -105,10 +103,11 @@ export class ProgressAdmin {
   ): Promise<void> {
     const { target, offset: fetchOffset, maxBytes, deadline } = o
     const { topic, partition } = target
-    const leader = leaderOf(this.#cluster.metadata, topic, partition)
+    const { cluster } = this.#context
+    const leader = leaderOf(cluster.metadata, topic, partition)
     if (leader === undefined || deadline.elapsedMs >= READING_MS) return
     try {
-      const connection = await connectedInTime(this.#cluster, deadline, this.#cluster.connection(leader.leaderId, 'fetch'))
+      const connection = await connectedInTime(cluster, deadline, cluster.connection(leader.leaderId, 'fetch'))
       const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: maxBytes }] }]
       const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [], rackId: '' }
       const version = Math.min(FETCH_VERSION, connection.versionOf(Fetch) ?? FETCH_VERSION)

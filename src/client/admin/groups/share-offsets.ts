@@ -5,7 +5,8 @@ import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-gro
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { groupByTopic, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import { type Cluster, type Deadline, GroupCoordinator, refusal } from '../../engine.ts'
+import { GroupCoordinator, refusal } from '../../engine.ts'
+import type { AdminCall } from '../call.ts'
 import type { GroupOffset } from './progress.ts'
 
 interface Outcome {
@@ -14,7 +15,7 @@ interface Outcome {
 }
 
 /** Sorted by topic and partition. Partitions that the group has not begun to read are left out. */
-export function listShareOffsets(cluster: Cluster, groupId: string, deadline: Deadline): Promise<GroupOffset[]> {
+export function listShareOffsets({ cluster, deadline }: AdminCall, groupId: string): Promise<GroupOffset[]> {
   const coordinator = new GroupCoordinator(cluster, groupId)
   return coordinator.retrying(deadline, async () => {
     const { groups } = await coordinator.request(DescribeShareGroupOffsets, { groups: [{ groupId, topics: null }] })
@@ -37,10 +38,9 @@ export function listShareOffsets(cluster: Cluster, groupId: string, deadline: De
 
 /** @throws KafkaError NON_EMPTY_GROUP, UNKNOWN_TOPIC_OR_PARTITION …: the first refusal */
 export async function alterShareOffsets(
-  cluster: Cluster,
+  { cluster, deadline }: AdminCall,
   groupId: string,
   offsets: readonly (TopicPartition & { readonly offset: number })[],
-  deadline: Deadline,
 ): Promise<void> {
   const topics = [...groupByTopic(offsets)].map(([topicName, own]) => ({
     topicName,
@@ -56,7 +56,7 @@ export async function alterShareOffsets(
 }
 
 /** @throws KafkaError NON_EMPTY_GROUP, UNKNOWN_TOPIC_OR_PARTITION …: the first refusal */
-export async function deleteShareOffsets(cluster: Cluster, groupId: string, topics: readonly string[], deadline: Deadline): Promise<void> {
+export async function deleteShareOffsets({ cluster, deadline }: AdminCall, groupId: string, topics: readonly string[]): Promise<void> {
   const coordinator = new GroupCoordinator(cluster, groupId)
   const outcomes = await coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(DeleteShareGroupOffsets, { groupId, topics: topics.map(topicName => ({ topicName })) })

@@ -1,10 +1,16 @@
-// DeleteRecords for the admin client. Each request goes to the partition's leader.
+// DeleteRecords and ListOffsets for the admin client. Each request goes to the partition's leader.
 // Facts: KIP-107. Offset -1 stands for the high watermark at the time of the request. A retried request would then also delete records
 // written since the first try, so `'all'` looks up the end offset once and names it in every try.
+
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../protocol/errors.ts'
+import { type Given, option } from '../../util/input/options.ts'
+import type { FoundOffset, OffsetSpec } from '../api.ts'
 import { ANSWER_MARGIN_MS, type Cluster, type Deadline, leaderOf, lookUpOffsets, refusal, retrying, UNKNOWN_GRACE_MS } from '../engine.ts'
+import { ISOLATION_LEVEL } from '../input/values.ts'
+import type { Arguments } from './arguments.ts'
+import { type AdminCall, type AdminOptions, answerTimeoutMs } from './call.ts'
 
 /** Which records of a partition to delete. */
 export interface RecordsToDelete extends TopicPartition {
@@ -18,11 +24,35 @@ export interface DeletedRecords extends TopicPartition {
   readonly logStartOffset: number
 }
 
-/**
- * Deletes records in all given partitions.
- * @throws KafkaError the first refusal
- */
-export function deleteRecords(cluster: Cluster, partitions: readonly RecordsToDelete[], deadline: Deadline): Promise<DeletedRecords[]> {
+/** An offset to look up. */
+export interface OffsetQuery extends TopicPartition {
+  /**
+   * 'earliest', 'latest', 'maxTimestamp' (the record with the highest timestamp),
+   * or `{ timestamp }` in milliseconds since 1970 (the first record that is not older).
+   */
+  readonly spec: OffsetSpec
+}
+
+export const LIST_OFFSETS_OPTIONS = {
+  /** With 'read_committed', 'latest' is the last stable offset. Default: 'read_uncommitted'. */
+  isolationLevel: option(ISOLATION_LEVEL, 'read_uncommitted'),
+}
+
+/** Options of `listOffsets`. */
+export interface ListOffsetsOptions extends AdminOptions, Given<typeof LIST_OFFSETS_OPTIONS> {}
+
+export async function listOffsets(
+  { cluster, deadline }: AdminCall,
+  { queries, options }: Arguments<'listOffsets'>,
+): Promise<FoundOffset[]> {
+  const results = await lookUpOffsets(cluster, queries, { isolationLevel: options.isolationLevel, deadline })
+  return results.map(result => {
+    if (result instanceof Error) throw result
+    return result
+  })
+}
+
+export function deleteRecords({ cluster, deadline }: AdminCall, { partitions }: Arguments<'deleteRecords'>): Promise<DeletedRecords[]> {
   return Promise.all(partitions.map(partition => deleteBefore(cluster, partition, deadline)))
 }
 
@@ -37,7 +67,7 @@ async function deleteBefore(
     const leader = await leaderNode(cluster, { topic, partition }, deadline)
     if (typeof leader !== 'number') return leader
     const connection = await cluster.connection(leader)
-    const timeoutMs = Math.ceil(Math.min(deadline.leftMs, cluster.options.requestTimeoutMs))
+    const timeoutMs = answerTimeoutMs({ cluster, deadline })
     const request = { topics: [{ name: topic, partitions: [{ partitionIndex: partition, offset }] }], timeoutMs }
     const answer = await connection.request(DeleteRecords, request, { timeoutMs: timeoutMs + ANSWER_MARGIN_MS })
     const { errorCode, lowWatermark } = answer.topics[0]?.partitions[0] ?? { errorCode: errors.UNKNOWN_SERVER_ERROR, lowWatermark: -1 }
