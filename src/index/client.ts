@@ -3,7 +3,9 @@
  * @module ottla/client
  */
 
-export * from '../client/api.ts'
+export type * from '../client/api.ts'
+// The build needs the names of values (build/client-library.ts).
+export { bytes, confluent, DecodeError, json, text } from '../client/api.ts'
 export type { Env, Logger, LogLevel } from '../env/env.ts'
 export { EnvError } from '../env/env.ts'
 export { type ClientCredentialsOptions, clientCredentials } from '../env/real/tokens/client-credentials.ts'
