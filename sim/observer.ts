@@ -20,12 +20,12 @@ export interface ObserverOptions {
 
 export async function observe(env: Env, o: ObserverOptions): Promise<void> {
   while (o.running()) {
-    const life = o.broker.life
+    const processNumber = o.broker.processNumber
     try {
       const connection = await Connection.open(env, { host: BROKER, port: CLIENT_PORT, clientId: 'observer', timeoutMs: TIMEOUT_MS })
       // Only used if the same broker process ran the whole time. Otherwise the answer could come from another process.
-      while (o.running() && !connection.closed && o.broker.life === life) {
-        await lookOnce(connection, life, o)
+      while (o.running() && !connection.closed && o.broker.processNumber === processNumber) {
+        await lookOnce(connection, processNumber, o)
         await sleep(env.clock, 20 + env.random.integer(200))
       }
       connection.close()

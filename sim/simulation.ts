@@ -271,7 +271,7 @@ class Simulation {
     this.#running = false
     await this.#within(this.#healMs, Promise.all(this.#actors.values()), () => `${[...this.#actors.keys()].join(', ')} to finish`)
     if (this.transactions !== undefined) await this.#within(this.#healMs, this.transactions.finish(), 'the transactions to end')
-    await this.#within(patienceMs(this.#plan.groups), groups.finish(), 'the groups to read and commit everything')
+    await this.#within(groupsTimeoutMs(this.#plan.groups), groups.finish(), 'the groups to read and commit everything')
     await this.#within(this.#healMs, Promise.all(members.values()), 'members to leave')
     const read = this.#plan.damages ? readDamaged(admin, this.#stage) : readAll(admin, this.#stage)
     await this.#within(this.#healMs, read, 'reading everything back')
@@ -413,6 +413,6 @@ class Simulation {
 }
 
 /** No consumer may stand still for much longer than its group takes to remove a dead member and to wait for all others. */
-function patienceMs(groups: readonly GroupPlan[]): number {
+function groupsTimeoutMs(groups: readonly GroupPlan[]): number {
   return PROGRESS_MS + Math.max(0, ...groups.flatMap(({ members }) => members.map(each => each.sessionTimeoutMs + each.rebalanceTimeoutMs)))
 }

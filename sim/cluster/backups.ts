@@ -11,7 +11,7 @@ import { canSpare, isHeldByTwo, type QuorumWork } from './quorum-operator.ts'
 /** Time until a new high watermark is on every disk of normal speed (src/replication/high-watermarks.ts). */
 export const REMEMBERED_MS = 1500
 /** Time until every voter knows which metadata entries the others have (src/raft/core/acknowledged.ts). */
-const TOLD_MS = 150
+const SPREAD_MS = 150
 const MAX_TRIES = 6
 /** Time between two looks at the high watermarks, and the most looks. */
 const LOOK_MS = 100
@@ -48,11 +48,11 @@ async function tryBackup(env: Env, { nodes, random, whatIsMissing, keepCalm, don
   const before = highWatermarks(nodes)
   await sleep(env.clock, REMEMBERED_MS)
   const metadataOffset = offsetOf(nodes)
-  await sleep(env.clock, TOLD_MS)
+  await sleep(env.clock, SPREAD_MS)
   keepCalm({ writable: grownPartitions(nodes, copied) })
   await sleep(env.clock, random.pick([0, 20, 100]) * random.fraction())
-  const isTold = metadataOffset === offsetOf(nodes) && nodes.every(({ host }) => host.diskSlowness === 1)
-  if (whatIsMissing() !== '' || !isTold || !isRemembered(copied, before, highWatermarks(nodes))) return false
+  const hasSpread = metadataOffset === offsetOf(nodes) && nodes.every(({ host }) => host.diskSlowness === 1)
+  if (whatIsMissing() !== '' || !hasSpread || !isRemembered(copied, before, highWatermarks(nodes))) return false
 
   const power = random.chance(0.3)
   // The first node that returns may lead all partitions, so this is often the one with the backup.

@@ -49,9 +49,9 @@ export async function damageDisk(env: Env, stage: Stage, { nodes, random, whatIs
   const kind = random.pick(KINDS.filter(({ isInLog }) => hasOtherCopies || !isInLog))
   const { storage } = victim.host
   const damage = kind.prepare({ storage, directory: victim.directory, random, topics: stage.topics.map(({ name }) => name) })
-  const life = victim.life
+  const processNumber = victim.processNumber
   await sleep(env.clock, kind.afterMs(random))
-  if (whatIsMissing() !== '' || victim.life !== life) return
+  if (whatIsMissing() !== '' || victim.processNumber !== processNumber) return
   const power = random.chance(0.3)
   const off = () => {
     victim.isRestored ||= kind.isInLog

@@ -27,7 +27,7 @@ interface Watched {
   directory: string
   /** Offset up to which it had applied the metadata. */
   imageOffset: number
-  life: number
+  processNumber: number
 }
 
 export class ClusterInvariants {
@@ -57,7 +57,7 @@ export class ClusterInvariants {
     this.#damages = damages
     this.#ofNewDisk = () => new Invariants(leaders, { copiesMove: moves, isLoose: topic => !isAlone && !this.#flushesFirst(topic) })
     this.#watched = nodes.map(node => {
-      return { node, directory: node.directory, invariants: this.#ofNewDisk(), imageOffset: -1, life: 0 }
+      return { node, directory: node.directory, invariants: this.#ofNewDisk(), imageOffset: -1, processNumber: 0 }
     })
     this.#byHost = new Map(this.#watched.map(watched => [watched.node.host, watched]))
   }
@@ -82,12 +82,12 @@ export class ClusterInvariants {
     }
     const { broker } = node.node
     this.#checkController(node)
-    if (watched.life !== node.life || watched.imageOffset !== broker.image.offset) {
-      watched.life = node.life
+    if (watched.processNumber !== node.processNumber || watched.imageOffset !== broker.image.offset) {
+      watched.processNumber = node.processNumber
       watched.imageOffset = broker.image.offset
       this.#checkImage(broker)
     }
-    watched.invariants.check(broker, node.life)
+    watched.invariants.check(broker, node.processNumber)
     for (const replica of broker.replicas.all()) this.#checkLeader(broker, replica)
   }
 

@@ -51,11 +51,11 @@ export class ClusterNode {
   /** Set if the disk will fail, so that the node is expected to stop. The value is the time until it starts again. */
   #expectedDownMs: number | undefined
   /** The last process that found the disk full. */
-  #crowdedLife = 0
+  #crowdedProcess = 0
   /**
    * The last process whose databases found the disk full. It may fail to start or to stop in order, but while it serves it must continue.
    */
-  #refusedLife = 0
+  #refusedProcess = 0
   /** Release of the current or last process. */
   release: Release = THIS_RELEASE
   /** Data directory. A new disk has another one. */
@@ -65,7 +65,7 @@ export class ClusterNode {
   /** True if a backup replaced the node's data, or a log was damaged. Until the node has caught up, it has fewer records than the others assume. */
   isRestored = false
   /** Number of the current process, or of the next one if the node is down; counts the starts. */
-  life = 0
+  processNumber = 0
 
   constructor(o: ClusterNodeOptions) {
     this.id = o.id
@@ -138,24 +138,24 @@ export class ClusterNode {
   }
 
   start(): void {
-    const life = ++this.life
-    if (this.host.storage.full !== false) this.#crowdedLife = life
+    const processNumber = ++this.processNumber
+    if (this.host.storage.full !== false) this.#crowdedProcess = processNumber
     // Space that was not freed before an orderly restart is still missing after it.
-    if (this.#refusedLife === life - 1) this.#refusedLife = life
+    if (this.#refusedProcess === processNumber - 1) this.#refusedProcess = processNumber
     const { world } = this.#o
-    const env = life === 1 ? world.env(this.name) : world.restart(this.name)
+    const env = processNumber === 1 ? world.env(this.name) : world.restart(this.name)
     this.#closing = undefined
     this.release = this.#o.release()
     // Earlier releases keep no copy of `meta`, like a node in memory.
     const ofRelease = this.release === RELEASE_BEFORE ? { ...env, isInMemory: true } : env
     Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release }).then(
       node => {
-        if (this.life !== life || !this.host.running) return
+        if (this.processNumber !== processNumber || !this.host.running) return
         this.#node = node
         for (const waiter of this.#upWaiters.splice(0)) waiter()
-        node.failed.then(error => this.#stopped(life, `the node stopped: ${error.stack ?? error.message}`))
+        node.failed.then(error => this.#stopped(processNumber, `the node stopped: ${error.stack ?? error.message}`))
       },
-      (error: Error) => this.#stopped(life, `the node did not open: ${error.stack ?? error.message}`),
+      (error: Error) => this.#stopped(processNumber, `the node did not open: ${error.stack ?? error.message}`),
     )
   }
 
@@ -171,7 +171,7 @@ export class ClusterNode {
    */
   crowdDisk(ms: number): void {
     this.host.storage.full = 'files'
-    this.#crowdedLife = this.life
+    this.#crowdedProcess = this.processNumber
     this.#o.world.schedule(ms, 'heal', () => {
       this.host.storage.full = false
     })
@@ -179,7 +179,7 @@ export class ClusterNode {
 
   refuseBatches({ store, code, writes }: RefusedBatches): void {
     this.host.storage.failNext({ operation: 'batch', path: `/${store}`, code, count: writes })
-    this.#refusedLife = this.life
+    this.#refusedProcess = this.processNumber
   }
 
   /** Makes the disk work again. A planned failure is cancelled. A failure that has occurred still has its consequences. */
@@ -211,7 +211,7 @@ export class ClusterNode {
   replaceDisk(downMs: number): void {
     this.lostDirectoryId = this.#node?.broker.image.brokers.get(this.id)?.directoryId
     this.kill({ power: true, silent: false, downMs })
-    this.directory = `/data-${this.life}`
+    this.directory = `/data-${this.processNumber}`
   }
 
   /** Copies the disk while the node runs, as a backup. */
@@ -221,7 +221,7 @@ export class ClusterNode {
 
   /** Replaces the data by a backup. Must be called while the node is down. */
   restoreDisk(backup: FolderCopy): void {
-    this.directory = `/data-restored-${this.life}`
+    this.directory = `/data-restored-${this.processNumber}`
     this.host.storage.putFolder(this.directory, backup)
     this.isRestored = true
   }
@@ -238,7 +238,7 @@ export class ClusterNode {
 
   /** @returns true if the node stopped in order; false if it was killed while it closed, or was not open */
   async stop({ power } = { power: false }): Promise<boolean> {
-    const [node, life] = [this.#node, this.life]
+    const [node, processNumber] = [this.#node, this.processNumber]
     if (node === undefined || this.#closing !== undefined) return false
     this.#closing = node.close()
     try {
@@ -247,7 +247,7 @@ export class ClusterNode {
       this.#o.fail(`${this.name}: the node did not close: ${(error as Error).stack}`)
     }
     // While it was closing, the node may have found a broken disk, or may have been killed.
-    if (this.life !== life || !this.host.running || this.#node !== node) return false
+    if (this.processNumber !== processNumber || !this.host.running || this.#node !== node) return false
     if (this.#expectedDownMs !== undefined) {
       this.kill({ power: true, silent: false, downMs: this.#expectedDownMs })
       return false
@@ -264,19 +264,19 @@ export class ClusterNode {
     })
   }
 
-  #stopped(life: number, reason: string): void {
-    if (this.life !== life || !this.host.running) return
+  #stopped(processNumber: number, reason: string): void {
+    if (this.processNumber !== processNumber || !this.host.running) return
     if (this.#expectedDownMs !== undefined) this.kill({ power: true, silent: false, downMs: this.#expectedDownMs })
-    else if ((this.#o.voters.length > 1 && isForWantOfOthers(reason)) || this.#foundNoRoom(life, reason))
+    else if ((this.#o.voters.length > 1 && isForWantOfOthers(reason)) || this.#foundNoSpace(processNumber, reason))
       this.kill({ power: false, silent: false, downMs: AGAIN_MS })
     else this.#o.fail(`${this.name}: ${reason}`)
   }
 
-  #foundNoRoom(life: number, reason: string): boolean {
-    if (this.#crowdedLife === life && reason.includes('no space left')) return true
+  #foundNoSpace(processNumber: number, reason: string): boolean {
+    if (this.#crowdedProcess === processNumber && reason.includes('no space left')) return true
     // Damaged bytes that cannot be set aside must not be deleted either, so the node stops, and tries again at its next start.
     if (reason.includes('/set-aside/') && reason.includes('ENOSPC')) return true
-    const isRefused = this.#refusedLife === life && /ENOSPC|EDQUOT/.test(reason)
+    const isRefused = this.#refusedProcess === processNumber && /ENOSPC|EDQUOT/.test(reason)
     return isRefused && (this.#node === undefined || this.#closing !== undefined)
   }
 }

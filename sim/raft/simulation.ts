@@ -10,9 +10,9 @@ import { isCounted } from '../../src/raft/voters.ts'
 import { Broken, Checks, type Witness } from './checks.ts'
 import { SimulatedDisk } from './disk.ts'
 import { EventQueue } from './event-queue.ts'
+import { messageText } from './message-text.ts'
 import { SimulatedNode, type Surroundings } from './node.ts'
 import { type Fault, type Plan, planOf } from './plan.ts'
-import { messageText } from './told.ts'
 
 export interface RaftSimulationResult {
   readonly failure: Error | undefined

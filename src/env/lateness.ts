@@ -56,7 +56,7 @@ export function repeatedDelayMs({ sinceMs, current, before }: Lateness, now: num
   return (now - sinceMs >= PERIOD_MS ? current : longestOf([...current, ...before]))[REPEATS - 1] ?? 0
 }
 
-/** A time limit with room for delays like this one. */
+/** A time limit that allows for delays like this one. */
 export function stretched(limitMs: number, { delayMs }: { readonly delayMs: number }): number {
   return Math.min(limitMs + MARGIN * delayMs, MAX_STRETCH * limitMs)
 }

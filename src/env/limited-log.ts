@@ -12,8 +12,8 @@ export class LimitedLog {
   readonly #env: Pick<Env, 'clock' | 'logger'>
   readonly #limits: LogLimits
   /** Time of each line by its key, the oldest first. */
-  readonly #told = new Map<string, number>()
-  #untold = 0
+  readonly #loggedAt = new Map<string, number>()
+  #skippedCount = 0
 
   constructor(env: Pick<Env, 'clock' | 'logger'>, limits: LogLimits) {
     this.#env = env
@@ -24,17 +24,17 @@ export class LimitedLog {
   tell(key: string, level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void {
     const now = this.#env.clock.now()
     const { repeatedAfterMs, maxLines } = this.#limits
-    for (const [old, toldMs] of this.#told) {
-      if (now - toldMs < repeatedAfterMs) break
-      this.#told.delete(old)
+    for (const [old, loggedMs] of this.#loggedAt) {
+      if (now - loggedMs < repeatedAfterMs) break
+      this.#loggedAt.delete(old)
     }
-    if (this.#told.has(key) || this.#told.size >= maxLines) {
-      this.#untold++
+    if (this.#loggedAt.has(key) || this.#loggedAt.size >= maxLines) {
+      this.#skippedCount++
       return
     }
-    this.#told.set(key, now)
-    const untold = this.#untold === 0 ? {} : { notTold: this.#untold }
-    this.#untold = 0
-    this.#env.logger.log(level, event, { ...fields, ...untold })
+    this.#loggedAt.set(key, now)
+    const skipped = this.#skippedCount === 0 ? {} : { notTold: this.#skippedCount }
+    this.#skippedCount = 0
+    this.#env.logger.log(level, event, { ...fields, ...skipped })
   }
 }

@@ -20,7 +20,7 @@ type Order =
   | { readonly type: 'know'; readonly address: GossipAddress }
   | { readonly type: 'publish'; readonly payload: Uint8Array }
   | { readonly type: 'close' }
-type News =
+type ThreadEvent =
   | { readonly type: 'opened'; readonly port: number }
   | { readonly type: 'failed'; readonly code: string | undefined; readonly message: string }
   | { readonly type: 'received'; readonly payload: Uint8Array }
@@ -47,12 +47,12 @@ export async function openElsewhere(channel: Channel, { received, joined, ...pla
     closed()
   })
   channel.onMessage(message => {
-    const news = message as News
-    if (news.type === 'opened') opened(news.port)
-    else if (news.type === 'failed') failed(news.code === undefined ? new Error(news.message) : new EnvError(news.code, news.message))
-    else if (news.type === 'received') received(news.payload)
-    else if (news.type === 'joined') joined()
-    else if (news.type === 'peers') peerCount = isGone ? 0 : news.count
+    const event = message as ThreadEvent
+    if (event.type === 'opened') opened(event.port)
+    else if (event.type === 'failed') failed(event.code === undefined ? new Error(event.message) : new EnvError(event.code, event.message))
+    else if (event.type === 'received') received(event.payload)
+    else if (event.type === 'joined') joined()
+    else if (event.type === 'peers') peerCount = isGone ? 0 : event.count
     else closed()
   })
   order({ type: 'open', place })
@@ -84,11 +84,11 @@ export async function openElsewhere(channel: Channel, { received, joined, ...pla
 /** Runs a gossip network and carries out the commands of the other end. */
 export function serveGossip(env: Env, channel: Channel, open: OpenGossipNetwork): void {
   let network: GossipNetwork | undefined
-  let told = 0
-  const tell = (news: News) => channel.post(news)
+  let reportedPeers = 0
+  const report = (event: ThreadEvent) => channel.post(event)
   const count = () => {
     const peers = network?.peerCount ?? 0
-    if (peers !== told) tell({ type: 'peers', count: (told = peers) })
+    if (peers !== reportedPeers) report({ type: 'peers', count: (reportedPeers = peers) })
   }
   const countOn = () => {
     if (network === undefined) return
@@ -99,24 +99,24 @@ export function serveGossip(env: Env, channel: Channel, open: OpenGossipNetwork)
     try {
       network = await open(env, {
         ...place,
-        received: payload => tell({ type: 'received', payload }),
+        received: payload => report({ type: 'received', payload }),
         joined: () => {
           count()
-          tell({ type: 'joined' })
+          report({ type: 'joined' })
         },
       })
-      tell({ type: 'opened', port: network.port })
+      report({ type: 'opened', port: network.port })
       countOn()
     } catch (error) {
       const { code, message } = error as Partial<EnvError> & Error
-      tell({ type: 'failed', code, message })
+      report({ type: 'failed', code, message })
     }
   }
   const end = async () => {
     const ending = network
     network = undefined
     await ending?.close()
-    tell({ type: 'closed' })
+    report({ type: 'closed' })
   }
   channel.onMessage(message => {
     const order = message as Order

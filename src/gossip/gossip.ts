@@ -77,7 +77,7 @@ export class Gossip {
   #announcementTimer: Timer | undefined
   #announcedAt = Number.NEGATIVE_INFINITY
   #foreignCount = 0
-  #toldMetadata: MetadataHint | undefined
+  #sentMetadata: MetadataHint | undefined
   #isClosed = false
 
   /** @throws the errors of `options.open` */
@@ -142,8 +142,8 @@ export class Gossip {
     const metadata = this.#o.metadata()
     const state = this.#o.state(this.#network.port)
     this.#publish({ type: 'digest', ...this.#head(), ...metadata, ...state })
-    const everyMs = isQuiet(state.load) && isSame(metadata, this.#toldMetadata) ? QUIET_DIGEST_EVERY_MS : DIGEST_EVERY_MS
-    this.#toldMetadata = metadata
+    const everyMs = isQuiet(state.load) && isSame(metadata, this.#sentMetadata) ? QUIET_DIGEST_EVERY_MS : DIGEST_EVERY_MS
+    this.#sentMetadata = metadata
     this.#digestTimer?.cancel()
     this.#digestTimer = this.#env.clock.setTimer(everyMs, () => this.#tellDigest())
   }

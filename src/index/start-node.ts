@@ -227,11 +227,11 @@ function withListeners({ config: values = {}, users, port, memory }: StartNodeOp
 /** Loads the module for tokens only if a listener needs it. */
 function signedTokens(rules: SignedRules, logger: Logger) {
   const onKeysMissing = (cause: string) => logger.log('warn', 'the keys for tokens cannot be read', { url: rules.keysUrl, cause })
-  let isTold = false
+  let hasWarned = false
   const onAudienceUnexpected = (audience: string) => {
     const advice = 'if tokens with this audience are meant for this cluster, set sasl.oauthbearer.expected.audience'
-    if (!isTold) logger.log('warn', 'refused a token, because no audience is expected', { audience, advice })
-    isTold = true
+    if (!hasWarned) logger.log('warn', 'refused a token, because no audience is expected', { audience, advice })
+    hasWarned = true
   }
   const loading = import('../env/real/tokens/signed-tokens.ts').then(({ signedTokenCheck }) =>
     signedTokenCheck(rules, { onKeysMissing, onAudienceUnexpected }),

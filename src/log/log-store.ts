@@ -81,7 +81,7 @@ export interface OpenedPartition {
 }
 
 /** The disk was too full to open a log. `reopenDamaged` tries it again. */
-export class NoRoomToOpenError extends EnvError {
+export class NoSpaceToOpenError extends EnvError {
   /** The opening has already found lost or damaged records. */
   readonly isDamaged: boolean
   /** The log may lack records that were acknowledged before the restart. */
@@ -182,7 +182,7 @@ export class LogStore {
   /**
    * Opens a log, or creates it. Nothing is written for a new log before its first append.
    * @returns also the verdict of recovery/recovery.ts
-   * @throws EnvError; a NoRoomToOpenError when the disk is full
+   * @throws EnvError; a NoSpaceToOpenError when the disk is full
    */
   openPartition(p: PartitionOptions): Promise<OpenedPartition> {
     const folderName = this.#folders.of(p)
@@ -199,7 +199,7 @@ export class LogStore {
    * Opens a log again.
    * After a read that found damage, the whole log is read and checked, the damage is set aside, and the verdict is `corrupt` until somebody
    * accepts the rest. Unflushed records are given up.
-   * After a NoRoomToOpenError the opening is repeated, with the verdict that it would have had.
+   * After a NoSpaceToOpenError the opening is repeated, with the verdict that it would have had.
    */
   reopenDamaged(p: PartitionOptions): Promise<OpenedPartition> {
     return this.#oneByOne(this.#folders.of(p), async () => {
@@ -246,7 +246,7 @@ export class LogStore {
       // Without these entries the next opening would not know what was flushed, and take damaged records for a torn end.
       this.#catalogs.set(id, contents)
       this.#states.set(id, state)
-      throw new NoRoomToOpenError(error, state)
+      throw new NoSpaceToOpenError(error, state)
     })
     this.#logs.set(keyOf(p.topicId, p.partition), opened.log)
     this.#openIn.set(folderName, opened.log)

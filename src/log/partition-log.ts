@@ -199,7 +199,7 @@ export class PartitionLog {
   read(o: ReadBounds): LogSlice | Promise<LogSlice> {
     const log = this.#log
     const { hotTail, logStartOffset, logEndOffset } = log
-    if (log.life === 'closed') throw new KafkaError(KAFKA_STORAGE_ERROR, 'The log is closed')
+    if (log.phase === 'closed') throw new KafkaError(KAFKA_STORAGE_ERROR, 'The log is closed')
     if (o.offset < logStartOffset || o.offset > logEndOffset) {
       throw new KafkaError(OFFSET_OUT_OF_RANGE, `Offset ${o.offset} is not within [${logStartOffset}, ${logEndOffset}]`)
     }
@@ -306,7 +306,7 @@ export class PartitionLog {
     const log = this.#log
     await this.compaction.stop()
     return aloneAtRest(log, async () => {
-      if (log.life === 'closed') return
+      if (log.phase === 'closed') return
       const hasFailed = isOver(log)
       log.refusal ??= new Error('the log is closed')
       if (!hasFailed) {
@@ -322,7 +322,7 @@ export class PartitionLog {
   /** Closes the files without writing to them: they are about to be deleted. */
   async abandon(): Promise<void> {
     const log = this.#log
-    if (log.life === 'open') log.life = 'abandoned'
+    if (log.phase === 'open') log.phase = 'abandoned'
     log.refusal ??= withoutStack(() => new KafkaError(KAFKA_STORAGE_ERROR, 'The log is deleted'))
     stopWriter(log.writer, log.refusal)
     await this.compaction.stop()
@@ -334,7 +334,7 @@ export class PartitionLog {
 
   async #closeFiles(): Promise<void> {
     const log = this.#log
-    log.life = 'closed'
+    log.phase = 'closed'
     log.world.producers.drop(log.producers)
     stopWriter(
       log.writer,
@@ -362,7 +362,7 @@ function openState(
     home,
     listener,
     config,
-    life: 'open',
+    phase: 'open',
     refusal: undefined,
     exclusive: Promise.resolve(),
     segments,

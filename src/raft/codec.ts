@@ -20,7 +20,7 @@ const NUMBERS = {
   beginQuorumEpoch: 5,
   endQuorumEpoch: 6,
   fetch: 7,
-  flushNews: 8,
+  flushReport: 8,
   fetchRefused: 9,
   fetchAnswer: 10,
   fetchSnapshot: 11,
@@ -64,7 +64,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
       return [m.successors]
     case 'fetch':
       return [m.fetchOffset, m.lastEpoch, m.flushedOffset, m.highWatermark]
-    case 'flushNews':
+    case 'flushReport':
       return [m.fetchOffset, m.lastEpoch, m.flushedOffset]
     case 'fetchRefused':
       return [m.leaderId]
@@ -109,8 +109,8 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
         flushedOffset: f.count(),
         highWatermark: f.count(),
       }
-    case NUMBERS.flushNews:
-      return { type: 'flushNews', ...envelope, fetchOffset: f.count(), lastEpoch: f.count(), flushedOffset: f.count() }
+    case NUMBERS.flushReport:
+      return { type: 'flushReport', ...envelope, fetchOffset: f.count(), lastEpoch: f.count(), flushedOffset: f.count() }
     case NUMBERS.fetchRefused:
       return { type: 'fetchRefused', ...envelope, leaderId: f.id() }
     case NUMBERS.fetchAnswer:

@@ -7,14 +7,14 @@ export function describeQuorum(state: RaftState, clock: Clock): QuorumDescriptio
   const { leaderId, epoch, highWatermark, replicas } = describe(state)
   const wallMinusMonotonic = clock.wallTime() - clock.now()
   const wall = (at: number | undefined) => (at === undefined ? -1 : Math.floor(wallMinusMonotonic + at))
-  const told = replicas.map(({ nodeId, directoryId, isVoter, logEndOffset, lastFetchAt, lastCaughtUpAt }) => {
+  const described = replicas.map(({ nodeId, directoryId, isVoter, logEndOffset, lastFetchAt, lastCaughtUpAt }) => {
     return { isVoter, nodeId, directoryId, logEndOffset, lastFetchMs: wall(lastFetchAt), lastCaughtUpMs: wall(lastCaughtUpAt) }
   })
   const voters = state.voters.map(({ nodeId, directoryId }): QuorumReplica => {
-    const known = told.find(replica => replica.isVoter && replica.nodeId === nodeId)
+    const known = described.find(replica => replica.isVoter && replica.nodeId === nodeId)
     return without(known ?? { nodeId, directoryId, logEndOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1 })
   })
-  const observers = told.filter(replica => !replica.isVoter && !told.some(other => isReplacedBy(replica, other))).map(without)
+  const observers = described.filter(replica => !replica.isVoter && !described.some(other => isReplacedBy(replica, other))).map(without)
   const byId = (a: QuorumReplica, b: QuorumReplica) => a.nodeId - b.nodeId
   return { leaderId, epoch, highWatermark, voters: voters.sort(byId), observers: observers.sort(byId) }
 }

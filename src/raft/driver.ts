@@ -91,7 +91,7 @@ export class RaftDriver implements Quorum {
   readonly #tail: LogTail
   readonly #writer: LogWriter
   readonly #memory: AcknowledgedStore
-  #hasToldOldCopy = false
+  #hasLoggedOldCopy = false
   #loadedSnapshot: QuorumSnapshot | undefined
   #listener: QuorumListener | undefined
   #phase: 'new' | 'running' | 'stopped' = 'new'
@@ -368,8 +368,8 @@ export class RaftDriver implements Quorum {
 
   #rememberAcknowledged(): void {
     this.#memory.save(this.#state.acknowledged, error => this.#fail(error))
-    if (this.#state.lostOffset === 0 || this.#hasToldOldCopy) return
-    this.#hasToldOldCopy = true
+    if (this.#state.lostOffset === 0 || this.#hasLoggedOldCopy) return
+    this.#hasLoggedOldCopy = true
     this.#env.logger.log('error', 'found an old copy of the metadata log', {
       directory: this.#options.directory,
       hadOffset: this.#state.lostOffset,

@@ -69,7 +69,7 @@ export interface EndQuorumEpoch extends Envelope {
   readonly successors: readonly number[]
 }
 
-/** The state of a follower's or observer's log. The leader answers when there is news, or after a short time. */
+/** The state of a follower's or observer's log. The leader answers when something has changed, or after a short time. */
 export interface Fetch extends Envelope {
   readonly type: 'fetch'
   /** End offset of the sender's log, flushed or not. */
@@ -82,8 +82,8 @@ export interface Fetch extends Envelope {
 }
 
 /** A flush has finished while a fetch request waits at the leader. It gets no answer, and the next fetch repeats the information. */
-export interface FlushNews extends Envelope {
-  readonly type: 'flushNews'
+export interface FlushReport extends Envelope {
+  readonly type: 'flushReport'
   readonly fetchOffset: number
   readonly lastEpoch: number
   readonly flushedOffset: number
@@ -149,7 +149,7 @@ export type RaftMessage =
   | BeginQuorumEpoch
   | EndQuorumEpoch
   | Fetch
-  | FlushNews
+  | FlushReport
   | FetchRefused
   | FetchAnswer
   | FetchSnapshot

@@ -145,7 +145,7 @@ export interface ReplicaProgress {
   readonly lateness: Lateness
   /** End offset of our log when it fetched last. */
   endOffsetAtLastFetch: number
-  /** Its fetch request that waits for news. */
+  /** Its fetch request that waits for a change. */
   parked: ParkedFetch | undefined
 }
 

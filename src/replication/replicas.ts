@@ -4,7 +4,7 @@ import { type Env, isFullDisk, sleep, type Timer } from '../env/env.ts'
 import { Turnstile } from '../env/turnstile.ts'
 import type { AppendSpace } from '../limits/disk-space.ts'
 import { folderNameOf } from '../log/home/folder-names.ts'
-import { type LogStore, NoRoomToOpenError, type Verdict } from '../log/log-store.ts'
+import { type LogStore, NoSpaceToOpenError, type Verdict } from '../log/log-store.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
 import type { ImageChange, MetadataImage, PartitionImage, TopicImage } from '../metadata/image/image.ts'
@@ -457,7 +457,7 @@ export class Replicas {
       return { type: 'opened', verdict, loose }
     } catch (error) {
       if (!isFullDisk(error)) throw error
-      const isSound = error instanceof NoRoomToOpenError && !error.isDamaged
+      const isSound = error instanceof NoSpaceToOpenError && !error.isDamaged
       const event = isSound ? 'found no room to open a log' : 'found no room to set aside damage'
       this.#env.logger.log('warn', event, { topic, partition, cause: error.message })
       this.#options.diskSpace.metFullDisk()

@@ -460,7 +460,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a node opens its logs before it knows the committed metadata',
     file: 'src/node/membership/member.ts',
-    text: "  await patiently(env, appliesAll(), 'waited for the metadata log')\n",
+    text: "  await loggingWait(env, appliesAll(), 'waited for the metadata log')\n",
     replacement: '',
     caughtBy: 'test/node/cluster/lives.test.ts',
   },

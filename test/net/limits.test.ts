@@ -64,7 +64,7 @@ describe('connections', () => {
     expect(server.connectionCount).toBe(3)
     expect(new Set(reasons())).toEqual(new Set(['it had not logged in, and another client needed its place']))
 
-    // Users do not give way to strangers.
+    // Users do not give way to clients without a login.
     for (const request of [4, 5]) {
       clients[request]!.deliver(frameOf('login'))
       handled.at(-1)!.connection.trust()

@@ -1,4 +1,4 @@
-// The order of the proofs between releases, and how much a listener tells a stranger.
+// The order of the proofs between releases, and how much a listener reveals to a node without the secret.
 import { expect, test } from 'vitest'
 import { memoryEnv } from '../../src/env/memory/env.ts'
 import { silentLogger } from '../../src/env/real/logger.ts'
@@ -27,11 +27,11 @@ test.each([
   ['upgraded', UPGRADED, 'blank', { ...NEWER, level: 0 }],
 ] as const)('a node of the %s release reaches one of the %s, and a wrong secret is told', async (_one, formats, _two, others) => {
   expect(await ask({ nodeId: 1, formats }, { nodeId: 2, formats: others })).toBe('hello')
-  const stranger = ask({ nodeId: 1, formats, secret: Buffer.from('guessed') }, { nodeId: 2, formats: others })
-  await expect(stranger).rejects.toThrow('does not know the cluster secret')
+  const guessing = ask({ nodeId: 1, formats, secret: Buffer.from('guessed') }, { nodeId: 2, formats: others })
+  await expect(guessing).rejects.toThrow('does not know the cluster secret')
 })
 
-test('a listener proves itself to strangers only while nodes of older releases may be in its cluster', async () => {
+test('a listener proves itself to nodes without the secret only while nodes of older releases may be in its cluster', async () => {
   const env = memoryEnv({ logger: silentLogger })
   const during = await openNode(env, { nodeId: 1, formats: NEWER })
   const after = await openNode(env, { nodeId: 2, formats: UPGRADED })

@@ -21,7 +21,7 @@ const MESSAGES: readonly RaftMessage[] = [
   { type: 'beginQuorumEpoch', ...envelope },
   { type: 'endQuorumEpoch', ...envelope, successors: [3, 1] },
   { type: 'fetch', ...envelope, fetchOffset: 44, lastEpoch: 5, flushedOffset: 40, highWatermark: 39 },
-  { type: 'flushNews', ...envelope, fetchOffset: 44, lastEpoch: 5, flushedOffset: 44 },
+  { type: 'flushReport', ...envelope, fetchOffset: 44, lastEpoch: 5, flushedOffset: 44 },
   { type: 'fetchRefused', ...envelope, leaderId: -1 },
   { type: 'fetchAnswer', ...envelope, fetchOffset: 40, lastEpoch: 5, highWatermark: 39, diverging: null, snapshot: null, batches },
   {

@@ -62,7 +62,7 @@ function keepYoungSmall(): void {
 /**
  * At first, glibc gives the memory of a large Buffer back to the system when it is freed, and each 4 KiB of the next one cost a page fault:
  * a tenth of the CPU time of a consumer with records of 1 KiB. Once it has given a block back, it keeps the memory of others up to that
- * size, but at most 32 MiB (mallopt(3), M_MMAP_THRESHOLD). The block's own head needs some room, too.
+ * size, but at most 32 MiB (mallopt(3), M_MMAP_THRESHOLD). The block's own head needs some bytes, too.
  */
 const LARGEST_REUSED_BYTES = 32 * 1024 * 1024 - 64 * 1024
 

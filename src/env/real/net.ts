@@ -44,7 +44,7 @@ const KEEP_ALIVE_MS = 30_000
 export const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS, allowHalfOpen: true }
 
 /** Failures to accept are logged at most once in this time, because a process without free file descriptors meets thousands per second. */
-const TOLD_EVERY_MS = 10_000
+const WARN_EVERY_MS = 10_000
 
 export interface RealNetOptions {
   /** False: the process can end while listeners and connections are open. Default: true. */
@@ -56,7 +56,7 @@ export class RealNet implements Net {
   readonly #logger: Logger
   readonly #keepsProcess: boolean
   #acceptFailures = 0
-  #toldAtMs = Number.NEGATIVE_INFINITY
+  #warnedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, logger: Logger, { keepsProcess = true }: RealNetOptions = {}) {
     this.#clock = clock
@@ -132,9 +132,9 @@ export class RealNet implements Net {
   #acceptFailed(error: Error): void {
     this.#acceptFailures++
     const now = this.#clock.now()
-    if (now < this.#toldAtMs + TOLD_EVERY_MS) return
+    if (now < this.#warnedAtMs + WARN_EVERY_MS) return
     this.#logger.log('warn', 'failed to accept connections', { error: error.message, count: this.#acceptFailures })
-    this.#toldAtMs = now
+    this.#warnedAtMs = now
     this.#acceptFailures = 0
   }
 

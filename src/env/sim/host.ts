@@ -39,7 +39,7 @@ export class SimHost {
   readonly lines: string[] = []
   #process: SimProcess
   #env: SimEnv
-  #lives = 0
+  #processCount = 0
 
   constructor(world: SimWorld, name: string, index: number) {
     this.world = world
@@ -99,9 +99,9 @@ export class SimHost {
   }
 
   #newEnv(): SimEnv {
-    const life = ++this.#lives
+    const processNumber = ++this.#processCount
     const process = this.#process
-    const stream = (purpose: string) => this.world.stream(`${purpose} ${this.name} ${life}`)
+    const stream = (purpose: string) => this.world.stream(`${purpose} ${this.name} ${processNumber}`)
     return {
       process,
       clock: new SimClock(process, stream('clock')),

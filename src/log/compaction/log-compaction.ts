@@ -41,8 +41,8 @@ export interface CleaningLimits {
 }
 
 export interface Cleaned {
-  /** interrupted: the log was cut or closed meanwhile · no room: the disk has too little space for the new file */
-  readonly outcome: 'done' | 'interrupted' | 'no room'
+  /** interrupted: the log was cut or closed meanwhile · no space: the disk has too little space for the new file */
+  readonly outcome: 'done' | 'interrupted' | 'no space'
   readonly bytesBefore: number
   readonly bytesAfter: number
   readonly keyCount: number
@@ -100,7 +100,7 @@ export class LogCompaction {
     } catch (error) {
       if (error instanceof DamagedLogError) foundDamage(this.#log, error)
       if (error instanceof Interrupted) return { outcome: 'interrupted', ...result }
-      if (isFullDisk(error)) return { outcome: 'no room', ...result }
+      if (isFullDisk(error)) return { outcome: 'no space', ...result }
       throw error
     } finally {
       await this.#restate()
@@ -139,7 +139,7 @@ export class LogCompaction {
     for (const group of groups) {
       const sizeBytes = group.reduce((sum, segment) => sum + segment.sizeBytes, 0)
       const { freeBytes } = await log.home.disk.space(log.home.directory)
-      if (freeBytes < sizeBytes + limits.leaveFreeBytes) return 'no room'
+      if (freeBytes < sizeBytes + limits.leaveFreeBytes) return 'no space'
       const cleaned = await this.#write(group, { scanner, rule, marks, transactions })
       if (!(await this.#swap(group, cleaned, { cutCount, comparedTo: cleanedTo }))) return 'interrupted'
       result.bytesBefore += sizeBytes
@@ -164,13 +164,13 @@ export class LogCompaction {
     o: { scanner: Scanner; firstDirtyOffset: number; aborted: AbortedRanges },
   ): Promise<boolean> {
     const { firstDirtyOffset: fromOffset, aborted } = o
-    let hasRoom = true
+    let fits = true
     for (const segment of segments) {
       if (segment.endOffset <= o.firstDirtyOffset) continue
-      await o.scanner.run(segment, (b, p) => (hasRoom = noteKeys(b, p, map, { fromOffset, isAborted: aborted.hasBatch(b, p) })))
-      if (!hasRoom) break
+      await o.scanner.run(segment, (b, p) => (fits = noteKeys(b, p, map, { fromOffset, isAborted: aborted.hasBatch(b, p) })))
+      if (!fits) break
     }
-    return hasRoom
+    return fits
   }
 
   async #write(

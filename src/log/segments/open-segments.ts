@@ -15,7 +15,7 @@ export interface OpenSegment {
  * Files of logs that acknowledge unflushed records stay open until their next flush, which may be far away. So when no file was closed for
  * this time, a few more are opened.
  */
-const PATIENCE_MS = 2000
+const MAX_WAIT_MS = 2000
 
 export class OpenSegments {
   readonly #clock: Clock
@@ -28,7 +28,7 @@ export class OpenSegments {
   readonly #admitted = new Set<OpenSegment>()
   /** Files that wait for their turn, and the functions that let them go on. */
   readonly #line = new Map<OpenSegment, () => void>()
-  #patience: Timer | undefined
+  #waitTimer: Timer | undefined
 
   constructor(clock: Clock, o: { maxIdle: number; maxOpen: number; fail: (error: Error) => void }) {
     this.#clock = clock
@@ -45,7 +45,7 @@ export class OpenSegments {
       this.#admitted.add(segment)
       return Promise.resolve()
     }
-    this.#patience ??= this.#clock.setTimer(PATIENCE_MS, () => this.#giveWay())
+    this.#waitTimer ??= this.#clock.setTimer(MAX_WAIT_MS, () => this.#giveWay())
     return new Promise(enter => void this.#line.set(segment, enter))
   }
 
@@ -70,7 +70,7 @@ export class OpenSegments {
   }
 
   #giveWay(): void {
-    this.#patience = undefined
+    this.#waitTimer = undefined
     for (let more = Math.max(1, this.#maxOpen / 4); more >= 1 && this.#line.size > 0; more--) this.#enter(this.#line.keys().next().value!)
   }
 
@@ -79,8 +79,8 @@ export class OpenSegments {
     if (enter === undefined) return
     this.#line.delete(segment)
     this.#admitted.add(segment)
-    this.#patience?.cancel()
-    this.#patience = this.#line.size === 0 ? undefined : this.#clock.setTimer(PATIENCE_MS, () => this.#giveWay())
+    this.#waitTimer?.cancel()
+    this.#waitTimer = this.#line.size === 0 ? undefined : this.#clock.setTimer(MAX_WAIT_MS, () => this.#giveWay())
     enter()
   }
 

@@ -7,7 +7,7 @@ import type { LogState } from './state.ts'
 
 /** A write or flush failed, or `meta` could not be written: the node stops. */
 export function failLog(log: LogState, error: Error): void {
-  if (log.life !== 'open') return
+  if (log.phase !== 'open') return
   log.refusal ??= error
   stopWriter(log.writer, error)
   log.world.fail(error)
@@ -20,6 +20,6 @@ export function foundDamage(log: LogState, error: DamagedLogError): void {
 }
 
 /** Whether nothing will ever be written to the log again. After a full disk it may be. */
-export function isOver({ life, refusal }: LogState): boolean {
-  return life === 'closed' || (refusal !== undefined && !isFullDisk(refusal))
+export function isOver({ phase, refusal }: LogState): boolean {
+  return phase === 'closed' || (refusal !== undefined && !isFullDisk(refusal))
 }

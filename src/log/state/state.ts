@@ -33,7 +33,7 @@ export interface LogState {
   /**
    * abandoned: the files are about to be deleted, so errors with them are ignored. closed: the files are closed and nothing can be read.
    */
-  life: 'open' | 'abandoned' | 'closed'
+  phase: 'open' | 'abandoned' | 'closed'
   /**
    * Why appends are refused: the disk is full, the log is damaged, the node fails, or the log is closed. undefined: the log takes records.
    */
@@ -55,7 +55,7 @@ export interface LogState {
 
   /** The producers of all records below `logEndOffset`. Replaced only by `replaceProducers`. */
   producers: ProducerState
-  /** The highest high watermark that the log was told: transactions that ended below are complete. */
+  /** The highest high watermark that the log was given: transactions that ended below are complete. */
   replicatedOffset: number
   readonly epochs: LeaderEpochs
   readonly epochWrites: EpochWrites

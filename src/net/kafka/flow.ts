@@ -31,7 +31,7 @@ export type Phase =
   | 'draining'
   /** Our direction has ended. The client has time to read the last bytes. */
   | 'ending'
-  /** The socket was told to close, and the connection holds nothing that the node shares. */
+  /** The socket is closing, and the connection holds nothing that the node shares. */
   | 'destroyed'
   | 'closed'
 
@@ -56,7 +56,7 @@ export interface Flow {
   /** Why the connection ends, for the log. */
   endReason: string
   readonly holds: Set<Hold>
-  /** True if the socket was last told to pause. */
+  /** True while the socket is paused. */
   isPaused: boolean
   /** The client must have logged in by this time. Undefined: it has, or it need not. */
   loginDueAtMs: number | undefined

@@ -10,7 +10,6 @@
 // Otherwise, the bytes so far are kept, and the caller must stop reading until `grant`.
 import { ProtocolError } from '../../protocol/errors.ts'
 import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
-import { foreignProtocol } from './foreign-protocols.ts'
 
 /** @param lease  lease on the frame's memory if it comes from a pool; the receiver must release it */
 export type FrameReceiver = (frame: Buffer, lease: Lease | undefined) => void
@@ -224,4 +223,28 @@ export class FrameReader {
 
 function isSameMemory(a: Buffer, p: number, b: Buffer, q: number): boolean {
   return a.buffer === b.buffer && a.byteOffset + p === b.byteOffset + q
+}
+
+const TLS_RECORDS: readonly number[] = [0x15, 0x16]
+const TLS_MAJOR_VERSION = 3
+const HTTP_BEGINNINGS: readonly string[] = ['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'TRAC', 'PRI ', 'HTTP']
+
+/**
+ * Recognises clients that use another protocol at a Kafka port, by the four bytes in the place of the first message's length.
+ * @returns undefined if the bytes belong to no known protocol
+ */
+function foreignProtocol(length: number): ProtocolError | undefined {
+  const bytes = Buffer.alloc(4)
+  bytes.writeInt32BE(length)
+  if (TLS_RECORDS.includes(bytes[0]!) && bytes[1] === TLS_MAJOR_VERSION) {
+    return new ProtocolError('the client uses TLS, but this listener expects the plain Kafka protocol', {
+      advice: 'set security.protocol=PLAINTEXT in the client (or ssl: false), or start the node with --tls',
+    })
+  }
+  if (HTTP_BEGINNINGS.includes(bytes.toString('latin1'))) {
+    return new ProtocolError('the client uses HTTP, but this listener expects the Kafka protocol', {
+      advice: 'for a health check only open a connection, or run `ottla cluster status`',
+    })
+  }
+  return undefined
 }

@@ -284,8 +284,8 @@ export class Peers {
   #opened(peer: Peer, lane: Lane, opened: DialledPeer): void {
     const { clusterId, nodeId, directoryId, incarnationId, formats, release } = opened
     this.#refusals.forget(nameOf(peer))
-    const isNews = peer.incarnationId !== incarnationId
-    const isRestarted = peer.incarnationId !== undefined && isNews && !peer.isGone
+    const isNewProcess = peer.incarnationId !== incarnationId
+    const isRestarted = peer.incarnationId !== undefined && isNewProcess && !peer.isGone
     peer.incarnationId = incarnationId
     peer.isSuspect = false
     peer.isGone = false
@@ -294,7 +294,7 @@ export class Peers {
     this.#cancelRetry(peer)
     if (peer.isWatched) peer.lanes.control.ensure()
     if (isRestarted) this.#lost(peer, 'restarted')
-    if (!isNews && lane !== 'control') return
+    if (!isNewProcess && lane !== 'control') return
     for (const listener of this.#connectedListeners)
       listener(peer.nodeId, { clusterId, nodeId, directoryId, incarnationId, formats, release })
   }

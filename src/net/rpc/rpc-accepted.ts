@@ -155,10 +155,10 @@ export class AcceptedPeer implements RpcSender {
 
   #judge(proof: Buffer): void {
     const knowsSecret = isProof(proof, this.#options.secret, 'dialler', this.#hellos!)
-    const stranger = knowsSecret ? mismatch(this.#ours, this.#theirs) : WRONG_SECRET
-    const apart = stranger === undefined ? recoveryMismatch(this.#ours, this.#theirs) : undefined
+    const foreign = knowsSecret ? mismatch(this.#ours, this.#theirs) : WRONG_SECRET
+    const apart = foreign === undefined ? recoveryMismatch(this.#ours, this.#theirs) : undefined
     if (apart !== undefined && diallerProvesFirst(this.#ours, this.#theirs)) this.#prove()
-    const reason = stranger ?? apart ?? this.#options.admit(this)
+    const reason = foreign ?? apart ?? this.#options.admit(this)
     if (reason !== undefined) {
       this.#refuse(reason)
       return

@@ -2,7 +2,7 @@
 //   dialler → HELLO · listener → HELLO · dialler → PROOF · listener → PROOF, ACCEPTED
 // Either side can send REFUSAL instead, with a reason that people can read.
 // A proof lets its receiver test guesses of the secret without asking again. So the dialler proves itself first, and a listener tells
-// nothing to a stranger. With a release below level 3 on one side, the listener proves itself first, in the same frame order as then:
+// nothing without the secret. With a release below level 3 on one side, the listener proves itself first, in the same frame order as then:
 //   dialler → HELLO · listener → HELLO, PROOF · dialler → PROOF · listener → ACCEPTED
 // A listener whose cluster is at level 3 refuses such diallers, because no node of the cluster can be one.
 // A proof is an HMAC-SHA256 over the sender's role and both hellos. Each hello has 32 random bytes,

@@ -42,7 +42,7 @@ export class RpcLink {
   readonly #options: LinkOptions
   readonly #reader: RpcFrameReader
   #closed: Error | undefined
-  #closeTold = false
+  #isCloseAnnounced = false
   #full = false
   #paused = false
   #heardAt: number
@@ -137,7 +137,7 @@ export class RpcLink {
 
   /** Sends the queued bytes, then closes. Settles when the connection is closed. */
   end(reason: Error): Promise<void> {
-    if (this.#closeTold) return Promise.resolve()
+    if (this.#isCloseAnnounced) return Promise.resolve()
     const settled = new Promise<void>(resolve => (this.#socketClosed = resolve))
     if (this.#closed === undefined) {
       this.#closed = reason
@@ -178,8 +178,8 @@ export class RpcLink {
   }
 
   #tellClose(): void {
-    if (this.#closeTold) return
-    this.#closeTold = true
+    if (this.#isCloseAnnounced) return
+    this.#isCloseAnnounced = true
     this.#reader.drop()
     this.#options.onClose(this.#closed!)
   }

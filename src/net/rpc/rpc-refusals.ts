@@ -2,12 +2,12 @@
 import type { Logger } from '../../env/env.ts'
 
 /** The memory of logged refusals is cleared beyond this size, because the names come from outside. */
-const MAX_TOLD = 256
+const MAX_LOGGED = 256
 
 export class RefusalLog {
   readonly #logger: Logger
   readonly #event: string
-  readonly #told = new Set<string>()
+  readonly #logged = new Set<string>()
 
   constructor(logger: Logger, event: string) {
     this.#logger = logger
@@ -16,14 +16,14 @@ export class RefusalLog {
 
   tell(peer: string, reason: string): void {
     const key = `${peer} ${reason}`
-    if (this.#told.has(key)) return
-    if (this.#told.size >= MAX_TOLD) this.#told.clear()
-    this.#told.add(key)
+    if (this.#logged.has(key)) return
+    if (this.#logged.size >= MAX_LOGGED) this.#logged.clear()
+    this.#logged.add(key)
     this.#logger.log('error', this.#event, { peer, reason })
   }
 
   /** The node was accepted, so its next refusal is logged again. */
   forget(peer: string): void {
-    for (const key of this.#told) if (key.startsWith(`${peer} `)) this.#told.delete(key)
+    for (const key of this.#logged) if (key.startsWith(`${peer} `)) this.#logged.delete(key)
   }
 }

@@ -18,10 +18,12 @@ import { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { MEMORY, memoryFor, TIME } from '../../limits/budgets.ts'
+import { ClientQuotas } from '../../limits/client-quotas.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { LogStore } from '../../log/log-store.ts'
 import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
+import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
 import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
@@ -42,7 +44,6 @@ import { DynamicConfig } from './dynamic-config.ts'
 import type { ListenerKeys } from './listener-keys.ts'
 import type { ClientTraffic } from './load-meter.ts'
 import { NodeBroker } from './node-broker.ts'
-import { openQuotas } from './quotas.ts'
 import { Registration, untilAnswered } from './registration.ts'
 
 const FETCH_BACKOFF_MS = 100
@@ -413,4 +414,17 @@ function advertised(listeners: readonly ListenerConfig[], server: Server): Broke
 /** A configured value is used as it is. The default shrinks with the memory limit of the process. */
 function queuedBytes(env: Env, configured: number): number {
   return configured === MEMORY.requests.size ? memoryFor(env, 'requests') : configured
+}
+
+/** The quotas of a node follow the metadata log. */
+function openQuotas(publisher: MetadataPublisher): ClientQuotas {
+  const quotas = new ClientQuotas()
+  for (const { entity, values } of publisher.image.clientQuotas.values()) for (const [key, value] of values) quotas.set(entity, key, value)
+  publisher.subscribe({
+    applied(changes) {
+      for (const change of changes)
+        if (change.type === 'clientQuotaChanged') quotas.set(change.entity, change.key, change.value ?? undefined)
+    },
+  })
+  return quotas
 }

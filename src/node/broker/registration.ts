@@ -11,10 +11,10 @@ import type { ControllerOperations } from '../../metadata/controller/operations.
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import { DUPLICATE_BROKER_REGISTRATION, KafkaError, NONE, NOT_CONTROLLER, REQUEST_TIMED_OUT } from '../../protocol/errors.ts'
-import { patiently } from '../patience.ts'
+import { loggingWait } from '../logging-wait.ts'
 
 /** Interval of heartbeats while the broker waits to be unfenced, or for permission to stop. */
-const IMPATIENT_INTERVAL_MS = 20
+const WAITING_INTERVAL_MS = 20
 const DUPLICATE_PAUSE_MS = 200
 /**
  * If the wall clock advances by this much more than the monotonic one, the machine was suspended, and the lease ends. A shorter sleep goes
@@ -123,7 +123,7 @@ export class Registration {
     const served = new Promise<void>((resolve, reject) => (this.#served = { resolve, reject }))
     this.#look()
     void this.#beat()
-    await patiently(this.#env, served, 'waited for the controller to let this broker serve')
+    await loggingWait(this.#env, served, 'waited for the controller to let this broker serve')
   }
 
   /**
@@ -141,7 +141,7 @@ export class Registration {
       const now = this.#env.clock.now()
       const silentMs = now - Math.max(this.#answeredAt, startedAt)
       if (isHopeless() || silentMs > this.#o.sessionTimeoutMs || now - startedAt > TIME.handingOver.size) break
-      await sleep(this.#env.clock, IMPATIENT_INTERVAL_MS)
+      await sleep(this.#env.clock, WAITING_INTERVAL_MS)
     }
     // When a whole cluster stops, the last nodes have no other node to pass their leaderships to.
     const level = isHopeless() ? 'info' : 'warn'
@@ -212,7 +212,7 @@ export class Registration {
     if (answer?.isFenced === false && !this.#hasSleptSince(sentAt)) this.#renew(answer, { sentAt, decidedOffset })
     const waits = !this.#isServing || this.#wantsShutdown
     this.#timer?.cancel()
-    const intervalMs = waits ? Math.min(IMPATIENT_INTERVAL_MS, this.#heartbeatIntervalMs) : this.#heartbeatIntervalMs
+    const intervalMs = waits ? Math.min(WAITING_INTERVAL_MS, this.#heartbeatIntervalMs) : this.#heartbeatIntervalMs
     this.#timer = this.#env.clock.setTimer(intervalMs, () => void this.#beat())
     return answer
   }
@@ -250,5 +250,5 @@ export async function untilAnswered<T>(env: Env, ask: () => Promise<T>): Promise
       }
     }
   }
-  return patiently(env, asking(), 'waited for an active controller')
+  return loggingWait(env, asking(), 'waited for an active controller')
 }

@@ -2,7 +2,7 @@
 // backup, or copied while the node ran. Its logs may lack acknowledged records. The directory is old if it does not know the process that
 // is registered in the metadata log, or does not know that this process was stopping. Both facts are written to disk before the controller
 // learns of them, so a crash at any moment does not make a directory look old. A copy that was
-// made during the life of a process that crashed later is not recognised here, but by followers (src/replication/follower/fetcher.ts).
+// made while a process ran that crashed later is not recognised here, but by followers (src/replication/follower/fetcher.ts).
 import type { Kv } from '../../env/env.ts'
 import type { BrokerImage } from '../../metadata/image/image.ts'
 import { pack, unpack } from '../../util/pack.ts'

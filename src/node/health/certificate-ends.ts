@@ -5,13 +5,13 @@ import type { CertificateEnd } from '../../metrics/node-report.ts'
 
 const DAY_MS = 86_400_000
 const LOOK_MS = 60_000
-/** A certificate ends soon in its last 30 days, or in the last fifth of its life if that is shorter: programs renew such ones before. */
+/** A certificate ends soon in its last 30 days, or in the last fifth of its time if that is shorter: programs renew such ones before. */
 const SOON = { ms: 30 * DAY_MS, share: 0.2 }
 
 type Validity = NonNullable<CertificateNames['validity']>
 
 interface Watched extends Validity {
-  told: { readonly state: CertificateEnd['state']; readonly at: number } | undefined
+  logged: { readonly state: CertificateEnd['state']; readonly at: number } | undefined
 }
 
 export class CertificateEnds {
@@ -32,7 +32,7 @@ export class CertificateEnds {
   /** The listener shows a certificate with these dates from now on. */
   set(listener: string, validity: Validity): void {
     if (this.#isClosed || this.#watched.get(listener)?.endsAt === validity.endsAt) return
-    this.#watched.set(listener, { ...validity, told: undefined })
+    this.#watched.set(listener, { ...validity, logged: undefined })
     this.#look()
   }
 
@@ -45,8 +45,8 @@ export class CertificateEnds {
     const { clock, logger } = this.#env
     for (const [listener, watched] of this.#watched) {
       const state = stateOf(watched, clock.wallTime())
-      if (state === 'valid' || (watched.told?.state === state && clock.now() < watched.told.at + DAY_MS)) continue
-      watched.told = { state, at: clock.now() }
+      if (state === 'valid' || (watched.logged?.state === state && clock.now() < watched.logged.at + DAY_MS)) continue
+      watched.logged = { state, at: clock.now() }
       const facts = { listener, endsAt: new Date(watched.endsAt).toISOString() }
       const advice = 'replace its file; the node reads it again without a restart'
       if (state === 'ended') logger.log('error', 'found a certificate that has ended', { ...facts, effect: 'clients refuse it', advice })

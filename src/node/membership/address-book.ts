@@ -86,22 +86,22 @@ export class AddressBook {
   }
 
   applied(changes: readonly ImageChange[]): void {
-    let told = false
+    let isChanged = false
     for (const change of changes) {
-      told ||= change.type === 'featureChanged'
+      isChanged ||= change.type === 'featureChanged'
       if (change.type !== 'brokerChanged' || change.brokerId === this.#o.self.nodeId) continue
       const { brokerId, broker, previous } = change
       // Connections to voters are always kept, those to other brokers only while the brokers serve.
       if (!this.#voters.has(brokerId) && (broker === undefined || broker.fenced)) this.#o.peers.unwatch(brokerId)
       const address = broker?.internalListener
       if (address == null || (!this.#isCurrent && this.#addresses.has(brokerId) && this.#voters.has(brokerId))) continue
-      // Fencing an old registration is no news of the address. The node may have another one already, and register there next.
+      // Fencing an old registration says nothing about the address. The node may have another one already, and register there next.
       const isRegistered = previous?.brokerEpoch !== broker!.brokerEpoch
       if (isRegistered || !this.#addresses.has(brokerId)) this.tell([{ nodeId: brokerId, host: address.host, port: address.port }])
       if (this.#votes && !broker!.fenced) this.#o.peers.watch(brokerId)
-      told ||= this.#voters.has(brokerId)
+      isChanged ||= this.#voters.has(brokerId)
     }
-    if (told && this.#isCurrent) this.#store()
+    if (isChanged && this.#isCurrent) this.#store()
   }
 
   /** Addresses that another member knows. They may be newer or older than those here. */

@@ -67,7 +67,7 @@ export class Gossiping {
     this.#traffic = traffic
   }
 
-  /** The nodes that gossip has told about; empty before gossip has started. */
+  /** The nodes that gossip has reported; empty before gossip has started. */
   get neighbours(): readonly Neighbour[] {
     return this.#gossip === undefined ? [] : [...this.#gossip.neighbours]
   }

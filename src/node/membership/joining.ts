@@ -11,7 +11,7 @@ import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import { formatAddress, parseAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { becomeMember, type Identity } from '../directory/identity.ts'
-import { patiently } from '../patience.ts'
+import { loggingWait } from '../logging-wait.ts'
 import { markOperation } from '../recovery/mark.ts'
 import { rejoin } from '../recovery/rejoin.ts'
 import { type Conclusion, conclude, decodeFacts, type KnownAddress, type NodeFacts, type Seeker } from './formation.ts'
@@ -24,7 +24,7 @@ const ANSWER_TIMEOUT_MS = 2000
 /** Most members catch up within this time. Only then they ask other nodes for help. */
 const CATCH_UP_MS = 50
 /** Interval of the log lines that name the missing nodes. */
-const PATIENCE_MS = 5000
+const LOG_EVERY_MS = 5000
 
 export interface JoiningOptions {
   readonly directory: string
@@ -66,7 +66,7 @@ export async function joinCluster(env: Env, identity: Identity, o: JoiningOption
   const failures = new Map<string, Error>()
   const questions = questionsOf(o, nodeId)
   const pause = new GrowingPause({ ...PAUSE, firstMs: FIRST_PAUSE_MS })
-  let sayAt = env.clock.now() + PATIENCE_MS
+  let sayAt = env.clock.now() + LOG_EVERY_MS
   o.waits(() => `node ${nodeId} has an empty data directory and looks for its cluster${unanswered(failures)}`)
   while (!o.isClosing()) {
     await Promise.all(questions.map(question => ask(o.peers, question, answers, failures)))
@@ -83,7 +83,7 @@ export async function joinCluster(env: Env, identity: Identity, o: JoiningOption
     }
     if (env.clock.now() >= sayAt) {
       env.logger.log('warn', 'waited for the other voters', waitingFor(seeker, conclusion, { answers, failures }))
-      sayAt = env.clock.now() + PATIENCE_MS
+      sayAt = env.clock.now() + LOG_EVERY_MS
     }
     await sleep(env.clock, pause.next())
   }
@@ -109,7 +109,7 @@ export async function rejoinCluster(env: Env, identity: Identity, recoveryId: st
     }
     throw new EnvError('ECANCELED', 'the node was closed before it found its cluster')
   }
-  const { recovery, voters, addresses } = await patiently(env, search(), 'waited for a node of the recovery in controller.quorum.rejoin')
+  const { recovery, voters, addresses } = await loggingWait(env, search(), 'waited for a node of the recovery in controller.quorum.rejoin')
   return { identity: await rejoin(env, o, identity, { recovery: recovery!, voters }), recovery, addresses }
 }
 
@@ -163,10 +163,10 @@ export function configuredVoters(config: Config): readonly number[] {
 }
 
 function questionsOf({ config, addresses }: JoiningOptions, ownId: number): readonly Question[] {
-  const told = new Map(addresses.map(({ nodeId, ...address }) => [nodeId, address]))
+  const given = new Map(addresses.map(({ nodeId, ...address }) => [nodeId, address]))
   const voters = quorumVoters(config)
     .filter(({ nodeId }) => nodeId !== ownId)
-    .map(({ nodeId, host, port }) => ({ nodeId, address: told.get(nodeId) ?? { host, port } }))
+    .map(({ nodeId, host, port }) => ({ nodeId, address: given.get(nodeId) ?? { host, port } }))
   if (voters.length > 0) return voters
   return bootstrapServers(config)
 }

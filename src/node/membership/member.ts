@@ -19,7 +19,7 @@ import type { Voter as VoterWithAddress } from '../../raft/types.ts'
 import { untilAnswered } from '../broker/registration.ts'
 import { type Identity, isVoter, type Voter } from '../directory/identity.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
-import { patiently } from '../patience.ts'
+import { loggingWait } from '../logging-wait.ts'
 import { enterCluster, lookAround, type MemberOptions, type Others, openOthers, openSelf, type Self } from './entering.ts'
 import { encodeFacts } from './formation.ts'
 import { configuredVoters } from './joining.ts'
@@ -92,7 +92,7 @@ export async function catchUp(env: Env, { publisher, quorum, controller, others 
     const { offset } = await untilAnswered(env, () => controller.describeQuorum(log))
     await publisher.whenApplied(offset)
   }
-  await patiently(env, appliesAll(), 'waited for the metadata log')
+  await loggingWait(env, appliesAll(), 'waited for the metadata log')
   others.book.caughtUp()
 }
 

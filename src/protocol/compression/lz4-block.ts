@@ -4,7 +4,7 @@
 //   { token u8: literals (4 bits), match − 4 (4 bits) · more literals 255… · literals · distance u16 LE · more match 255… }… the last
 //   without match
 
-export type BlockFault = 'damaged' | 'more than there is room for'
+export type BlockFault = 'damaged' | 'longer than its limit'
 
 const LONG = 15
 const SHORTEST_MATCH = 4
@@ -32,7 +32,7 @@ export function unpackBlock(block: Buffer, out: Buffer, at: number, end: number)
       }
     }
     if (literals > n - p) return 'damaged'
-    if (literals > end - o) return 'more than there is room for'
+    if (literals > end - o) return 'longer than its limit'
     if (literals >= COPIED_FROM) {
       block.copy(out, o, p, p + literals)
       p += literals
@@ -56,7 +56,7 @@ export function unpackBlock(block: Buffer, out: Buffer, at: number, end: number)
       }
     }
     length += SHORTEST_MATCH
-    if (length > end - o) return 'more than there is room for'
+    if (length > end - o) return 'longer than its limit'
     repeat(out, o, distance, length)
     o += length
   }

@@ -116,7 +116,7 @@ function unpackFrame(bytes: Uint8Array, maxOutputBytes: number, gathering: Gathe
     if (size === 0) break
     if (size > frame.maxBlockBytes || size > b.length - p) throw damaged(`a block of ${size} bytes, ${b.length - p} left`)
     const block = b.subarray(p, p + size)
-    const bounds = { maxBytes: frame.maxBlockBytes, room: maxOutputBytes - total, cap: maxOutputBytes }
+    const bounds = { maxBytes: frame.maxBlockBytes, leftBytes: maxOutputBytes - total, cap: maxOutputBytes }
     if (
       gathering.bytes === undefined &&
       total + (stored ? size : Math.min(frame.maxBlockBytes, size * USUAL_RATIO)) > GATHERED_FROM_BYTES
@@ -129,7 +129,7 @@ function unpackFrame(bytes: Uint8Array, maxOutputBytes: number, gathering: Gathe
     }
     let partBytes: number
     if (stored) {
-      if (size > bounds.room) throw overCap('lz4', maxOutputBytes)
+      if (size > bounds.leftBytes) throw overCap('lz4', maxOutputBytes)
       if (gathering.bytes === undefined) parts.push(block)
       else block.copy(gathering.bytes, total)
       partBytes = size
@@ -205,20 +205,20 @@ interface BlockBounds {
   /** Largest uncompressed block that the frame allows. */
   readonly maxBytes: number
   /** Bytes left until the limit for the whole output. */
-  readonly room: number
+  readonly leftBytes: number
   readonly cap: number
 }
 
 /** @returns the number of bytes written at `at` */
-function uncompressTo(out: Buffer, at: number, block: Buffer, { maxBytes, room, cap }: BlockBounds): number {
-  const end = unpackBlock(block, out, at, Math.min(out.length, at + Math.min(maxBytes, room, block.length * MAX_RATIO)))
+function uncompressTo(out: Buffer, at: number, block: Buffer, { maxBytes, leftBytes, cap }: BlockBounds): number {
+  const end = unpackBlock(block, out, at, Math.min(out.length, at + Math.min(maxBytes, leftBytes, block.length * MAX_RATIO)))
   if (typeof end === 'number') return end - at
-  if (end === 'damaged' || room > maxBytes) throw damaged(`a block that is ${end}`)
+  if (end === 'damaged' || leftBytes > maxBytes) throw damaged(`a block that is ${end}`)
   throw overCap('lz4', cap)
 }
 
 function uncompress(block: Buffer, o: BlockBounds): Buffer {
-  const capacity = Math.min(o.maxBytes, o.room, block.length * MAX_RATIO)
+  const capacity = Math.min(o.maxBytes, o.leftBytes, block.length * MAX_RATIO)
   const length = SIZE_PREFIX_BYTES + block.length
   if (prefixed.length < length) prefixed = Buffer.allocUnsafeSlow(Math.max(length, BLOCK_BYTES))
   prefixed.writeUInt32LE(capacity, 0)
@@ -231,7 +231,7 @@ function uncompress(block: Buffer, o: BlockBounds): Buffer {
     return plain
   } catch (cause) {
     // The library does not say whether the block is damaged or too large.
-    if (capacity === o.room) throw overCap('lz4', o.cap)
+    if (capacity === o.leftBytes) throw overCap('lz4', o.cap)
     throw new ProtocolError(`lz4: ${(cause as Error).message}`, { cause })
   }
 }

@@ -26,9 +26,9 @@ export function acknowledgedBy({ acknowledged }: Pick<RaftState, 'acknowledged'>
   return acknowledged.get(replicaKey(voter))?.offset ?? 0
 }
 
-export function noteAcknowledged(state: RaftState, news: Acknowledged): void {
-  if (news.offset > acknowledgedBy(state, news)) state.acknowledged.set(replicaKey(news), news)
-  if (isSameVoter(news, state) && news.offset > state.log.endOffset) state.lostOffset = Math.max(state.lostOffset, news.offset)
+export function noteAcknowledged(state: RaftState, entry: Acknowledged): void {
+  if (entry.offset > acknowledgedBy(state, entry)) state.acknowledged.set(replicaKey(entry), entry)
+  if (isSameVoter(entry, state) && entry.offset > state.log.endOffset) state.lostOffset = Math.max(state.lostOffset, entry.offset)
 }
 
 /** True if this node's log lacks committed entries that it once had. */

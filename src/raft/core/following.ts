@@ -22,7 +22,7 @@ export function ask(step: Step): void {
   const { log, receiving } = state
   const to = state.leaderId === -1 ? nextToAsk(state) : state.leaderId
   if (to === undefined) return void (state.askAt = Number.POSITIVE_INFINITY)
-  // A repeated request has high watermark 0, so that the leader answers at once instead of waiting for news.
+  // A repeated request has high watermark 0, so that the leader answers at once instead of waiting for a change.
   // With another configuration, the leader may hold requests for longer than this node waits.
   const highWatermark = state.hasAsked ? 0 : state.highWatermark
   state.hasAsked = true
@@ -70,7 +70,7 @@ export function onFetchAnswer(step: Step, answer: FetchAnswer): void {
   if (wasSought && state.role !== 'leader' && state.leaderId === -1 && answer.epoch === state.epoch)
     return void becomeFollower(step, answer.from)
   if (!isExpected(state, answer)) return
-  for (const news of answer.acknowledged ?? []) noteAcknowledged(state, news)
+  for (const entry of answer.acknowledged ?? []) noteAcknowledged(state, entry)
   if (answer.fetchOffset !== log.endOffset || answer.lastEpoch !== lastEpochOf(log)) return
   wasAnswered(step)
   if (answer.snapshot !== null) startReceiving(state, answer.snapshot)
@@ -113,7 +113,7 @@ export function tellFlushed(step: Step): void {
   const { state } = step
   const { endOffset: fetchOffset, flushedOffset } = state.log
   if (state.role !== 'follower' || !state.hasFetched || !state.hasAsked) return
-  send(step, state.leaderId, { type: 'flushNews', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset })
+  send(step, state.leaderId, { type: 'flushReport', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset })
 }
 
 function nextToAsk(state: RaftState): number | undefined {

@@ -2,7 +2,7 @@
 // and resign if a majority is silent. KIP-595; Raft §5.3, §5.4.2; check-quorum: thesis §6.2.
 import { noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
-import type { Fetch, FetchAnswer, FetchSnapshot, FlushNews } from '../messages.ts'
+import type { Fetch, FetchAnswer, FetchSnapshot, FlushReport } from '../messages.ts'
 import type { ReplicaProgress } from '../types.ts'
 import { forgetOldSets, isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedByVoters } from './acknowledged.ts'
@@ -87,12 +87,12 @@ export function onFetch(step: Step, fetch: Fetch): void {
   } else replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
 }
 
-export function onFlushNews(step: Step, news: FlushNews): void {
+export function onFlushReport(step: Step, report: FlushReport): void {
   const { state, now } = step
-  if (state.role !== 'leader' || news.epoch !== state.epoch) return void refuse(step, news.from)
-  const replica = senderOf(state, news)
+  if (state.role !== 'leader' || report.epoch !== state.epoch) return void refuse(step, report.from)
+  const replica = senderOf(state, report)
   replica.lastFetchAt = now
-  if (compare(state, news) === 'agrees') noteFlushed(step, replica, news)
+  if (compare(state, report) === 'agrees') noteFlushed(step, replica, report)
 }
 
 export function onFetchSnapshot(step: Step, { from, directoryId, epoch, snapshot, index }: FetchSnapshot): void {
@@ -205,7 +205,7 @@ function refuse(step: Step, to: number): void {
   send(step, to, { type: 'fetchRefused', leaderId: step.state.leaderId })
 }
 
-/** Answers the fetch requests for which there is news, or whose time is over or will be within `soonMs`. */
+/** Answers the fetch requests for which something has changed, or whose time is over or will be within `soonMs`. */
 function answerParked(step: Step, soonMs = 0): void {
   const { state, now } = step
   for (const replica of state.replicas.values()) {

@@ -32,7 +32,7 @@ import {
   nextParkedUntil,
   onFetch,
   onFetchSnapshot,
-  onFlushNews,
+  onFlushReport,
   onLeaderTick,
   refuseParked,
   resign,
@@ -204,8 +204,8 @@ function receiveOther(at: Step, message: Other): void {
       return
     case 'endQuorumEpoch':
       return void onEndQuorumEpoch(at, message)
-    case 'flushNews':
-      return void onFlushNews(at, message)
+    case 'flushReport':
+      return void onFlushReport(at, message)
     case 'fetchRefused':
       return void onFetchRefused(at, message)
     case 'fetchAnswer':

@@ -29,10 +29,10 @@ export function awaitLeader({ state, now }: Step): void {
 }
 
 export function tellLeadership({ state, effects }: Step): void {
-  const { epoch, leaderId, told } = state
+  const { epoch, leaderId, announced } = state
   const isLeader = state.role === 'leader'
-  if (told.epoch === epoch && told.leaderId === leaderId && told.isLeader === isLeader) return
-  state.told = { epoch, leaderId, isLeader }
+  if (announced.epoch === epoch && announced.leaderId === leaderId && announced.isLeader === isLeader) return
+  state.announced = { epoch, leaderId, isLeader }
   effects.push({ type: 'leaderChanged', epoch, leaderId, isLeader })
 }
 

@@ -69,7 +69,7 @@ export interface RaftState {
   askAt: number
   /**
    * True if a hint has already repeated the unanswered request. It does so only once,
-   * because each request replaces the one before and restarts its wait for news.
+   * because each request replaces the one before and restarts its wait for a change.
    */
   wasHurried: boolean
   /** True if the leader has answered in this epoch. */
@@ -94,13 +94,13 @@ export interface RaftState {
 
   /** Leader: the other nodes, by `id/directory`. */
   readonly replicas: Map<string, ReplicaProgress>
-  /** Leader: time at which voters that do not fetch are told who leads. */
+  /** Leader: time at which voters that do not fetch learn who leads. */
   announceAt: number
   /** Leader: time from which the silence of voters counts. */
   silenceCountsFrom: number
 
   /** The content of the last `leaderChanged` effect. */
-  told: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
+  announced: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
 }
 
 /** The input of a rule: the state, the time and randomness. The rule adds its effects to `effects`. */
@@ -176,6 +176,6 @@ export function createRaft(o: RaftOptions): RaftState {
     replicas: new Map(),
     announceAt: Number.POSITIVE_INFINITY,
     silenceCountsFrom: 0,
-    told: { epoch: -1, leaderId: -1, isLeader: false },
+    announced: { epoch: -1, leaderId: -1, isLeader: false },
   }
 }

@@ -169,7 +169,7 @@ test('a cleaning that a full disk stops does not change the log', async () => {
     await lab.reopen({ clean: true })
     await check(lab)
     const nothing = { ...LIMITS, leaveFreeBytes: Number.MAX_SAFE_INTEGER, highWatermark: RECORDS }
-    expect((await lab.log.compaction.clean(nothing)).outcome).toBe('no room')
+    expect((await lab.log.compaction.clean(nothing)).outcome).toBe('no space')
     expect((await lab.log.compaction.clean({ ...LIMITS, highWatermark: RECORDS })).outcome).toBe('done')
     await check(lab)
   })

@@ -5,8 +5,8 @@ export const OPENING: readonly Mutant[] = [
   {
     name: 'a log that could not be opened because of a full disk counts as lost',
     file: 'src/replication/replicas.ts',
-    text: 'const isSound = error instanceof NoRoomToOpenError && !error.isDamaged',
-    replacement: 'const isSound = error instanceof NoRoomToOpenError && error.loose',
+    text: 'const isSound = error instanceof NoSpaceToOpenError && !error.isDamaged',
+    replacement: 'const isSound = error instanceof NoSpaceToOpenError && error.loose',
     caughtBy: 'test/node/directory/corrupt.test.ts',
   },
   {

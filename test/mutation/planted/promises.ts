@@ -11,7 +11,7 @@ export const PROMISES: readonly Mutant[] = [
   {
     name: 'a client that can never succeed fills the log',
     file: 'src/env/limited-log.ts',
-    text: 'this.#told.has(key) || ',
+    text: 'this.#loggedAt.has(key) || ',
     replacement: '',
     caughtBy: 'test/broker/hopeless-clients.test.ts',
   },

@@ -75,8 +75,8 @@ describe('a block', () => {
   })
 
   test('does not write beyond the given end', () => {
-    expect(unpack([0x30, 1, 2, 3], 12)).toBe('more than there is room for')
-    expect(unpack([0x10, 1, 1, 0, 0], 14)).toBe('more than there is room for')
+    expect(unpack([0x30, 1, 2, 3], 12)).toBe('longer than its limit')
+    expect(unpack([0x10, 1, 1, 0, 0], 14)).toBe('longer than its limit')
     expect(unpack([0x10, 7, 1, 0, 0], 15)).toBe(15)
     expect([...out.subarray(10, 16)]).toEqual([7, 7, 7, 7, 7, 0])
   })

@@ -29,7 +29,7 @@ const FIRST_KEY = Buffer.alloc(0)
 /** LevelDB uses this name for a temporary file. If we cannot remove it, LevelDB does so when it opens next. */
 const PROBE_FILE = '000000.dbtmp'
 /** Additional space for the manifest and for the names of new files. */
-const ROOM_TO_OPEN_BYTES = 512 * 1024
+const SPACE_TO_OPEN_BYTES = 512 * 1024
 
 export class RealKvStore implements KvStore {
   readonly #pool: Pool
@@ -203,7 +203,7 @@ class RealLevelDb implements LevelDb {
 
   reopen(): Promise<void> {
     return this.#change(async () => {
-      await requireRoom(this.#location)
+      await requireSpace(this.#location)
       await this.#database.close()
       await openDurably(this.#database, this.#location, this.#platform).catch(error => {
         throw openError(error, this.#location)
@@ -248,13 +248,13 @@ async function emptyDriveCache(location: string, platform: NodeJS.Platform): Pro
 /** On Windows, returns the error of a full disk in place of one without a known cause, if the disk is full. */
 async function withCause(error: EnvError, location: string, platform: NodeJS.Platform): Promise<EnvError> {
   if (platform !== 'win32' || error.code !== 'EIO') return error
-  const refusal = await requireRoom(location).catch(cause => envError(cause, `write to ${location}`))
+  const refusal = await requireSpace(location).catch(cause => envError(cause, `write to ${location}`))
   return isFullDisk(refusal) ? new EnvError(refusal.code, error.message, { cause: error }) : error
 }
 
 /** When LevelDB opens, it writes its log files into a table. This fails if the disk has too little space for that. */
-async function requireRoom(location: string): Promise<void> {
-  let bytes = ROOM_TO_OPEN_BYTES
+async function requireSpace(location: string): Promise<void> {
+  let bytes = SPACE_TO_OPEN_BYTES
   for (const number of await logNumbers(location)) bytes += (await fs.stat(logPath(location, number))).size
   const probe = path.join(location, PROBE_FILE)
   try {

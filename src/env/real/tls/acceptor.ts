@@ -137,7 +137,7 @@ export class TlsAcceptor {
     oldest.socket.destroy()
   }
 
-  /** Makes room for connections that wait, by ending the handshakes that began first. */
+  /** Frees places for connections that wait, by ending the handshakes that began first. */
   readonly #endSlow = (): void => {
     this.#hurry = undefined
     if (this.#waiting.length === 0) return

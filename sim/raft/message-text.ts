@@ -25,7 +25,7 @@ function details(message: RaftMessage): string[] {
       return [`successors=${message.successors.join(',')}`]
     case 'fetch':
       return [`last=${message.lastEpoch}@${message.fetchOffset}`, `flushed=${message.flushedOffset}`, `hw=${message.highWatermark}`]
-    case 'flushNews':
+    case 'flushReport':
       return [`last=${message.lastEpoch}@${message.fetchOffset}`, `flushed=${message.flushedOffset}`]
     case 'fetchRefused':
       return leader(message.leaderId)
