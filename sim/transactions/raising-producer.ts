@@ -2,14 +2,13 @@
 // each end of a transaction raises the producer's epoch. So an abort does not wait for requests under way; brokers refuse them by their
 // epoch. The producer of this library uses the older protocol.
 
-import type { Consumer } from '../../src/client/consumer/consumer.ts'
+import type { ConsumerGroupMetadata, DeliveredRecord, OffsetToCommit, ProducerRecord } from '../../src/client/api.ts'
 import { Cluster } from '../../src/client/engine/cluster/cluster.ts'
 import { leaderOf } from '../../src/client/engine/cluster/metadata.ts'
 import { Deadline, refusal, retrying } from '../../src/client/engine/cluster/operation.ts'
 import { Reachability } from '../../src/client/engine/cluster/reachability.ts'
 import { GroupCoordinator } from '../../src/client/engine/group/coordinator.ts'
-import type { DeliveredRecord, ProducerRecord } from '../../src/client/producer/producer.ts'
-import { Transaction } from '../../src/client/producer/transaction.ts'
+import { Transaction } from '../../src/client/engine/sender/transaction.ts'
 import { readRecords } from '../../src/client/record-input.ts'
 import type { Env } from '../../src/env/env.ts'
 import { Produce } from '../../src/protocol/api/00-produce.ts'
@@ -82,7 +81,7 @@ export class RaisingProducer implements RecordableProducer {
     const transaction = new Transaction({
       send: record => this.#send(record, identity),
       sendBatch: records => Promise.all(records.map(record => this.#send(record, identity))),
-      commitOffsets: consumer => this.#commitOffsets(consumer, identity),
+      commitOffsets: (member, offsets) => this.#commitOffsets(member, offsets, identity),
     })
     let result: T
     try {
@@ -125,10 +124,10 @@ export class RaisingProducer implements RecordableProducer {
     this.#become(await this.#ask(() => this.#coordinator.request(EndTxn, { transactionalId, ...identity, committed })))
   }
 
-  async #commitOffsets(consumer: Consumer, identity: Identity): Promise<void> {
-    const { groupId, generationId, memberId, groupInstanceId } = consumer.metadataForTransaction
+  async #commitOffsets(metadata: ConsumerGroupMetadata, offsets: readonly OffsetToCommit[], identity: Identity): Promise<void> {
+    const { groupId, generationId, memberId, groupInstanceId } = metadata
     const coordinator = new GroupCoordinator(this.#cluster, groupId)
-    const topics = consumer.offsetsForTransaction.map(({ topic, partition, offset }) => ({
+    const topics = offsets.map(({ topic, partition, offset }) => ({
       name: topic,
       partitions: [{ partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata: null }],
     }))

@@ -47,14 +47,18 @@ export type {
   TransactionListing,
   TransactionState,
 } from './admin/transactions.ts'
-export type { Assignment, ConsumedRecord, Consumer, ConsumerGroupMetadata } from './consumer/consumer.ts'
+export type { Assignment, Consumer } from './consumer/consumer.ts'
 export type { Connectivity } from './engine/cluster/reachability.ts'
 export type { AssignorName } from './engine/group/assignors.ts'
+export type { ConsumerGroupMetadata } from './engine/group/group.ts'
 export type { CommittedOffset, OffsetToCommit } from './engine/group/offsets.ts'
 export type { RebalanceListener } from './engine/group/session.ts'
 export type { AutoOffsetReset } from './engine/reading/fetch-state.ts'
+export type { ConsumedRecord } from './engine/reading/fetched-records.ts'
 export type { FoundOffset, IsolationLevel, OffsetSpec } from './engine/reading/offsets.ts'
+export type { DeliveredRecord } from './engine/sender/accumulator.ts'
 export type { PartitionChoice, Partitioner } from './engine/sender/partitioner.ts'
+export type { Transaction } from './engine/sender/transaction.ts'
 export type { SharedRecord } from './engine/share-group/acquired.ts'
 export type {
   AdminSettings,
@@ -66,8 +70,8 @@ export type {
   ShareConsumerSettings,
 } from './kafka.ts'
 export type { ClientEvent, ClientEvents, GroupEvent, Outcome } from './observing/events.ts'
-export type { DeliveredRecord, Producer, ProducerRecord } from './producer/producer.ts'
-export type { Transaction } from './producer/transaction.ts'
+export type { Producer } from './producer/producer.ts'
+export type { ProducerRecord } from './record-input.ts'
 export type { RunOptions, RunSettings } from './run/run.ts'
 export type { BearerToken, SaslOptions } from './sasl.ts'
 export type { ShareConsumer } from './share-consumer/share-consumer.ts'

@@ -1,8 +1,8 @@
 // The loop behind `for await (const record of consumer)`, with a clock that only the test moves.
 import { expect, test } from 'vitest'
-import { RecordLoop } from '../../src/client/consumer/record-loop.ts'
 import type { ConsumedRecord } from '../../src/client/engine/reading/fetched-records.ts'
 import { type LentRecords, lend } from '../../src/client/engine/reading/lent-records.ts'
+import { RecordLoop } from '../../src/client/engine/reading/record-loop.ts'
 import { Turns } from '../../src/client/engine/reading/turns.ts'
 import type { Clock } from '../../src/env/env.ts'
 

@@ -4,7 +4,8 @@
 
 import { deepStrictEqual, ok, rejects } from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
-import type { ConsumedRecord, Consumer } from '../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../src/client/api.ts'
+import type { Consumer } from '../../src/client/consumer/consumer.ts'
 import { type Compression, Kafka } from '../../src/client/kafka.ts'
 import type { Logger } from '../../src/env/env.ts'
 import { realEnv } from '../../src/env/real/env.ts'

@@ -1,40 +1,11 @@
-// Reads records from partitions that the user names, or that a group assigns. This class owns two states and closes them: the partitions
-// being read (../engine/reading/reading.ts) and the membership in a group (../engine/group/session.ts).
+// The public class of consumers. The engine's RecordReader does the work, and ../run/run.ts that of `run`.
 import { Readable } from 'node:stream'
-import { within } from '../../env/env.ts'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
-import type { Cluster } from '../engine/cluster/cluster.ts'
-import { Deadline, LAST_ATTEMPT_MS } from '../engine/cluster/operation.ts'
-import { commitBeforeGivingUp, commitByHand, fetchOffsets, findPositions, requireMembership } from '../engine/group/commits.ts'
-import type { CommittedOffset, OffsetToCommit } from '../engine/group/offsets.ts'
-import { attend, closeGroup, unsubscribe } from '../engine/group/rebalance.ts'
-import { type GroupOptions, type GroupSession, hasTask, openGroup, type RebalanceListener } from '../engine/group/session.ts'
-import { type FetchPartition, hasPolled, type Position, takePolled } from '../engine/reading/fetch-state.ts'
-import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
-import { type LentRecords, lend } from '../engine/reading/lent-records.ts'
-import { lookUpOffsets } from '../engine/reading/offsets.ts'
-import {
-  assignedPartitions,
-  consumedPositions,
-  drive,
-  dropPartition,
-  findPartition,
-  movePartition,
-  openReading,
-  positionsSoFar,
-  type Reading,
-  type ReadingOptions,
-  takeBack,
-  wake,
-  wantTopics,
-  woken,
-} from '../engine/reading/reading.ts'
+import type { CommittedOffset, ConsumedRecord, ConsumerGroupMetadata, OffsetToCommit, RebalanceListener } from '../api.ts'
+import { type Cluster, Deadline, type Group, lookUpOffsets, type Position, type ReaderOptions, RecordReader } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
-import { giveBack, Run, type RunOptions } from '../run/run.ts'
+import { Run, type RunOptions } from '../run/run.ts'
 import type { WaitOptions } from '../signal.ts'
-import { RecordLoop } from './record-loop.ts'
-
-export type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
 
 export interface Assignment extends TopicPartition {
   /**
@@ -44,60 +15,21 @@ export interface Assignment extends TopicPartition {
   readonly position: Position
 }
 
-export interface ConsumerOptions extends ReadingOptions {
-  /** undefined: the consumer belongs to no group. */
-  readonly group: GroupOptions | undefined
+export interface ConsumerOptions extends ReaderOptions {
   /** Creates the producer for the dead-letter topic of a `run`. */
   readonly openProducer: () => Producer
 }
 
-/** Identifies a member of a group, for producers that commit offsets in a transaction. */
-export interface ConsumerGroupMetadata {
-  readonly groupId: string
-  /** '' while the consumer is no member. */
-  readonly memberId: string
-  /** -1 while the consumer is no member. */
-  readonly generationId: number
-  readonly groupInstanceId: string | null
-}
-
-interface PollOptions extends WaitOptions {
-  readonly maxWaitMs: number
-  readonly maxRecords?: number
-}
-
-/** How `run` and the loops of this class take records from `poll`. */
-interface Taker {
-  /** Called with the records before any commit can run, so that none of them counts as consumed. */
-  take?(records: readonly ConsumedRecord[]): void
-  /** Whether records of a partition are wanted. */
-  accepts?(partition: string): boolean
-  /** Ends the wait for records. `wake` must follow when it becomes true. */
-  isOver?(): boolean
-}
-
-const DEFAULT_MAX_RECORDS = 500
-/** Maximum number of records in the first poll of a loop. Its first record need not wait until many others are checked and read. */
-const FIRST_MAX_RECORDS = 16
-/** How often the topics are asked for. The cluster forgets the metadata of a topic that nobody has asked for in five minutes. */
-const WANT_EVERY_MS = 60_000
 const CLOSE_TIMEOUT_MS = 30_000
-/** The end of the time for closing, at most a fifth of it, is kept for the last commit and for leaving the group. */
-const LEAVING_MS = 1000
 
 export class Consumer {
-  readonly #reading: Reading
-  readonly #group: GroupSession | undefined
+  readonly #reader: RecordReader
   readonly #openProducer: () => Producer
-  readonly #onClose: () => void
-  #closing: Promise<void> | undefined
 
   /** @internal made by `Kafka.consumer` */
   constructor(cluster: Cluster, options: ConsumerOptions, onClose: () => void) {
-    this.#reading = openReading(cluster, options)
+    this.#reader = new RecordReader(cluster, options, onClose)
     this.#openProducer = options.openProducer
-    this.#group = options.group === undefined ? undefined : openGroup(this.#reading, options.group)
-    this.#onClose = onClose
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- group
@@ -109,15 +41,11 @@ export class Consumer {
    * @param listener  called when partitions are assigned or taken away
    */
   subscribe(topics: readonly string[] | RegExp, listener: RebalanceListener = {}): void {
-    const group = this.#groupSession()
-    const { fetcher } = this.#reading
-    if (!group.member.isSubscribed && fetcher.partitions.size > 0)
-      throw new Error('partitions are assigned by hand: assign([]) before subscribe')
+    const group = this.#group()
+    if (!group.isSubscribed && this.assignment.length > 0) throw new Error('partitions are assigned by hand: assign([]) before subscribe')
     if (Array.isArray(topics) && topics.length === 0)
       throw new RangeError('subscribe to at least one topic; unsubscribe() ends a subscription')
-    fetcher.toleratesUnknownTopics = true
-    group.listener = listener
-    group.member.subscribe(topics)
+    group.subscribe(topics, listener)
   }
 
   /**
@@ -125,19 +53,17 @@ export class Consumer {
    * It waits for the calls of a `run` under way, so the function of `run` must not await it.
    */
   async unsubscribe(): Promise<void> {
-    await unsubscribe(this.#groupSession())
-    this.#reading.fetcher.toleratesUnknownTopics = false
+    await this.#group().unsubscribe()
   }
 
   /** The subscribed topics; with a pattern, those found so far. */
   get subscription(): string[] {
-    return [...(this.#group?.member.topics ?? [])].sort()
+    return [...(this.#reader.group?.topics ?? [])].sort()
   }
 
   /** @throws Error without a groupId */
   get groupMetadata(): ConsumerGroupMetadata {
-    const { coordinator, member } = this.#groupSession()
-    return { groupId: coordinator.groupId, ...member.identity }
+    return this.#group().metadata
   }
 
   /**
@@ -146,9 +72,9 @@ export class Consumer {
    * @throws Error if the consumer also commits by itself
    */
   get offsetsForTransaction(): OffsetToCommit[] {
-    const { options, reading } = this.#groupSession()
-    if (options.autoCommit) throw new Error('offsets of a transaction need a consumer with autoCommit: false. It would commit them before')
-    return positionsSoFar(reading)
+    if (this.#group().options.autoCommit)
+      throw new Error('offsets of a transaction need a consumer with autoCommit: false. It would commit them before')
+    return this.#reader.positionsSoFar()
   }
 
   /**
@@ -157,8 +83,7 @@ export class Consumer {
    * @throws KafkaError REBALANCE_IN_PROGRESS if the consumer has subscribed and is not a member of its group at the moment
    */
   get metadataForTransaction(): ConsumerGroupMetadata {
-    requireMembership(this.#groupSession())
-    return this.groupMetadata
+    return this.#group().metadataForTransaction()
   }
 
   /**
@@ -168,12 +93,12 @@ export class Consumer {
    *   and commit for those still assigned), FENCED_INSTANCE_ID, GROUP_AUTHORIZATION_FAILED, OFFSET_METADATA_TOO_LARGE …
    */
   commit(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return commitByHand(this.#groupSession(), offsets, { once: false, signal })
+    return this.#group().commit(offsets, { once: false, signal })
   }
 
   /** As `commit`, without retries: a later commit includes this one. Commits take effect in the order in which they were made. */
   commitAsync(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return commitByHand(this.#groupSession(), offsets, { once: true, signal })
+    return this.#group().commit(offsets, { once: true, signal })
   }
 
   /**
@@ -181,7 +106,7 @@ export class Consumer {
    * @throws KafkaError GROUP_AUTHORIZATION_FAILED, NETWORK_EXCEPTION …
    */
   async committed(partitions: readonly TopicPartition[], { signal }: WaitOptions = {}): Promise<(CommittedOffset | undefined)[]> {
-    const committed = await fetchOffsets(this.#groupSession(), partitions, signal)
+    const committed = await this.#group().committed(partitions, signal)
     return partitions.map(({ topic, partition }) => committed.find(found => found.topic === topic && found.partition === partition))
   }
 
@@ -189,48 +114,37 @@ export class Consumer {
 
   /** Reads exactly these partitions from now on. A partition that was assigned before is moved to the given position. */
   assign(assignments: readonly Assignment[]): void {
-    const reading = this.#reading
-    this.#checkOpen()
-    if (this.#group?.member.isSubscribed) throw new Error('the group assigns the partitions: unsubscribe() before assign')
-    const wanted = new Set(assignments.map(keyOf))
-    for (const target of assignedPartitions(reading)) if (!wanted.has(keyOf(target))) dropPartition(reading, target)
-    for (const assigned of assignments) movePartition(reading, assigned, this.#checked(assigned.position))
-    this.#wantTopics()
-    drive(reading, { type: 'tick' })
+    this.#reader.checkOpen()
+    if (this.#reader.group?.isSubscribed) throw new Error('the group assigns the partitions: unsubscribe() before assign')
+    for (const { position } of assignments) this.#checkPosition(position)
+    this.#reader.assign(assignments)
   }
 
   get assignment(): TopicPartition[] {
-    return assignedPartitions(this.#reading)
+    return this.#reader.assignment
   }
 
   /** Moves an assigned partition to another position. */
   seek(target: Assignment): void {
-    this.#partition(target)
-    movePartition(this.#reading, target, this.#checked(target.position))
-    wake(this.#reading)
-    drive(this.#reading, { type: 'tick' })
+    const reader = this.#reader
+    reader.checkAssigned(target)
+    this.#checkPosition(target.position)
+    reader.move(target, target.position)
+    reader.wake()
+    reader.fetchAhead()
   }
 
   /** `poll` returns no records of these partitions until `resume`. Records fetched before are kept. */
   pause(partitions: readonly TopicPartition[]): void {
-    for (const target of partitions) {
-      this.#partition(target).paused = true
-      this.#reading.lent?.paused.add(keyOf(target))
-    }
+    this.#reader.pause(partitions)
   }
 
   resume(partitions: readonly TopicPartition[]): void {
-    for (const target of partitions) {
-      this.#partition(target).paused = false
-      this.#reading.lent?.paused.delete(keyOf(target))
-    }
-    drive(this.#reading, { type: 'tick' })
-    this.#reading.running?.start()
-    wake(this.#reading)
+    this.#reader.resume(partitions)
   }
 
   get paused(): TopicPartition[] {
-    return assignedPartitions(this.#reading).filter(target => findPartition(this.#reading, target)!.paused)
+    return this.assignment.filter(target => this.#reader.isPaused(keyOf(target)))
   }
 
   /**
@@ -239,21 +153,7 @@ export class Consumer {
    * @throws KafkaError when the lookup fails or takes too long
    */
   position(target: TopicPartition, { signal }: WaitOptions = {}): Promise<number> {
-    return this.#position(target, this.#deadline(signal))
-  }
-
-  async #position(target: TopicPartition, deadline: Deadline): Promise<number> {
-    const { cluster } = this.#reading
-    for (;;) {
-      const { position, failure } = this.#partition(target)
-      if (this.#group !== undefined) findPositions(this.#group)
-      if (position !== undefined) return position
-      if (failure !== undefined) throw failure
-      if (deadline.elapsedMs >= deadline.timeoutMs) {
-        throw cluster.unreachable(`the position of ${target.topic}-${target.partition} was not found in ${deadline.timeoutMs} ms`)
-      }
-      await cluster.occupancy.during(() => woken(this.#reading, deadline.leftMs), deadline.signal)
-    }
+    return this.#reader.position(target, this.#deadline(signal))
   }
 
   /**
@@ -268,8 +168,8 @@ export class Consumer {
   }
 
   async #endOffsets(partitions: readonly TopicPartition[], deadline: Deadline): Promise<(TopicPartition & { readonly offset: number })[]> {
-    this.#checkOpen()
-    const { cluster, options } = this.#reading
+    this.#reader.checkOpen()
+    const { cluster, options } = this.#reader
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, spec: 'latest' as const }))
     const results = await lookUpOffsets(cluster, queries, { isolationLevel: options.isolationLevel, deadline })
     return results.map(result => {
@@ -287,9 +187,9 @@ export class Consumer {
   async lag(options: WaitOptions = {}): Promise<(TopicPartition & { readonly lag: number })[]> {
     const { assignment } = this
     const deadline = this.#deadline(options.signal)
-    await Promise.all(assignment.map(target => this.#position(target, deadline)))
+    await Promise.all(assignment.map(target => this.#reader.position(target, deadline)))
     const ends = await this.#endOffsets(assignment, deadline)
-    const positions = new Map(consumedPositions(this.#reading).map(position => [keyOf(position), position.offset]))
+    const positions = new Map(this.#reader.consumedPositions().map(position => [keyOf(position), position.offset]))
     return ends.map(({ topic, partition, offset }) => {
       const position = positions.get(keyOf({ topic, partition })) ?? offset
       return { topic, partition, lag: Math.max(0, offset - position) }
@@ -308,66 +208,7 @@ export class Consumer {
    *   GROUP_AUTHORIZATION_FAILED …; and any error that a listener threw
    */
   poll(options: { readonly maxWaitMs: number; readonly maxRecords?: number } & WaitOptions): Promise<ConsumedRecord[]> {
-    return this.#poll(options)
-  }
-
-  async #poll(
-    { maxWaitMs, maxRecords = DEFAULT_MAX_RECORDS, signal }: PollOptions,
-    { take, accepts, isOver }: Taker = {},
-  ): Promise<ConsumedRecord[]> {
-    this.#checkOpen()
-    const reading = this.#reading
-    const { clock } = reading.cluster.env
-    if (this.#closing !== undefined) {
-      // Otherwise a program that polls until it is told to stop runs without a pause, and nothing else can happen, not even the closing.
-      await woken(reading, maxWaitMs)
-      return []
-    }
-    if (reading.isPolling) throw new Error('a poll is under way: a consumer serves one caller at a time')
-    reading.isPolling = true
-    try {
-      const deadline = new Deadline(clock, maxWaitMs)
-      if (clock.now() - reading.wantedAtMs > WANT_EVERY_MS) this.#wantTopics()
-      drive(reading, { type: 'tick' })
-      if (hasPolled(reading.fetcher, accepts) && reading.turns.isDue()) await reading.turns.take()
-      for (;;) {
-        if (this.#group !== undefined) await attend(this.#group)
-        if (this.#closing !== undefined) return []
-        signal?.throwIfAborted()
-        const records = takePolled(reading.fetcher, maxRecords, accepts)
-        // Even when only a transaction marker was taken, there is space for the next fetch.
-        drive(reading, { type: 'tick' })
-        if (records.length > 0) {
-          take?.(records)
-          this.#tellReceived(records)
-          return records
-        }
-        if (reading.isClosed || isOver?.()) return []
-        if (deadline.elapsedMs >= maxWaitMs) {
-          // Records arrive only if a program that polls without waiting gives the event loop a turn.
-          await reading.turns.take()
-          return []
-        }
-        const hasWork = hasPolled(reading.fetcher, accepts) || (this.#group !== undefined && hasTask(this.#group))
-        if (!hasWork) await reading.cluster.occupancy.during(() => woken(reading, deadline.leftMs), signal)
-        else if (reading.turns.isDue()) await reading.turns.take()
-      }
-    } finally {
-      reading.isPolling = false
-      if (this.#closing !== undefined) wake(reading)
-    }
-  }
-
-  #tellReceived(records: readonly ConsumedRecord[]): void {
-    const { observation } = this.#reading.cluster
-    const groupId = this.#group?.options.groupId
-    // The records of a partition stand together.
-    for (let i = 0, end = 0; i < records.length && observation.isHeard('ottla.consumer.received'); i = end) {
-      const { topic, partition } = records[i]!
-      while (end < records.length && records[end]!.partition === partition && records[end]!.topic === topic) end++
-      const recordCount = end - i
-      observation.tell('ottla.consumer.received', () => ({ groupId, topic, partition, recordCount }))
-    }
+    return this.#reader.poll(options)
   }
 
   /**
@@ -375,20 +216,7 @@ export class Consumer {
    * one, so after a `break` the last record comes again. `commit()` includes the record that the loop works on.
    */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord, void, void> {
-    const reading = this.#reading
-    let maxRecords = FIRST_MAX_RECORDS
-    return new RecordLoop({
-      turns: reading.turns,
-      lend: async isOver => {
-        await this.#poll({ maxWaitMs: 1000, maxRecords }, { take: records => (reading.lent = lend(records)), isOver })
-        maxRecords = Math.min(DEFAULT_MAX_RECORDS, maxRecords * 4)
-        return reading.lent
-      },
-      wake: () => wake(reading),
-      isStillLent: (lent, record) => this.#isStillLent(lent, record),
-      takeBack: lent => takeBack(reading, lent),
-      isClosing: () => reading.isClosed || this.#closing !== undefined,
-    })
+    return this.#reader.loop()
   }
 
   /**
@@ -421,32 +249,8 @@ export class Consumer {
    * ```
    */
   async run<R = ConsumedRecord>(options: RunOptions<R>): Promise<void> {
-    this.#checkOpen()
-    const reading = this.#reading
-    if (reading.running !== undefined) throw new Error('a run is under way: a consumer has one at a time; see concurrency')
-    const run = new Run(reading, options, {
-      groupId: this.#group?.options.groupId,
-      poll: taker => this.#poll({ maxWaitMs: 1000 }, taker),
-      isClosing: () => this.#closing !== undefined,
-      openProducer: this.#openProducer,
-    })
-    reading.running = run
-    try {
-      await reading.cluster.occupancy.duringWork(() => run.done())
-    } finally {
-      // Closing commits what the run has processed.
-      await this.#closing?.catch(() => undefined)
-      giveBack(reading, run)
-      if (this.#closing === undefined && this.#group?.options.autoCommit) await commitBeforeGivingUp(this.#group, this.assignment)
-    }
-  }
-
-  #isStillLent({ moved, paused }: LentRecords, record: ConsumedRecord): boolean {
-    if (moved.size === 0 && paused.size === 0) return true
-    const key = keyOf(record)
-    if (moved.has(key)) return false
-    if (paused.has(key)) movePartition(this.#reading, record, { offset: record.offset, leaderEpoch: record.leaderEpoch })
-    return !paused.has(key)
+    this.#reader.checkOpen()
+    await this.#reader.serve(new Run(this.#reader, options, this.#openProducer))
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- close
@@ -459,75 +263,27 @@ export class Consumer {
    * @param options.timeoutMs  time for all of that. Default 30 s
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    // The close under way waits for the listener, so the listener must not wait for it.
-    if (this.#closing !== undefined && this.#group?.isListenerOnStack) return Promise.resolve()
-    const isOwnCall = this.#reading.running?.isCaller === true
-    this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS)
-    return isOwnCall ? Promise.resolve() : this.#closing
+    return this.#reader.close({ timeoutMs: options.timeoutMs ?? CLOSE_TIMEOUT_MS })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  async #close(timeoutMs: number): Promise<void> {
-    const reading = this.#reading
-    const group = this.#group
-    const { cluster } = reading
-    cluster.beginClosing()
-    try {
-      if (group !== undefined) {
-        const leave = () => this.#leave(group, timeoutMs - Math.min(LEAVING_MS, timeoutMs / 5))
-        await cluster.occupancy.during(() => within(cluster.env.clock, Math.max(timeoutMs, LAST_ATTEMPT_MS), leave()))
-      } else if (reading.running !== undefined) await reading.running.settle(this.assignment, timeoutMs)
-    } finally {
-      reading.running?.abandon()
-      reading.isClosed = true
-      reading.alarm.cancel()
-      cluster.close()
-      wake(reading)
-      this.#onClose()
-    }
-  }
-
-  async #leave(group: GroupSession, timeoutMs: number): Promise<void> {
-    const reading = this.#reading
-    const deadline = new Deadline(reading.cluster.env.clock, timeoutMs)
-    wake(reading)
-    // A poll that waits for the listener is not waited for: the listener may be the one that closes.
-    while (reading.isPolling && !group.isListenerRunning && deadline.elapsedMs < timeoutMs) await woken(reading, deadline.leftMs)
-    await closeGroup(group, deadline.leftMs)
-  }
-
   #deadline(signal: AbortSignal | undefined): Deadline {
-    const { cluster, options } = this.#reading
+    const { cluster, options } = this.#reader
     return new Deadline(cluster.env.clock, options.operationTimeoutMs, signal)
   }
 
-  #checkOpen(): void {
-    if (this.#reading.isClosed) throw new Error('the consumer is closed')
+  #group(): Group {
+    const { group } = this.#reader
+    this.#reader.checkOpen()
+    if (group === undefined) throw new Error('this consumer belongs to no group: give kafka.consumer({ groupId })')
+    return group
   }
 
-  #partition(target: TopicPartition): FetchPartition {
-    this.#checkOpen()
-    const found = findPartition(this.#reading, target)
-    if (found === undefined) throw new Error(`${target.topic}-${target.partition} is not assigned to this consumer`)
-    return found
-  }
-
-  #groupSession(): GroupSession {
-    this.#checkOpen()
-    if (this.#group === undefined) throw new Error('this consumer belongs to no group: give kafka.consumer({ groupId })')
-    return this.#group
-  }
-
-  #checked(position: Position): Position {
-    if (position === 'committed') this.#groupSession()
-    return position
-  }
-
-  #wantTopics(): void {
-    this.#group?.member.wantTopics()
-    wantTopics(this.#reading)
+  /** @throws Error for 'committed' without a group */
+  #checkPosition(position: Position): void {
+    if (position === 'committed') this.#group()
   }
 }

@@ -11,7 +11,7 @@ import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-part
 import { Deadline } from '../engine/cluster/operation.ts'
 import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
 import { OwnCalls } from '../engine/reading/own-calls.ts'
-import { drive, movePartition, type Reading, wake } from '../engine/reading/reading.ts'
+import type { RecordReader, Running } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
 import { onAbort } from '../signal.ts'
 import { abandonLetters } from './dead-letters.ts'
@@ -78,30 +78,12 @@ export interface RunSettings<R = ConsumedRecord> {
   readonly signal?: AbortSignal
 }
 
-export interface RunPorts {
-  readonly groupId: string | undefined
-  /**
-   * Waits for records.
-   * @param o.accepts  whether records of a partition are wanted
-   * @param o.take  called with the records, in the same turn in which they leave the consumer
-   * @param o.isOver  ends the wait
-   */
-  poll(o: { accepts(partition: string): boolean; take(records: readonly ConsumedRecord[]): void; isOver(): boolean }): Promise<unknown>
-  /** True when the consumer closes. */
-  isClosing(): boolean
-  openProducer(): Producer
-}
-
 const DEFAULT_MAX_RECORDS = 500
 /** Longest wait for unfinished records that keep later, processed ones from being committed. After it, the processed ones come again. */
 const SETTLE_MS = 10_000
 
-/** The part of a run that the consumer and its group use. */
-export type Running = Omit<Run<unknown>, 'done'>
-
-export class Run<R> {
-  readonly #reading: Reading
-  readonly #ports: RunPorts
+export class Run<R> implements Running {
+  readonly #reader: RecordReader
   readonly #processing: Processing<R>
   readonly #lanes
   readonly #jobs = new Map<Job, Promise<void>>()
@@ -117,21 +99,21 @@ export class Run<R> {
   #failure: { readonly error: unknown } | undefined
   readonly #ownCalls: OwnCalls
 
-  constructor(reading: Reading, options: RunOptions<R>, ports: RunPorts) {
-    this.#reading = reading
-    this.#ports = ports
+  /** @param openProducer  creates the producer for the dead-letter topic */
+  constructor(reader: RecordReader, options: RunOptions<R>, openProducer: () => Producer) {
+    this.#reader = reader
     const { concurrency = 1, order = 'partition', maxRecords = DEFAULT_MAX_RECORDS } = options
     this.#lanes = openLanes({ concurrency, order, maxRecords: options.each === undefined ? maxRecords : 1 })
-    const { random, logger } = reading.cluster.env
+    const { random, logger } = reader.cluster.env
     this.#ownCalls = new OwnCalls(random)
     this.#processing = {
       options,
       random,
       logger,
-      observation: reading.cluster.observation,
-      groupId: ports.groupId,
+      observation: reader.cluster.observation,
+      groupId: reader.options.group?.groupId,
       pause: (record, waitMs) => this.#pause(record, waitMs),
-      producer: () => (this.#producer ??= ports.openProducer()),
+      producer: () => (this.#producer ??= openProducer()),
     }
   }
 
@@ -142,12 +124,15 @@ export class Run<R> {
     if (signal?.aborted === true) this.#end('begun')
     try {
       while (this.#limit === 'all') {
-        await this.#ports.poll({
-          accepts: name => hasSpace(this.#lanes, name),
-          take: records => this.#take(records),
-          isOver: () => this.#limit !== 'all',
-        })
-        if (this.#ports.isClosing()) this.#end('begun')
+        await this.#reader.poll(
+          { maxWaitMs: 1000 },
+          {
+            accepts: name => hasSpace(this.#lanes, name),
+            take: records => this.#take(records),
+            isOver: () => this.#limit !== 'all',
+          },
+        )
+        if (this.#reader.isClosing) this.#end('begun')
         this.start()
       }
     } catch (error) {
@@ -162,17 +147,14 @@ export class Run<R> {
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
-  /** Whether the present call comes from the program's function, or from one that it awaits. */
   get isCaller(): boolean {
     return this.#ownCalls.isPresent
   }
 
-  /** The first record of each partition whose processing has not ended: offsets are committed up to it. */
   get unfinished(): Map<string, ConsumedRecord> {
     return firstUnfinished(this.#lanes)
   }
 
-  /** The partition was given up or moved to another position. */
   drop(target: TopicPartition): void {
     dropRecords(this.#lanes, keyOf(target))
   }
@@ -181,7 +163,7 @@ export class Run<R> {
    * Waits for the jobs of these partitions, and begins only those without which processed records would come again. `release` must follow.
    */
   async settle(partitions: readonly TopicPartition[], timeoutMs: number): Promise<void> {
-    const { clock, logger } = this.#reading.cluster.env
+    const { clock, logger } = this.#reader.cluster.env
     const deadline = new Deadline(clock, timeoutMs)
     const names = partitions.map(keyOf)
     for (const name of names) this.#limits.set(name, 'begun')
@@ -195,28 +177,22 @@ export class Run<R> {
       logger.log('warn', 'consumer gives up partitions whose records are still being processed', { waitedMs: timeoutMs, partitions: names })
   }
 
-  /** The time for closing is over. Copies for the dead-letter topic are not waited for, and their records come again. */
+  /** Copies for the dead-letter topic are not waited for, and their records come again. */
   abandon(): void {
     abandonLetters(this.#producer)
   }
 
-  /** The partitions are given up, or stay after all. */
   release(partitions: readonly TopicPartition[]): void {
     for (const target of partitions) this.#limits.delete(keyOf(target))
     this.start()
   }
 
-  /** Begins as many jobs as possible. */
   start(): void {
     for (let job = this.#begin(); job !== undefined; job = this.#begin()) this.#jobs.set(job, this.#do(job))
   }
 
   #begin(): Job | undefined {
-    return beginJob(this.#lanes, name => (this.#isPaused(name) ? 'none' : this.#limitOf(name)))
-  }
-
-  #isPaused(name: string): boolean {
-    return this.#reading.fetcher.partitions.get(name)?.paused === true
+    return beginJob(this.#lanes, name => (this.#reader.isPaused(name) ? 'none' : this.#limitOf(name)))
   }
 
   #limitOf(name: string): Limit {
@@ -234,10 +210,10 @@ export class Run<R> {
     } catch (error) {
       this.#fail(error)
     }
-    const { turns } = this.#reading
+    const { turns } = this.#reader
     if (turns.isDueAtRecord()) await turns.take()
     this.#jobs.delete(job)
-    if (endJob(this.#lanes, job, isDone)) wake(this.#reading)
+    if (endJob(this.#lanes, job, isDone)) this.#reader.wake()
     this.start()
     this.#wake()
   }
@@ -246,7 +222,7 @@ export class Run<R> {
   #end(limit: 'begun' | 'none'): void {
     if (this.#limit !== 'none') this.#limit = limit
     this.#wake()
-    wake(this.#reading)
+    this.#reader.wake()
   }
 
   #fail(error: unknown): void {
@@ -279,12 +255,12 @@ export class Run<R> {
     const jobs = [...this.#jobs.keys()].filter(({ lane }) => lane.partition.name === name)
     // If a later record of a job is retried, those before it are processed.
     if (!jobs.every(({ records }) => this.#retrying.has(records[0]!))) return false
-    return this.#isPaused(name) || !hasDoneBehind(this.#lanes, name)
+    return this.#reader.isPaused(name) || !hasDoneBehind(this.#lanes, name)
   }
 
   /** Resolves when the condition holds, or after `timeoutMs`. */
   async #until(holds: () => boolean, timeoutMs: number): Promise<void> {
-    const { clock } = this.#reading.cluster.env
+    const { clock } = this.#reader.cluster.env
     for (const endsAtMs = clock.now() + timeoutMs; !holds() && clock.now() < endsAtMs; )
       await within(clock, endsAtMs - clock.now(), new Promise<void>(resolve => void this.#waiters.push(resolve)))
   }
@@ -294,12 +270,4 @@ export class Run<R> {
     this.#waiters = []
     for (const resolve of waiters) resolve()
   }
-}
-
-/** The run is over: the next poll begins with the records that it took and did not process. */
-export function giveBack(reading: Reading, run: Running): void {
-  reading.running = undefined
-  for (const { topic, partition, offset, leaderEpoch } of run.unfinished.values())
-    movePartition(reading, { topic, partition }, { offset, leaderEpoch })
-  drive(reading, { type: 'tick' })
 }

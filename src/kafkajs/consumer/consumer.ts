@@ -69,8 +69,11 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
     const assignors = assigners.map(assigner => toAssignor(assigner, names))
     const own = client.openCluster(connections)
     const begun = new Run(own, {
-      reading: { ...settings.reading(own.options), autoOffsetReset: topic => (topics.get(topic)?.fromBeginning ? 'earliest' : 'latest') },
-      group: { ...settings.group(own.options), assignors },
+      reader: {
+        ...settings.reading(own.options),
+        autoOffsetReset: topic => (topics.get(topic)?.fromBeginning ? 'earliest' : 'latest'),
+        group: { ...settings.group(own.options), assignors },
+      },
       topics: names,
       config: runConfig,
       retry,

@@ -5,26 +5,19 @@
 // Before partitions are given up, the function finishes the record that it works on, and all processed offsets are committed.
 // A record for which the function throws comes again after a while. When that has happened too often, the run ends with the error.
 
-import type { OffsetToCommit } from '../../client/api.ts'
-import type { Cluster } from '../../client/engine/cluster/cluster.ts'
-import { asFailure, Deadline } from '../../client/engine/cluster/operation.ts'
-import { commit, requireMembership } from '../../client/engine/group/commits.ts'
-import { attend, closeGroup } from '../../client/engine/group/rebalance.ts'
-import { type GroupOptions, type GroupSession, openGroup } from '../../client/engine/group/session.ts'
-import { type FetchPartition, type Position, takeAnswer } from '../../client/engine/reading/fetch-state.ts'
-import type { OwnCalls } from '../../client/engine/reading/own-calls.ts'
+import type { ConsumerGroupMetadata, OffsetToCommit } from '../../client/api.ts'
 import {
-  assignedPartitions,
-  drive,
-  findPartition,
-  movePartition,
-  openReading,
-  type Reading,
-  type ReadingOptions,
-  wake,
-  wantTopics,
-  woken,
-} from '../../client/engine/reading/reading.ts'
+  type Answer,
+  asFailure,
+  type Cluster,
+  Deadline,
+  type Group,
+  type GroupOptions,
+  type OwnCalls,
+  type Position,
+  type ReaderOptions,
+  RecordReader,
+} from '../../client/engine.ts'
 import { within } from '../../env/env.ts'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { KafkaError } from '../../protocol/errors.ts'
@@ -33,7 +26,7 @@ import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded 
 import type { Instrumentation } from '../events.ts'
 import { translated } from '../failures.ts'
 import { readPartition, toOffset } from '../offsets.ts'
-import type { ConsumerEvents, ConsumerRunConfig, Logger, Offsets, RetryOptions } from '../types.ts'
+import type { ConsumerEvents, ConsumerRunConfig, Logger, Offsets, RecordBatchEntry, RetryOptions } from '../types.ts'
 import { messageMaker, toBatch } from './batch.ts'
 import type { Pauses } from './pauses.ts'
 import { type AutoCommit, Progress, toTopicOffsets } from './progress.ts'
@@ -41,8 +34,7 @@ import type { Reports } from './reports.ts'
 import { processRecords, type Work, type WorkPlace } from './work.ts'
 
 export interface RunOptions {
-  readonly reading: ReadingOptions
-  readonly group: GroupOptions
+  readonly reader: ReaderOptions & { readonly group: GroupOptions }
   readonly topics: readonly string[]
   readonly config: ConsumerRunConfig
   readonly retry: RetryOptions
@@ -57,13 +49,11 @@ export interface RunOptions {
 
 /** How long the loop sleeps when nothing happens. */
 const IDLE_MS = 1000
-/** The topics' metadata is forgotten when nobody asks for it for five minutes. */
-const WANT_EVERY_MS = 60_000
-/** A function without any sign of life for this long counts as stuck: the member leaves the group, and others get its partitions. */
+/** A function that shows no progress for this long counts as stuck: the member leaves the group, and others get its partitions. */
 const STUCK_MS = 5 * 60_000
 /**
  * Bounds of the time for the last commit and for leaving the group, which otherwise is `requestTimeout`. Containers are usually killed 30 s
- * after they were told to stop, and the program has more to close.
+ * after the signal to stop, and the program has more to close.
  */
 const LEAVING_MS = { least: 3000, most: 10_000 }
 /** The end of that time is kept for the request to leave. */
@@ -71,21 +61,20 @@ const LEAVE_REQUEST_MS = 1000
 
 export class Run {
   readonly #options: RunOptions
-  readonly #reading: Reading
-  readonly #group: GroupSession
+  readonly #reader: RecordReader
+  readonly #group: Group
   readonly #progress: Progress
   readonly #work = new Map<string, Work & { readonly done: Promise<void> }>()
   /** Partitions whose function has failed, with the number of failures in a row. */
   readonly #failures = new Map<string, { readonly count: number; readonly retryAtMs: number }>()
   readonly #place: WorkPlace
   readonly #toMessage = messageMaker()
-  #wantedAtMs = 0
   #isStopping = false
   #crash: Error | undefined
   #committing: Promise<void> | undefined
   #mustCommitAgain = false
-  #tellJoined: () => void = () => undefined
-  #tellStopping: () => void = () => undefined
+  #resolveJoined: () => void = () => undefined
+  #resolveStopping: () => void = () => undefined
   /** Settles when the first assignment is there. */
   readonly joined: Promise<void>
   /** Settles when the run has ended and the member has left the group. The error is the one that ended it, undefined after `stop`. */
@@ -93,47 +82,46 @@ export class Run {
 
   constructor(cluster: Cluster, options: RunOptions) {
     this.#options = options
-    this.#reading = openReading(cluster, options.reading)
-    this.#group = openGroup(this.#reading, options.group)
+    this.#reader = new RecordReader(cluster, options.reader)
+    this.#group = this.#reader.group!
     this.#progress = new Progress(this.#now)
     this.#place = this.#openPlace()
-    this.joined = new Promise(resolve => (this.#tellJoined = resolve))
-    this.ended = cluster.occupancy.during(() => this.#live())
-  }
-
-  get identity(): { readonly memberId: string; readonly generationId: number } {
-    return this.#group.member.identity
+    this.joined = new Promise(resolve => (this.#resolveJoined = resolve))
+    this.ended = cluster.occupancy.during(() => this.#run())
   }
 
   get hasJoined(): boolean {
-    return this.#group.takeoverCount > 0
+    return this.#group.hasJoined
   }
 
   get cluster(): Cluster {
-    return this.#reading.cluster
+    return this.#reader.cluster
   }
 
   get assignment(): TopicPartition[] {
-    return assignedPartitions(this.#reading)
+    return this.#reader.assignment
   }
 
   /** The function finishes its record, offsets are committed, and the member leaves the group. */
   stop(): Promise<Error | undefined> {
     this.#isStopping = true
-    this.#tellStopping()
-    wake(this.#reading)
+    this.#resolveStopping()
+    this.#reader.wake()
     return this.ended
   }
 
   /** Applies pauses and positions that the program has set. */
   refresh(): void {
-    for (const target of this.#reading.fetcher.partitions.values()) {
-      target.paused = this.#options.pauses.isPaused(target)
-      const sought = this.#options.seeks.get(keyOf(target))
+    const { pauses, seeks } = this.#options
+    const { assignment } = this
+    for (const target of assignment) {
+      const sought = seeks.get(keyOf(target))
       if (sought !== undefined) this.#seek(sought)
     }
-    drive(this.#reading, { type: 'tick' })
-    wake(this.#reading)
+    // A reader that closes gives out no more records.
+    if (this.#reader.isClosing) return
+    this.#reader.pause(assignment.filter(target => pauses.isPaused(target)))
+    this.#reader.resume(assignment.filter(target => !pauses.isPaused(target)))
   }
 
   /**
@@ -153,51 +141,45 @@ export class Run {
 
   async #commit(offsets: readonly OffsetToCommit[], shown: Offsets): Promise<void> {
     if (offsets.length === 0) return
-    const { memberId, generationId } = this.identity
-    await commit(this.#group, offsets)
+    const { groupId, memberId, generationId } = this.#group.metadata
+    await this.#group.commit(offsets, { once: false })
     this.#committed(offsets)
-    const { groupId } = this.#group.options
     this.#options.events.emit('COMMIT_OFFSETS', { groupId, memberId, groupGenerationId: generationId, ...shown })
   }
 
-  requireMembership(): void {
-    requireMembership(this.#group)
+  metadataForTransaction(): ConsumerGroupMetadata {
+    return this.#group.metadataForTransaction()
   }
 
   /** Offsets were committed in a transaction. */
   committedElsewhere({ topics }: Offsets): void {
-    const offsets = toOffsets({ topics }).filter(target => findPartition(this.#reading, target) !== undefined)
+    const offsets = toOffsets({ topics }).filter(target => this.#reader.isAssigned(keyOf(target)))
     for (const { offset, ...target } of offsets) if (this.#progress.nextOf(target) === undefined) this.#progress.resolve(target, offset)
     this.#progress.overrule(offsets, true)
     this.#committed(offsets)
   }
 
   get #now(): number {
-    return this.#reading.cluster.env.clock.now()
+    return this.#reader.cluster.env.clock.now()
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ the loop
 
-  async #live(): Promise<Error | undefined> {
+  async #run(): Promise<Error | undefined> {
     const { topics, reports } = this.#options
-    this.#reading.fetcher.toleratesUnknownTopics = true
-    this.#group.listener = {
+    this.#group.subscribe(topics, {
       onPartitionsAssigned: () => this.#takeOver(),
       onPartitionsRevoked: partitions => this.#giveUp(partitions),
       onPartitionsLost: partitions => this.#lose(partitions),
-    }
-    this.#group.member.subscribe(topics)
+    })
     const looped = this.#loop()
     // The loop may be in a rebalance, and wait for a coordinator that does not answer.
-    await Promise.race([looped, new Promise<void>(resolve => (this.#tellStopping = resolve))])
+    await Promise.race([looped, new Promise<void>(resolve => (this.#resolveStopping = resolve))])
     this.#isStopping = true
     reports.close()
     // Brokers that all refuse connections are not waited for.
-    this.#reading.cluster.beginClosing()
+    this.#reader.cluster.beginClosing()
     await this.#leave(looped).catch(error => this.#log('The group could not be left in order', error))
-    this.#reading.isClosed = true
-    this.#reading.alarm.cancel()
-    this.#reading.cluster.close()
     return this.#crash
   }
 
@@ -207,77 +189,59 @@ export class Run {
     } catch (error) {
       this.#crash = translated(error)
     }
-    this.#reading.isPolling = false
+    this.#reader.setPolling(false)
   }
 
   /** Waits for the program's function. All requests that follow share one time limit. */
   async #leave(looped: Promise<void>): Promise<void> {
-    const { env, options } = this.#reading.cluster
+    const { env, options } = this.#reader.cluster
     const leavingMs = Math.min(Math.max(options.requestTimeoutMs, LEAVING_MS.least), LEAVING_MS.most)
     const timeoutMs = (await this.#finishWork(leavingMs)) === 'coordinator is silent' ? LEAVE_REQUEST_MS : leavingMs
-    const deadline = new Deadline(env.clock, timeoutMs - LEAVE_REQUEST_MS)
-    const left = looped.then(() => closeGroup(this.#group, deadline.leftMs))
-    await within(env.clock, timeoutMs, left)
+    const deadline = new Deadline(env.clock, timeoutMs)
+    // The reader would not wait for a loop that is in the listener, where it commits.
+    await within(env.clock, timeoutMs - LEAVE_REQUEST_MS, looped)
+    await this.#reader.close({ timeoutMs: deadline.leftMs, leavingMs: LEAVE_REQUEST_MS })
   }
 
   /** @param commitMs  the function may itself wait for a commit. The wait for it ends when a commit has had no answer for this long */
   async #finishWork(commitMs: number): Promise<'over' | 'coordinator is silent'> {
-    const { clock } = this.#reading.cluster.env
-    const { underWay } = this.#group.commits
+    const { clock } = this.#reader.cluster.env
+    const underWay = this.#group.commitsUnderWay
     const working = this.#interrupt(this.assignment)
     const finished = Promise.all(working.map(({ done }) => done))
     const isWorking = () => working.some(work => this.#work.get(work.key) === work)
-    for (const patience = new Deadline(clock, this.#options.group.maxPollIntervalMs); isWorking() && patience.leftMs > 1; ) {
-      const commits = commitMs <= patience.leftMs ? [...underWay] : []
-      await within(clock, Math.min(commitMs, patience.leftMs), finished)
+    for (const deadline = new Deadline(clock, this.#group.options.maxPollIntervalMs); isWorking() && deadline.leftMs > 1; ) {
+      const commits = commitMs <= deadline.leftMs ? [...underWay] : []
+      await within(clock, Math.min(commitMs, deadline.leftMs), finished)
       if (isWorking() && commits.some(each => underWay.has(each))) return 'coordinator is silent'
     }
     return 'over'
   }
 
   async #turn(): Promise<void> {
-    const reading = this.#reading
-    if (this.#now - this.#wantedAtMs > WANT_EVERY_MS) {
-      this.#wantedAtMs = this.#now
-      this.#group.member.wantTopics()
-      wantTopics(reading)
-    }
+    const reader = this.#reader
     // While a function is stuck, the group sees no polls, and removes the member after `rebalanceTimeout`.
-    reading.isPolling = !this.#isStuck
-    if (reading.isPolling) await this.#attend()
+    const isPolling = !this.#isStuck
+    reader.setPolling(isPolling)
+    if (isPolling) await this.#attend()
     if (this.#isStopping) return
-    drive(reading, { type: 'tick' })
-    this.#throwFailure()
+    reader.fetchAhead()
     this.#beginWork()
-    if (this.#hasNothingToRead) this.#options.reports.fetchNothing(reading.options.fetchMaxWaitMs, () => wake(reading))
-    await woken(reading, this.#nextRetryMs())
+    if (this.hasJoined && reader.areAllPaused) this.#options.reports.fetchNothing(reader.options.fetchMaxWaitMs, () => reader.wake())
+    await reader.woken(this.#nextRetryMs())
   }
 
   async #attend(): Promise<void> {
     try {
-      await attend(this.#group)
+      await this.#group.attend()
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error
       this.#log('The coordinator of the group cannot be reached, and the consumer goes on trying', error)
     }
   }
 
-  /** @throws the error of a partition that cannot be read */
-  #throwFailure(): void {
-    for (const target of this.#reading.fetcher.partitions.values()) {
-      const { failure } = target
-      target.failure = undefined
-      if (failure !== undefined) throw failure
-    }
-  }
-
-  get #hasNothingToRead(): boolean {
-    for (const { paused } of this.#reading.fetcher.partitions.values()) if (!paused) return false
-    return this.hasJoined
-  }
-
   get #isStuck(): boolean {
-    const longestMs = Math.max(STUCK_MS, this.#options.group.sessionTimeoutMs)
+    const longestMs = Math.max(STUCK_MS, this.#group.options.sessionTimeoutMs)
     return [...this.#work.values()].some(({ heardAtMs }) => this.#now - heardAtMs > longestMs)
   }
 
@@ -288,30 +252,20 @@ export class Run {
 
   // ------------------------------------------------------------------------------------------------------------------------------- records
 
+  /** @throws the error of a partition that cannot be read */
   #beginWork(): void {
-    const { partitions } = this.#reading.fetcher
     const { partitionsConsumedConcurrently = 1 } = this.#options.config
-    for (const [key, target] of [...partitions]) {
-      if (this.#work.size >= partitionsConsumedConcurrently) return
-      if (this.#work.has(key) || target.paused || target.held.length === 0) continue
-      if (this.#now < (this.#failures.get(key)?.retryAtMs ?? 0)) continue
-      // Partitions take turns.
-      partitions.delete(key)
-      partitions.set(key, target)
-      this.#begin(key, target)
-    }
+    const isDue = (key: string) => !this.#work.has(key) && this.#now >= (this.#failures.get(key)?.retryAtMs ?? 0)
+    const freeCount = partitionsConsumedConcurrently - this.#work.size
+    for (const answer of this.#reader.takeAnswers(freeCount, isDue, this.#toMessage)) this.#begin(answer)
   }
 
-  #begin(key: string, target: FetchPartition): void {
-    const { topic, partition, highWatermark } = target
-    const fetchedOffset = target.position!
+  #begin({ topic, partition, fetchedOffset, nextOffset, highWatermark, records: messages }: Answer<RecordBatchEntry>): void {
+    const target = { topic, partition }
+    const key = keyOf(target)
     this.#progress.begin(target, fetchedOffset)
-    const messages = takeAnswer(this.#reading.fetcher, target, this.#toMessage)
-    // The batch is damaged, and the next turn reports it.
-    if (target.position === undefined || target.failure !== undefined) return
-    const nextOffset = target.position
     const batch = toBatch({ topic, partition, fetchedOffset, nextOffset, highWatermark, messages })
-    const work: Work = { key, target: { topic, partition }, batch, nextOffset, interruption: undefined, heardAtMs: this.#now }
+    const work: Work = { key, target, batch, nextOffset, interruption: undefined, heardAtMs: this.#now }
     // Begins a little later, so that the program's function finds its work in the table when it seeks at once.
     const processed = Promise.resolve().then(() => this.#process(work, fetchedOffset))
     const done = processed.then(() => {
@@ -319,9 +273,9 @@ export class Run {
       // Records that were not processed are read again.
       if (work.interruption === undefined) {
         const next = this.#progress.nextOf(target) ?? fetchedOffset
-        if (next !== nextOffset) movePartition(this.#reading, target, { offset: next })
+        if (next !== nextOffset) this.#reader.move(target, { offset: next })
       }
-      wake(this.#reading)
+      this.#reader.wake()
     })
     this.#work.set(key, Object.assign(work, { done }))
   }
@@ -359,7 +313,7 @@ export class Run {
     const key = keyOf(target)
     const hasProgressed = (this.#progress.nextOf(target) ?? fetchedOffset) > fetchedOffset
     const count = hasProgressed ? 0 : (this.#failures.get(key)?.count ?? 0)
-    const retryTime = retryTimeMs(retry, count, this.#reading.cluster.env.random.fraction())
+    const retryTime = retryTimeMs(retry, count, this.#reader.cluster.env.random.fraction())
     const offset = String(this.#progress.nextOf(target) ?? batch.firstOffset())
     logger.error(`${config.eachMessage ? 'eachMessage' : 'eachBatch'} threw an error: ${error.message}`, {
       ...target,
@@ -379,8 +333,7 @@ export class Run {
     const { autoCommitInterval = null, autoCommitThreshold = null } = config
     const autoCommit: AutoCommit = { intervalMs: autoCommitInterval, threshold: autoCommitThreshold }
     const mayCommit = this.#isAutoCommitting && (autoCommitInterval !== null || autoCommitThreshold !== null)
-    const { cluster, fetcher } = this.#reading
-    const { partitions } = fetcher
+    const { cluster } = this.#reader
     return {
       now: () => cluster.env.clock.now(),
       isRunning: () => !this.#isStopping && this.#crash === undefined,
@@ -394,7 +347,7 @@ export class Run {
         }
       },
       resolve: ({ key, target }, next) => {
-        if (partitions.has(key)) this.#progress.resolve(target, next, key)
+        if (this.#reader.isAssigned(key)) this.#progress.resolve(target, next, key)
       },
       commitIfDue: now => {
         if (mayCommit && this.#progress.isDue(autoCommit, now)) this.#commitSoon()
@@ -404,7 +357,7 @@ export class Run {
           throw translated(error)
         }),
       uncommitted: () => toTopicOffsets(this.#progress.uncommitted()),
-      breathe: () => (this.#reading.turns.isDueAtRecord() ? this.#reading.turns.take() : undefined),
+      breathe: () => (this.#reader.turns.isDueAtRecord() ? this.#reader.turns.take() : undefined),
     }
   }
 
@@ -413,7 +366,7 @@ export class Run {
     this.#failures.delete(keyOf(target))
     const work = this.#work.get(keyOf(target))
     if (work !== undefined) work.interruption = 'moved'
-    movePartition(this.#reading, target, position)
+    this.#reader.move(target, position)
     if (typeof position === 'object' && 'offset' in position) this.#progress.resolve(target, position.offset)
     else this.#progress.forget(target)
     if (this.#isAutoCommitting) this.#commitSoon()
@@ -457,16 +410,16 @@ export class Run {
   #takeOver(): void {
     this.refresh()
     this.#options.reports.joined(this.assignment)
-    this.#tellJoined()
+    this.#resolveJoined()
   }
 
   /** Lets the function finish its records, and commits what was processed. */
   async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
-    const { clock } = this.#reading.cluster.env
-    const { maxPollIntervalMs } = this.#options.group
+    const { clock } = this.#reader.cluster.env
+    const { maxPollIntervalMs } = this.#group.options
     const working = this.#interrupt(partitions)
     // A consumer that stops has waited for them already.
-    if (!this.#group.isClosed) await within(clock, maxPollIntervalMs, Promise.all(working.map(({ done }) => done)))
+    if (!this.#group.isClosing) await within(clock, maxPollIntervalMs, Promise.all(working.map(({ done }) => done)))
     if (this.#isAutoCommitting) {
       await this.#committing
       await this.#commitAll()

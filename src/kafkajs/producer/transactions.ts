@@ -1,5 +1,6 @@
 // Transactions as kafkajs has them: an object that is committed or aborted by a call, where Ottla's client has a callback.
-import type { Transaction as ClientTransaction, Consumer, Producer } from '../../client/api.ts'
+import type { Transaction as ClientTransaction, ConsumerGroupMetadata } from '../../client/api.ts'
+import type { RecordSender } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { readPartition, toOffset } from '../offsets.ts'
 import { invalid, readId } from '../options.ts'
@@ -8,9 +9,8 @@ import type { WriteRecords } from './writer.ts'
 
 /** A consumer of the same Kafka object that is a member of the group. */
 export interface KnownMember {
-  readonly identity: { readonly memberId: string; readonly generationId: number }
   /** @throws KafkaError REBALANCE_IN_PROGRESS if the group has removed it and it has not joined again */
-  requireMembership(): void
+  metadataForTransaction(): ConsumerGroupMetadata
   /** Offsets of its partitions were committed in a transaction. */
   committedElsewhere(offsets: Offsets): void
 }
@@ -23,16 +23,16 @@ interface Seam {
 }
 
 const ABORTED = new Error('the program aborted the transaction')
-const NO_MEMBER = { memberId: '', generationId: -1 }
+const NO_MEMBER = { memberId: '', generationId: -1, groupInstanceId: null }
 
 /** @throws the error of the coordinator, for example if another producer has taken the transactional id */
-export async function beginTransaction(producer: Producer, { failure, send, memberOf }: Seam): Promise<Transaction> {
+export async function beginTransaction(sender: RecordSender, { failure, send, memberOf }: Seam): Promise<Transaction> {
   let state: 'active' | 'ending' | 'over' = 'active'
   let end: (how: 'commit' | 'abort') => void = () => undefined
   const decided = new Promise<'commit' | 'abort'>(resolve => (end = resolve))
   let outcome: Promise<void> = Promise.resolve()
   const transaction = await new Promise<ClientTransaction>((resolve, reject) => {
-    outcome = producer.transaction(async begun => {
+    outcome = sender.transaction(async begun => {
       resolve(begun)
       if ((await decided) === 'abort') throw ABORTED
     })
@@ -81,10 +81,7 @@ export async function beginTransaction(producer: Producer, { failure, send, memb
         const groupId = readId('consumerGroupId', consumerGroupId)
         const member = memberOf(groupId)
         try {
-          member?.requireMembership()
-          const { memberId, generationId } = member?.identity ?? NO_MEMBER
-          const groupMetadata = { groupId, memberId, generationId, groupInstanceId: null }
-          await transaction.commitOffsets({ groupMetadata } as Consumer, offsets)
+          await transaction.commitOffsetsOf(member?.metadataForTransaction() ?? { groupId, ...NO_MEMBER }, offsets)
           member?.committedElsewhere({ topics })
         } catch (error) {
           throw failure(error)

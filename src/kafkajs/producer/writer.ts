@@ -1,12 +1,18 @@
-// Writes the records of `send` and `sendBatch`: chooses their partitions, and gives them to a producer of Ottla's client.
-// Each value of `acks` has a producer of its own, because ours is made for one. With acks -1 it is always idempotent, so that retries
+// Writes the records of `send` and `sendBatch`: chooses their partitions, and gives them to a sender of the engine.
+// Each value of `acks` has a sender of its own, because ours is made for one. With acks -1 it is always idempotent, so that retries
 // neither lose nor repeat records. The exception are brokers that give the program no producer id: Kafka before 2.8 needs the right
 // IdempotentWrite for one, and programs of kafkajs may lack it.
 
 import type { DeliveredRecord, ProducerRecord } from '../../client/api.ts'
-import { type Cluster, Deadline, type TopicMetadata, type TransactionSettings } from '../../client/engine.ts'
+import {
+  type Cluster,
+  Deadline,
+  RecordSender,
+  type RecordSenderOptions,
+  type TopicMetadata,
+  type TransactionSettings,
+} from '../../client/engine.ts'
 import type { Kafka as Client } from '../../client/kafka.ts'
-import { Producer, type ProducerOptions } from '../../client/producer/producer.ts'
 import { within } from '../../env/env.ts'
 import type { SentRequest } from '../../net/kafka/connection.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -33,18 +39,18 @@ export interface WriterOptions {
   readonly transactions?: TransactionSettings | undefined
 }
 
-/** Gives records to a producer or to a transaction. */
+/** Gives records to a sender or to a transaction. */
 export type WriteRecords = (records: readonly ProducerRecord[]) => Promise<DeliveredRecord[]>
 
 const KIB = 1024
 /** Brokers refuse larger requests by default. */
 const REQUEST_BYTES = 1024 * KIB
-/** Time that `disconnect` gives the records under way. Containers are usually killed 30 s after they were told to stop. */
+/** Time that `disconnect` gives the records under way. Containers are usually killed 30 s after the signal to stop. */
 const CLOSE_MS = 20_000
 
-/** A producer of Ottla's client, with the connections and the metadata that it uses. */
+/** A sender, with the connections and the metadata that it uses. */
 interface Outlet {
-  readonly producer: Producer
+  readonly sender: RecordSender
   readonly cluster: Cluster
   /** The codec of the last call, by topic. */
   readonly codecs: Map<string, Codec>
@@ -52,7 +58,7 @@ interface Outlet {
 
 export class Writer {
   readonly #client: Client
-  /** Used by the producer with acks -1. */
+  /** Used by the sender with acks -1. */
   readonly #cluster: Cluster
   readonly #options: WriterOptions
   readonly #outlets = new Map<string, Outlet>()
@@ -71,13 +77,13 @@ export class Writer {
     this.#written = written
   }
 
-  /** The producer for transactions. */
-  get transactional(): Producer {
-    return this.#transactionOutlet().producer
+  /** The sender for transactions. */
+  get transactional(): RecordSender {
+    return this.#transactionOutlet().sender
   }
 
   /**
-   * @param write  gives the records to a transaction. Default: a producer for `acks`
+   * @param write  gives the records to a transaction. Default: the sender for `acks`
    * @throws KafkaError, or KafkaJSNonRetriableError for what can never be sent
    */
   async write(batch: ProducerBatch, write?: WriteRecords): Promise<RecordMetadata[]> {
@@ -96,7 +102,7 @@ export class Writer {
       const topics = await topicsOf(outlet.cluster, names, this.#options.metadataTimeoutMs)
       const records = this.#recordsOf(filled, topics, now)
       for (const name of names) outlet.codecs.set(name, codec)
-      const delivered = await (write === undefined ? outlet.producer.sendBatch(records) : write(records))
+      const delivered = await (write === undefined ? outlet.sender.sendBatch(records) : write(records))
       return acks === 0 ? [] : toResults(delivered, (topic, partition) => this.#written.get(`${topic}-${partition}`))
     } catch (error) {
       const isRefused = idempotent && write === undefined && error instanceof KafkaError && error.code === CLUSTER_AUTHORIZATION_FAILED
@@ -113,7 +119,7 @@ export class Writer {
     const { clock } = this.#cluster.env
     const deadline = new Deadline(clock, Math.min(this.#options.deliveryTimeoutMs, CLOSE_MS))
     if (this.#callCount > 0) await within(clock, deadline.leftMs, new Promise<void>(resolve => (this.#onIdle = resolve)))
-    await Promise.all([...this.#outlets.values()].map(({ producer }) => producer.close({ timeoutMs: deadline.leftMs })))
+    await Promise.all([...this.#outlets.values()].map(({ sender }) => sender.close(deadline.leftMs)))
   }
 
   /** @param topics  in the order of `topicMessages` */
@@ -143,7 +149,7 @@ export class Writer {
     return this.#outlets.get(key) ?? this.#open(key, kind)
   }
 
-  #open(key: string, kind: Pick<ProducerOptions, 'acks' | 'idempotent' | 'transactions'>): Outlet {
+  #open(key: string, kind: Pick<RecordSenderOptions, 'acks' | 'idempotent' | 'transactions'>): Outlet {
     const { allowAutoTopicCreation, deliveryTimeoutMs, metadataTimeoutMs, hasRetries } = this.#options
     const { backoff, requestTimeoutMs, metadataMaxAgeMs } = this.#cluster.options
     const connections = { allowAutoTopicCreation, metadataMaxAgeMs, leavesSilentBrokers: kind.idempotent }
@@ -165,7 +171,7 @@ export class Writer {
       bufferBytes: Number.POSITIVE_INFINITY,
       tellUnknown: () => undefined,
     }
-    const outlet = { producer: new Producer(cluster, options, () => undefined), cluster, codecs }
+    const outlet = { sender: new RecordSender(cluster, options), cluster, codecs }
     this.#outlets.set(key, outlet)
     return outlet
   }

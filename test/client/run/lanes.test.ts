@@ -1,6 +1,6 @@
 // Which records `consumer.run()` processes at the same time.
 import { expect, test } from 'vitest'
-import type { ConsumedRecord } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../src/client/api.ts'
 import {
   addRecord,
   beginJob,

@@ -1,6 +1,7 @@
 // `consumer.run()` in a group, with a real broker in the simulated world.
 import { describe, expect, expectTypeOf, test } from 'vitest'
-import type { ConsumedRecord, Consumer } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../src/client/api.ts'
+import type { Consumer } from '../../../src/client/consumer/consumer.ts'
 import { type ConsumerSettings, Kafka } from '../../../src/client/kafka.ts'
 import { json } from '../../../src/client/topic/formats.ts'
 import { DecodeError } from '../../../src/client/topic/topic.ts'

@@ -1,7 +1,7 @@
 // An invalid argument from a program without types affects only that call.
 import { expect, test } from 'vitest'
+import type { ProducerRecord } from '../../../src/client/api.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
-import type { ProducerRecord } from '../../../src/client/producer/producer.ts'
 import { withNode } from '../../node/test-node.ts'
 
 const bootstrapServers = 'broker:9092'

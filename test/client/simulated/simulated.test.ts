@@ -1,6 +1,7 @@
 // The whole client in the simulated world, with simulated brokers that crash and give wrong answers.
 import { describe, expect, test } from 'vitest'
-import type { ConsumedRecord, Consumer } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../src/client/api.ts'
+import type { Consumer } from '../../../src/client/consumer/consumer.ts'
 import type { Hold } from '../../../src/client/engine/cluster/operation.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'

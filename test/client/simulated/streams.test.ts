@@ -2,9 +2,8 @@
 import { Readable, Transform } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { expect, test } from 'vitest'
-import type { ConsumedRecord } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord, ProducerRecord } from '../../../src/client/api.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
-import type { ProducerRecord } from '../../../src/client/producer/producer.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { withNode } from '../../node/test-node.ts'
 

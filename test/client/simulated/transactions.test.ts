@@ -1,8 +1,9 @@
 // Transactions of the client library, with real brokers in the simulated world.
 import { describe, expect, test } from 'vitest'
+import type { Transaction } from '../../../src/client/api.ts'
 import type { Consumer } from '../../../src/client/consumer/consumer.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
-import type { Producer, Transaction } from '../../../src/client/producer/producer.ts'
+import type { Producer } from '../../../src/client/producer/producer.ts'
 import { type Env, sleep } from '../../../src/env/env.ts'
 import { type TestCluster, withCluster } from '../../node/cluster/test-cluster.ts'
 import { type Scene, withNode } from '../../node/test-node.ts'

@@ -1,6 +1,6 @@
 // Typed topics without a broker: records are converted by pure functions.
 import { describe, expect, expectTypeOf, test } from 'vitest'
-import type { ConsumedRecord } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../src/client/api.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { bytes, confluent, type Format, json, type StandardSchema, text } from '../../../src/client/topic/formats.ts'
 import { DecodeError, type TypedRecord } from '../../../src/client/topic/topic.ts'

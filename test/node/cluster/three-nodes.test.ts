@@ -1,6 +1,6 @@
 // Three nodes replicate records, and work while one of them is missing.
 import { describe, expect, test } from 'vitest'
-import type { ConsumedRecord } from '../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../src/client/api.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { Produce } from '../../../src/protocol/api/00-produce.ts'

@@ -8,6 +8,7 @@ import * as errors from '../../../protocol/errors.ts'
 import { KafkaError, UNKNOWN_TOPIC_OR_PARTITION } from '../../../protocol/errors.ts'
 import { asFailure, Deadline, inTime } from '../cluster/operation.ts'
 import { UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
+import { isGivingUp } from '../reading/closing.ts'
 import { resetOf, resetPosition } from '../reading/fetch-state.ts'
 import { type FoundOffset, lookUpOffsets } from '../reading/offsets.ts'
 import { consumedPositions, drive, findPartition, movePartition, positionsSoFar, wake } from '../reading/reading.ts'
@@ -26,15 +27,14 @@ const ENDS_MEMBERSHIP: ReadonlySet<number> = new Set([
 ])
 
 /**
- * @param offsets  default: the positions after all records that `poll` returned
  * @param o.once  without retries
  * @param o.signal  ends the wait when it is aborted
  * @throws KafkaError the first refusal
  */
-export async function commit(
+async function commit(
   group: GroupSession,
-  offsets: readonly OffsetToCommit[] = positionsSoFar(group.reading),
-  o: { readonly once: boolean; readonly timeoutMs?: number; readonly signal?: AbortSignal | undefined } = { once: false },
+  offsets: readonly OffsetToCommit[],
+  o: { readonly once: boolean; readonly timeoutMs?: number; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
   if (offsets.length === 0) return
   const { options, reading, coordinator, member, commits } = group
@@ -216,14 +216,14 @@ async function findCommitted(group: GroupSession): Promise<void> {
   } catch (error) {
     const failure = asFailure(error)
     // After a retriable error the next poll asks again.
-    if (!(failure instanceof KafkaError) || failure.retriable || group.isClosed) return
+    if (!(failure instanceof KafkaError) || failure.retriable || isGivingUp(reading.closing)) return
     for (const target of asked) {
       const found = findPartition(reading, target)
       if (found?.lookup === 'committed') found.failure = failure
     }
   } finally {
     commits.isFinding = false
-    if (!group.isClosed) wake(reading)
+    if (!isGivingUp(reading.closing)) wake(reading)
   }
 }
 

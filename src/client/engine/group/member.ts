@@ -18,6 +18,7 @@ import { askMetadata } from '../cluster/ask-metadata.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { asFailure, Deadline, LAST_ATTEMPT_MS, refusal } from '../cluster/operation.ts'
 import type { Backoff } from '../cluster/retry.ts'
+import { isLeaving } from '../reading/closing.ts'
 import { assignedPartitions, type Reading, wake } from '../reading/reading.ts'
 import type { MemberSubscription } from './assignment.ts'
 import { ASSIGNORS, type Assignor, type AssignorName, type CustomAssignor } from './assignors.ts'
@@ -77,7 +78,6 @@ export class GroupMember {
   readonly #state: MembershipState
   readonly #alarm: Alarm
   readonly #patternAlarm: Alarm
-  readonly #offChange: () => void
   #topics: ReadonlySet<string> = new Set()
   #pattern: RegExp | undefined
   /** Partitions taken over last. An eager member has given them up when it joins, but a sticky assignor needs to know them. */
@@ -91,7 +91,6 @@ export class GroupMember {
   readonly #ownIds = new Set<string>()
   /** Value of the coordinator's `changes` when it last accepted this member. */
   #acceptedAt = -1
-  #closed = false
 
   constructor(coordinator: GroupCoordinator, options: MemberOptions, reading: Reading) {
     const { cluster } = coordinator
@@ -102,7 +101,7 @@ export class GroupMember {
     this.#state = openMembership(options, cluster.env.random)
     this.#alarm = new Alarm(cluster.env.clock, () => this.#step({ type: reading.isPolling ? 'polled' : 'tick' }))
     this.#patternAlarm = new Alarm(cluster.env.clock, () => void this.#findTopics())
-    this.#offChange = cluster.onChange(() => this.#compareCounts())
+    cluster.onChange(() => this.#compareCounts())
   }
 
   get isSubscribed(): boolean {
@@ -187,16 +186,21 @@ export class GroupMember {
     this.#step({ type: 'commitRefused', code, generationId, byNewCoordinator: this.#isNewCoordinator })
   }
 
-  /** Leaves the group. Resolves when the coordinator has answered, or after `timeoutMs`. */
-  async close(reason: string, timeoutMs: number): Promise<void> {
+  /** Leaves the group as the consumer closes. Resolves when the coordinator has answered, or after `timeoutMs`. */
+  async leave(reason: string, timeoutMs: number): Promise<void> {
     const { memberId } = this.#state
     // After a failure the coordinator may still count it: an assignor that threw an error keeps the others waiting.
     const leaves = this.isSubscribed && memberId !== '' && this.#options.groupInstanceId === null
-    this.#closed = true
+    if (leaves) await this.#leave(memberId, reason, timeoutMs)
+  }
+
+  cancelTimers(): void {
     this.#alarm.cancel()
     this.#patternAlarm.cancel()
-    this.#offChange()
-    if (leaves) await this.#leave(memberId, reason, timeoutMs)
+  }
+
+  get #closed(): boolean {
+    return isLeaving(this.#reading.closing)
   }
 
   get #isNewCoordinator(): boolean {

@@ -51,18 +51,10 @@ export async function unsubscribe(group: GroupSession): Promise<void> {
   }
 }
 
-/** The consumer closes: it gives up all partitions and leaves the group. */
-export async function closeGroup(group: GroupSession, timeoutMs: number): Promise<void> {
-  const { member, reading, commits } = group
-  group.isClosed = true
-  const deadline = new Deadline(reading.cluster.env.clock, timeoutMs)
-  try {
-    await giveUp(group, stayingOf(group), member.isSubscribed && isLost(group) ? 'lost' : 'revoked', { deadline })
-  } finally {
-    // Before the member leaves, because commits are refused afterwards.
-    await within(reading.cluster.env.clock, deadline.leftMs, Promise.allSettled(commits.underWay))
-    await member.close('the consumer is closed', deadline.leftMs)
-  }
+/** The consumer closes. */
+export function giveUpAll(group: GroupSession, timeoutMs: number): Promise<void> {
+  const deadline = new Deadline(group.reading.cluster.env.clock, timeoutMs)
+  return giveUp(group, stayingOf(group), group.member.isSubscribed && isLost(group) ? 'lost' : 'revoked', { deadline })
 }
 
 /** The assigned partitions, without those that are being given up already. */
@@ -183,21 +175,13 @@ async function handOver(
 
 /** @param deadline  the listener is not waited for after it, because it may itself wait for the close under way */
 async function callListener(group: GroupSession, callback: () => void | Promise<void>, deadline?: Deadline): Promise<void> {
-  group.isListenerRunning = true
+  group.listenerCall = 'onStack'
   try {
-    const called = callOnStack(group, callback)
+    const called = callback()
     if (called === undefined) return
+    group.listenerCall = 'pending'
     await (deadline === undefined ? called : within(group.reading.cluster.env.clock, deadline.leftMs, Promise.resolve(called)))
   } finally {
-    group.isListenerRunning = false
-  }
-}
-
-function callOnStack(group: GroupSession, callback: () => void | Promise<void>): void | Promise<void> {
-  group.isListenerOnStack = true
-  try {
-    return callback()
-  } finally {
-    group.isListenerOnStack = false
+    group.listenerCall = 'none'
   }
 }

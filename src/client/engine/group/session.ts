@@ -36,17 +36,14 @@ export interface GroupSession {
   readonly member: GroupMember
 
   listener: RebalanceListener
-  /** A callback of the listener runs, or the promise that it returned is pending. */
-  isListenerRunning: boolean
-  /** The present call comes from a callback of the listener, which has awaited nothing yet. */
-  isListenerOnStack: boolean
-  /** Partitions whose loss the listener is being told. It may close the consumer, which must not give them up a second time. */
+  /** 'onStack': a callback of the listener runs, and has awaited nothing yet. 'pending': the promise that it returned is pending. */
+  listenerCall: 'none' | 'onStack' | 'pending'
+  /** Partitions that the listener is being called about. It may close the consumer, which must not give them up a second time. */
   leaving: readonly TopicPartition[]
   /** How often partitions were taken over. Committed offsets that were asked for before the last time are ignored. */
   takeoverCount: number
 
   readonly commits: CommitState
-  isClosed: boolean
 }
 
 export interface CommitState {
@@ -74,8 +71,7 @@ export function openGroup(reading: Reading, options: GroupOptions): GroupSession
     coordinator,
     member: new GroupMember(coordinator, options, reading),
     listener: {},
-    isListenerRunning: false,
-    isListenerOnStack: false,
+    listenerCall: 'none',
     leaving: [],
     takeoverCount: 0,
     commits: {
@@ -87,7 +83,6 @@ export function openGroup(reading: Reading, options: GroupOptions): GroupSession
       isCommitting: false,
       isFinding: false,
     },
-    isClosed: false,
   }
 }
 

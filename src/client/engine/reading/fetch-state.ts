@@ -1,5 +1,6 @@
 // The partitions that a consumer reads: their positions, and the records fetched ahead. The functions here do what the user's calls ask
 // for: assign, seek, poll. fetcher.ts decides what is fetched. Pure.
+import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../../protocol/errors.ts'
 import { type Uuid, ZERO_UUID } from '../../../util/uuid.ts'
 import type { MetadataState } from '../cluster/metadata.ts'
@@ -173,14 +174,18 @@ export function takePolled(state: FetcherState, maxRecords: number, accepts: (na
     state.partitions.delete(key)
     state.partitions.set(key, target)
   }
-  if (out.length > 0) return out
+  if (out.length === 0) throwFailure(state)
+  return out
+}
+
+/** @throws KafkaError the failure of a partition, once */
+export function throwFailure(state: FetcherState): void {
   for (const target of state.partitions.values()) {
     if (target.failure === undefined) continue
     const { failure } = target
     target.failure = undefined
     throw failure
   }
-  return out
 }
 
 function takeFrom(state: FetcherState, target: FetchPartition, maxRecords: number, out: ConsumedRecord[]): void {
@@ -188,13 +193,37 @@ function takeFrom(state: FetcherState, target: FetchPartition, maxRecords: numbe
   while (out.length < limit && target.held.length > 0) takeFromAnswer(state, target, limit - out.length, toConsumed, out)
 }
 
-/**
- * Returns the records of one answer to a fetch. There are none if it holds only transaction markers and records of aborted transactions.
- */
-export function takeAnswer<R>(state: FetcherState, target: FetchPartition, make: MakeRecord<R>): R[] {
-  const out: R[] = []
-  if (target.held.length > 0) takeFromAnswer(state, target, Number.POSITIVE_INFINITY, make, out)
-  return out
+/** The part of an answer to a fetch that belongs to one partition. */
+export interface Answer<R> extends TopicPartition {
+  /** The partition's position before these records. */
+  readonly fetchedOffset: number
+  /** Its position after them. */
+  readonly nextOffset: number
+  readonly highWatermark: number
+  /** Empty if the answer holds only transaction markers and records of aborted transactions. */
+  readonly records: R[]
+}
+
+/** Takes one answer from each of up to `maxCount` partitions; partitions take turns. A damaged one becomes the failure of its partition. */
+export function takeAnswers<R>(
+  state: FetcherState,
+  maxCount: number,
+  accepts: (name: string) => boolean,
+  make: MakeRecord<R>,
+): Answer<R>[] {
+  const answers: Answer<R>[] = []
+  for (const [key, target] of [...state.partitions]) {
+    if (answers.length >= maxCount) break
+    if (target.paused || target.held.length === 0 || !accepts(key)) continue
+    state.partitions.delete(key)
+    state.partitions.set(key, target)
+    const { topic, partition, highWatermark, position } = target
+    const records: R[] = []
+    takeFromAnswer(state, target, Number.POSITIVE_INFINITY, make, records)
+    if (target.failure === undefined)
+      answers.push({ topic, partition, fetchedOffset: position!, nextOffset: target.position!, highWatermark, records })
+  }
+  return answers
 }
 
 function takeFromAnswer<R>(state: FetcherState, target: FetchPartition, maxRecords: number, make: MakeRecord<R>, out: R[]): void {

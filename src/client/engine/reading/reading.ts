@@ -1,13 +1,13 @@
-// The partitions that one consumer reads: their state, and the loop that fetches ahead. Consumer owns and closes it; a group adds and
-// removes partitions (../group/rebalance.ts). The rules of fetching are in fetcher.ts.
+// The partitions that one consumer reads: their state, and the loop that fetches ahead. ../record-reader.ts owns and closes it;
+// a group adds and removes partitions (../group/rebalance.ts). The rules of fetching are in fetcher.ts.
 
 import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { KafkaError, NETWORK_EXCEPTION } from '../../../protocol/errors.ts'
-import type { Running } from '../../run/run.ts'
 import { Alarm } from '../cluster/alarm.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { asFailure, Deadline } from '../cluster/operation.ts'
 import type { OffsetToCommit } from '../group/offsets.ts'
+import { type ClosingState, openClosing } from './closing.ts'
 import { askEpochEnds } from './epoch-ends.ts'
 import { type FetchOptions, sendFetch } from './fetch-request.ts'
 import {
@@ -20,6 +20,7 @@ import {
   seek,
   unassign,
 } from './fetch-state.ts'
+import type { ConsumedRecord } from './fetched-records.ts'
 import { type FetcherEffect, type FetcherEvent, step } from './fetcher.ts'
 import { type LentRecords, notConsumed } from './lent-records.ts'
 import { lookUpPositions } from './offsets.ts'
@@ -48,11 +49,31 @@ export interface Reading {
   /** When the metadata of the assigned topics was last asked for. */
   wantedAtMs: number
   readonly turns: Turns
-  /** Nothing is fetched any more, and late answers are ignored. */
-  isClosed: boolean
+  /** When the consumer is closed, nothing is fetched any more, and late answers are ignored. */
+  readonly closing: ClosingState
 }
 
-export function openReading(cluster: Cluster, options: ReadingOptions): Reading {
+/** A run: it takes records from `poll`, and processes them later. */
+export interface Running {
+  /** Resolves when the run is over and its last call has ended. */
+  done(): Promise<void>
+  /** Whether the present call comes from the program's function, or from one that it awaits. */
+  readonly isCaller: boolean
+  /** The first record of each partition whose processing has not ended: offsets are committed up to it. */
+  readonly unfinished: Map<string, ConsumedRecord>
+  /** Begins as many calls as possible. */
+  start(): void
+  /** The partition was given up or moved to another position. */
+  drop(target: TopicPartition): void
+  /** Waits for the calls of these partitions, which are about to be given up. */
+  settle(partitions: readonly TopicPartition[], timeoutMs: number): Promise<void>
+  /** The settled partitions are given up, or stay after all. */
+  release(partitions: readonly TopicPartition[]): void
+  /** The time for closing is over. */
+  abandon(): void
+}
+
+export function openReading(cluster: Cluster, options: ReadingOptions, hasGroup: boolean): Reading {
   const { clock, random } = cluster.env
   const reading: Reading = {
     cluster,
@@ -65,7 +86,7 @@ export function openReading(cluster: Cluster, options: ReadingOptions): Reading 
     running: undefined,
     wantedAtMs: 0,
     turns: new Turns(clock),
-    isClosed: false,
+    closing: openClosing(hasGroup),
   }
   cluster.onChange(() => drive(reading, { type: 'metadataChanged' }))
   return reading
@@ -119,6 +140,15 @@ export function positionsSoFar(reading: Reading): OffsetToCommit[] {
   return consumedPositions(reading)
 }
 
+/** False if the record was given up or paused since it was lent. A later poll gives out a paused one. */
+export function isStillLent(reading: Reading, { moved, paused }: LentRecords, record: ConsumedRecord): boolean {
+  if (moved.size === 0 && paused.size === 0) return true
+  const key = keyOf(record)
+  if (moved.has(key)) return false
+  if (paused.has(key)) movePartition(reading, record, { offset: record.offset, leaderEpoch: record.leaderEpoch })
+  return !paused.has(key)
+}
+
 /** The loop ended: the next poll gives out the records that it did not consume. */
 export function takeBack(reading: Reading, lent: LentRecords): void {
   reading.lent = undefined
@@ -151,7 +181,7 @@ export function wake({ wakers }: Reading): void {
 
 /** Steps the fetcher and carries out its effects. */
 export function drive(reading: Reading, event: FetcherEvent): void {
-  if (reading.isClosed) return
+  if (reading.closing.phase === 'closed') return
   for (const effect of step(reading.fetcher, event, reading.cluster.env.clock.now())) perform(reading, effect)
   reading.alarm.set(reading.fetcher.wakeAtMs)
 }

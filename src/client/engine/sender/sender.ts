@@ -1,5 +1,5 @@
 // Rules of the producer: when each batch is sent, with which sequence number, and what happens after the answer.
-// Does no I/O; the shell is src/client/producer/producer.ts.
+// Does no I/O; the shell is ../record-sender.ts.
 //
 // Facts: KIP-98 (idempotence: producer id, epoch, sequence number), KIP-91 (delivery timeout), KIP-360 (recovery by a higher epoch).
 // An idempotent producer writes the records of a partition in the order they were given, each exactly once, whatever is retried:

@@ -1,5 +1,5 @@
 // Settles the promises that callers of a producer hold: one for each record, or one for a list of records.
-// Part of the shell in src/client/producer/producer.ts.
+// Part of the shell in ../record-sender.ts.
 import { KafkaError } from '../../../protocol/errors.ts'
 import type { Occupancy } from '../cluster/operation.ts'
 import { type Batch, type DeliveredRecord, type Owner, ownersOf, type Ticket } from './accumulator.ts'

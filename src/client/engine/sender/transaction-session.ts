@@ -8,10 +8,10 @@ import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { groupByTopic } from '../../../protocol/assignment/topic-partition.ts'
 import { INVALID_PRODUCER_EPOCH, KafkaError, NONE, PRODUCER_FENCED } from '../../../protocol/errors.ts'
-import type { ConsumerGroupMetadata } from '../../consumer/consumer.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { Deadline, refusal } from '../cluster/operation.ts'
 import { GroupCoordinator } from '../group/coordinator.ts'
+import type { ConsumerGroupMetadata } from '../group/group.ts'
 import type { OffsetToCommit } from '../group/offsets.ts'
 
 export interface TransactionSettings {

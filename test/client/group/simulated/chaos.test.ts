@@ -3,7 +3,8 @@
 // Rules: within a generation, a partition belongs to one member. A member that takes over a partition skips no record that nobody got.
 // Records that are read again were not committed. When the faults end, everything is read and all partitions are assigned.
 import { expect, test } from 'vitest'
-import type { ConsumedRecord, Consumer } from '../../../../src/client/consumer/consumer.ts'
+import type { ConsumedRecord } from '../../../../src/client/api.ts'
+import type { Consumer } from '../../../../src/client/consumer/consumer.ts'
 import type { AssignorName } from '../../../../src/client/engine/group/assignors.ts'
 import { type ConsumerSettings, Kafka } from '../../../../src/client/kafka.ts'
 import { sleep } from '../../../../src/env/env.ts'

@@ -1,13 +1,15 @@
-import type { Consumer } from '../consumer/consumer.ts'
-import type { OffsetToCommit } from '../engine/group/offsets.ts'
-import type { DeliveredRecord } from '../engine/sender/accumulator.ts'
-import type { ProducerRecord } from '../record-input.ts'
+// The object through which a program writes within one transaction. The requests to the coordinator are in transaction-session.ts.
+import type { Consumer } from '../../api.ts'
+import type { ProducerRecord } from '../../record-input.ts'
+import type { ConsumerGroupMetadata } from '../group/group.ts'
+import type { OffsetToCommit } from '../group/offsets.ts'
+import type { DeliveredRecord } from './accumulator.ts'
 
 /** The producer of a transaction, as the transaction sees it. */
 export interface TransactionWork {
   send(record: ProducerRecord): Promise<DeliveredRecord>
   sendBatch(records: readonly ProducerRecord[]): Promise<DeliveredRecord[]>
-  commitOffsets(consumer: Consumer, offsets: readonly OffsetToCommit[] | undefined): Promise<void>
+  commitOffsets(member: ConsumerGroupMetadata, offsets: readonly OffsetToCommit[]): Promise<void>
 }
 
 /** Records and offsets that become visible together, or not at all. `producer.transaction()` gives it to its callback. */
@@ -38,7 +40,19 @@ export class Transaction {
    * @param offsets  default: the offsets after the last records that `poll` returned
    */
   commitOffsets(consumer: Consumer, offsets?: readonly OffsetToCommit[]): Promise<void> {
-    return this.#during(() => this.#work.commitOffsets(consumer, offsets))
+    return this.#during(async () => {
+      const given = offsets ?? consumer.offsetsForTransaction
+      // Also without offsets, a consumer that the group has removed is refused.
+      await this.#work.commitOffsets(consumer.metadataForTransaction, given)
+    })
+  }
+
+  /**
+   * As `commitOffsets`, for a member that is no `Consumer`.
+   * @internal
+   */
+  commitOffsetsOf(member: ConsumerGroupMetadata, offsets: readonly OffsetToCommit[]): Promise<void> {
+    return this.#during(() => this.#work.commitOffsets(member, offsets))
   }
 
   /**

@@ -1,8 +1,8 @@
 // The iterator behind `for await (const record of consumer)`. An async generator would be shorter, but takes several times as long for each
 // record.
-import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
-import type { LentRecords } from '../engine/reading/lent-records.ts'
-import type { Turns } from '../engine/reading/turns.ts'
+import type { ConsumedRecord } from './fetched-records.ts'
+import type { LentRecords } from './lent-records.ts'
+import type { Turns } from './turns.ts'
 
 export interface RecordLoopPorts {
   readonly turns: Turns
