@@ -142,7 +142,8 @@ test('an offset is committed only when all records before it are processed', asy
     })
     await eventually(scene, 'nine records are processed', () => done.length === 9)
     let offsets: (number | undefined)[] = []
-    for (; offsets[0] === undefined; await sleep(100)) offsets = await committed()
+    // The first commit may come before the first record.
+    for (; (offsets[0] ?? 0) === 0; await sleep(100)) offsets = await committed()
     expect(offsets).toEqual([3])
     release()
     await eventually(scene, 'all are', () => done.length === 10)
