@@ -13,7 +13,7 @@ import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
 import { type Acknowledgement, GAP, REJECT, RENEW } from './in-flight.ts'
-import type { Verdict } from './share-partition.ts'
+import type { Verdict } from './share-partition-core.ts'
 import type { ShareMemberId, ShareSessions, ShareTarget } from './share-sessions.ts'
 
 export interface AcknowledgedTopic {

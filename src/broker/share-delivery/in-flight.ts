@@ -156,7 +156,7 @@ export class InFlight {
   }
 
   /** The records of `failed`, or the first of them, are in the dead letter topic. Others may have failed since. */
-  buried({ firstOffset, lastOffset }: OffsetRange): void {
+  deadLettersWritten({ firstOffset, lastOffset }: OffsetRange): void {
     this.#archive(firstOffset, lastOffset, ({ state }) => state === ARCHIVING)
     this.#advance()
   }

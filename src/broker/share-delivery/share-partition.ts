@@ -1,180 +1,100 @@
-// A partition that this broker leads, as one share group reads it. It reads its state from the share coordinator when it is first used, and
-// stores it there after each change. One write is under way at a time; acknowledgements that arrive meanwhile share the next one.
-// Records that have failed go to the dead letter topic, if the group has one, after they were stored as failed.
-import type { ShareReading, ShareStart } from '../../config/config.ts'
+// The shell of share-partition-core.ts, which has the rules and says when a share partition closes. This class asks the share coordinator,
+// writes dead letters, and keeps the timer and the requests that wait.
+import type { ShareStart } from '../../config/config.ts'
 import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
-import type { ShareKey, ShareState } from '../../coordinators/share-state/records.ts'
-import type { ShareRequest } from '../../coordinators/share-state/shard.ts'
+import type { ShareKey } from '../../coordinators/share-state/records.ts'
+import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
 import { type Clock, nextTurn, sleep } from '../../env/env.ts'
-import { GrowingPause } from '../../env/growing-pause.ts'
-import {
-  COORDINATOR_LOAD_IN_PROGRESS,
-  COORDINATOR_NOT_AVAILABLE,
-  errorMessage,
-  FENCED_LEADER_EPOCH,
-  FENCED_STATE_EPOCH,
-  GROUP_ID_NOT_FOUND,
-  KafkaError,
-  NONE,
-  NOT_COORDINATOR,
-  NOT_LEADER_OR_FOLLOWER,
-} from '../../protocol/errors.ts'
+import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, KafkaError, NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { DeadLetters } from './dead-letters.ts'
-import { type Acknowledgement, type AcquiredRange, type Acquisition, InFlight, type ShareLimits } from './in-flight.ts'
+import type { Acknowledgement, AcquiredRange, Acquisition, FailedRange, InFlightState } from './in-flight.ts'
+import {
+  isValid,
+  lockDeadline,
+  newSharePartition,
+  type SharePartitionEffect,
+  type SharePartitionEvent,
+  type SharePartitionSettings,
+  type SharePartitionState,
+  step,
+  type Verdict,
+} from './share-partition-core.ts'
 
-/** The settings of one share group for this broker. */
-export interface SharePartitionSettings extends ShareLimits, ShareReading {
-  readonly lockMs: number
-}
-
-export interface Verdict {
-  readonly errorCode: number
-  readonly errorMessage: string | null
+export interface SharePartitionOptions {
+  readonly key: ShareKey
+  readonly replica: LocalReplica
+  readonly clock: Clock
+  readonly states: ShareCoordinator
+  readonly deadLetters: DeadLetters
+  readonly settings: () => SharePartitionSettings
+  /** Called when the partition is closed, and no session reads it. */
+  readonly forget: () => void
 }
 
 const RETRY_MS = 100
-/** Between tries to write to the dead letter topic. */
-const LETTER_PAUSES = { firstMs: 100, longestMs: 10_000 }
 /** Tries of a question to the share coordinator, which may be moving to another broker. */
 const ATTEMPTS = 30
 const MOVING: ReadonlySet<number> = new Set([NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS])
-/** After these errors, the state here is worth nothing. */
-const OVER: ReadonlySet<number> = new Set([FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, GROUP_ID_NOT_FOUND])
 
 export class SharePartition {
-  readonly key: ShareKey
   readonly replica: LocalReplica
-  readonly leaderEpoch: number
-  readonly #clock: Clock
-  readonly #states: ShareCoordinator
-  readonly #deadLetters: DeadLetters
-  readonly #settings: () => SharePartitionSettings
-  /** The state could not be read. */
-  failure: Verdict | undefined
-  #inFlight: InFlight | undefined
-  #stateEpoch = -1
-  #isClosed = false
-  /** Set while no session reads the partition: called when its last record is given back and stored. */
-  #retired: (() => void) | undefined
-  /** Set while a fetch request reads the log: the members that have left since. Other requests wait, because they would read the same. */
-  #reading: { readonly leftIds: string[] } | undefined
+  readonly #o: SharePartitionOptions
+  readonly #state: SharePartitionState
+  readonly #lockTimer: ShardTimer
   /** Fetch requests that wait for records to become available again. */
   readonly #waiting = new Set<() => void>()
-  readonly #lockTimer: ShardTimer
-  #write = 1
-  #isWriting = false
-  #hasChanged = false
-  #acknowledged: ((verdict: Verdict) => void)[] = []
-  /** Records have failed: they are being written to the dead letter topic, or wait for it. */
-  #burial: 'none' | 'writing' | 'waiting' = 'none'
+  /** Acknowledgements that are not answered yet, by their numbers. */
+  readonly #unanswered = new Map<number, (verdict: Verdict) => void>()
+  #requestCount = 0
+  /** The epoch that the share coordinator gave the state. Each write repeats it. */
+  #stateEpoch = -1
 
-  constructor(o: {
-    key: ShareKey
-    replica: LocalReplica
-    clock: Clock
-    states: ShareCoordinator
-    deadLetters: DeadLetters
-    settings: () => SharePartitionSettings
-  }) {
-    this.key = o.key
+  constructor(o: SharePartitionOptions) {
     this.replica = o.replica
-    this.leaderEpoch = o.replica.leaderEpoch
-    this.#clock = o.clock
-    this.#states = o.states
-    this.#deadLetters = o.deadLetters
-    this.#settings = o.settings
-    const deadline = () => {
-      const next = this.#isClosed ? undefined : this.#inFlight?.nextExpiry
-      return Number.isFinite(next) ? next : undefined
-    }
-    this.#lockTimer = new ShardTimer(o.clock, { deadline, due: () => this.#locksEnded() })
+    this.#o = o
+    this.#state = newSharePartition(o.replica)
+    this.#lockTimer = new ShardTimer(o.clock, {
+      deadline: () => lockDeadline(this.#state),
+      due: () => this.#step({ type: 'lockTimer', now: o.clock.now(), settings: o.settings() }),
+    })
     void this.#load()
   }
 
   /** Whether the group may use it. A new leadership begins with a new object. */
   get isValid(): boolean {
-    return !this.#isClosed && this.replica.isServing && this.replica.leaderEpoch === this.leaderEpoch
+    return isValid(this.#state)
+  }
+
+  /** Why the state could not be loaded. */
+  get failure(): Verdict | undefined {
+    return this.#state.failure
   }
 
   /** Where the group began, or goes on: all records below are done. Undefined until that is known. */
   get startOffset(): number | undefined {
-    return this.#inFlight?.startOffset
+    return this.#state.records?.startOffset
   }
 
-  /** Whether no records are locked or being written to the dead letter topic, and everything is stored. */
-  get isIdle(): boolean {
-    const isBusy = this.#isWriting || this.#hasChanged || this.#reading !== undefined || this.#burial === 'writing'
-    return !isBusy && this.#inFlight?.nextExpiry === Number.POSITIVE_INFINITY
-  }
-
-  async #load(): Promise<void> {
-    const { errorCode, state } = await this.#ask({ type: 'lead', leaderEpoch: this.leaderEpoch })
-    if (errorCode !== NONE) {
-      this.failure = this.#fail(errorCode)
-      return
-    }
-    try {
-      const startOffset = state!.startOffset < 0 ? await startOf(this.replica, this.#settings().start, this.#clock) : state!.startOffset
-      this.#stateEpoch = state!.stateEpoch
-      this.#inFlight = new InFlight({ startOffset, runs: state!.runs }, this.#settings())
-      void this.#bury()
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error
-      this.failure = this.#fail(error.code)
-    }
-    this.#wake()
-  }
-
-  async #ask(what: ShareRequest): Promise<{ readonly errorCode: number; readonly state: ShareState | null }> {
-    for (let attempt = 1; ; attempt++) {
-      const [answer] = await this.#states.ask([{ key: this.key, what }])
-      if (!MOVING.has(answer!.errorCode) || attempt === ATTEMPTS || !this.isValid) return answer!
-      await sleep(this.#clock, RETRY_MS)
-    }
-  }
-
-  #fail(errorCode: number): Verdict {
-    this.close()
-    const code = errorCode === FENCED_LEADER_EPOCH || errorCode === FENCED_STATE_EPOCH ? NOT_LEADER_OR_FOLLOWER : errorCode
-    return { errorCode: code, errorMessage: errorMessage(code) }
-  }
-
-  close(): void {
-    if (this.#isClosed) return
-    this.#isClosed = true
-    this.#lockTimer.cancel()
-    this.#wake()
-    this.#retired?.()
-  }
-
-  // ------------------------------------------------------------------------------------------------------------------------------- fetches
+  // ------------------------------------------------------------------------------------------------------------------------------ requests
 
   /**
-   * The offset from which a fetch request may read. It must call `read` afterwards.
+   * The offset from which a fetch request may read. It must call `lock` or `giveUp` afterwards.
    * @returns undefined when there is nothing to read now
    */
   begin(): number | undefined {
-    if (this.#reading !== undefined || this.#inFlight === undefined || !this.isValid) return undefined
-    this.#inFlight.startAt(this.replica.log.logStartOffset)
-    const offset = this.#inFlight.fetchOffset(this.#settings())
-    if (offset !== undefined) this.#reading = { leftIds: [] }
-    return offset
+    return this.#step({ type: 'fetch', settings: this.#o.settings() }).find(effect => effect.type === 'read')?.offset
   }
 
-  /** Ends what `begin` began. A member that has left since gets no records. @param o  undefined: the request takes none */
-  read(o: Omit<Acquisition, 'lockedUntil'> | undefined): AcquiredRange[] {
-    const leftIds = this.#reading?.leftIds ?? []
-    this.#reading = undefined
-    const settings = this.#settings()
-    const mayTake = o !== undefined && this.isValid && !leftIds.includes(o.memberId)
-    const acquired = mayTake ? this.#inFlight!.acquire({ ...o, lockedUntil: this.#clock.now() + settings.lockMs }, settings) : []
-    if (acquired.length > 0) this.#lockTimer.arm()
-    // A request that found too few bytes wakes no other one, or two of them would wake each other without end.
-    if (o !== undefined || leftIds.length > 0) this.#wake()
-    this.#closeIfUnused()
-    return acquired
+  /** Locks records that were read for the member. */
+  lock(found: Omit<Acquisition, 'lockedUntil'>): readonly AcquiredRange[] {
+    const effects = this.#step({ type: 'recordsRead', found, now: this.#o.clock.now(), settings: this.#o.settings() })
+    return effects.find(effect => effect.type === 'locked')?.ranges ?? []
+  }
+
+  giveUp(): void {
+    this.#step({ type: 'readGivenUp' })
   }
 
   /** Calls the function once, when records may have become available. @returns a function that ends the wait */
@@ -183,112 +103,120 @@ export class SharePartition {
     return () => void this.#waiting.delete(goOn)
   }
 
+  /** Settles when the acknowledgements are stored. */
+  acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<Verdict> {
+    const request = ++this.#requestCount
+    const answered = new Promise<Verdict>(resolve => this.#unanswered.set(request, resolve))
+    this.#step({ type: 'acknowledge', request, memberId, ranges, now: this.#o.clock.now(), settings: this.#o.settings() })
+    return answered
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------------------ sessions
+
+  sessionOpened(): void {
+    this.#step({ type: 'sessionOpened' })
+  }
+
+  use(): void {
+    this.#step({ type: 'used' })
+  }
+
+  /** Gives back all records that the member has locked. */
+  release(memberId: string): void {
+    this.#step({ type: 'memberLeft', memberId, settings: this.#o.settings() })
+  }
+
+  /** No session reads the partition any more. `use` revokes it. */
+  retire(): void {
+    this.#step({ type: 'retired' })
+  }
+
+  close(): void {
+    this.#step({ type: 'close' })
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------------------- effects
+
+  #step(event: SharePartitionEvent): readonly SharePartitionEffect[] {
+    const effects = step(this.#state, event)
+    for (const effect of effects) this.#perform(effect)
+    return effects
+  }
+
+  #perform(effect: SharePartitionEffect): void {
+    switch (effect.type) {
+      case 'answer':
+        this.#unanswered.get(effect.request)!(effect.verdict)
+        this.#unanswered.delete(effect.request)
+        break
+      case 'wake':
+        this.#wake()
+        break
+      case 'setLockTimer':
+        this.#lockTimer.arm()
+        break
+      case 'store':
+        void this.#store(effect.state)
+        break
+      case 'writeDeadLetters':
+        void this.#writeDeadLetters(effect.failed)
+        break
+      case 'pause':
+        void sleep(this.#o.clock, effect.ms).then(() => this.#step({ type: 'pauseEnded' }))
+        break
+      case 'forget':
+        this.#o.forget()
+        break
+      case 'read':
+      case 'locked':
+        // `begin` and `lock` return these to the fetch request.
+        break
+    }
+  }
+
   #wake(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const goOn of waiting) goOn()
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- acknowledgements
-
-  /** Settles when the acknowledgements are stored. */
-  acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<Verdict> | Verdict {
-    if (!this.isValid || this.#inFlight === undefined) return this.#fail(NOT_LEADER_OR_FOLLOWER)
-    const settings = this.#settings()
-    const renewedUntil = settings.mayRenew ? this.#clock.now() + settings.lockMs : undefined
-    const { hasChanged, ...verdict } = this.#inFlight.acknowledge(
-      acknowledgements,
-      { memberId, write: this.#write, renewedUntil },
-      settings,
-    )
-    if (verdict.errorCode === NONE) this.#lockTimer.arm()
-    if (!hasChanged) return verdict
-    return new Promise(resolve => {
-      this.#acknowledged.push(resolve)
-      this.#store()
-    })
-  }
-
-  /** Closes the partition when no records are locked any more, and calls back. `use` revokes it. */
-  retire(ended: () => void): void {
-    this.#retired = ended
-    this.#closeIfUnused()
-  }
-
-  use(): void {
-    this.#retired = undefined
-  }
-
-  #closeIfUnused(): void {
-    if (this.#retired === undefined || (this.isValid && !(this.isIdle && this.#burial === 'none'))) return
-    if (this.#isClosed) this.#retired()
-    else this.close()
-  }
-
-  /** Gives back all records that the member has locked. */
-  release(memberId: string): void {
-    this.#reading?.leftIds.push(memberId)
-    if (this.#inFlight?.release({ memberId }, this.#settings()) === true) this.#store()
-  }
-
-  #locksEnded(): void {
-    if (!this.isValid) this.close()
-    else if (this.#inFlight!.release({ now: this.#clock.now() }, this.#settings())) this.#store()
-    this.#lockTimer.arm()
-  }
-
-  #store(): void {
-    this.#hasChanged = true
-    this.#wake()
-    if (!this.#isWriting) void this.#storeAll()
-  }
-
-  async #storeAll(): Promise<void> {
-    this.#isWriting = true
-    while (this.#hasChanged) {
-      this.#hasChanged = false
-      const write = this.#write++
-      const acknowledged = this.#acknowledged
-      this.#acknowledged = []
-      const state = { ...this.#inFlight!.toStore(), stateEpoch: this.#stateEpoch, leaderEpoch: this.leaderEpoch }
-      const { errorCode } = await this.#ask({ type: 'write', state })
-      this.#inFlight!.stored(write, errorCode === NONE)
-      const verdict = OVER.has(errorCode)
-        ? this.#fail(errorCode)
-        : { errorCode, errorMessage: errorCode === NONE ? null : errorMessage(errorCode) }
-      for (const settle of acknowledged) settle(verdict)
-      void this.#bury()
-      this.#lockTimer.arm()
-      this.#wake()
+  async #load(): Promise<void> {
+    const { replica, clock, settings } = this.#o
+    const { errorCode, state } = await this.#ask({ type: 'lead', leaderEpoch: this.#state.leaderEpoch })
+    if (errorCode !== NONE) {
+      this.#step({ type: 'loadFailed', errorCode })
+      return
     }
-    this.#isWriting = false
-    this.#closeIfUnused()
+    try {
+      const startOffset = state!.startOffset < 0 ? await startOf(replica, settings().start, clock) : state!.startOffset
+      this.#stateEpoch = state!.stateEpoch
+      this.#step({ type: 'loaded', startOffset, runs: state!.runs, settings: settings() })
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      this.#step({ type: 'loadFailed', errorCode: error.code })
+    }
   }
 
-  // -------------------------------------------------------------------------------------------------------------------------- dead letters
+  async #store(records: InFlightState): Promise<void> {
+    const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
+    const { errorCode } = await this.#ask({ type: 'write', state })
+    this.#step({ type: 'stored', errorCode })
+  }
 
-  /** Writes all records that have failed to the dead letter topic, for as long as that takes. */
-  async #bury(): Promise<void> {
-    if (this.#burial !== 'none') return
-    const pause = new GrowingPause(LETTER_PAUSES)
-    while (this.isValid) {
-      this.#inFlight!.startAt(this.replica.log.logStartOffset)
-      const { failed } = this.#inFlight!
-      if (failed === undefined) break
-      this.#burial = 'writing'
-      const [lastOffset] = await Promise.all([this.#deadLetters.write(this, failed), nextTurn(this.#clock)])
-      if (!this.isValid) break
-      if (lastOffset === undefined) {
-        this.#burial = 'waiting'
-        await sleep(this.#clock, pause.next())
-        continue
-      }
-      pause.reset()
-      this.#inFlight!.buried({ firstOffset: failed.firstOffset, lastOffset })
-      this.#store()
+  async #ask(what: ShareRequest): Promise<ShareAnswer> {
+    const { states, key, clock } = this.#o
+    for (let attempt = 1; ; attempt++) {
+      const [answer] = await states.ask([{ key, what }])
+      if (!MOVING.has(answer!.errorCode) || attempt === ATTEMPTS || !this.isValid) return answer!
+      await sleep(clock, RETRY_MS)
     }
-    this.#burial = 'none'
-    this.#closeIfUnused()
+  }
+
+  /** Takes at least one turn of the event loop, so that many ranges in a row hold up no other work. */
+  async #writeDeadLetters(failed: FailedRange): Promise<void> {
+    const { deadLetters, key, replica, clock } = this.#o
+    const [lastOffset] = await Promise.all([deadLetters.write({ key, replica }, failed), nextTurn(clock)])
+    this.#step({ type: 'deadLettersWritten', lastOffset })
   }
 }
 

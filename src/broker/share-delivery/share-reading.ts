@@ -157,7 +157,7 @@ async function readSlice(
   const isFirst = pass.slices.length === 0
   const maxBytes = Math.min(query.maxBytes - pass.sizeBytes, budget.leftBytes)
   if (fetchOffset >= endOffset || (maxBytes <= 0 && !isFirst)) {
-    partition.read(undefined)
+    partition.giveUp()
     return 0
   }
   const brought = budget.reserve(maxBytes)
@@ -173,7 +173,7 @@ async function readSlice(
   } catch (error) {
     brought(0)
     releaseAll(log?.leases ?? [])
-    partition.read(undefined)
+    partition.giveUp()
     if (!(error instanceof KafkaError)) throw error
     // Retention has deleted the records. The next try begins at the new start of the log.
     if (error.code !== OFFSET_OUT_OF_RANGE) pass.failed.push(refused(target, error.code))
@@ -219,7 +219,7 @@ function lock({ slices }: Pass, query: ShareQuery, context: RequestContext): Sha
   const found: ShareRead[] = []
   let maxRecords = query.maxRecords
   for (const { target, partition, fetchOffset, log, batches, aborted } of slices) {
-    const acquiredRecords = partition.read({ memberId, fetchOffset, batches, aborted, maxRecords, isStrict, batchSize })
+    const acquiredRecords = partition.lock({ memberId, fetchOffset, batches, aborted, maxRecords, isStrict, batchSize })
     const [first, last] = [acquiredRecords[0], acquiredRecords.at(-1)]
     if (first === undefined || last === undefined) {
       releaseAll(log.leases ?? [])
@@ -236,7 +236,7 @@ function lock({ slices }: Pass, query: ShareQuery, context: RequestContext): Sha
 
 function giveUp({ slices }: Pass): void {
   for (const { partition, log } of slices) {
-    partition.read(undefined)
+    partition.giveUp()
     releaseAll(log.leases ?? [])
   }
 }

@@ -19,7 +19,8 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { RequestContext } from '../handler.ts'
 import type { DeadLetters } from './dead-letters.ts'
-import { SharePartition, type SharePartitionSettings } from './share-partition.ts'
+import { SharePartition } from './share-partition.ts'
+import type { SharePartitionSettings } from './share-partition-core.ts'
 
 export interface ShareTarget {
   readonly topicId: Uuid
@@ -105,7 +106,7 @@ export class ShareSessions {
     this.leave(member)
     if (this.#sessions.size >= this.#config()['group.share.max.share.sessions']) throw new KafkaError(SHARE_SESSION_LIMIT_REACHED)
     this.#checkLimitFor(o.added.length)
-    for (const target of o.added) this.#readAgain(member.groupId, target)
+    for (const target of o.added) this.find(member.groupId, target)?.sessionOpened()
     const session = { ...member, epoch: 1, targets: new Map(), stopListening: connection.onClose(() => this.#end(session)) }
     this.#sessions.set(nameOf(member), session)
     for (const target of o.added) this.#add(session, target)
@@ -121,7 +122,7 @@ export class ShareSessions {
     this.#partitions.get(name)?.use()
   }
 
-  /** A partition that nobody reads any more is closed. */
+  /** A partition that nobody reads any more retires. */
   #remove({ groupId, targets }: ShareSession, target: ShareTarget): void {
     if (!targets.delete(keyOf(target))) return
     this.#targetCount--
@@ -132,18 +133,11 @@ export class ShareSessions {
       return
     }
     this.#readers.delete(name)
-    const partition = this.#partitions.get(name)
-    partition?.retire(() => void (this.#partitions.get(name) === partition && this.#partitions.delete(name)))
+    this.#partitions.get(name)?.retire()
   }
 
   #checkLimitFor(count: number): void {
     if (this.#targetCount + count > COUNTS.sharedPartitions.size) throw new KafkaError(SHARE_SESSION_LIMIT_REACHED)
-  }
-
-  /** While the group had no members, an administrator may have set another offset. */
-  #readAgain(groupId: string, target: ShareTarget): void {
-    const partition = this.find(groupId, target)
-    if (partition?.isIdle === true) partition.close()
   }
 
   /** Begins a request that only acknowledges records. @throws KafkaError */
@@ -185,18 +179,27 @@ export class ShareSessions {
     const { groupId } = member
     const { topicId, partition } = replica
     const key = { groupId, topicId, partition }
-    const known = this.#partitions.get(textOf(key))
+    const name = textOf(key)
+    const known = this.#partitions.get(name)
     if (known?.isValid === true && known.replica === replica) return known
     known?.close()
     if (known?.failure !== undefined) {
       // The client learns of the failure once. The next request tries again.
-      this.#partitions.delete(textOf(key))
+      this.#partitions.delete(name)
       return known
     }
-    const settings = () => this.settingsOf(groupId)
-    const { states } = this
-    const opened = new SharePartition({ key, replica, clock: this.#env.clock, states, deadLetters: this.#deadLetters, settings })
-    this.#partitions.set(textOf(key), opened)
+    const opened: SharePartition = new SharePartition({
+      key,
+      replica,
+      clock: this.#env.clock,
+      states: this.states,
+      deadLetters: this.#deadLetters,
+      settings: () => this.settingsOf(groupId),
+      forget: () => {
+        if (this.#partitions.get(name) === opened) this.#partitions.delete(name)
+      },
+    })
+    this.#partitions.set(name, opened)
     return opened
   }
 

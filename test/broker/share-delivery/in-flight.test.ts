@@ -242,12 +242,12 @@ describe('in a group with a dead letter topic', () => {
     expect(reader.take('b', { batches: batches(0, 3) })).toBe('2-2×2')
     expect(reader.records.failed).toEqual({ firstOffset: 0, lastOffset: 0, deliveryCount: 1, isRejected: true })
     expect(reader.records.toStore()).toMatchObject({ startOffset: 0, doneCount: 2 })
-    reader.records.buried({ firstOffset: 0, lastOffset: 0 })
+    reader.records.deadLettersWritten({ firstOffset: 0, lastOffset: 0 })
     expect(reader.records.startOffset).toBe(2)
     expect(reader.records.failed).toBe(undefined)
     reader.records.release({ memberId: 'b' }, limits)
     expect(reader.records.failed).toEqual({ firstOffset: 2, lastOffset: 2, deliveryCount: 2, isRejected: false })
-    reader.records.buried({ firstOffset: 2, lastOffset: 2 })
+    reader.records.deadLettersWritten({ firstOffset: 2, lastOffset: 2 })
     expect(reader.records.startOffset).toBe(4)
   })
 
@@ -289,7 +289,7 @@ describe('in a group with a dead letter topic', () => {
     reader.take('a', { batches: batches(0, 9) })
     reader.answer('a', 5, 6, REJECT)
     reader.answer('a', 2, 2, REJECT)
-    reader.records.buried({ firstOffset: 5, lastOffset: 6 })
+    reader.records.deadLettersWritten({ firstOffset: 5, lastOffset: 6 })
     expect(reader.records.failed).toMatchObject({ firstOffset: 2, lastOffset: 2 })
   })
 
@@ -303,7 +303,7 @@ describe('in a group with a dead letter topic', () => {
     }
     expect(reader.records.endOffset).toBe(limits.maxInFlight)
     expect(reader.records.toStore().runs).toHaveLength(1)
-    reader.records.buried({ firstOffset: 0, lastOffset: 49 })
+    reader.records.deadLettersWritten({ firstOffset: 0, lastOffset: 49 })
     expect(reader.records.fetchOffset(limits)).toBe(100)
   })
 })

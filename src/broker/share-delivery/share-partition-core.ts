@@ -1,0 +1,372 @@
+// A partition that this broker leads, as one share group reads it (KIP-932, KIP-1191). The functions do no I/O: share-partition.ts passes
+// them events and performs their effects. The states of single records are in in-flight.ts.
+// - The state comes from the share coordinator when the partition is first used, and is stored there after each change.
+// - One write is under way at a time. Acknowledgements that arrive meanwhile share the next one.
+// - Records that have failed go to the dead letter topic, if the group has one, after they were stored as failed.
+//
+//   used ◀──▶ retiring ──▶ closed       `retiring`: no session reads the partition. `step` has all the reasons for `closed`.
+//     └──────────────────────▲          A closed partition still finishes its writes, so that every acknowledgement is answered.
+import type { ShareReading } from '../../config/config.ts'
+import { GrowingPause } from '../../env/growing-pause.ts'
+import {
+  errorMessage,
+  FENCED_LEADER_EPOCH,
+  FENCED_STATE_EPOCH,
+  GROUP_ID_NOT_FOUND,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
+} from '../../protocol/errors.ts'
+import {
+  type Acknowledgement,
+  type AcquiredRange,
+  type Acquisition,
+  type FailedRange,
+  InFlight,
+  type InFlightState,
+  type ShareLimits,
+} from './in-flight.ts'
+
+/** The settings of one share group for this broker. */
+export interface SharePartitionSettings extends ShareLimits, ShareReading {
+  readonly lockMs: number
+}
+
+export interface Verdict {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+/** The replica as the rules see it. It changes by itself, between two events. */
+export interface LedReplica {
+  readonly isServing: boolean
+  readonly leaderEpoch: number
+  readonly log: { readonly logStartOffset: number }
+}
+
+export interface SharePartitionState {
+  readonly replica: LedReplica
+  /** The leadership that this state belongs to. A new one begins with a new state. */
+  readonly leaderEpoch: number
+  phase: 'used' | 'retiring' | 'closed'
+  /** Undefined until the state is loaded. */
+  records: InFlight | undefined
+  /** Why the state could not be loaded. */
+  failure: Verdict | undefined
+  /** Set while a fetch request reads the log: the members that have left since. Other requests wait, because they would read the same. */
+  leftDuringRead: string[] | undefined
+  /** Number of the writes to the share coordinator that have begun. It is also the number of the last one. */
+  writeCount: number
+  /** Set while a write is under way: the requests that its end answers. */
+  storing: readonly number[] | undefined
+  /** Set while there are changes that no write has taken yet: the requests that wait for them. */
+  unstored: number[] | undefined
+  /** Set while failed records are being written to the dead letter topic, or wait for the next try. */
+  deadLetters: { readonly writing: FailedRange | undefined; readonly pause: GrowingPause } | undefined
+}
+
+/** The group's settings may change at any time, so they come with the events that need them. */
+interface WithSettings {
+  readonly settings: SharePartitionSettings
+}
+
+interface Timed extends WithSettings {
+  readonly now: number
+}
+
+export type SharePartitionEvent =
+  | ({ readonly type: 'loaded' } & Pick<InFlightState, 'startOffset' | 'runs'> & WithSettings)
+  | { readonly type: 'loadFailed'; readonly errorCode: number }
+  /** A fetch request wants to read. After the effect `read`, one of the next two events is due. */
+  | ({ readonly type: 'fetch' } & WithSettings)
+  | ({ readonly type: 'recordsRead'; readonly found: Omit<Acquisition, 'lockedUntil'> } & Timed)
+  | { readonly type: 'readGivenUp' }
+  /** The effect `answer` with the number of the request follows, now or after a write. */
+  | ({
+      readonly type: 'acknowledge'
+      readonly request: number
+      readonly memberId: string
+      readonly ranges: readonly Acknowledgement[]
+    } & Timed)
+  | ({ readonly type: 'memberLeft'; readonly memberId: string } & WithSettings)
+  | ({ readonly type: 'lockTimer' } & Timed)
+  | { readonly type: 'stored'; readonly errorCode: number }
+  /** @param lastOffset  the last offset for which nothing is left to do; undefined: the topic takes no records now */
+  | { readonly type: 'deadLettersWritten'; readonly lastOffset: number | undefined }
+  | { readonly type: 'pauseEnded' }
+  /** A member opens a session with this partition. */
+  | { readonly type: 'sessionOpened' }
+  /** A session reads the partition, or none does any more. */
+  | { readonly type: 'used' | 'retired' }
+  /** The broker closes, or a new state takes the place of this one. */
+  | { readonly type: 'close' }
+
+export type SharePartitionEffect =
+  /** The fetch request may read the log from this offset. */
+  | { readonly type: 'read'; readonly offset: number }
+  /** The member of the fetch request gets these records. */
+  | { readonly type: 'locked'; readonly ranges: readonly AcquiredRange[] }
+  | { readonly type: 'answer'; readonly request: number; readonly verdict: Verdict }
+  /** Parked fetch requests are to look again. */
+  | { readonly type: 'wake' }
+  /** `lockDeadline` may have changed. `lockTimer` is due at that time. */
+  | { readonly type: 'setLockTimer' }
+  /** `stored` is due. */
+  | { readonly type: 'store'; readonly state: InFlightState }
+  /** `deadLettersWritten` is due. */
+  | { readonly type: 'writeDeadLetters'; readonly failed: FailedRange }
+  /** `pauseEnded` is due after this time. */
+  | { readonly type: 'pause'; readonly ms: number }
+  /** The partition is closed, and no session reads it. */
+  | { readonly type: 'forget' }
+
+type Event<T extends SharePartitionEvent['type']> = Extract<SharePartitionEvent, { type: T }>
+
+/** One call of `step`: the partition, and the effects so far. */
+interface Step {
+  readonly partition: SharePartitionState
+  readonly effects: SharePartitionEffect[]
+}
+
+/** Between tries to write to the dead letter topic. */
+const DEAD_LETTER_PAUSES = { firstMs: 100, longestMs: 10_000 }
+/** After these errors of a write, the state here is worth nothing. */
+const FENCING: ReadonlySet<number> = new Set([FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, GROUP_ID_NOT_FOUND])
+const WAKE: SharePartitionEffect = { type: 'wake' }
+const SET_LOCK_TIMER: SharePartitionEffect = { type: 'setLockTimer' }
+
+/** `loaded` or `loadFailed` is due. */
+export function newSharePartition(replica: LedReplica): SharePartitionState {
+  return {
+    replica,
+    leaderEpoch: replica.leaderEpoch,
+    phase: 'used',
+    records: undefined,
+    failure: undefined,
+    leftDuringRead: undefined,
+    writeCount: 0,
+    storing: undefined,
+    unstored: undefined,
+    deadLetters: undefined,
+  }
+}
+
+/** Whether the group may use the partition. */
+export function isValid({ phase, replica, leaderEpoch }: SharePartitionState): boolean {
+  return phase !== 'closed' && replica.isServing && replica.leaderEpoch === leaderEpoch
+}
+
+/** When the next lock ends; undefined: no timer is needed. */
+export function lockDeadline({ phase, records }: SharePartitionState): number | undefined {
+  const next = phase === 'closed' ? undefined : records?.nextExpiry
+  return Number.isFinite(next) ? next : undefined
+}
+
+// -------------------------------------------------------------------------------------------------------------------------------- closing
+
+export function step(partition: SharePartitionState, event: SharePartitionEvent): readonly SharePartitionEffect[] {
+  const at: Step = { partition, effects: [] }
+  if (partition.phase !== 'closed' && isClosedBy(partition, event)) close(at)
+  handle(at, event)
+  if (partition.phase === 'retiring' && !hasWorkLeft(partition)) close(at)
+  return at.effects
+}
+
+/** The events that close a partition although sessions may read it. Their next fetch request begins a new one. */
+function isClosedBy(partition: SharePartitionState, event: SharePartitionEvent): boolean {
+  switch (event.type) {
+    case 'close':
+    case 'loadFailed':
+      return true
+    case 'stored':
+      return FENCING.has(event.errorCode)
+    case 'lockTimer':
+    case 'acknowledge':
+      // The locks are of an earlier leadership, or of an earlier state.
+      return !isValid(partition) || partition.records === undefined
+    case 'sessionOpened':
+      // While the group had no members, an administrator may have set another offset.
+      return isIdle(partition)
+    default:
+      return false
+  }
+}
+
+/** A partition that no session reads stays open only for this work, and only within its leadership. */
+function hasWorkLeft(partition: SharePartitionState): boolean {
+  return isValid(partition) && (!isIdle(partition) || partition.deadLetters !== undefined)
+}
+
+/** The state is loaded and stored, no record is locked, and nothing is being read or written. */
+function isIdle({ records, leftDuringRead, storing, deadLetters }: SharePartitionState): boolean {
+  const isBusy = leftDuringRead !== undefined || storing !== undefined || deadLetters?.writing !== undefined
+  return !isBusy && records?.nextExpiry === Number.POSITIVE_INFINITY
+}
+
+function close({ partition, effects }: Step): void {
+  effects.push(SET_LOCK_TIMER, WAKE)
+  if (partition.phase === 'retiring') effects.push({ type: 'forget' })
+  partition.phase = 'closed'
+}
+
+// --------------------------------------------------------------------------------------------------------------------------------- events
+
+function handle(at: Step, event: SharePartitionEvent): void {
+  const { partition, effects } = at
+  switch (event.type) {
+    case 'loaded':
+      partition.records = new InFlight(event, event.settings)
+      writeDeadLetters(at)
+      effects.push(WAKE)
+      break
+    case 'loadFailed':
+      partition.failure = verdictOf(event.errorCode)
+      effects.push(WAKE)
+      break
+    case 'fetch':
+      beginRead(at, event)
+      break
+    case 'recordsRead':
+      lock(at, event)
+      break
+    case 'readGivenUp':
+      // A request that found too few bytes wakes no other one, or two of them would wake each other without end.
+      if (endRead(partition).length > 0) effects.push(WAKE)
+      break
+    case 'acknowledge':
+      acknowledge(at, event)
+      break
+    case 'memberLeft':
+      partition.leftDuringRead?.push(event.memberId)
+      if (partition.records?.release({ memberId: event.memberId }, event.settings) === true) changed(at)
+      break
+    case 'lockTimer':
+      if (partition.phase !== 'closed' && partition.records!.release({ now: event.now }, event.settings)) changed(at)
+      effects.push(SET_LOCK_TIMER)
+      break
+    case 'stored':
+      endWrite(at, event)
+      break
+    case 'deadLettersWritten':
+      endDeadLetters(at, event)
+      break
+    case 'pauseEnded':
+      writeDeadLetters(at)
+      break
+    case 'used':
+      if (partition.phase === 'retiring') partition.phase = 'used'
+      break
+    case 'retired':
+      if (partition.phase === 'closed') effects.push({ type: 'forget' })
+      else partition.phase = 'retiring'
+      break
+    case 'sessionOpened':
+    case 'close':
+      break
+  }
+}
+
+/** A client whose leader is fenced is to look for the new one. */
+function verdictOf(errorCode: number): Verdict {
+  const code = errorCode === FENCED_LEADER_EPOCH || errorCode === FENCED_STATE_EPOCH ? NOT_LEADER_OR_FOLLOWER : errorCode
+  return { errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
+}
+
+// -------------------------------------------------------------------------------------------------------------------------------- fetches
+
+function beginRead({ partition, effects }: Step, { settings }: Event<'fetch'>): void {
+  const { records, replica } = partition
+  if (partition.leftDuringRead !== undefined || records === undefined || !isValid(partition)) return
+  records.startAt(replica.log.logStartOffset)
+  const offset = records.fetchOffset(settings)
+  if (offset === undefined) return
+  partition.leftDuringRead = []
+  effects.push({ type: 'read', offset })
+}
+
+/** @returns the members that have left during the read */
+function endRead(partition: SharePartitionState): readonly string[] {
+  const leftIds = partition.leftDuringRead ?? []
+  partition.leftDuringRead = undefined
+  return leftIds
+}
+
+/** A member that has left during the read gets no records. */
+function lock({ partition, effects }: Step, { found, now, settings }: Event<'recordsRead'>): void {
+  const mayTake = !endRead(partition).includes(found.memberId) && isValid(partition)
+  const ranges = mayTake ? partition.records!.acquire({ ...found, lockedUntil: now + settings.lockMs }, settings) : []
+  if (ranges.length > 0) effects.push({ type: 'locked', ranges }, SET_LOCK_TIMER)
+  effects.push(WAKE)
+}
+
+// ------------------------------------------------------------------------------------------------------------ acknowledgements and writes
+
+function acknowledge(at: Step, { request, memberId, ranges, now, settings }: Event<'acknowledge'>): void {
+  const { partition, effects } = at
+  if (partition.phase === 'closed') {
+    effects.push({ type: 'answer', request, verdict: verdictOf(NOT_LEADER_OR_FOLLOWER) })
+    return
+  }
+  const renewedUntil = settings.mayRenew ? now + settings.lockMs : undefined
+  const write = partition.writeCount + 1
+  const { hasChanged, ...verdict } = partition.records!.acknowledge(ranges, { memberId, write, renewedUntil }, settings)
+  if (verdict.errorCode === NONE) effects.push(SET_LOCK_TIMER)
+  if (hasChanged) changed(at, request)
+  else effects.push({ type: 'answer', request, verdict })
+}
+
+/** @param request  is answered when the change is stored */
+function changed(at: Step, request?: number): void {
+  at.partition.unstored ??= []
+  if (request !== undefined) at.partition.unstored.push(request)
+  at.effects.push(WAKE)
+  beginWrite(at)
+}
+
+function beginWrite({ partition, effects }: Step): void {
+  if (partition.storing !== undefined || partition.unstored === undefined) return
+  partition.storing = partition.unstored
+  partition.unstored = undefined
+  partition.writeCount++
+  effects.push({ type: 'store', state: partition.records!.toStore() })
+}
+
+function endWrite(at: Step, { errorCode }: Event<'stored'>): void {
+  const { partition, effects } = at
+  const verdict = verdictOf(errorCode)
+  partition.records!.stored(partition.writeCount, errorCode === NONE)
+  for (const request of partition.storing!) effects.push({ type: 'answer', request, verdict })
+  partition.storing = undefined
+  if (partition.deadLetters === undefined) writeDeadLetters(at)
+  effects.push(SET_LOCK_TIMER, WAKE)
+  beginWrite(at)
+}
+
+// --------------------------------------------------------------------------------------------------------------------------- dead letters
+
+/** Goes on with the first records that have failed, or ends the work when there are none. */
+function writeDeadLetters({ partition, effects }: Step): void {
+  const records = isValid(partition) ? partition.records : undefined
+  records?.startAt(partition.replica.log.logStartOffset)
+  const failed = records?.failed
+  if (failed === undefined) {
+    partition.deadLetters = undefined
+    return
+  }
+  partition.deadLetters = { writing: failed, pause: partition.deadLetters?.pause ?? new GrowingPause(DEAD_LETTER_PAUSES) }
+  effects.push({ type: 'writeDeadLetters', failed })
+}
+
+function endDeadLetters(at: Step, { lastOffset }: Event<'deadLettersWritten'>): void {
+  const { partition, effects } = at
+  const { writing, pause } = partition.deadLetters!
+  partition.deadLetters = undefined
+  if (!isValid(partition)) return
+  if (lastOffset === undefined) {
+    partition.deadLetters = { writing: undefined, pause }
+    effects.push({ type: 'pause', ms: pause.next() })
+    return
+  }
+  partition.records!.deadLettersWritten({ firstOffset: writing!.firstOffset, lastOffset })
+  changed(at)
+  writeDeadLetters(at)
+}
