@@ -189,7 +189,7 @@ describe('answers that clients do not read', () => {
       await fill(client)
       const sizes = async () => (await fetchFrom(client, 't', 0)).records!.length
       const all = await sizes()
-      const hog = scene.node.broker.answerMemory.share()
+      const hog = scene.node.broker.answerMemory.budgetFor(Number.POSITIVE_INFINITY)
       for (let i = 0; i < 6; i++) hog.reserve(4 * MIB)
       expect(scene.node.broker.answerMemory.leftBytes).toBe(0)
       expect(await sizes()).toBe(all / 3)
@@ -204,28 +204,38 @@ describe('answers that clients do not read', () => {
     let unsentBytes = 0
     const memory = new AnswerMemory(() => unsentBytes)
     const whole = memory.leftBytes
-    const share = memory.share()
-    expect(share.leftBytes).toBe(whole / 2)
-    const brought = share.reserve(50 * MIB)
+    const budget = memory.budgetFor(Number.POSITIVE_INFINITY)
+    expect(budget.leftBytes).toBe(whole / 2)
+    const brought = budget.reserve(50 * MIB)
     expect(whole - memory.leftBytes).toBe(4 * MIB)
-    expect(memory.share().leftBytes).toBe((whole - 4 * MIB) / 2)
+    expect(memory.budgetFor(Number.POSITIVE_INFINITY).leftBytes).toBe((whole - 4 * MIB) / 2)
     brought(1000)
     expect(whole - memory.leftBytes).toBe(1000)
-    share.giveBack()
-    share.giveBack()
+    budget.giveBack()
+    budget.giveBack()
     expect(memory.leftBytes).toBe(whole)
     unsentBytes = 2 * whole
     expect(memory.leftBytes).toBe(0)
     expect(memory.allowsOneBatch).toBe(false)
   })
 
+  test('reads of one request share the limit of its answer, which is whole again after a wait', () => {
+    const budget = new AnswerMemory(() => 0).budgetFor(1000)
+    budget.reserve(1000)(600)
+    expect(budget.leftBytes).toBe(400)
+    budget.reserve(400)(700)
+    expect(budget.leftBytes).toBe(0)
+    budget.giveBack()
+    expect(budget.leftBytes).toBe(1000)
+  })
+
   test('a read that ends after its fetch request releases no memory twice', () => {
     const memory = new AnswerMemory(() => 0)
     const whole = memory.leftBytes
-    const share = memory.share()
-    const late = share.reserve(4 * MIB)
-    share.giveBack()
-    const hog = memory.share()
+    const budget = memory.budgetFor(Number.POSITIVE_INFINITY)
+    const late = budget.reserve(4 * MIB)
+    budget.giveBack()
+    const hog = memory.budgetFor(Number.POSITIVE_INFINITY)
     hog.reserve(4 * MIB)
     late(1000)
     expect(whole - memory.leftBytes).toBe(4 * MIB)

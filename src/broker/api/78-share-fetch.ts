@@ -17,7 +17,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
-import { park } from '../fetch/park.ts'
+import { limitsOf, park } from '../fetch/park.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 import { type Acknowledged, acknowledgeAll } from '../share-delivery/acknowledgements.ts'
 import { leadersElsewhere } from '../share-delivery/leaders.ts'
@@ -93,10 +93,8 @@ function read(
   { request, member, targets }: { readonly request: Request; readonly member: ShareMemberId; readonly targets: readonly ShareTarget[] },
   context: RequestContext,
 ): Promise<readonly ShareRead[] | undefined> {
-  const { maxRecords, maxWaitMs, batchSize } = request
+  const { maxRecords, batchSize } = request
   if (targets.length === 0 || maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
-  const maxBytes = Math.min(request.maxBytes, broker.config['fetch.max.bytes'], context.allowance?.maxFetchBytes ?? request.maxBytes)
-  const minBytes = Math.min(request.minBytes, maxBytes)
   // Another partition comes first each time, so that a busy one does not keep out the others.
   const first = Math.max(0, request.shareSessionEpoch) % targets.length
   const rotated = [...targets.slice(first), ...targets.slice(0, first)]
@@ -104,7 +102,7 @@ function read(
   return readShares(
     broker,
     shares,
-    { ...member, targets: rotated, minBytes, maxBytes, maxWaitMs, maxRecords, batchSize, isStrict },
+    { ...member, targets: rotated, ...limitsOf(broker, request, context), maxRecords, batchSize, isStrict },
     context,
   )
 }

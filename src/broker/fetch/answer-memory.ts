@@ -38,8 +38,14 @@ export class AnswerMemory {
     return this.#readBytes + this.#unsentBytes() < this.#hardLimitBytes
   }
 
-  share(): ReadBudget {
-    return new ReadBudget(this, bytes => void (this.#readBytes += bytes))
+  /** @param maxBytes  the most that the answer to the request may hold */
+  budgetFor(maxBytes: number): ReadBudget {
+    return new ReadBudget(this, maxBytes)
+  }
+
+  /** For `ReadBudget`. @param bytes  negative when they are given back */
+  add(bytes: number): void {
+    this.#readBytes += bytes
   }
 
   /** Call it before a fetch request parks. @returns false when it must be answered at once */
@@ -54,42 +60,67 @@ export class AnswerMemory {
   }
 }
 
-/** The part of the budget that one fetch request uses until it is answered. */
+/** The bytes that one Fetch or ShareFetch may still read: by the limit of its answer, and by the memory of the node. */
 export class ReadBudget {
   readonly #memory: AnswerMemory
-  readonly #add: (bytes: number) => void
-  #bytes = 0
+  readonly #maxBytes: number
+  /** Bytes of the reads that have ended. */
+  #answerBytes = 0
+  /** The same, with the reservations of reads that are under way. */
+  #heldBytes = 0
   /** Number of calls of `giveBack`. Reads that began before the last one do not count any more. */
   #round = 0
 
-  constructor(memory: AnswerMemory, add: (bytes: number) => void) {
+  constructor(memory: AnswerMemory, maxBytes: number) {
     this.#memory = memory
-    this.#add = add
+    this.#maxBytes = maxBytes
   }
 
-  /** Bytes that this request may still read, beyond one batch. */
+  get answerBytes(): number {
+    return this.#answerBytes
+  }
+
+  /** Bytes that the answer may still take. Negative after a first batch that exceeds the limit. */
+  get answerLeftBytes(): number {
+    return this.#maxBytes - this.#answerBytes
+  }
+
+  /** Bytes of the node's memory that this request may still take, beyond one batch. */
+  get memoryLeftBytes(): number {
+    return Math.max(0, Math.floor((this.#memory.leftBytes - this.#heldBytes) / 2))
+  }
+
+  /** The limit of the next read. */
   get leftBytes(): number {
-    return Math.max(0, Math.floor((this.#memory.leftBytes - this.#bytes) / 2))
+    return Math.max(0, Math.min(this.answerLeftBytes, this.memoryLeftBytes))
   }
 
-  /** Reserves memory for a read. @returns a function to call with the number of bytes that were read */
+  /** Whether the first read of the answer may return one batch beyond its limit. */
+  get allowsOneBatch(): boolean {
+    return this.#memory.allowsOneBatch
+  }
+
+  /** Reserves memory for a read. @returns a function to call with the number of bytes that go into the answer */
   reserve(maxBytes: number): (broughtBytes: number) => void {
     const reserved = Math.min(maxBytes, LARGEST_READ_BYTES)
-    this.#take(reserved)
+    this.#hold(reserved)
     const round = this.#round
     return broughtBytes => {
-      if (round === this.#round) this.#take(broughtBytes - reserved)
+      if (round !== this.#round) return
+      this.#answerBytes += broughtBytes
+      this.#hold(broughtBytes - reserved)
     }
   }
 
-  /** Releases everything, also the reservations of reads that are not finished. */
+  /** Releases everything, also the reservations of reads that are not finished. The answer is empty again. */
   giveBack(): void {
     this.#round++
-    this.#take(-this.#bytes)
+    this.#answerBytes = 0
+    this.#hold(-this.#heldBytes)
   }
 
-  #take(bytes: number): void {
-    this.#bytes += bytes
-    this.#add(bytes)
+  #hold(bytes: number): void {
+    this.#heldBytes += bytes
+    this.#memory.add(bytes)
   }
 }

@@ -18,17 +18,14 @@ import type { FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { ReadBudget } from '../fetch/answer-memory.ts'
-import { type AfterParking, park } from '../fetch/park.ts'
+import { type FetchLimits, lookAndPark } from '../fetch/park.ts'
 import type { RequestContext } from '../handler.ts'
 import type { AcquiredRange, OffsetRange } from './in-flight.ts'
 import type { SharePartition } from './share-partition.ts'
 import type { ShareMemberId, ShareSessions, ShareTarget } from './share-sessions.ts'
 
-export interface ShareQuery extends ShareMemberId {
+export interface ShareQuery extends ShareMemberId, FetchLimits {
   readonly targets: readonly ShareTarget[]
-  readonly minBytes: number
-  readonly maxBytes: number
-  readonly maxWaitMs: number
   readonly maxRecords: number
   readonly batchSize: number
   readonly isStrict: boolean
@@ -66,8 +63,6 @@ interface Pass {
   readonly failed: ShareRead[]
   readonly slices: Slice[]
   readonly awaited: Awaited[]
-  /** Size of all slices. */
-  sizeBytes: number
 }
 
 /** A request as it is read. */
@@ -84,7 +79,7 @@ interface Reading {
 const PART = 128
 
 /** @returns undefined when the client has gone */
-export async function readShares(
+export function readShares(
   broker: Broker,
   shares: ShareSessions,
   query: ShareQuery,
@@ -94,34 +89,26 @@ export async function readShares(
   const { clock } = broker.env
   const { minBytes, maxWaitMs } = query
   const deadline = clock.now() + maxWaitMs
-  const budget = broker.answerMemory.share()
-  try {
-    let next: AfterParking = maxWaitMs > 0 && minBytes > 0 ? 'look again' : 'answer now'
-    while (next !== 'gone') {
-      const pass = await look({ broker, shares, query, context, isCommitted, budget })
-      // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
-      const isLeaving = context.connection.isEnding === true
-      const isLast = isLeaving || next === 'answer now'
-      if (isLast || pass.failed.length > 0 || pass.sizeBytes >= minBytes) {
-        const found = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
-        if (found.length > 0 || isLast) return found
-      } else giveUp(pass)
-      budget.giveBack()
-      const watches = pass.awaited.map(({ watch }) => watch)
-      const events = pass.awaited.map(({ partition }) => partition)
-      next = await park(broker, { watches, events, minBytes, maxWaitMs: deadline - clock.now() }, context)
-    }
-    return undefined
-  } finally {
-    budget.giveBack()
-  }
+  return lookAndPark<readonly ShareRead[]>(broker, query, context, async (budget, occasion) => {
+    const pass = await look({ broker, shares, query, context, isCommitted, budget })
+    // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
+    const isLeaving = context.connection.isEnding === true
+    const isLast = isLeaving || occasion === 'answer now'
+    if (isLast || pass.failed.length > 0 || budget.answerBytes >= minBytes) {
+      const answer = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
+      if (answer.length > 0 || isLast) return { answer }
+    } else giveUp(pass)
+    const watches = pass.awaited.map(({ watch }) => watch)
+    const events = pass.awaited.map(({ partition }) => partition)
+    return { watches, events, minBytes, maxWaitMs: deadline - clock.now() }
+  })
 }
 
 // --------------------------------------------------------------------------------------------------------------------------------- read
 
 async function look(reading: Reading): Promise<Pass> {
   const { query, context } = reading
-  const pass: Pass = { failed: [], slices: [], awaited: [], sizeBytes: 0 }
+  const pass: Pass = { failed: [], slices: [], awaited: [] }
   try {
     for (const [i, target] of query.targets.entries()) {
       if (i > 0 && i % PART === 0 && context.slices.isOver(PART)) await context.slices.next()
@@ -132,8 +119,8 @@ async function look(reading: Reading): Promise<Pass> {
       else {
         const source = reading.isCommitted ? partition.replica.committed : partition.replica
         const visibleBytesAtRead = source.visibleBytes
-        const readBytes = await readSlice(reading, pass, { target, partition })
-        pass.sizeBytes += readBytes
+        const fetchOffset = beginRead(reading, pass, partition)
+        const readBytes = fetchOffset === undefined ? 0 : await readSlice(reading, pass, { target, partition, fetchOffset })
         pass.awaited.push({ partition, watch: { source, visibleBytesAtRead, readBytes, maxBytes: Number.MAX_SAFE_INTEGER } })
       }
     }
@@ -144,24 +131,30 @@ async function look(reading: Reading): Promise<Pass> {
   }
 }
 
+/** @returns the offset from which the partition is to be read; undefined: it has no records, or the budget is used up */
+function beginRead({ isCommitted, budget }: Reading, { slices }: Pass, partition: SharePartition): number | undefined {
+  const fetchOffset = partition.begin()
+  if (fetchOffset === undefined) return undefined
+  if (fetchOffset < endOffsetOf(partition, isCommitted) && (slices.length === 0 || budget.leftBytes > 0)) return fetchOffset
+  partition.giveUp()
+  return undefined
+}
+
+function endOffsetOf({ replica }: SharePartition, isCommitted: boolean): number {
+  return isCommitted ? replica.lastStableOffset : replica.highWatermark
+}
+
 /** Adds the available records of a partition to the pass, or its error. @returns the number of bytes that were read */
 async function readSlice(
-  { broker, query, isCommitted, budget }: Reading,
+  { broker, isCommitted, budget }: Reading,
   pass: Pass,
-  { target, partition }: Pick<Slice, 'target' | 'partition'>,
+  { target, partition, fetchOffset }: Pick<Slice, 'target' | 'partition' | 'fetchOffset'>,
 ): Promise<number> {
   const { replica } = partition
-  const fetchOffset = partition.begin()
-  if (fetchOffset === undefined) return 0
-  const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
-  const isFirst = pass.slices.length === 0
-  const maxBytes = Math.min(query.maxBytes - pass.sizeBytes, budget.leftBytes)
-  if (fetchOffset >= endOffset || (maxBytes <= 0 && !isFirst)) {
-    partition.giveUp()
-    return 0
-  }
+  const endOffset = endOffsetOf(partition, isCommitted)
+  const maxBytes = budget.leftBytes
   const brought = budget.reserve(maxBytes)
-  const minOneBatch = isFirst && broker.answerMemory.allowsOneBatch
+  const minOneBatch = pass.slices.length === 0 && budget.allowsOneBatch
   let log: LogSlice | undefined
   try {
     log = await replica.log.read({ offset: fetchOffset, endOffset, maxBytes, minOneBatch, memory: broker.readMemory })

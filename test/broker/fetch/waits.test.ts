@@ -21,8 +21,8 @@ const times = <T>(count: number, make: (i: number) => T) => Array.from({ length:
 function useUpBudgets({ node }: Scene): void {
   const { answerMemory } = node.broker
   expect(answerMemory.watch(COUNTS.awaitedPartitions.size)).toBe(true)
-  const share = answerMemory.share()
-  while (answerMemory.allowsOneBatch) share.reserve(Number.MAX_SAFE_INTEGER)
+  const budget = answerMemory.budgetFor(Number.POSITIVE_INFINITY)
+  while (answerMemory.allowsOneBatch) budget.reserve(Number.MAX_SAFE_INTEGER)
 }
 
 /** No virtual time passes in a loop that keeps its turn. Such a loop fails at the clock, or the test would never end. */

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutants.ts'
 export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a fetch request needs no permission for its topics',
-    file: 'src/broker/api/01-fetch.ts',
+    file: 'src/broker/fetch/read-partitions.ts',
     text: "  if (!context.may('READ', 'TOPIC', found?.name ?? topic)) return TOPIC_AUTHORIZATION_FAILED\n",
     replacement: '',
     caughtBy: 'test/broker/authorization.test.ts',

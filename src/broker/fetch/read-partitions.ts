@@ -1,0 +1,308 @@
+// Reads all partitions of a Fetch request once, in order. Each partition passes three functions: `checkPartition`, `beginRead`, `endRead`.
+// Records that are in memory are read without a promise. Several files are read at the same time; the limits count the most that these
+// reads may return. The rules of the answer are in src/broker/api/01-fetch.ts.
+import { type ReadMemory, releaseAll } from '../../limits/read-memory.ts'
+import type { LogSlice } from '../../log/batches/walk.ts'
+import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
+import {
+  FENCED_LEADER_EPOCH,
+  INCONSISTENT_TOPIC_ID,
+  KafkaError,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
+  OFFSET_OUT_OF_RANGE,
+  TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_TOPIC_ID,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { FetchSource, FetchWatch } from '../../replication/purgatory.ts'
+import type { Held } from '../../util/buffer-pool.ts'
+import type { Broker } from '../broker.ts'
+import type { RequestContext } from '../handler.ts'
+import type { ReadBudget } from './answer-memory.ts'
+import type { FetchContext, FetchTarget, RequestedPartition } from './fetch-sessions.ts'
+import { readReplicaFor } from './read-replica.ts'
+
+/** When the node has less memory left for an answer, it gets no further partition: many small reads cost more than they bring. */
+const SMALL_READ_BYTES = 512 * 1024
+/** Most reads of segment files at the same time for one request. */
+const READS_AT_ONCE = 4
+
+/** Result of reading one partition. */
+export interface PartitionRead {
+  errorCode: number
+  highWatermark: number
+  lastStableOffset: number
+  logStartOffset: number
+  recordsBytes: number
+  /** Counts towards minBytes. When more records follow, this is the client's limit, which whole batches rarely fill exactly. */
+  availableBytes: number
+  preferredReadReplica: number
+  diverges: boolean
+  chunks: readonly Buffer[]
+  /** Leases on the memory of `chunks`. */
+  leases: readonly Held[] | undefined
+  /** Only for read_committed: aborted transactions that may have records in `chunks`. */
+  abortedTransactions: readonly AbortedTransaction[]
+  divergingEpoch: { epoch: number; endOffset: number } | undefined
+  /** Sent with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH, so that the client finds the leader. */
+  currentLeader: { leaderId: number; leaderEpoch: number } | undefined
+}
+
+/** A request, and the facts about its client that decide what it may read. */
+export interface Reader {
+  readonly broker: Broker
+  readonly session: FetchContext
+  readonly context: RequestContext
+  readonly rackId: string
+  /** Whether it may read from a follower. */
+  readonly mayFollow: boolean
+  /** It reads up to the last stable offset (read_committed). */
+  readonly isCommitted: boolean
+}
+
+/** One look at all partitions of a request. */
+export interface Pass {
+  readonly reader: Reader
+  readonly budget: ReadBudget
+  /** One for each target of the session. */
+  readonly reads: PartitionRead[]
+  /** Each partition as this reader sees it, and its visible bytes before the read. Complete unless a partition has an error. */
+  readonly sources: FetchSource[]
+  readonly visibleBytes: number[]
+  /** Reads of files that nobody has awaited yet, the oldest first. */
+  readonly underWay: { readonly maxBytes: number; readonly ended: Promise<void> }[]
+}
+
+export async function readPartitions(reader: Reader, budget: ReadBudget): Promise<Pass> {
+  const { targets } = reader.session
+  const { slices } = reader.context
+  const pass: Pass = { reader, budget, reads: [], sources: [], visibleBytes: [], underWay: [] }
+  for (let i = 0; i < targets.length; i++) {
+    if (slices.isOver()) await slices.next()
+    const target = targets[i]!
+    const replica = checkPartition(pass, target)
+    if (replica === undefined) continue
+    const isLate = mustAwaitRead(pass, target)
+    while (mustAwaitRead(pass, target)) await pass.underWay.shift()!.ended
+    beginRead(pass, i, replica, isLate)
+  }
+  while (pass.underWay.length > 0) await pass.underWay.shift()!.ended
+  return pass
+}
+
+/** Whether the client is answered at once: it names no partition, has enough bytes, or must hear of an error or another replica. */
+export function isEnough({ reads }: Pass, minBytes: number): boolean {
+  let availableBytes = 0
+  for (const found of reads) {
+    if (mustBeHeard(found)) return true
+    availableBytes += found.availableBytes
+  }
+  return reads.length === 0 || availableBytes >= minBytes
+}
+
+/** The partitions to wait for. Only for a pass that is not enough. */
+export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): FetchWatch[] {
+  return sources.map((source, i) => ({
+    source,
+    visibleBytesAtRead: visibleBytes[i]!,
+    readBytes: reads[i]!.availableBytes,
+    maxBytes: reader.session.targets[i]!.requested.partitionMaxBytes,
+  }))
+}
+
+/** Leases on the memory that the answer refers to. */
+export function leasesOf({ reads }: Pass): Held[] {
+  const leases: Held[] = []
+  for (const found of reads) if (found.leases !== undefined) leases.push(...found.leases)
+  return leases
+}
+
+// -------------------------------------------------------------------------------------------------------------------------- one partition
+
+/** Adds the partition to the pass, with its offsets or its error. @returns its replica if there are records to read */
+function checkPartition({ reader, reads, sources, visibleBytes }: Pass, target: FetchTarget): LocalReplica | undefined {
+  const { fetchOffset } = target.requested
+  const replica = replicaFor(reader, target)
+  if (typeof replica === 'number') {
+    reads.push(refusal(reader, target, replica))
+    return undefined
+  }
+  const source = reader.isCommitted ? replica.committed : replica
+  sources.push(source)
+  visibleBytes.push(source.visibleBytes)
+  const found = check(replica, target.requested)
+  reads.push(found)
+  if (reader.mayFollow && found.errorCode === NONE && !found.diverges)
+    found.preferredReadReplica = readReplicaFor(reader.broker, replica, { rackId: reader.rackId, fetchOffset })
+  return mustBeHeard(found) || fetchOffset >= endOffsetOf(reader, found) ? undefined : replica
+}
+
+/** Whether there are too many earlier reads, or the bytes that they may return leave too little for this partition. */
+function mustAwaitRead({ budget, underWay }: Pass, { requested }: FetchTarget): boolean {
+  if (underWay.length === 0) return false
+  let leftBytes = budget.answerLeftBytes
+  for (const { maxBytes } of underWay) leftBytes -= maxBytes
+  return underWay.length >= READS_AT_ONCE || requested.partitionMaxBytes > leftBytes
+}
+
+/** Reads as much of target `i` as the budget allows. @param isLate  other requests ran since the partition was checked */
+function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean): void {
+  const { reader, budget, underWay } = pass
+  const { requested } = reader.session.targets[i]!
+  const found = pass.reads[i]!
+  const isFirst = budget.answerBytes === 0 && underWay.length === 0
+  if (!isFirst && budget.memoryLeftBytes < Math.min(requested.partitionMaxBytes, SMALL_READ_BYTES)) return
+  const maxBytes = Math.max(0, Math.min(requested.partitionMaxBytes, budget.leftBytes))
+  const minOneBatch = isFirst && budget.allowsOneBatch
+  if (maxBytes === 0 && !minOneBatch) return
+  const brought = budget.reserve(maxBytes)
+  const { broker, isCommitted } = reader
+  const endOffset = endOffsetOf(reader, found)
+  const reading = readLog(replica, requested, found, { maxBytes, minOneBatch, memory: broker.readMemory, endOffset, isCommitted })
+  if (!(reading instanceof Promise)) {
+    brought(endRead(pass, i, reading, isLate))
+    return
+  }
+  const ended = reading.then(errorCode => brought(endRead(pass, i, errorCode, true)))
+  // `ended` is awaited later. Without this handler, a failure until then would end the process.
+  ended.catch(() => {})
+  underWay.push({ maxBytes, ended })
+}
+
+/** Replaces the records of target `i` by an error, if the read had one or came too late. @returns the bytes that stay in the answer */
+function endRead({ reader, reads }: Pass, i: number, errorCode: number, isLate: boolean): number {
+  const target = reader.session.targets[i]!
+  const cause = isLate || errorCode !== NONE ? causeOf(reader, target) : undefined
+  if (cause !== undefined || errorCode !== NONE) {
+    releaseAll(reads[i]!.leases ?? [])
+    reads[i] = cause ?? refusal(reader, target, errorCode)
+  }
+  return reads[i]!.recordsBytes
+}
+
+function endOffsetOf({ isCommitted }: Reader, found: PartitionRead): number {
+  return isCommitted ? found.lastStableOffset : found.highWatermark
+}
+
+function mustBeHeard(found: PartitionRead): boolean {
+  return found.errorCode !== NONE || found.diverges || found.preferredReadReplica >= 0
+}
+
+/** Reads into `found`. @returns the error code, without a promise when the bytes are in memory */
+function readLog(
+  { log }: LocalReplica,
+  { fetchOffset, partitionMaxBytes }: RequestedPartition,
+  found: PartitionRead,
+  { isCommitted, ...bounds }: { maxBytes: number; minOneBatch: boolean; memory: ReadMemory; endOffset: number; isCommitted: boolean },
+): number | Promise<number> {
+  const take = ({ chunks, sizeBytes, nextOffset, leases }: LogSlice): number | Promise<number> => {
+    found.chunks = chunks
+    found.leases = leases
+    found.recordsBytes = sizeBytes
+    found.availableBytes = nextOffset < bounds.endOffset ? Math.max(sizeBytes, partitionMaxBytes) : sizeBytes
+    if (!isCommitted || sizeBytes === 0) return NONE
+    const aborted = log.abortedWithin({ startOffset: fetchOffset, endOffset: nextOffset })
+    return aborted instanceof Promise ? aborted.then(know, codeOf) : know(aborted)
+  }
+  const know = (aborted: readonly AbortedTransaction[]): number => {
+    found.abortedTransactions = aborted
+    return NONE
+  }
+  try {
+    const slice = log.read({ offset: fetchOffset, ...bounds })
+    return slice instanceof Promise ? slice.then(take, codeOf) : take(slice)
+  } catch (error) {
+    return codeOf(error)
+  }
+}
+
+function codeOf(error: unknown): number {
+  if (error instanceof KafkaError) return error.code
+  throw error
+}
+
+/**
+ * Checks a partition again after its read. Meanwhile its topic may have been deleted, retention may have removed its files, or a new leader
+ * may have truncated it.
+ * @returns the answer instead of the bytes that were read; undefined when these are still right
+ */
+function causeOf(reader: Reader, target: FetchTarget): PartitionRead | undefined {
+  const replica = replicaFor(reader, target)
+  if (typeof replica === 'number') return refusal(reader, target, replica)
+  const found = check(replica, target.requested)
+  return mustBeHeard(found) ? found : undefined
+}
+
+function replicaFor({ broker, session, context, mayFollow }: Reader, target: FetchTarget): LocalReplica | number {
+  const { topic, topicId, requested } = target
+  const found = session.usesTopicIds ? broker.image.topicsById.get(topicId) : broker.image.topics.get(topic)
+  if (found === undefined && session.usesTopicIds) return lostTopicId(broker, target)
+  if (!context.may('READ', 'TOPIC', found?.name ?? topic)) return TOPIC_AUTHORIZATION_FAILED
+  if (found === undefined) return UNKNOWN_TOPIC_OR_PARTITION
+  if (session.usesTopicIds) target.topicName = found.name
+  const { replicas } = broker
+  const knownEpoch = Math.max(-1, requested.currentLeaderEpoch)
+  return mayFollow ? replicas.readableOf(found, requested.partition, knownEpoch) : replicas.leaderOf(found, requested.partition, knownEpoch)
+}
+
+/** As in Kafka, the name that the id had in this session decides: either the topic is deleted, or another topic has its name now. */
+function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): number {
+  if (topicName === undefined) return UNKNOWN_TOPIC_ID
+  return image.topics.get(topicName)?.partitions[requested.partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INCONSISTENT_TOPIC_ID
+}
+
+/** Checks divergence and offset, before anything is read. */
+function check(replica: LocalReplica, requested: RequestedPartition): PartitionRead {
+  const { log } = replica
+  if (requested.lastFetchedEpoch >= 0) {
+    const { epoch, endOffset } = log.epochs.endOffsetFor(requested.lastFetchedEpoch)
+    if (epoch < 0 || endOffset < 0 || requested.fetchOffset < log.logStartOffset) return failure(OFFSET_OUT_OF_RANGE)
+    if (epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset) {
+      return { ...nothing(replica), diverges: true, divergingEpoch: { epoch, endOffset } }
+    }
+  }
+  if (requested.fetchOffset < log.logStartOffset || requested.fetchOffset > log.logEndOffset) return failure(OFFSET_OUT_OF_RANGE)
+  return nothing(replica)
+}
+
+function nothing({ highWatermark, lastStableOffset, log: { logStartOffset } }: Offsets): PartitionRead {
+  return {
+    errorCode: NONE,
+    highWatermark,
+    lastStableOffset,
+    logStartOffset,
+    recordsBytes: 0,
+    availableBytes: 0,
+    preferredReadReplica: -1,
+    diverges: false,
+    chunks: [],
+    leases: undefined,
+    abortedTransactions: [],
+    divergingEpoch: undefined,
+    currentLeader: undefined,
+  }
+}
+
+interface Offsets {
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  readonly log: { readonly logStartOffset: number }
+}
+
+const UNKNOWN_OFFSETS: Offsets = { highWatermark: -1, lastStableOffset: -1, log: { logStartOffset: -1 } }
+
+function failure(errorCode: number): PartitionRead {
+  return { ...nothing(UNKNOWN_OFFSETS), errorCode }
+}
+
+/** The answer with an error. After some errors, clients look for the leader. */
+function refusal({ broker, session }: Reader, { topic, topicId, requested }: FetchTarget, errorCode: number): PartitionRead {
+  const found = failure(errorCode)
+  if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return found
+  const image = session.usesTopicIds ? broker.image.topicsById.get(topicId) : broker.image.topics.get(topic)
+  const state = image?.partitions[requested.partition]
+  if (state !== undefined) found.currentLeader = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
+  return found
+}
