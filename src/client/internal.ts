@@ -3,5 +3,6 @@
 export { OPERATION_NUMBERS, RESOURCE_NUMBERS } from './admin/configs.ts'
 export { partitionsOfTasks } from './admin/groups/assigned-groups.ts'
 export type { GroupOffset } from './admin/groups/progress.ts'
+export type { OffsetMove, ResetObstacle, ResetPlan, ResetRequest, ResetTarget } from './admin/groups/reset.ts'
 export { KAFKA_OPTIONS } from './input.ts'
 export { clientTls } from './tls.ts'

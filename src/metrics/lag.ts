@@ -12,7 +12,7 @@ import { isAbortMarker } from '../protocol/txn-marker.ts'
 export interface Backlog {
   /** The committed offset, or the start of the log if that is higher. */
   readonly startOffset: number
-  /** The high watermark. */
+  /** The high watermark, or another offset up to which records are counted. */
   readonly endOffset: number
 }
 
@@ -97,7 +97,7 @@ function countBatches(count: Count, bytes: Buffer, endOffset: number): void {
     if (afterOffset <= count.nextOffset) continue
     const producerId = batch.producerId(bytes, p)
     const openCount = count.open.get(producerId) ?? 0
-    const recordCount = Math.min(batch.recordCount(bytes, p), afterOffset - count.nextOffset)
+    const recordCount = Math.min(batch.recordCount(bytes, p), Math.min(afterOffset, endOffset) - count.nextOffset)
     if (batch.isControl(bytes, p)) {
       if (!isAbortMarker(bytes, p)) count.sureCount += openCount
       count.open.delete(producerId)

@@ -1,11 +1,11 @@
 // `ottla group reset-offsets`: changes the offsets from which a group continues.
-import type { Admin, GroupDescription } from '../../../src/index.ts'
+import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { counted } from '../group.ts'
 import { print, printJson, table, visible } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
-import { findPartitions, parseTopicPartitions, type TopicPartition } from '../topic-partitions.ts'
+import { findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
 import { durationOption } from '../typed/quantity.ts'
 
 export interface ResetOptions extends ClientOptions {
@@ -20,19 +20,9 @@ export interface ResetOptions extends ClientOptions {
   readonly execute?: true
 }
 
-type Target =
-  | { readonly type: 'earliest' | 'latest' }
-  | { readonly type: 'offset'; readonly offset: number }
-  | { readonly type: 'time'; readonly timestamp: number }
-  | { readonly type: 'shift'; readonly by: number }
-
-interface Move extends TopicPartition {
-  /** Committed offset now; null if there is none. */
-  readonly from: number | null
-  readonly to: number
-  /** True if the requested offset lies outside the log, so that the nearest valid one is used. */
-  readonly clamped: boolean
-}
+type PlanReset = Admin['progress']['planReset']
+type ResetPlan = Awaited<ReturnType<PlanReset>>
+export type ResetTarget = Parameters<PlanReset>[0]['target']
 
 export async function reset(groupId: string, options: ResetOptions): Promise<void> {
   const target = targetOf(options)
@@ -43,32 +33,24 @@ export async function reset(groupId: string, options: ResetOptions): Promise<voi
     )
   }
   await withAdmin(options, async admin => {
-    const described = await describedOrNot(admin, groupId)
-    const group = described ?? { groupId, protocolType: 'consumer' }
-    const memberCount = described?.members.length
-    if (options.execute && memberCount !== undefined && memberCount > 0) {
+    const partitions = options.allTopics ? undefined : await findPartitions(admin, wanted)
+    const plan = await admin.progress.planReset({ groupId, target, partitions })
+    const { memberCount = 0, moves, obstacles } = plan
+    if (options.execute && memberCount > 0) {
       throw new Error(
         `${groupId} has ${counted(memberCount, 'member')}, and offsets can be moved only while it has none.\nStop them first. To list them: ottla group describe ${groupId}`,
       )
     }
-    const committed = new Map(
-      (await admin.progress.offsets(group)).map(({ topic, partition, offset }) => [`${topic}-${partition}`, { topic, partition, offset }]),
-    )
-    const partitions = options.allTopics ? [...committed.values()] : await findPartitions(admin, wanted)
-    if (partitions.length === 0)
+    if (obstacles[0] !== undefined) throw new Error(obstacleText(groupId, obstacles[0]))
+    if (moves.length === 0)
       throw new Error(`${groupId} has no committed offsets. Name the topics: --topic NAME. To list the groups: ottla group list`)
-    const moves = await plan(admin, groupId, target, partitions, committed)
-    if (options.execute)
-      await admin.progress.alterOffsets(
-        group,
-        moves.map(({ topic, partition, to }) => ({ topic, partition, offset: to })),
-      )
-    await show(groupId, moves, { memberCount, executed: options.execute === true, json: options.json === true })
+    if (options.execute) await admin.progress.executeReset(plan)
+    await show(plan, { executed: options.execute === true, json: options.json === true })
   })
 }
 
-function targetOf(options: ResetOptions): Target {
-  const given: Target[] = []
+function targetOf(options: ResetOptions): ResetTarget {
+  const given: ResetTarget[] = []
   if (options.toEarliest) given.push({ type: 'earliest' })
   if (options.toLatest) given.push({ type: 'latest' })
   if (options.toOffset !== undefined) given.push({ type: 'offset', offset: whole('--to-offset', options.toOffset, 0) })
@@ -91,64 +73,16 @@ function timeOf(text: string): number {
   return position.timestamp
 }
 
-/** Returns undefined if the group does not exist. */
-async function describedOrNot(admin: Admin, groupId: string): Promise<GroupDescription | undefined> {
-  try {
-    const [group] = await admin.describeGroups([groupId])
-    return group
-  } catch (error) {
-    if ((error as { codeName?: string }).codeName === 'GROUP_ID_NOT_FOUND') return undefined
-    throw error
-  }
-}
-
-async function plan(
-  admin: Admin,
-  groupId: string,
-  target: Target,
-  partitions: readonly TopicPartition[],
-  committed: ReadonlyMap<string, { readonly offset: number }>,
-): Promise<Move[]> {
-  const ranges = await admin.progress.ranges(partitions)
-  const found =
-    target.type === 'time' ? await admin.listOffsets(partitions.map(({ topic, partition }) => ({ topic, partition, spec: target }))) : []
-  return partitions.map(({ topic, partition }, i) => {
-    const key = `${topic}-${partition}`
-    const range = ranges.get(key)
-    if (range === undefined)
-      throw new Error(
-        `${key} does not exist, or has no leader at the moment. Leave it out, or check it with: ottla topic describe ${topic}`,
-      )
-    const from = committed.get(key)?.offset ?? null
-    if (target.type === 'shift' && from === null) {
-      throw new Error(`${groupId} has no committed offset of ${key} to shift. Use --to-earliest, --to-latest or --to-offset.`)
-    }
-    const asked = askedOffset(target, from ?? 0, range, found[i]?.offset ?? -1)
-    const to = Math.min(Math.max(asked, range.start), range.end)
-    return { topic, partition, from, to, clamped: to !== asked }
-  })
-}
-
-function askedOffset(target: Target, from: number, { start, end }: { start: number; end: number }, found: number): number {
-  switch (target.type) {
-    case 'earliest':
-      return start
-    case 'latest':
-      return end
-    case 'offset':
-      return target.offset
-    case 'shift':
-      return from + target.by
-    // All records are older than the given time, so the group continues at the end.
-    case 'time':
-      return found < 0 ? end : found
-  }
+function obstacleText(groupId: string, { topic, partition, reason }: ResetPlan['obstacles'][number]): string {
+  const name = `${topic}-${partition}`
+  return reason === 'no leader'
+    ? `${name} does not exist, or has no leader at the moment. Leave it out, or check it with: ottla topic describe ${topic}`
+    : `${groupId} has no committed offset of ${name} to shift. Use --to-earliest, --to-latest or --to-offset.`
 }
 
 async function show(
-  groupId: string,
-  moves: readonly Move[],
-  o: { readonly memberCount: number | undefined; readonly executed: boolean; readonly json: boolean },
+  { group: { groupId }, memberCount, moves }: ResetPlan,
+  o: { readonly executed: boolean; readonly json: boolean },
 ): Promise<void> {
   if (o.json) {
     for (const { topic, partition, from, to, clamped } of moves) {
@@ -171,8 +105,8 @@ async function show(
     await print(`\n${visible(groupId)} continues from these offsets.\n`)
     return
   }
-  if (o.memberCount === undefined) await print(`\nGroup ${visible(groupId)} does not exist yet and will be created.`)
-  if (o.memberCount !== undefined && o.memberCount > 0)
-    await print(`\n${visible(groupId)} has ${counted(o.memberCount, 'member')}: they must stop first.`)
+  if (memberCount === undefined) await print(`\nGroup ${visible(groupId)} does not exist yet and will be created.`)
+  if (memberCount !== undefined && memberCount > 0)
+    await print(`\n${visible(groupId)} has ${counted(memberCount, 'member')}: they must stop first.`)
   await print('\nNothing was changed. To do it, add --execute.\n')
 }

@@ -1,18 +1,15 @@
 // `ottla kafka-consumer-groups --reset-offsets`
+
 import type { Admin } from '../../../src/index.ts'
+import type { ResetTarget } from '../group/reset-offsets.ts'
 import { print, visible, warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
 import { chosenGroups, chosenPartitions, columns, describeConsumerGroup, type GroupArguments } from './consumer-groups.ts'
 
 const TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'to-datetime', 'by-duration', 'shift-by'] as const
 
-interface Partition {
-  readonly topic: string
-  readonly partition: number
-}
-
 export async function resetOffsets(admin: Admin, given: GroupArguments): Promise<void> {
-  given.one(...TARGETS)
+  const option = given.one(...TARGETS)
   if (given.has('execute') && given.has('dry-run')) throw new ToolError('Option --execute and --dry-run cannot be used together')
   if (!given.has('execute') && !given.has('dry-run') && !given.has('export'))
     warn('WARN: No action will be performed as the --execute option is missing.')
@@ -22,10 +19,14 @@ export async function resetOffsets(admin: Admin, given: GroupArguments): Promise
     if (state !== undefined && state !== 'Empty' && state !== 'Dead')
       throw new Error(`Assignments can only be reset if the group '${visible(groupId)}' is inactive, but the current state is ${state}.`)
     const partitions = await chosenPartitions(admin, given, groupId)
-    const offsets = await newOffsets(admin, given, groupId, partitions)
-    const moves = partitions.map((target, i) => ({ ...target, offset: offsets[i]! }))
-    if (given.has('execute')) await admin.alterGroupOffsets(groupId, moves)
-    rows.push(...moves.map(({ topic, partition, offset }) => [groupId, topic, String(partition), String(offset)]))
+    const plan = await admin.progress.planReset({ groupId, target: targetOf(option, given), partitions, waitsForLeaders: true })
+    const [unshifted] = plan.obstacles
+    if (unshifted !== undefined)
+      throw new Error(
+        `Cannot shift offset for partition ${unshifted.topic}-${unshifted.partition} since there is no current committed offset`,
+      )
+    if (given.has('execute')) await admin.progress.executeReset(plan)
+    rows.push(...plan.moves.map(({ topic, partition, to }) => [groupId, topic, String(partition), String(to)]))
   }
   const csv = rows.map(([groupId, ...rest]) => (given.all('group').length === 1 ? rest : [visible(groupId!), ...rest]).join())
   await print(
@@ -33,28 +34,23 @@ export async function resetOffsets(admin: Admin, given: GroupArguments): Promise
   )
 }
 
-/** Offsets outside of a log become its first or last one. */
-async function newOffsets(admin: Admin, given: GroupArguments, groupId: string, partitions: readonly Partition[]): Promise<number[]> {
-  const find = async (spec: 'earliest' | 'latest' | { readonly timestamp: number }) =>
-    (await admin.listOffsets(partitions.map(target => ({ ...target, spec })))).map(({ offset }) => offset)
-  const [starts, ends] = await Promise.all([find('earliest'), find('latest')])
-  if (given.has('to-earliest')) return starts
-  if (given.has('to-latest')) return ends
-  if (given.has('to-datetime') || given.has('by-duration')) {
-    const found = await find({
-      timestamp: given.has('to-datetime') ? timeOf(given.need('to-datetime')) : Date.now() - durationOf(given.need('by-duration')),
-    })
-    return found.map((offset, i) => (offset < 0 ? ends[i]! : offset))
+function targetOf(option: (typeof TARGETS)[number], given: GroupArguments): ResetTarget {
+  switch (option) {
+    case 'to-earliest':
+      return { type: 'earliest' }
+    case 'to-latest':
+      return { type: 'latest' }
+    case 'to-current':
+      return { type: 'current' }
+    case 'to-offset':
+      return { type: 'offset', offset: given.number(option)! }
+    case 'to-datetime':
+      return { type: 'time', timestamp: timeOf(given.need(option)) }
+    case 'by-duration':
+      return { type: 'time', timestamp: Date.now() - durationOf(given.need(option)) }
+    case 'shift-by':
+      return { type: 'shift', by: given.number(option, Number.MIN_SAFE_INTEGER)! }
   }
-  const committed = new Map((await admin.listGroupOffsets(groupId)).map(each => [`${each.topic}:${each.partition}`, each.offset]))
-  const toOffset = given.number('to-offset')
-  const shift = given.number('shift-by', Number.MIN_SAFE_INTEGER) ?? 0
-  return partitions.map(({ topic, partition }, i) => {
-    const current = committed.get(`${topic}:${partition}`)
-    if (current === undefined && given.has('shift-by'))
-      throw new Error(`Cannot shift offset for partition ${topic}-${partition} since there is no current committed offset`)
-    return Math.min(ends[i]!, Math.max(starts[i]!, toOffset ?? (current ?? ends[i]!) + shift))
-  })
 }
 
 /** Parses 2026-01-31T12:00:00.000, with a time zone or in UTC. */

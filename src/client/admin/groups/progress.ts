@@ -2,14 +2,15 @@
 // The lag follows src/metrics/lag.ts. It needs only Fetch, so it is the same with Apache Kafka. Without the right to read a topic,
 // each of its offsets counts as a record.
 
-import { countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
+import { type Backlog, countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
-import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
+import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
 import { asFailure, connectedInTime, Deadline, leaderOf } from '../../engine.ts'
 import type { Admin } from '../admin.ts'
 import { type AdminContext, beginCall } from '../call.ts'
 import { SHARE } from './groups.ts'
+import { executeReset, planReset, type ResetPlan, type ResetRequest } from './reset.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
 
 /** A group as `listGroups` or `describeGroups` returns it. */
@@ -65,17 +66,38 @@ export class ProgressAdmin {
       : this.#admin.deleteGroupOffsets(groupId, partitions)
   }
 
+  /** Works out where a reset would move the offsets of a group. Changes nothing. */
+  planReset(request: ResetRequest): Promise<ResetPlan> {
+    return planReset(this.#admin, request)
+  }
+
+  /** The plan must have no obstacles, and the group no members. */
+  executeReset(plan: ResetPlan): Promise<void> {
+    return executeReset(this.#admin, plan)
+  }
+
   /** By `topic-partition`. Partitions without a leader are left out. */
   async ranges(targets: readonly TopicPartition[]): Promise<Map<string, OffsetRange>> {
-    const wanted = new Set(targets.map(nameOf))
-    const asked = (await this.#admin.describeTopics(null)).flatMap(({ name: topic, partitions }) =>
+    const asked = await this.withLeader(targets)
+    const ranges = await this.rangesOf(asked)
+    return new Map(asked.map((target, i) => [keyOf(target), ranges[i]!]))
+  }
+
+  /** Returns those of the partitions that exist and have a leader. */
+  async withLeader(targets: readonly TopicPartition[]): Promise<TopicPartition[]> {
+    const wanted = new Set(targets.map(keyOf))
+    return (await this.#admin.describeTopics(null)).flatMap(({ name: topic, partitions }) =>
       partitions.flatMap(({ partition, leaderId }) =>
-        leaderId >= 0 && wanted.has(nameOf({ topic, partition })) ? [{ topic, partition }] : [],
+        leaderId >= 0 && wanted.has(keyOf({ topic, partition })) ? [{ topic, partition }] : [],
       ),
     )
-    const ask = (spec: 'earliest' | 'latest') => this.#admin.listOffsets(asked.map(target => ({ ...target, spec })))
+  }
+
+  /** In the order given. Waits for partitions without a leader. */
+  async rangesOf(targets: readonly TopicPartition[]): Promise<OffsetRange[]> {
+    const ask = (spec: 'earliest' | 'latest') => this.#admin.listOffsets(targets.map(target => ({ ...target, spec })))
     const [starts, ends] = await Promise.all([ask('earliest'), ask('latest')])
-    return new Map(asked.map((target, i) => [nameOf(target), { start: starts[i]!.offset, end: ends[i]!.offset }]))
+    return starts.map(({ offset: start }, i) => ({ start, end: ends[i]!.offset }))
   }
 
   /**
@@ -86,15 +108,22 @@ export class ProgressAdmin {
   async lags(offsets: readonly GroupOffset[], ranges?: ReadonlyMap<string, OffsetRange>): Promise<Map<GroupOffset, number>> {
     const known = ranges ?? (await this.ranges(offsets))
     const backlogs = offsets.flatMap(of => {
-      const range = known.get(nameOf(of))
-      return range === undefined ? [] : [{ of, startOffset: Math.max(of.offset, range.start), endOffset: range.end }]
+      const range = known.get(keyOf(of))
+      return range === undefined
+        ? []
+        : [{ of, topic: of.topic, partition: of.partition, startOffset: Math.max(of.offset, range.start), endOffset: range.end }]
     })
+    const lags = await this.countRecords(backlogs)
+    return new Map(backlogs.map(({ of }, i) => [of, shareLag(lags[i]!, of.reportedLag ?? -1)]))
+  }
+
+  /** Returns the number of records in each part of a log, in the order given. */
+  countRecords(backlogs: readonly (TopicPartition & Backlog)[]): Promise<number[]> {
     const { cluster } = this.#context
     const deadline = new Deadline(cluster.env.clock, READING_MS)
-    const lags = await cluster.occupancy.during(() =>
-      countLags(backlogs, ({ of }, bounds, take) => this.#read({ ...bounds, target: of, deadline }, take), LAG_LIMITS),
+    return cluster.occupancy.during(() =>
+      countLags(backlogs, (target, bounds, take) => this.#read({ ...bounds, target, deadline }, take), LAG_LIMITS),
     )
-    return new Map(backlogs.map(({ of }, i) => [of, shareLag(lags[i]!, of.reportedLag ?? -1)]))
   }
 
   async #read(
@@ -118,8 +147,4 @@ export class ProgressAdmin {
       asFailure(error)
     }
   }
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`
 }
