@@ -7,8 +7,8 @@ import type { BrowserFiles } from '../src/console/browser-files.ts'
 
 const FOLDER = 'src/console/browser'
 const MAX_COMPRESSED_BYTES = 150_000
-/** Releases of 2023, the first that have all of the style's features, such as nesting and `:has()`. */
-const BROWSERS = ['chrome120', 'firefox121', 'safari17.2']
+/** The first releases that have all features of the style, such as nesting and `light-dark()`. */
+const BROWSERS = ['chrome123', 'firefox124', 'safari17.5']
 
 /**
  * @param root  the folder of the project

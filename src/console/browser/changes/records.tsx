@@ -1,0 +1,118 @@
+// Writing records: a new one, one again, and failed ones back to where they came from.
+import type { VNode } from 'preact'
+import type { Bytes, Redrive, ShownBytes, ShownRecord } from '../../http/contract.ts'
+import type { Request } from '../data/api.ts'
+import { CheckField, NumberField, numberOf, TextField, useForm } from '../parts/fields.tsx'
+import { headersOf, hexAsBase64 } from '../text/typed.ts'
+import { Change } from './change.tsx'
+
+const HEADERS_HINT = 'One a line, as name=value.'
+const TOMBSTONE = 'No value (a tombstone): a compacted topic then forgets the key'
+
+export function WriteRecord({ topic }: { readonly topic: string }): VNode {
+  const [{ key, value, headers, partition, isTombstone }, bind] = useForm({
+    key: '',
+    value: '',
+    headers: '',
+    partition: '',
+    isTombstone: false,
+  })
+  const record = { key: key || undefined, value: isTombstone ? null : value, headers: headersOf(headers) }
+  const request =
+    key === '' && value === '' && !isTombstone ? 'Enter a key or a value.' : { topic, partition: numberOf(partition), ...record }
+  return (
+    <Change title={`Write a record to ${topic}`} verb="Write record" route="/api/produce" request={request}>
+      <div class="fields">
+        <TextField label="Key" placeholder="none" hint="Records with the same key stay in order." {...bind('key')} />
+        <NumberField label="Partition" min={0} placeholder="chosen by the key" {...bind('partition')} />
+      </div>
+      {!isTombstone && <TextField label="Value" rows={5} {...bind('value')} />}
+      <CheckField label={TOMBSTONE} {...bind('isTombstone')} />
+      <TextField label="Headers" rows={2} hint={HEADERS_HINT} {...bind('headers')} />
+    </Change>
+  )
+}
+
+interface SendAgainProps {
+  readonly topic: string
+  readonly record: ShownRecord
+  /** Fields are hidden, so the texts on the page are not those of the record. */
+  readonly hasHiddenFields: boolean
+}
+
+/** Sends only the parts that were edited. The others keep their bytes. */
+export function SendAgain({ topic, record, hasHiddenFields }: SendAgainProps): VNode {
+  const headerLines = record.headers.map(({ name, value }) => (value.format === 'null' ? name : `${name}=${value.text}`))
+  const original = { key: record.key.text, value: record.value.text, headers: headerLines.join('\n'), toTopic: topic }
+  const [form, bind] = useForm(original)
+  const isEditable = ({ isCut, format }: ShownBytes): boolean => !hasHiddenFields && !isCut && format !== 'number'
+  // Headers are sent as a whole, so each must survive its way through a line of text.
+  const areHeadersEditable = record.headers.every(
+    ({ name, value }, i) =>
+      isEditable(value) &&
+      value.format !== 'hex' &&
+      value.schema === undefined &&
+      !/=|^\s|\s$|^$/.test(name) &&
+      !/[\r\n]/.test(headerLines[i]!),
+  )
+  const edited = (part: 'key' | 'value'): Bytes | undefined =>
+    form[part] === original[part] ? undefined : bytesOf(form[part], record[part])
+  const badHex = (['key', 'value'] as const).find(part => form[part] !== original[part] && edited(part) === undefined)
+  const request = {
+    topic,
+    partition: record.partition,
+    offset: record.offset,
+    key: edited('key'),
+    value: edited('value'),
+    headers: form.headers === original.headers ? undefined : headersOf(form.headers),
+    toTopic: form.toTopic === topic ? undefined : form.toTopic.trim(),
+  }
+  const kept = [!isEditable(record.key) && 'key', !isEditable(record.value) && 'value', !areHeadersEditable && 'headers'].filter(Boolean)
+  return (
+    <Change
+      title="Send the record again"
+      verb="Send"
+      route="/api/record/resend"
+      request={badHex ? `The ${badHex} must be pairs of hex digits.` : request}
+    >
+      <div class="fields">
+        <TextField label="To topic" {...bind('toTopic')} />
+        {isEditable(record.key) && <TextField label="Key" hint={formatHint(record.key)} {...bind('key')} />}
+      </div>
+      {isEditable(record.value) && <TextField label="Value" rows={6} hint={formatHint(record.value)} {...bind('value')} />}
+      {areHeadersEditable && <TextField label="Headers" rows={2} hint={HEADERS_HINT} {...bind('headers')} />}
+      {kept.length > 0 && <p class="quiet small">Sent unchanged, because this form cannot show all of their bytes: {kept.join(', ')}.</p>}
+    </Change>
+  )
+}
+
+/** Undefined: the text should be hex, and is not. */
+function bytesOf(text: string, { format }: ShownBytes): Bytes | undefined {
+  if (format !== 'hex') return text
+  const base64 = hexAsBase64(text)
+  return base64 === undefined ? undefined : { base64 }
+}
+
+function formatHint({ format, schema }: ShownBytes): string | undefined {
+  if (format === 'hex') return 'Bytes, as hex digits.'
+  return schema === undefined ? undefined : `JSON. It is written with the schema ${schema.name}.`
+}
+
+export function SendBack({ selection }: { readonly selection: Request<Omit<Redrive, 'max' | 'rate'>> }): VNode {
+  const [{ max, rate }, bind] = useForm({ max: '', rate: '' })
+  return (
+    <Change
+      title="Send failed records back"
+      verb="Send back"
+      route="/api/redrive"
+      request={{ ...selection, max: numberOf(max), rate: numberOf(rate) }}
+    >
+      {selection.records === undefined && (
+        <div class="fields">
+          <NumberField label="At most" min={1} placeholder="all" hint="Try a few first, if you are not sure of the fix." {...bind('max')} />
+          <NumberField label="Records a second" min={1} placeholder="no limit" {...bind('rate')} />
+        </div>
+      )}
+    </Change>
+  )
+}

@@ -1,0 +1,71 @@
+// Calls of the console's JSON interface.
+import type { Downloads, Failure, FailureKind, Reads, Streams } from '../../http/contract.ts'
+import { stored } from './preferences.ts'
+
+/** A request whose optional fields may be undefined. These are not sent. */
+export type Request<T> = { readonly [Key in keyof T]: undefined extends T[Key] ? T[Key] | undefined : T[Key] }
+
+/** `disconnected`: the console's server has not answered. */
+export interface CallFailure {
+  readonly error: string
+  readonly kind: FailureKind | 'disconnected'
+}
+
+export type Outcome<Answer> =
+  | { readonly answer: Answer; readonly failure?: never }
+  | { readonly answer?: never; readonly failure: CallFailure }
+
+type Gets = Reads & Streams & Downloads
+
+export const DISCONNECTED: CallFailure = {
+  kind: 'disconnected',
+  error: 'The console does not answer. Is the program that serves it running?',
+}
+
+/** The event on `window` that says that the server asks for a login. */
+export const LOGIN_NEEDED = 'login-needed'
+
+/** A server that hangs, or a connection that was lost in silence, must not end the polling. */
+const READ_TIMEOUT_MS = 30_000
+
+export function urlOf<Path extends keyof Gets>(path: Path, request: Request<Gets[Path]['request']>): string {
+  const query = new URLSearchParams()
+  for (const [name, value] of Object.entries(request))
+    for (const item of [value].flat()) if (item !== undefined) query.append(name, String(item))
+  return query.size === 0 ? path : `${path}?${query}`
+}
+
+/** For a stream or a download, where the browser cannot send the token of the login as a header. */
+export function withToken(url: string): string {
+  const token = stored('token')
+  return token ? `${url}&token=${encodeURIComponent(token)}` : url
+}
+
+export function get<Answer>(url: string, signal: AbortSignal): Promise<Outcome<Answer>> {
+  return call(url, { signal: AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)]) })
+}
+
+export function post<Answer>(path: string, body: object, signal?: AbortSignal): Promise<Outcome<Answer>> {
+  return call(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body), signal: signal ?? null })
+}
+
+/** True if the same call may work a moment later, without anybody's help. */
+export function isPassing({ kind }: CallFailure): boolean {
+  return kind === 'disconnected' || kind === 'unreachable' || kind === 'limit' || kind === 'internal'
+}
+
+/** Never rejects. */
+async function call<Answer>(url: string, options: RequestInit & { readonly headers?: Record<string, string> }): Promise<Outcome<Answer>> {
+  const token = stored('token')
+  try {
+    const response = await fetch(url, { ...options, headers: { ...options.headers, ...(token ? { 'x-ottla-token': token } : {}) } })
+    const body: unknown = await response.json()
+    if (response.ok) return { answer: body as Answer }
+    const failure = body as Partial<Failure>
+    if (failure.kind === 'login') dispatchEvent(new Event(LOGIN_NEEDED))
+    return { failure: { kind: failure.kind ?? 'internal', error: failure.error ?? `The console answered with status ${response.status}.` } }
+  } catch {
+    // The connection failed, the call was aborted, or a proxy answered with a page of its own.
+    return { failure: DISCONNECTED }
+  }
+}
