@@ -29,9 +29,9 @@ test('answers depend on permissions as in Apache Kafka', async () => {
     async ({ connect, world }) => {
       const administrator = await connect()
       await administrator.ask(CreateAcls, 3, allowOnly('client'))
-      const client = await RawClient.connect(world.env('stranger'), 9092)
+      const client = await RawClient.connect(world.env('other-client'), 9092)
       const pause = () => new Promise<void>(resolve => world.env('client').clock.setTimer(10, resolve))
-      lines.push(...(await answersTo(served, { administrator, client, host: 'stranger', pause })))
+      lines.push(...(await answersTo(served, { administrator, client, host: 'other-client', pause })))
     },
     {
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
