@@ -81,7 +81,8 @@ async function sharedModules(root: string): Promise<Exports> {
     found.imported.forEach(visit)
   }
   visit(join(root, CLIENT.source))
-  return shared
+  // Other scripts reach the engine only through src/client/engine.ts (test/tidy.test.ts).
+  return new Map([...shared].filter(([id]) => !nameOf(root, id).startsWith('src/client/engine/')))
 }
 
 /** The library exports an object for each module. */

@@ -156,7 +156,7 @@ describe('imports', () => {
   test('other parts reach the client library only through api.ts, kafka.ts, engine.ts and internal.ts', () => {
     const entrances = /^src\/client\/(api|kafka|engine|internal)\.ts$/
     const wrong = filesUnder('src')
-      .filter(path => !/^src\/(client|kafkajs)\//.test(path))
+      .filter(path => !path.startsWith('src/client/'))
       .flatMap(path => importsOf(path).map(({ target }) => ({ path, target })))
       .filter(({ target }) => target.startsWith('src/client/') && !entrances.test(target))
     expect(wrong).toEqual([])
@@ -172,6 +172,28 @@ describe('imports', () => {
     )
     expect(files.filter(path => rankOf(path) === -1)).toEqual([])
     expect(upwards).toEqual([])
+  })
+
+  test('ottla/kafkajs uses no part of the client library but those that engine.ts names', () => {
+    const targets = filesUnder('src/kafkajs').flatMap(path => importsOf(path).map(({ target }) => target))
+    const used = new Set(targets.filter(target => target.startsWith('src/client/')))
+    expect([...used].sort()).toEqual(['src/client/api.ts', 'src/client/engine.ts', 'src/client/kafka.ts'])
+  })
+
+  test("only engine.ts imports the files of the client's engine, and api.ts their public types", () => {
+    const wrong = filesUnder('src')
+      .filter(path => !path.startsWith('src/client/engine/') && path !== 'src/client/engine.ts')
+      .flatMap(path => importsOf(path).map(found => ({ path, ...found })))
+      .filter(({ path, target, typeOnly }) => target.startsWith('src/client/engine/') && !(path === 'src/client/api.ts' && typeOnly))
+    expect(wrong).toEqual([])
+  })
+
+  test("the client's engine calls nothing of the classes that stand on it", () => {
+    const below = /^src\/client\/(engine\/|observing\/|(record-input|sasl|signal)\.ts$)/
+    const wrong = filesUnder('src/client/engine')
+      .flatMap(path => importsOf(path).map(found => ({ path, ...found })))
+      .filter(({ target, typeOnly }) => target.startsWith('src/client/') && !typeOnly && !below.test(target))
+    expect(wrong).toEqual([])
   })
 
   test('the runtime of the coordinators knows none of them', () => {

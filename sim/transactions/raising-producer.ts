@@ -4,8 +4,7 @@
 
 import type { ConsumerGroupMetadata, DeliveredRecord, OffsetToCommit, ProducerRecord } from '../../src/client/api.ts'
 import { Cluster } from '../../src/client/engine/cluster/cluster.ts'
-import { leaderOf } from '../../src/client/engine/cluster/metadata.ts'
-import { Deadline, refusal, retrying } from '../../src/client/engine/cluster/operation.ts'
+import { Deadline, refusal } from '../../src/client/engine/cluster/operation.ts'
 import { Reachability } from '../../src/client/engine/cluster/reachability.ts'
 import { GroupCoordinator } from '../../src/client/engine/group/coordinator.ts'
 import { Transaction } from '../../src/client/engine/sender/transaction.ts'
@@ -176,8 +175,8 @@ export class RaisingProducer implements RecordableProducer {
     const { requestTimeoutMs: timeoutMs, transactionalId } = this.#o
     const goal = `the leader of ${topic}-${partition}`
     cluster.want(topic)
-    return retrying(cluster, this.#deadline(), async () => {
-      const { leaderId } = await cluster.until(() => leaderOf(cluster.metadata, topic, partition), { timeoutMs, goal })
+    return cluster.retrying(this.#deadline(), async () => {
+      const { leaderId } = await cluster.until(() => cluster.leaderOf(topic, partition), { timeoutMs, goal })
       const connection = await cluster.connection(leaderId)
       if (this.#identity !== identity) throw new KafkaError(TRANSACTION_ABORTABLE, `the transaction of ${transactionalId} is over`)
       const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }]

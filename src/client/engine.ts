@@ -1,38 +1,39 @@
-// The engine of the client, as the public classes and `ottla/kafkajs` see it.
+// The engine of the client: all that it offers. The public classes stand on this list, and so do `ottla/kafkajs` and the schema registry.
+// `ottla/kafkajs` may use this list, the public types (api.ts), and `Kafka.openCluster` (kafka.ts) for its connections; nothing else.
+// No other file imports from engine/, except that api.ts takes public types from there (test/tidy.test.ts).
+// If a user needs more, give one of these classes the operation, and do not export its parts.
 
-export { askMetadata, reachAny } from './engine/cluster/ask-metadata.ts'
+// Connections and metadata, and requests with retries: to any broker, to the leaders of partitions, to a coordinator.
+
+export { askMetadata } from './engine/cluster/ask-metadata.ts'
 export { Cluster, type ClusterOptions } from './engine/cluster/cluster.ts'
-export {
-  type BrokerEndpoint,
-  leaderOf,
-  type MetadataAnswer,
-  type PartitionMetadata,
-  type TopicMetadata,
-} from './engine/cluster/metadata.ts'
-export {
-  ANSWER_MARGIN_MS,
-  asFailure,
-  connectedInTime,
-  Deadline,
-  type Hold,
-  inTime,
-  mayWorkLater,
-  refusal,
-  retrying,
-} from './engine/cluster/operation.ts'
-export { Reachability } from './engine/cluster/reachability.ts'
-export { UNKNOWN_GRACE_MS } from './engine/cluster/retry.ts'
-export { ASSIGNORS, type CustomAssignor } from './engine/group/assignors.ts'
 export { GroupCoordinator } from './engine/group/coordinator.ts'
+export { lookUpOffsets, lookUpPositions } from './engine/reading/offsets.ts'
+
+// Reading, alone or in a group; reading in a share group; writing.
+
+export { type ReaderOptions, RecordReader } from './engine/record-reader.ts'
+export { RecordSender, type RecordSenderOptions } from './engine/record-sender.ts'
+export { type Identity, stepTimeoutMs, TransactionSession, type TransactionSettings } from './engine/sender/transaction-session.ts'
+export { ShareReader } from './engine/share-reader.ts'
+
+// Time limits and errors of requests, and the test for calls that must not wait for themselves.
+
+export { ANSWER_MARGIN_MS, asFailure, Deadline, type Hold, mayWorkLater, refusal } from './engine/cluster/operation.ts'
+export { backoffMs, UNKNOWN_GRACE_MS } from './engine/cluster/retry.ts'
+export { OwnCalls } from './engine/reading/own-calls.ts'
+
+// Parts of the options of these classes.
+
+export { Reachability } from './engine/cluster/reachability.ts'
+export { ASSIGNORS, type CustomAssignor } from './engine/group/assignors.ts'
+export { REMEMBERED_BATCHES } from './engine/sender/accumulator.ts'
+
+// Types of their parameters and results.
+
+export type { BrokerEndpoint, MetadataAnswer, PartitionMetadata, TopicMetadata } from './engine/cluster/metadata.ts'
 export type { Group } from './engine/group/group.ts'
-export { commitOffsets, fetchCommitted, OUTSIDER } from './engine/group/offsets.ts'
 export type { GroupOptions } from './engine/group/session.ts'
 export type { Answer, Position } from './engine/reading/fetch-state.ts'
 export type { MakeRecord } from './engine/reading/fetched-records.ts'
-export { lookUpOffsets, lookUpPositions } from './engine/reading/offsets.ts'
-export { OwnCalls } from './engine/reading/own-calls.ts'
-export type { ReadingOptions, Running } from './engine/reading/reading.ts'
-export { type ReaderOptions, RecordReader } from './engine/record-reader.ts'
-export { RecordSender, type RecordSenderOptions } from './engine/record-sender.ts'
-export { REMEMBERED_BATCHES } from './engine/sender/accumulator.ts'
-export { type Identity, patienceOf, TransactionSession, type TransactionSettings } from './engine/sender/transaction-session.ts'
+export type { Running } from './engine/reading/reading.ts'

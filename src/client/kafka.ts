@@ -16,9 +16,9 @@ import {
   type ClusterOptions,
   type GroupOptions,
   type Hold,
-  patienceOf,
   REMEMBERED_BATCHES,
   Reachability,
+  stepTimeoutMs,
 } from './engine.ts'
 import {
   ADMIN_SETTINGS,
@@ -261,7 +261,7 @@ export class Kafka {
     const transactions = transactionalId === undefined ? undefined : { transactionalId, transactionTimeoutMs }
     // The brokers abort a transaction after its time, so its records need not wait for longer.
     const deliveryTimeoutMs =
-      settings.deliveryTimeoutMs ?? Math.min(120_000, transactions ? patienceOf(transactions) : Number.POSITIVE_INFINITY)
+      settings.deliveryTimeoutMs ?? Math.min(120_000, transactions ? stepTimeoutMs(transactions) : Number.POSITIVE_INFINITY)
     const options = {
       acks,
       idempotent,

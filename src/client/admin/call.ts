@@ -4,7 +4,7 @@ import type { Connection } from '../../net/kafka/connection.ts'
 import { type Call, type Checked, Checks, type Unchecked } from '../../util/input/calls.ts'
 import { type Given, option } from '../../util/input/options.ts'
 import { flag, milliseconds, type Shape, type TellUnknown } from '../../util/shape.ts'
-import { askMetadata, type Cluster, connectedInTime, Deadline, type MetadataAnswer, retrying } from '../engine.ts'
+import { askMetadata, type Cluster, Deadline, type MetadataAnswer } from '../engine.ts'
 import type { WaitOptions } from '../signal.ts'
 
 export const ADMIN_OPTIONS = {
@@ -74,12 +74,12 @@ export function askAny<T>(call: AdminCall, ask: Ask<T>): Promise<T> {
 
 /** Asks one broker, and again while its errors may pass. */
 export function askBroker<T>(call: AdminCall, nodeId: number, ask: Ask<T>): Promise<T> {
-  return retrying(call.cluster, call.deadline, async () => ask(await connectionTo(call, nodeId), { timeoutMs: answerTimeoutMs(call) }))
+  return call.cluster.retrying(call.deadline, async () => ask(await connectionTo(call, nodeId), { timeoutMs: answerTimeoutMs(call) }))
 }
 
 /** Asks the controller, and again while its errors may pass. */
 export function askController<T>(call: AdminCall, ask: Ask<T>): Promise<T> {
-  return retrying(call.cluster, call.deadline, async () => ask(await controllerOf(call), { timeoutMs: answerTimeoutMs(call) }))
+  return call.cluster.retrying(call.deadline, async () => ask(await controllerOf(call), { timeoutMs: answerTimeoutMs(call) }))
 }
 
 /** @param topics  null: all topics */
@@ -105,15 +105,15 @@ async function controllerOf({ cluster, deadline }: AdminCall): Promise<Connectio
     signal: deadline.signal,
     goal: 'the controller',
   })
-  return connectedInTime(cluster, deadline, cluster.connection(nodeId))
+  return cluster.connectedInTime(deadline, cluster.connection(nodeId))
 }
 
 async function connectionTo({ cluster, deadline }: AdminCall, nodeId: number): Promise<Connection> {
-  if (nodeId === ANY_NODE) return connectedInTime(cluster, deadline, cluster.anyConnection())
+  if (nodeId === ANY_NODE) return cluster.connectedInTime(deadline, cluster.anyConnection())
   await cluster.until(() => (cluster.metadata.brokers.has(nodeId) ? true : undefined), {
     timeoutMs: deadline.leftMs,
     signal: deadline.signal,
     goal: `broker ${nodeId}`,
   })
-  return connectedInTime(cluster, deadline, cluster.connection(nodeId))
+  return cluster.connectedInTime(deadline, cluster.connection(nodeId))
 }

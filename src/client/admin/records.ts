@@ -7,7 +7,7 @@ import type { TopicPartition } from '../../protocol/assignment/topic-partition.t
 import * as errors from '../../protocol/errors.ts'
 import { type Given, option } from '../../util/input/options.ts'
 import type { FoundOffset, OffsetSpec } from '../api.ts'
-import { ANSWER_MARGIN_MS, type Cluster, type Deadline, leaderOf, lookUpOffsets, refusal, retrying, UNKNOWN_GRACE_MS } from '../engine.ts'
+import { ANSWER_MARGIN_MS, type Cluster, type Deadline, lookUpOffsets, refusal, UNKNOWN_GRACE_MS } from '../engine.ts'
 import { ISOLATION_LEVEL } from '../input/values.ts'
 import type { Arguments } from './arguments.ts'
 import { type AdminCall, type AdminOptions, answerTimeoutMs } from './call.ts'
@@ -63,7 +63,7 @@ async function deleteBefore(
 ): Promise<DeletedRecords> {
   cluster.want(topic)
   const offset = beforeOffset === 'all' ? await endOf(cluster, { topic, partition }, deadline) : beforeOffset
-  const outcome = await retrying(cluster, deadline, async () => {
+  const outcome = await cluster.retrying(deadline, async () => {
     const leader = await leaderNode(cluster, { topic, partition }, deadline)
     if (typeof leader !== 'number') return leader
     const connection = await cluster.connection(leader)
@@ -105,7 +105,7 @@ export function leaderNode(
       const message = `topic '${topic}' has partitions 0 to ${count - 1}, not ${partition}`
       return new errors.KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, message).about({ topic, partition })
     }
-    return leaderOf(metadata, topic, partition)?.leaderId
+    return cluster.leaderOf(topic, partition)?.leaderId
   }
   return cluster.until(look, { timeoutMs: deadline.leftMs, signal: deadline.signal, goal: `the leader of ${topic}-${partition}` })
 }

@@ -11,7 +11,7 @@ import type { TopicPartition } from '../../protocol/assignment/topic-partition.t
 import * as errors from '../../protocol/errors.ts'
 import { type Given, option } from '../../util/input/options.ts'
 import { listOf, oneOf } from '../../util/shape.ts'
-import { type Cluster, type Deadline, GroupCoordinator, refusal, retrying } from '../engine.ts'
+import { type Cluster, type Deadline, GroupCoordinator, refusal } from '../engine.ts'
 import type { Arguments } from './arguments.ts'
 import { type AdminCall, connectedBrokers } from './call.ts'
 import { leaderNode } from './records.ts'
@@ -115,7 +115,7 @@ export async function listTransactions(
   const nodeIds = await connectedBrokers(call)
   const listed = await Promise.all(
     nodeIds.map(nodeId =>
-      retrying(cluster, deadline, async () => {
+      cluster.retrying(deadline, async () => {
         const connection = await cluster.connection(nodeId)
         const request = { stateFilters: states, producerIdFilters: [] }
         const answer = await connection.request(ListTransactions, request, { timeoutMs: cluster.options.requestTimeoutMs })
@@ -215,7 +215,7 @@ type Ask<T> = (connection: Awaited<ReturnType<Cluster['connection']>>) => Promis
 
 async function onLeader<T>(cluster: Cluster, target: TopicPartition, deadline: Deadline, ask: Ask<T>): Promise<T> {
   cluster.want(target.topic)
-  const outcome = await retrying(cluster, deadline, async () => {
+  const outcome = await cluster.retrying(deadline, async () => {
     const leader = await leaderNode(cluster, target, deadline)
     return typeof leader === 'number' ? { value: await ask(await cluster.connection(leader)) } : leader
   })

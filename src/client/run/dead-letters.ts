@@ -3,7 +3,7 @@
 // the topic takes one. Otherwise the record would end each run, and its partition would stand still.
 import type { Logger } from '../../env/env.ts'
 import { KafkaError, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE } from '../../protocol/errors.ts'
-import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
+import type { ConsumedRecord } from '../api.ts'
 import type { Producer } from '../producer/producer.ts'
 import type { ProducerRecord } from '../record-input.ts'
 

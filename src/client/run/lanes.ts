@@ -2,7 +2,7 @@
 // key. Each lane has at most one job. Pure; run.ts does the jobs.
 
 import { keyOf } from '../../protocol/assignment/topic-partition.ts'
-import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
+import type { ConsumedRecord } from '../api.ts'
 
 export interface LaneOptions {
   readonly order: 'partition' | 'key'

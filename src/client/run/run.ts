@@ -8,10 +8,8 @@
 // - A partition with many unfinished records gives no more. Then the consumer stops fetching from it, while the group is served on.
 import { within } from '../../env/env.ts'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
-import { Deadline } from '../engine/cluster/operation.ts'
-import type { ConsumedRecord } from '../engine/reading/fetched-records.ts'
-import { OwnCalls } from '../engine/reading/own-calls.ts'
-import type { RecordReader, Running } from '../engine.ts'
+import type { ConsumedRecord } from '../api.ts'
+import { Deadline, OwnCalls, type RecordReader, type Running } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
 import { onAbort } from '../signal.ts'
 import { abandonLetters } from './dead-letters.ts'

@@ -2,8 +2,8 @@
 // and share-run.ts does the work.
 
 import { within } from '../../env/env.ts'
-import type { Cluster } from '../engine/cluster/cluster.ts'
-import type { SharedRecord } from '../engine/share-group/acquired.ts'
+import type { SharedRecord } from '../api.ts'
+import type { Cluster } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
 import { ShareRun, type ShareRunOptions } from './share-run.ts'
 

@@ -1,7 +1,6 @@
 // The calls of the admin client about offsets: those of topics, and those that groups have committed.
 // Facts: kafkajs commits the numbers -1 and -2 for the end and the beginning of a partition. `resolveOffsets` replaces them by offsets.
 // Difference from kafkajs: offsets of a group are set without joining it, so no rebalance is awaited.
-import { alterGroupOffsets } from '../../client/admin/groups/groups.ts'
 import type { OffsetSpec } from '../../client/api.ts'
 import { type Cluster, Deadline, GroupCoordinator, lookUpPositions } from '../../client/engine.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
@@ -41,7 +40,7 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
       throw new KafkaJSNonRetriableError(`The offsets of group "${groupId}" can be set while it has no members. Its state is ${state}`)
     await brokers.read(cluster => {
       const deadline = deadlineOf(cluster)
-      return withNewTopic(cluster, () => alterGroupOffsets({ cluster, deadline }, { groupId, offsets }))
+      return withNewTopic(cluster, () => new GroupCoordinator(cluster, groupId).setOffsets(offsets, deadline))
     }, COORDINATOR_MOVES)
   }
 

@@ -1,5 +1,5 @@
 // The connections of one producer or consumer: opened by `connect`, closed by `disconnect`.
-import { type Cluster, Deadline, inTime } from '../../client/engine.ts'
+import { type Cluster, Deadline } from '../../client/engine.ts'
 import type { Kafka as Client } from '../../client/kafka.ts'
 import { within } from '../../env/env.ts'
 import type { RequestObserver } from '../../net/kafka/connection.ts'
@@ -110,5 +110,5 @@ function reach(cluster: Cluster): Promise<void> {
       .finally(forget)
       .then(() => resolve(), reject)
   })
-  return inTime(cluster, new Deadline(cluster.env.clock, timeoutMs), connected)
+  return cluster.inTime(new Deadline(cluster.env.clock, timeoutMs), connected)
 }

@@ -135,7 +135,7 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
   const subscribe = async (given: readonly (string | RegExp)[], fromBeginning: boolean) => {
     const { cluster: connected } = await link.connect()
     const names = given.some(isPattern) ? await retrying(env, retry, () => allTopics(connected)) : []
-    const wanted = given.flatMap(each => (isPattern(each) ? names.filter(name => matches(each, name)) : [each]))
+    const wanted = given.flatMap(each => (isPattern(each) ? names.filter(name => name.search(each) >= 0) : [each]))
     await topicsOf(connected, wanted, NEW_TOPIC_MS)
     for (const name of wanted) topics.set(name, { fromBeginning })
   }
@@ -216,12 +216,6 @@ async function allTopics(cluster: Cluster): Promise<string[]> {
   const { requestTimeoutMs: timeoutMs } = cluster.options
   const answer = await askMetadata(await cluster.anyConnection(), null, { allowAutoTopicCreation: false, timeoutMs })
   return answer.topics.map(({ topic }) => topic.name)
-}
-
-/** Resets the pattern first: one with the flag `g` continues where the last match ended. */
-function matches(pattern: RegExp, name: string): boolean {
-  pattern.lastIndex = 0
-  return pattern.test(name)
 }
 
 function toAssignor(assigner: Assigner, topics: string[]): CustomAssignor {

@@ -1,5 +1,5 @@
 // The settings of `kafka.consumer()` and `consumer.run()` and their defaults, as Ottla's client takes them.
-import type { ClusterOptions, GroupOptions, ReadingOptions } from '../../client/engine.ts'
+import type { ClusterOptions, GroupOptions, ReaderOptions } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { ABOVE_0, FROM_0, METADATA_AGE, readFlag, readFunction, readId, readNumbers } from '../options.ts'
 import type { ConsumerConfig, ConsumerRunConfig, Logger } from '../types.ts'
@@ -30,7 +30,7 @@ const NUMBERS_OF_RUN = { partitionsConsumedConcurrently: ABOVE_0, autoCommitInte
 export interface ConsumerSettings {
   readonly groupId: string
   readonly metadataMaxAgeMs: number
-  readonly reading: (cluster: ClusterOptions) => Omit<ReadingOptions, 'autoOffsetReset'>
+  readonly reading: (cluster: ClusterOptions) => Omit<ReaderOptions, 'autoOffsetReset' | 'group'>
   readonly group: (cluster: ClusterOptions) => Omit<GroupOptions, 'assignors'>
 }
 

@@ -13,10 +13,8 @@ import {
   type Cluster,
   Deadline,
   type Identity,
-  leaderOf,
   mayWorkLater,
   refusal,
-  retrying,
   TransactionSession,
 } from '../../client/engine.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -121,10 +119,10 @@ export class Writer {
     const deadline = new Deadline(cluster.env.clock, this.#timeoutMs)
     const topicData = [{ name: TOPIC, topicId: ZERO_UUID, partitionData: [{ index: PLACE.partition, records: batch }] }]
     const request = { transactionalId: null, acks: -1, timeoutMs: REQUEST_MS, topicData }
-    return retrying(cluster, deadline, async () => {
+    return cluster.retrying(deadline, async () => {
       cluster.want(TOPIC)
       const wait = { timeoutMs: Math.min(REQUEST_MS, deadline.leftMs), goal: `the leader of ${TOPIC}` }
-      const { leaderId } = await cluster.until(() => leaderOf(cluster.metadata, TOPIC, PLACE.partition), wait)
+      const { leaderId } = await cluster.until(() => cluster.leaderOf(TOPIC, PLACE.partition), wait)
       const connection = await cluster.connection(leaderId)
       try {
         const answer = await connection.request(Produce, request, {

@@ -5,7 +5,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a consumer waits for a silent broker that the others no longer list',
     file: 'src/client/engine/cluster/cluster.ts',
-    text: 'if (answer.brokers.length > 0) this.#leaveUnlisted()',
+    text: 'if (answer.brokers.length > 0) this.#connections.leaveUnlisted()',
     replacement: '',
     caughtBy: 'test/client/simulated/silent-broker.test.ts',
   },
@@ -19,7 +19,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a consumer that closes waits for brokers that refuse connections',
     file: 'src/client/engine/cluster/cluster.ts',
-    text: 'return this.#closing && this.#allRefuse',
+    text: 'return this.#closing && this.#connections.allRefuse',
     replacement: 'return false',
     caughtBy: 'test/client/simulated/addresses.test.ts',
   },

@@ -16,7 +16,7 @@ import { formatAddress } from '../../../util/address.ts'
 import { type Given, option } from '../../../util/input/options.ts'
 import { listOf, oneOf, text } from '../../../util/shape.ts'
 import type { CommittedOffset } from '../../api.ts'
-import { type Cluster, commitOffsets, type Deadline, fetchCommitted, GroupCoordinator, OUTSIDER, refusal, retrying } from '../../engine.ts'
+import { type Cluster, type Deadline, GroupCoordinator, refusal } from '../../engine.ts'
 import { TOPIC_PARTITIONS } from '../../input/values.ts'
 import type { Arguments } from '../arguments.ts'
 import { type AdminCall, type AdminOptions, connectedBrokers } from '../call.ts'
@@ -114,7 +114,7 @@ export async function listGroups(call: AdminCall, { options: { states, types } }
   const nodeIds = await connectedBrokers(call)
   const listed = await Promise.all(
     nodeIds.map(nodeId =>
-      retrying(cluster, deadline, async () => {
+      cluster.retrying(deadline, async () => {
         const connection = await cluster.connection(nodeId)
         const version = connection.versionOf(ListGroups) ?? 0
         if ((states.length > 0 && version < FIRST_VERSION_WITH_STATES) || (types.length > 0 && version < FIRST_VERSION_WITH_TYPES)) {
@@ -203,10 +203,7 @@ export async function listGroupOffsets(
   { cluster, deadline }: AdminCall,
   { groupId, options }: Arguments<'listGroupOffsets'>,
 ): Promise<CommittedOffset[]> {
-  const coordinator = new GroupCoordinator(cluster, groupId)
-  const found = await coordinator.retrying(deadline, () =>
-    fetchCommitted(coordinator, options.partitions ?? null, { requireStable: false }),
-  )
+  const found = await new GroupCoordinator(cluster, groupId).committedOffsets(options.partitions ?? null, deadline)
   return found.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
 }
 
@@ -218,15 +215,7 @@ export async function alterGroupOffsets(
   { cluster, deadline }: AdminCall,
   { groupId, offsets }: Omit<Arguments<'alterGroupOffsets'>, 'options'>,
 ): Promise<void> {
-  if (offsets.length === 0) return
-  const coordinator = new GroupCoordinator(cluster, groupId)
-  const refused = await coordinator.retrying(deadline, async () => {
-    const error = (await commitOffsets(coordinator, OUTSIDER, offsets))[0]?.error
-    // An unknown topic counts as a final refusal: the caller named the topic, so there is no wait for it to appear.
-    if (error?.retriable && error.code !== errors.UNKNOWN_TOPIC_OR_PARTITION) throw error
-    return error
-  })
-  if (refused !== undefined) throw refused
+  await new GroupCoordinator(cluster, groupId).setOffsets(offsets, deadline)
 }
 
 export async function deleteGroupOffsets(

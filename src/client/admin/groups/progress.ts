@@ -6,7 +6,7 @@ import { type Backlog, countLags, LAG_LIMITS, shareLag } from '../../../metrics/
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { NONE } from '../../../protocol/errors.ts'
-import { asFailure, connectedInTime, Deadline, leaderOf } from '../../engine.ts'
+import { asFailure, Deadline } from '../../engine.ts'
 import type { Admin } from '../admin.ts'
 import { type AdminContext, beginCall } from '../call.ts'
 import { SHARE } from './groups.ts'
@@ -133,10 +133,10 @@ export class ProgressAdmin {
     const { target, offset: fetchOffset, maxBytes, deadline } = o
     const { topic, partition } = target
     const { cluster } = this.#context
-    const leader = leaderOf(cluster.metadata, topic, partition)
+    const leader = cluster.leaderOf(topic, partition)
     if (leader === undefined || deadline.elapsedMs >= READING_MS) return
     try {
-      const connection = await connectedInTime(cluster, deadline, cluster.connection(leader.leaderId, 'fetch'))
+      const connection = await cluster.connectedInTime(deadline, cluster.connection(leader.leaderId, 'fetch'))
       const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: maxBytes }] }]
       const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [], rackId: '' }
       const version = Math.min(FETCH_VERSION, connection.versionOf(Fetch) ?? FETCH_VERSION)

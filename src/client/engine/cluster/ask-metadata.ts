@@ -4,7 +4,6 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errorName, INVALID_TOPIC_EXCEPTION, KafkaError } from '../../../protocol/errors.ts'
 import type { ResponseOut } from '../../../protocol/schema.ts'
 import { ZERO_UUID } from '../../../util/uuid.ts'
-import type { Cluster } from './cluster.ts'
 import type { MetadataAnswer } from './metadata.ts'
 
 /** A much longer name cannot be encoded, and would fail the request for the other topics too. Brokers take 249 characters. */
@@ -33,25 +32,6 @@ export async function askMetadata(
     topic: { name, topicId: ZERO_UUID, isInternal: false, partitions: [] },
   }))
   return { ...read, topics: [...read.topics, ...refused] }
-}
-
-const REACH_ATTEMPTS = 3
-
-/**
- * Settles when a broker has answered a request. One that expects a login accepts the connection, and closes it at the first request.
- * @throws the error of the last broker
- */
-export async function reachAny(cluster: Cluster, timeoutMs: number): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    const connection = await cluster.anyConnection()
-    try {
-      await askMetadata(connection, [], { allowAutoTopicCreation: false, timeoutMs })
-      return
-    } catch (error) {
-      // A broker may have stopped just now, and another one may answer.
-      if (attempt === REACH_ATTEMPTS) throw error
-    }
-  }
 }
 
 function readMetadata(answer: ResponseOut<typeof Metadata>): MetadataAnswer {

@@ -1,10 +1,8 @@
-// Runs one operation against the cluster, with retries, until it succeeds, is refused, or times out. The rules are in retry.ts.
-import { type Clock, EnvError, sleep } from '../../../env/env.ts'
+// The time limit and the errors of one operation against the cluster. `Cluster.retrying` runs it, and retry.ts has the rules for retries.
+import { type Clock, EnvError } from '../../../env/env.ts'
 import { errorMessage, errorName, isRetriable, KafkaError, ProtocolError, REQUEST_TIMED_OUT } from '../../../protocol/errors.ts'
 import { isTokenFailure } from '../../sasl.ts'
 import { unlessAborted } from '../../signal.ts'
-import type { Cluster } from './cluster.ts'
-import { asksForMetadata, backoffMs } from './retry.ts'
 
 /** The client waits this much longer than the broker may take, so that an answer at the end of the broker's time still counts. */
 export const ANSWER_MARGIN_MS = 1000
@@ -95,62 +93,13 @@ export class Deadline {
   }
 }
 
-/** Settles as the connection does, but rejects with REQUEST_TIMED_OUT and the last known failure when the time is over. */
-export function connectedInTime<T>(cluster: Cluster, deadline: Deadline, connection: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = cluster.env.clock.setTimer(deadline.leftMs, () => {
-      reject(new KafkaError(REQUEST_TIMED_OUT, cluster.unreachable('no connection was ready in time').message))
-    })
-    connection.finally(() => timer.cancel()).then(resolve, reject)
-  })
-}
-
-/**
- * Settles as the attempt does, but rejects with REQUEST_TIMED_OUT soon after the deadline. Connections and requests have time limits of
- * their own, which may be longer. The attempt is not stopped, so its request may still take effect.
- */
-export function inTime<T>(cluster: Cluster, deadline: Deadline, attempt: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = cluster.env.clock.setTimer(deadline.leftMs + LAST_ATTEMPT_MS, () => {
-      reject(new KafkaError(REQUEST_TIMED_OUT, cluster.unreachable('no answer came in time').message))
-    })
-    attempt.finally(() => timer.cancel()).then(resolve, reject)
-  })
-}
-
 /** True if the connection broke, the broker could not be reached, or the broker's error may pass. False if the client was closed. */
 export function mayWorkLater(error: unknown): boolean {
   return (error instanceof EnvError && error.code !== 'ECANCELED') || (error instanceof KafkaError && isRetriable(error.code))
 }
 
-/**
- * Runs an operation, and repeats it after a backoff while its errors may pass. Newer metadata is requested where that may help.
- * @param attempt  makes one attempt; its error decides whether another one follows.
- * A client that is closing stops once all brokers refuse connections
- * @throws the error of the last attempt
- */
-export function retrying<T>(cluster: Cluster, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
-  return cluster.occupancy.during(() => attemptUntil(cluster, deadline, attempt), deadline.signal)
-}
-
-async function attemptUntil<T>(cluster: Cluster, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
-  const { clock, random } = cluster.env
-  for (let attempts = 1; ; attempts++) {
-    deadline.signal?.throwIfAborted()
-    if (cluster.isHopeless) throw cluster.unreachable('all brokers refuse connections')
-    try {
-      return await inTime(cluster, deadline, attempt())
-    } catch (error) {
-      if (!mayWorkLater(error)) throw error
-      const waitMs = backoffMs(cluster.options.backoff, attempts, random.fraction())
-      if (waitMs >= deadline.leftMs) throw timedOut(deadline, error as Error)
-      if (error instanceof EnvError || asksForMetadata((error as KafkaError).code)) cluster.stale()
-      if (!cluster.isHopeless) await sleep(clock, waitMs)
-    }
-  }
-}
-
-function timedOut(deadline: Deadline, last: Error): KafkaError {
+/** Returns the error of an operation whose time is over. */
+export function timedOut(deadline: Deadline, last: Error): KafkaError {
   const code = last instanceof KafkaError ? last.code : REQUEST_TIMED_OUT
   return new KafkaError(code, `gave up after ${deadline.timeoutMs} ms: ${last.message}`, { cause: last })
 }

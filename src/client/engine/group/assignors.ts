@@ -1,5 +1,6 @@
 // The table of all assignors, and the two simple ones: range and roundrobin. The sticky ones are in sticky.ts. Does no I/O.
 // Facts: RangeAssignor and RoundRobinAssignor of the Java client. Difference from Kafka: racks are ignored.
+import { INCONSISTENT_GROUP_PROTOCOL, KafkaError } from '../../../protocol/errors.ts'
 import { type GroupAssignment, inOrder, type MemberSubscription, type PartitionCounts, sortedCounts } from './assignment.ts'
 import type { JoinedMember, MemberAssignment } from './membership.ts'
 import { assignSticky } from './sticky.ts'
@@ -72,4 +73,26 @@ function assignRoundRobin(members: readonly MemberSubscription[], counts: Partit
     }
   }
   return assignment
+}
+
+export function subscriptionOfCustom(assignor: CustomAssignor, topics: readonly string[]): ReturnType<CustomAssignor['subscription']> {
+  try {
+    return assignor.subscription(topics)
+  } catch (error) {
+    throw assignorFailure(assignor, error)
+  }
+}
+
+export async function assignCustom(assignor: CustomAssignor, members: readonly JoinedMember[]): Promise<readonly MemberAssignment[]> {
+  try {
+    return await assignor.assign(members)
+  } catch (error) {
+    throw assignorFailure(assignor, error)
+  }
+}
+
+/** An error of the program's assignor ends the membership with that error as its cause. */
+function assignorFailure({ name }: CustomAssignor, error: unknown): KafkaError {
+  const message = `the assignor '${name}' threw an error: ${error instanceof Error ? error.message : String(error)}`
+  return new KafkaError(INCONSISTENT_GROUP_PROTOCOL, message, { cause: error })
 }

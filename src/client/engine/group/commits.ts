@@ -6,7 +6,7 @@
 import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../../protocol/errors.ts'
 import { KafkaError, UNKNOWN_TOPIC_OR_PARTITION } from '../../../protocol/errors.ts'
-import { asFailure, Deadline, inTime } from '../cluster/operation.ts'
+import { asFailure, Deadline } from '../cluster/operation.ts'
 import { UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
 import { isGivingUp } from '../reading/closing.ts'
 import { resetOf, resetPosition } from '../reading/fetch-state.ts'
@@ -51,7 +51,7 @@ async function commit(
     'ottla.consumer.committed',
     () => ({ groupId: options.groupId, offsets }),
     async () => {
-      const once = () => inTime(cluster, deadline, attempt())
+      const once = () => cluster.inTime(deadline, attempt())
       const refused = await (o.once ? cluster.occupancy.during(once, o.signal) : coordinator.retrying(deadline, attempt))
       if (refused !== undefined) throw refused
     },

@@ -6,12 +6,14 @@ import { CLIENT_SOFTWARE } from '../../../net/kafka/api-versions.ts'
 import type { Connection } from '../../../net/kafka/connection.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
-import { COORDINATOR_NOT_AVAILABLE, KafkaError, NONE, NOT_COORDINATOR } from '../../../protocol/errors.ts'
+import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
+import { COORDINATOR_NOT_AVAILABLE, KafkaError, NONE, NOT_COORDINATOR, UNKNOWN_TOPIC_OR_PARTITION } from '../../../protocol/errors.ts'
 import type { Api, RequestIn, ResponseOut } from '../../../protocol/schema.ts'
 import { type Address, formatAddress } from '../../../util/address.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { asFailure, type Deadline, refusal, retrying } from '../cluster/operation.ts'
+import { asFailure, type Deadline, refusal } from '../cluster/operation.ts'
 import { coordinatorIsAway } from '../cluster/retry.ts'
+import { type CommittedOffset, commitOffsets, fetchCommitted, type OffsetToCommit, OUTSIDER } from './offsets.ts'
 
 /** The key types of FindCoordinator. */
 const KEY_TYPES = { group: 0, 'transactional id': 1 } as const
@@ -124,9 +126,9 @@ export class GroupCoordinator {
     this.#address = undefined
   }
 
-  /** As `retrying`, but also looks up the coordinator again if it has moved or cannot be reached. */
+  /** As `Cluster.retrying`, but also looks up the coordinator again if it has moved or cannot be reached. */
   retrying<T>(deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
-    return retrying(this.cluster, deadline, async () => {
+    return this.cluster.retrying(deadline, async () => {
       try {
         return await attempt()
       } catch (error) {
@@ -135,6 +137,29 @@ export class GroupCoordinator {
         throw failure
       }
     })
+  }
+
+  /**
+   * Reads the group's committed offsets, without waiting for open transactions.
+   * @param partitions  null: all partitions that have a committed offset
+   */
+  committedOffsets(partitions: readonly TopicPartition[] | null, deadline: Deadline): Promise<CommittedOffset[]> {
+    return this.retrying(deadline, () => fetchCommitted(this, partitions, { requireStable: false }))
+  }
+
+  /**
+   * Sets committed offsets of a group without members.
+   * @throws KafkaError UNKNOWN_MEMBER_ID if the group has members, UNKNOWN_TOPIC_OR_PARTITION …: the first refusal
+   */
+  async setOffsets(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
+    if (offsets.length === 0) return
+    const refused = await this.retrying(deadline, async () => {
+      const error = (await commitOffsets(this, OUTSIDER, offsets))[0]?.error
+      // An unknown topic counts as a final refusal: the caller named the topic, so there is no wait for it to appear.
+      if (error?.retriable && error.code !== UNKNOWN_TOPIC_OR_PARTITION) throw error
+      return error
+    })
+    if (refused !== undefined) throw refused
   }
 
   async #find(): Promise<Address & { readonly nodeId: number }> {

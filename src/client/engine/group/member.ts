@@ -1,17 +1,11 @@
-// A member of a classic group: does the I/O for membership.ts, and as leader assigns the partitions to the members.
+// A member of a classic group: does the I/O for membership.ts. The work of the group's leader is in leader.ts.
 
 import { sleep } from '../../../env/env.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
-import {
-  decodeSubscription,
-  decodeTopics,
-  encodeAssignment,
-  encodeSubscription,
-  type Ownership,
-} from '../../../protocol/assignment/blobs.ts'
+import { encodeSubscription, type Ownership } from '../../../protocol/assignment/blobs.ts'
 import * as errors from '../../../protocol/errors.ts'
 import { Alarm } from '../cluster/alarm.ts'
 import { askMetadata } from '../cluster/ask-metadata.ts'
@@ -20,12 +14,11 @@ import { asFailure, Deadline, LAST_ATTEMPT_MS, refusal } from '../cluster/operat
 import type { Backoff } from '../cluster/retry.ts'
 import { isLeaving } from '../reading/closing.ts'
 import { assignedPartitions, type Reading, wake } from '../reading/reading.ts'
-import type { MemberSubscription } from './assignment.ts'
-import { ASSIGNORS, type Assignor, type AssignorName, type CustomAssignor } from './assignors.ts'
+import { ASSIGNORS, type Assignor, type AssignorName, type CustomAssignor, subscriptionOfCustom } from './assignors.ts'
 import type { GroupCoordinator } from './coordinator.ts'
-import { fetchAssignedPartitions, fetchMemberOfInstance } from './described.ts'
+import { fetchMemberOfInstance } from './described.ts'
+import { GroupLeader } from './leader.ts'
 import {
-  type JoinedMember,
   type MemberAssignment,
   type MembershipEffect,
   type MembershipEvent,
@@ -59,8 +52,6 @@ const PROTOCOL_TYPE = 'consumer'
 const JOIN_MARGIN_MS = 5000
 /** A coordinator answers a heartbeat from memory, but earlier commits on the same connection can delay the answer by up to 5 s. */
 const HEARTBEAT_TIMEOUT_MS = 10_000
-/** After this time the leader assigns partitions without the topics whose metadata has not come. */
-const TOPICS_TIMEOUT_MS = 5000
 /**
  * Added to the session timeout. A new coordinator starts a new session for each member, a little later than the members notice the change.
  */
@@ -76,14 +67,13 @@ export class GroupMember {
   readonly #options: MemberOptions
   readonly #reading: Reading
   readonly #state: MembershipState
+  readonly #leader: GroupLeader
   readonly #alarm: Alarm
   readonly #patternAlarm: Alarm
   #topics: ReadonlySet<string> = new Set()
   #pattern: RegExp | undefined
   /** Partitions taken over last. An eager member has given them up when it joins, but a sticky assignor needs to know them. */
   #previous: Ownership = { owned: [], generationId: NO_GENERATION }
-  /** On the leader: the partition count of each topic at the time of the current assignment. */
-  #assignedCounts: ReadonlyMap<string, number | undefined> = new Map()
   #task: Task | undefined
   /** Set while the coordinator's address does not work from this machine. The member keeps trying, and `poll` reports the error. */
   #trouble: errors.KafkaError | undefined
@@ -99,6 +89,7 @@ export class GroupMember {
     this.#options = options
     this.#reading = reading
     this.#state = openMembership(options, cluster.env.random)
+    this.#leader = new GroupLeader(coordinator, options.assignors)
     this.#alarm = new Alarm(cluster.env.clock, () => this.#step({ type: reading.isPolling ? 'polled' : 'tick' }))
     this.#patternAlarm = new Alarm(cluster.env.clock, () => void this.#findTopics())
     cluster.onChange(() => this.#compareCounts())
@@ -161,7 +152,7 @@ export class GroupMember {
     this.#pattern = undefined
     this.#topics = new Set()
     this.#task = undefined
-    this.#assignedCounts = new Map()
+    this.#leader.forgetAssignment()
     this.#step({ type: 'unwanted', reason })
   }
 
@@ -171,7 +162,7 @@ export class GroupMember {
 
   /** Keeps the metadata of the assigned topics up to date, so that the leader notices new partitions. */
   wantTopics(): void {
-    for (const topic of this.#assignedCounts.keys()) this.#cluster.want(topic)
+    this.#leader.wantTopics()
   }
 
   /** @param o.rejoin  true if partitions were given up that another member is waiting for */
@@ -332,13 +323,13 @@ export class GroupMember {
   async #outwait(id: number): Promise<void> {
     const { clock } = this.#cluster.env
     const instanceId = this.#options.groupInstanceId!
-    const patience = new Deadline(clock, this.#options.sessionTimeoutMs + OUTWAIT_MARGIN_MS)
-    const attempt = new Deadline(clock, patience.timeoutMs + this.#options.requestTimeoutMs)
+    const waiting = new Deadline(clock, this.#options.sessionTimeoutMs + OUTWAIT_MARGIN_MS)
+    const attempt = new Deadline(clock, waiting.timeoutMs + this.#options.requestTimeoutMs)
     this.#log('warn', 'waits until another member with its group instance id is gone', { instanceId })
     while (!this.#closed && id === this.#state.awaited) {
       const holder = await this.#coordinator.retrying(attempt, () => fetchMemberOfInstance(this.#coordinator, instanceId))
       if (holder === undefined || this.#ownIds.has(holder)) return this.#step({ type: 'vacant', id })
-      if (patience.elapsedMs >= patience.timeoutMs) {
+      if (waiting.elapsedMs >= waiting.timeoutMs) {
         const error = this.#refusal(errors.FENCED_INSTANCE_ID, 'joining')
         return this.#step({ type: 'refused', id, error })
       }
@@ -368,45 +359,15 @@ export class GroupMember {
 
   // ---------------------------------------------------------------------------------------------------------------------------- leader
 
-  async #assign({ id, protocolName, members }: Extract<MembershipEffect, { type: 'assign' }>): Promise<void> {
-    const custom = this.#options.assignors.find(assignor => typeof assignor !== 'string' && assignor.name === protocolName)
-    const assignor: Assignor | undefined = ASSIGNORS[protocolName as AssignorName]
-    if (custom === undefined && assignor === undefined)
-      throw new errors.KafkaError(errors.INCONSISTENT_GROUP_PROTOCOL, `the group chose '${protocolName}', which is not offered here`)
-    const subscriptions = members.map(member => this.#subscriptionOf(protocolName, member))
-    const topics = [...new Set(subscriptions.flatMap(subscription => [...subscription.topics]))]
-    await this.#learn(topics)
-    if (this.#closed) return
-    const counts = new Map(topics.map(topic => [topic, this.#partitionCount(topic)]))
-    this.#assignedCounts = counts
-    if (typeof custom === 'object') {
-      this.#step({ type: 'assigned', id, assignments: await assignCustom(custom, members) })
-      return
-    }
-    const existing = new Map([...counts].filter((entry): entry is [string, number] => entry[1] !== undefined))
-    const assignment = assignor.assign(subscriptions, existing)
-    const assignments = [...assignment].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) }))
-    this.#step({ type: 'assigned', id, assignments })
+  async #assign(effect: Extract<MembershipEffect, { type: 'assign' }>): Promise<void> {
+    this.#step({ type: 'assigned', id: effect.id, assignments: await this.#leader.assign(effect, () => this.#closed) })
   }
 
-  /**
-   * Finds the partition counts of an assignment that an earlier process of this static member made.
-   * They are taken from the assignment and not from the metadata, because partitions created in the meantime are not assigned yet.
-   */
-  async #recall({ generationId, protocolName, members }: Extract<MembershipEffect, { type: 'recall' }>): Promise<void> {
-    const topics = new Set(members.flatMap(member => [...this.#subscriptionOf(protocolName, member).topics]))
+  async #recall(effect: Extract<MembershipEffect, { type: 'recall' }>): Promise<void> {
     const deadline = new Deadline(this.#cluster.env.clock, this.#options.requestTimeoutMs)
-    const isOver = () => this.#closed || this.#state.generationId !== generationId
+    const isOver = () => this.#closed || this.#state.generationId !== effect.generationId
     try {
-      const [assigned] = await Promise.all([
-        this.#coordinator.retrying(deadline, () => fetchAssignedPartitions(this.#coordinator)),
-        this.#learn([...topics]),
-      ])
-      if (isOver() || assigned === undefined) return
-      const counts = new Map([...topics].map((topic): [string, number | undefined] => [topic, undefined]))
-      for (const { topic } of assigned) if (counts.has(topic)) counts.set(topic, (counts.get(topic) ?? 0) + 1)
-      this.#assignedCounts = counts
-      this.#compareCounts()
+      if (await this.#leader.recall(effect, deadline, isOver)) this.#compareCounts()
     } catch (error) {
       const { message } = asFailure(error)
       // Assigning again is always safe, while the current assignment may lack partitions.
@@ -414,43 +375,9 @@ export class GroupMember {
     }
   }
 
-  #subscriptionOf(protocolName: string, { memberId, groupInstanceId, metadata }: JoinedMember): MemberSubscription {
-    try {
-      if (protocolName in ASSIGNORS) return { memberId, groupInstanceId, ...decodeSubscription(protocolName, metadata) }
-      return { memberId, groupInstanceId, topics: new Set(decodeTopics(metadata)), owned: [], generationId: NO_GENERATION }
-    } catch (error) {
-      if (!(error instanceof errors.ProtocolError)) throw error
-      this.#log('warn', 'cannot read the subscription of another member, which gets no partitions', { memberId, reason: error.message })
-      return { memberId, groupInstanceId, topics: new Set(), owned: [], generationId: NO_GENERATION }
-    }
-  }
-
-  /** Waits until the metadata of every topic is known, or the topic is known not to exist. */
-  async #learn(topics: readonly string[]): Promise<void> {
-    const { metadata } = this.#cluster
-    for (const topic of topics) this.#cluster.want(topic)
-    const isDecided = (topic: string) => {
-      const refused = metadata.topicErrors.get(topic)?.errorCode
-      return metadata.topics.has(topic) || (refused !== undefined && refused !== errors.LEADER_NOT_AVAILABLE)
-    }
-    const goal = `the topics of group '${this.#coordinator.groupId}'`
-    await this.#cluster
-      .until(() => (topics.every(isDecided) ? true : undefined), { timeoutMs: TOPICS_TIMEOUT_MS, goal })
-      .catch(error => void asFailure(error))
-  }
-
-  #partitionCount(topic: string): number | undefined {
-    return this.#cluster.metadata.topics.get(topic)?.partitions.length
-  }
-
   #compareCounts(): void {
     if (!this.#state.isLeader || this.#state.generationId === NO_GENERATION) return
-    for (const [topic, count] of this.#assignedCounts) {
-      const now = this.#partitionCount(topic)
-      if (now === count) continue
-      this.#assignedCounts = new Map([...this.#assignedCounts, [topic, now]])
-      this.#step({ type: 'wanted', reason: `topic '${topic}' has ${now ?? 'no'} partitions, not ${count ?? 'none'}` })
-    }
+    for (const reason of this.#leader.takeChanges()) this.#step({ type: 'wanted', reason })
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ topics
@@ -473,39 +400,12 @@ export class GroupMember {
       const { topics } = await askMetadata(connection, null, { allowAutoTopicCreation: false, timeoutMs: this.#options.requestTimeoutMs })
       if (this.#closed || this.#pattern !== pattern) return
       const names = topics.filter(({ errorCode, topic }) => errorCode === errors.NONE && !topic.isInternal).map(({ topic }) => topic.name)
-      this.#takeTopics(new Set(names.filter(name => matches(pattern, name))))
+      // Unlike `test`, `search` does not continue where the last match of a pattern with the flag `g` ended.
+      this.#takeTopics(new Set(names.filter(name => name.search(pattern) >= 0)))
       this.#patternAlarm.set(this.#cluster.env.clock.now() + this.#options.metadataMaxAgeMs)
     } catch (error) {
       asFailure(error)
       if (!this.#closed) this.#patternAlarm.set(this.#cluster.env.clock.now() + PATTERN_RETRY_MS)
     }
   }
-}
-
-function subscriptionOfCustom(assignor: CustomAssignor, topics: readonly string[]): ReturnType<CustomAssignor['subscription']> {
-  try {
-    return assignor.subscription(topics)
-  } catch (error) {
-    throw assignorFailure(assignor, error)
-  }
-}
-
-async function assignCustom(assignor: CustomAssignor, members: readonly JoinedMember[]): Promise<readonly MemberAssignment[]> {
-  try {
-    return await assignor.assign(members)
-  } catch (error) {
-    throw assignorFailure(assignor, error)
-  }
-}
-
-/** An error of the program's assignor ends the membership with that error as its cause. */
-function assignorFailure({ name }: CustomAssignor, error: unknown): errors.KafkaError {
-  const message = `the assignor '${name}' threw an error: ${error instanceof Error ? error.message : String(error)}`
-  return new errors.KafkaError(errors.INCONSISTENT_GROUP_PROTOCOL, message, { cause: error })
-}
-
-/** Resets the pattern first: one with the flag `g` continues where the last match ended. */
-function matches(pattern: RegExp, name: string): boolean {
-  pattern.lastIndex = 0
-  return pattern.test(name)
 }

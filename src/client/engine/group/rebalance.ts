@@ -8,7 +8,6 @@ import { decodeAssignment } from '../../../protocol/assignment/blobs.ts'
 import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { INCONSISTENT_GROUP_PROTOCOL, KafkaError, ProtocolError } from '../../../protocol/errors.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { leaderOf } from '../cluster/metadata.ts'
 import { asFailure, Deadline } from '../cluster/operation.ts'
 import { assignedPartitions, dropPartition, movePartition, wantTopics } from '../reading/reading.ts'
 import { commitBeforeGivingUp, findPositions, maybeCommit } from './commits.ts'
@@ -106,7 +105,7 @@ async function applyAssignment(group: GroupSession, task: Extract<Task, { type: 
 
 /** Opens the connections for fetch requests while the positions are looked up. */
 function connectLeaders(cluster: Cluster, partitions: readonly TopicPartition[]): void {
-  const leaders = new Set(partitions.map(({ topic, partition }) => leaderOf(cluster.metadata, topic, partition)?.leaderId))
+  const leaders = new Set(partitions.map(({ topic, partition }) => cluster.leaderOf(topic, partition)?.leaderId))
   for (const id of leaders) if (id !== undefined) cluster.connection(id, 'fetch').catch(asFailure)
 }
 

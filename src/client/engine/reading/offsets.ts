@@ -8,8 +8,8 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { isRetriable, KafkaError, NONE, UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_VERSION } from '../../../protocol/errors.ts'
 import { formatAddress } from '../../../util/address.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { leaderOf, type PartitionMetadata } from '../cluster/metadata.ts'
-import { asFailure, type Deadline, inTime, mayWorkLater, refusal } from '../cluster/operation.ts'
+import type { PartitionMetadata } from '../cluster/metadata.ts'
+import { asFailure, type Deadline, mayWorkLater, refusal } from '../cluster/operation.ts'
 import { asksForMetadata, backoffMs, UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
 
 export type IsolationLevel = 'read_uncommitted' | 'read_committed'
@@ -109,7 +109,7 @@ function byLeader(cluster: Cluster, open: readonly Open[]): { groups: Map<number
   const unled: Open[] = []
   for (const entry of open) {
     const { topic, partition } = entry.query
-    const leader = leaderOf(cluster.metadata, topic, partition)
+    const leader = cluster.leaderOf(topic, partition)
     if (leader === undefined) {
       unled.push(entry)
     } else if (!seen.has(`${topic}-${partition}`)) {
@@ -139,7 +139,7 @@ async function askLeader(
     partitions.push({ partitionIndex: partition, currentLeaderEpoch: leader.leaderEpoch, timestamp: timestampOf(spec) })
   }
   try {
-    const connection = await inTime(cluster, options.deadline, cluster.connection(nodeId))
+    const connection = await cluster.inTime(options.deadline, cluster.connection(nodeId))
     if (group.some(({ entry }) => entry.query.spec === 'maxTimestamp') && (connection.versionOf(ListOffsets) ?? 0) < 7) {
       throw new KafkaError(UNSUPPORTED_VERSION, `${formatAddress(connection)} is too old to look up the largest timestamp`)
     }

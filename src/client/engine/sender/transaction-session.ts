@@ -26,7 +26,7 @@ export interface TransactionSettings {
 const LEAST_PATIENCE_MS = 5000
 
 /** The time for the steps of a transaction, in milliseconds. */
-export function patienceOf({ transactionTimeoutMs, operationTimeoutMs = Number.POSITIVE_INFINITY }: TransactionSettings): number {
+export function stepTimeoutMs({ transactionTimeoutMs, operationTimeoutMs = Number.POSITIVE_INFINITY }: TransactionSettings): number {
   return Math.min(Math.max(transactionTimeoutMs, LEAST_PATIENCE_MS), operationTimeoutMs)
 }
 
@@ -86,7 +86,7 @@ export class TransactionSession {
     const former = this.#identity ?? NOBODY
     const { transactionTimeoutMs } = this.#settings
     const request = { transactionalId: this.transactionalId, transactionTimeoutMs, ...former }
-    const deadline = new Deadline(this.#cluster.env.clock, patienceOf(this.#settings), signal)
+    const deadline = new Deadline(this.#cluster.env.clock, stepTimeoutMs(this.#settings), signal)
     const answer = await this.#ask(() => this.#coordinator.request(InitProducerId, request), deadline)
     this.#isDoubtful = false
     this.#identity = { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
@@ -115,13 +115,13 @@ export class TransactionSession {
   /** The deadline of a step within the transaction, or of its abort. None is tried for longer than the transaction can last. */
   stepDeadline(): Deadline {
     const leftMs = this.#lifetime?.leftMs ?? Number.POSITIVE_INFINITY
-    return new Deadline(this.#cluster.env.clock, Math.min(patienceOf(this.#settings), leftMs))
+    return new Deadline(this.#cluster.env.clock, Math.min(stepTimeoutMs(this.#settings), leftMs))
   }
 
   /** The program needs to know whether its commit has worked, so the answer to at least one request is waited for. */
   #commitDeadline(): Deadline {
     const { env, options } = this.#cluster
-    return new Deadline(env.clock, Math.max(patienceOf(this.#settings), options.requestTimeoutMs))
+    return new Deadline(env.clock, Math.max(stepTimeoutMs(this.#settings), options.requestTimeoutMs))
   }
 
   #keep(names: readonly string[], adding: Promise<unknown>): void {

@@ -1,0 +1,280 @@
+// The connections of one client to the brokers. Cluster (cluster.ts) owns and closes them.
+//
+// There is one connection for each address and lane.
+// A broker answers in the order of the requests, so a Fetch or JoinGroup that waits at the broker would delay all answers behind it.
+// Consumers therefore fetch on a lane of their own, and JoinGroup has a lane apart from the group's other requests.
+// A broken connection is opened again when it is needed, after a backoff that doubles with each failure (reconnect.backoff.ms 50 … 1000).
+
+import { EnvError, type NetworkEnv, sleep } from '../../../env/env.ts'
+import type { ApiVersionTable } from '../../../net/kafka/api-versions.ts'
+import { Connection, type ConnectionOptions } from '../../../net/kafka/connection.ts'
+import { type Address, formatAddress } from '../../../util/address.ts'
+import { logIn } from '../../sasl.ts'
+import type { ClusterOptions } from './cluster.ts'
+import type { MetadataState } from './metadata.ts'
+import { type Backoff, backoffMs } from './retry.ts'
+
+const LANES = ['main', 'fetch', 'group', 'join'] as const
+export type Lane = (typeof LANES)[number]
+
+/** After this time without an answer, another broker is asked as well. */
+export const SILENCE_MS = 300
+const RECONNECT_BACKOFF: Backoff = { initialMs: 50, maxMs: 1000 }
+
+/** The connection of one address and lane. */
+interface Slot {
+  readonly address: Address
+  /** True once the brokers have listed this address. */
+  wasListed: boolean
+  /** Set while a connection attempt takes long: ends the attempt with an error. */
+  giveUp: ((error: Error) => void) | undefined
+  /** Pending while connecting. All callers share the promise, so they continue in the order of their calls. */
+  opened: Promise<Connection> | undefined
+  connection: Connection | undefined
+  /** Ends the latest attempt to connect, which would keep the process alive until its time is over. */
+  cancel?: (error: Error) => void
+  failures: number
+  notBeforeMs: number
+}
+
+export class Connections {
+  /** Why the latest connection or Metadata request failed; undefined after a broker has answered one. */
+  lastFailure: Error | undefined
+  readonly #env: NetworkEnv
+  readonly #options: ClusterOptions
+  readonly #metadata: MetadataState
+  readonly #onDoubt: () => void
+  readonly #slots = new Map<string, Slot>()
+  #bootstrap: readonly Address[]
+  #isFindingServers = false
+  #allRefuse = false
+  #closed = false
+
+  /** @param onDoubt  called when a broker may be gone, which newer metadata would show */
+  constructor(env: NetworkEnv, options: ClusterOptions, metadata: MetadataState, onDoubt: () => void) {
+    this.#env = env
+    this.#options = options
+    this.#metadata = metadata
+    this.#onDoubt = onDoubt
+    this.#bootstrap = options.bootstrap
+  }
+
+  /** True if every known address refused the latest attempt of `any`, and no connection was opened since. */
+  get allRefuse(): boolean {
+    return this.#allRefuse
+  }
+
+  /** Returns the connection if it is open. */
+  find(address: Address, lane: Lane): Connection | undefined {
+    return this.#slots.get(slotKey(address, lane))?.connection
+  }
+
+  /** @throws the error of the last address tried */
+  async any(): Promise<Connection> {
+    let failure: Error | undefined
+    let allRefuse = true
+    for (const address of this.candidates()) {
+      try {
+        return await this.connect(address, 'main')
+      } catch (error) {
+        failure = error as Error
+        if (this.#closed) break
+        if (!isAbsence(failure)) allRefuse = false
+      }
+    }
+    this.#allRefuse = allRefuse
+    throw failure ?? closedError()
+  }
+
+  /** All known addresses, the one most likely to answer first. */
+  candidates(): Address[] {
+    // An idle connection to a dead host looks healthy, but another lane to the same address may have failed already.
+    const hasFailed = (address: Address) =>
+      LANES.some(lane => {
+        const slot = this.#slots.get(slotKey(address, lane))
+        return slot !== undefined && slot.connection === undefined && slot.failures > 0
+      })
+    const rank = (address: Address) => {
+      if (hasFailed(address)) return 2
+      const connection = this.find(address, 'main')
+      return connection === undefined ? 1 : connection.silentMs < SILENCE_MS ? 0 : 2
+    }
+    const known = this.#shuffled([...this.#metadata.brokers.values()])
+    const all = [...known, ...this.#shuffled([...this.#bootstrap])]
+    const each = new Map(all.map(address => [formatAddress(address), address]))
+    return [...each.values()].sort((a, b) => rank(a) - rank(b))
+  }
+
+  /** Returns the connection, and opens it if necessary. */
+  connect(address: Address, lane: Lane): Promise<Connection> {
+    if (this.#closed) return Promise.reject(closedError())
+    const key = slotKey(address, lane)
+    let slot = this.#slots.get(key)
+    if (slot === undefined) {
+      slot = { address, wasListed: false, giveUp: undefined, opened: undefined, connection: undefined, failures: 0, notBeforeMs: 0 }
+      this.#slots.set(key, slot)
+    }
+    slot.opened ??= this.#open(slot, address)
+    return slot.opened
+  }
+
+  /** Ends connections to brokers that do not answer and that the other brokers no longer list. Brokers list only live ones. */
+  leaveUnlisted(): void {
+    const listed = new Set([...this.#metadata.brokers.values()].map(formatAddress))
+    const slots = [...this.#slots.values()]
+    for (const slot of slots) if (listed.has(formatAddress(slot.address))) slot.wasListed = true
+    if (!this.#options.leavesSilentBrokers) return
+    const isSilent = ({ connection, giveUp }: Slot) => giveUp !== undefined || connection?.isSilent === true
+    const gone = new Set(slots.filter(slot => slot.wasListed && isSilent(slot)).map(({ address }) => formatAddress(address)))
+    for (const { address, giveUp, connection } of slots) {
+      const name = formatAddress(address)
+      if (!gone.has(name) || listed.has(name)) continue
+      const error = new EnvError('ECONNRESET', `${name} does not answer, and the other brokers do not list it any more`)
+      giveUp?.(error)
+      connection?.abandon(error)
+    }
+  }
+
+  /** If the lookup fails, the known servers stay. It is repeated after the next attempt to reach them. */
+  async findServers(): Promise<void> {
+    const { findServers } = this.#options
+    if (findServers === undefined || this.#isFindingServers) return
+    this.#isFindingServers = true
+    try {
+      this.#bootstrap = await findServers()
+    } catch (error) {
+      this.#env.logger.log('debug', 'failed to look up the bootstrap servers', { reason: (error as Error).message })
+    }
+    this.#isFindingServers = false
+  }
+
+  close(): void {
+    this.#closed = true
+    for (const { giveUp, connection, cancel } of this.#slots.values()) {
+      giveUp?.(closedError())
+      if (connection !== undefined) connection.close()
+      else cancel?.(closedError())
+    }
+    this.#slots.clear()
+  }
+
+  async #open(slot: Slot, address: Address): Promise<Connection> {
+    const { clock } = this.#env
+    let startedAtMs = clock.now()
+    try {
+      const waitMs = slot.notBeforeMs - this.#env.clock.now()
+      if (waitMs > 0) await sleep(clock, waitMs)
+      if (this.#closed) throw closedError()
+      startedAtMs = clock.now()
+      const { clientId, connectTimeoutMs, tls, observe, rewriter } = this.#options
+      const onSilence = () => this.#onDoubt()
+      const onCancelable = (cancel: (error: Error) => void) => (this.#closed ? cancel(closedError()) : void (slot.cancel = cancel))
+      const hooks = { onSilence, onCancelable, observe, rewriter }
+      const versions = this.#versionsFor(slot)
+      const opening = this.#openAndLogIn({ ...address, ...hooks, tls, clientId, timeoutMs: connectTimeoutMs, versions })
+      const connection = await this.#unlessGivenUp(slot, opening)
+      if (this.#closed) {
+        connection.close()
+        throw closedError()
+      }
+      slot.connection = connection
+      slot.failures = 0
+      this.#allRefuse = false
+      this.#options.reachability.connected(address)
+      const openedAt = this.#env.clock.now()
+      connection.onClose(error => {
+        slot.opened = slot.connection = undefined
+        this.#postpone(slot, error)
+        // After a long-lived connection breaks, the next attempt starts at once, because it shows whether the broker is gone.
+        // A broker that closes each connection soon gets the backoff.
+        if (this.#env.clock.now() - openedAt > RECONNECT_BACKOFF.maxMs) slot.notBeforeMs = 0
+        // The broker may be gone, and its partitions may have new leaders.
+        this.#onDoubt()
+      })
+      return connection
+    } catch (error) {
+      slot.opened = undefined
+      this.#postpone(slot, error as Error)
+      if (!this.#closed) this.#options.reachability.failed(address, { startedAtMs, nowMs: clock.now(), error: error as Error })
+      throw error
+    }
+  }
+
+  async #openAndLogIn(options: ConnectionOptions): Promise<Connection> {
+    const connection = await Connection.open(this.#env, options)
+    const { sasl } = this.#options
+    if (sasl === undefined) return connection
+    try {
+      await logIn(this.#env, connection, { sasl, timeoutMs: options.timeoutMs })
+      return connection
+    } catch (error) {
+      connection.close()
+      throw error
+    }
+  }
+
+  /**
+   * The API versions of the broker that a lane leads to, if the main lane to the same broker is open. After a failure the broker is asked
+   * itself: there may be several behind this address.
+   */
+  #versionsFor({ address, failures }: Slot): ApiVersionTable | undefined {
+    return failures > 0 ? undefined : this.find(address, 'main')?.versions
+  }
+
+  /**
+   * Opens a connection, and asks the other brokers for metadata if that takes long.
+   * They may report that the broker is gone, and `giveUp` then ends the attempt.
+   */
+  #unlessGivenUp(slot: Slot, opening: Promise<Connection>): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      const look = () => {
+        slot.giveUp = error => {
+          end()
+          reject(error)
+          opening.then(
+            connection => connection.close(),
+            () => undefined,
+          )
+        }
+        this.#onDoubt()
+        timer = this.#env.clock.setTimer(SILENCE_MS, look)
+      }
+      let timer = this.#env.clock.setTimer(SILENCE_MS, look)
+      const end = () => {
+        timer.cancel()
+        slot.giveUp = undefined
+      }
+      opening.finally(end).then(resolve, reject)
+    })
+  }
+
+  #postpone(slot: Slot, error: Error): void {
+    if (this.#closed) return
+    this.lastFailure = error
+    slot.failures++
+    slot.notBeforeMs = this.#env.clock.now() + backoffMs(RECONNECT_BACKOFF, slot.failures, this.#env.random.fraction())
+  }
+
+  #shuffled<T>(items: T[]): T[] {
+    for (let i = items.length - 1; i > 0; i--) {
+      const j = this.#env.random.integer(i + 1)
+      const item = items[i]!
+      items[i] = items[j]!
+      items[j] = item
+    }
+    return items
+  }
+}
+
+/** True if no process listens at the address, or if the host name no longer exists because its container is gone. */
+function isAbsence(error: Error): boolean {
+  return error instanceof EnvError && ['ECONNREFUSED', 'ENOTFOUND'].includes(error.code)
+}
+
+function slotKey(address: Address, lane: Lane): string {
+  return `${formatAddress(address)}/${lane}`
+}
+
+export function closedError(): EnvError {
+  return new EnvError('ECANCELED', 'the client is closed')
+}
