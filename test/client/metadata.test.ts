@@ -113,7 +113,7 @@ describe('requesting metadata', () => {
     expect(step(state, { type: 'tick' }, 1000)).toEqual([{ type: 'ask', topics: ['t'] }])
   })
 
-  test('an error causes a request after a moment, and answers without news increase the backoff', () => {
+  test('an error causes a request after a moment, and answers that change nothing increase the backoff', () => {
     const state = known()
     const waits: number[] = []
     let now = 100

@@ -64,17 +64,17 @@ test('an address that was reached once belongs to a broker that may return', () 
 })
 
 test('it is reported once that no broker answers, after two seconds, and once that one answers again', () => {
-  const told: Connectivity[] = []
-  const reachability = new Reachability(connectivity => void told.push(connectivity))
+  const reported: Connectivity[] = []
+  const reachability = new Reachability(connectivity => void reported.push(connectivity))
   reachability.unheard('refused', 0)
   reachability.heard()
   reachability.unheard('refused', 1000)
   reachability.unheard('refused', 2999)
-  expect(told).toEqual([])
+  expect(reported).toEqual([])
   reachability.unheard('refused', 3000)
   reachability.unheard('refused', 9000)
-  expect(told).toEqual([{ connected: false, reason: 'refused' }])
+  expect(reported).toEqual([{ connected: false, reason: 'refused' }])
   reachability.heard()
   reachability.heard()
-  expect(told).toEqual([{ connected: false, reason: 'refused' }, { connected: true }])
+  expect(reported).toEqual([{ connected: false, reason: 'refused' }, { connected: true }])
 })

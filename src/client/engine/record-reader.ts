@@ -301,7 +301,7 @@ export class RecordReader {
       const { topic, partition } = records[i]!
       while (end < records.length && records[end]!.partition === partition && records[end]!.topic === topic) end++
       const recordCount = end - i
-      observation.tell('ottla.consumer.received', () => ({ groupId, topic, partition, recordCount }))
+      observation.publish('ottla.consumer.received', () => ({ groupId, topic, partition, recordCount }))
     }
   }
 

@@ -36,7 +36,7 @@ import {
   type SenderState,
   WRITTEN,
 } from './sender/sender-state.ts'
-import { BatchTicket, expectRecords, RecordTicket, tellDelivered, tellFailed, type Wave } from './sender/tickets.ts'
+import { BatchTicket, expectRecords, RecordTicket, settleDelivered, settleFailed, type Wave } from './sender/tickets.ts'
 import { Transaction } from './sender/transaction.ts'
 import { TransactionSession, type TransactionSettings } from './sender/transaction-session.ts'
 
@@ -312,18 +312,18 @@ export class RecordSender {
         this.#cluster.stale()
         break
       case 'delivered':
-        tellDelivered(effect.batch, effect.baseOffset, effect.logAppendTimeMs)
+        settleDelivered(effect.batch, effect.baseOffset, effect.logAppendTimeMs)
         this.#publishSent(effect.batch, undefined)
         break
       case 'failed':
-        tellFailed(effect)
+        settleFailed(effect)
         this.#publishSent(effect.records, effect.failure)
         break
     }
   }
 
   #publishSent(records: Extract<SenderEffect, { type: 'failed' }>['records'], failure: Failure | undefined): void {
-    this.#cluster.observation.tell('ottla.producer.sent', () => {
+    this.#cluster.observation.publish('ottla.producer.sent', () => {
       const { topic, partition, shares, deadlineMs } = records
       const durationMs = this.#cluster.env.clock.now() - (deadlineMs - this.#options.deliveryTimeoutMs)
       const error = failure && new KafkaError(failure.code, failure.message).about(records)

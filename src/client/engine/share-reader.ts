@@ -149,7 +149,7 @@ export class ShareReader {
    * The brokers together are asked for no more records than the program can use soon. With few calls at the same time, that is one broker
    * after another.
    */
-  #roomAt(nodeId: number): number {
+  #maxRecordsAt(nodeId: number): number {
     if (this.#isOver) return 0
     const wanted = this.#idleCount + this.#mostWaiting
     let missing = wanted - this.#waiting.length
@@ -217,7 +217,7 @@ export class ShareReader {
       groupId: this.#options.groupId,
       memberId: this.#membership.memberId,
       targetsAt: id => this.#targets.get(id) ?? [],
-      roomAt: id => this.#roomAt(id),
+      maxRecordsAt: id => this.#maxRecordsAt(id),
       asks: (id, count) => this.#asks(id, count),
       waitMsAt: id => this.#waitMsAt(id),
       take: deliveries => {
@@ -230,7 +230,7 @@ export class ShareReader {
         this.#waiting.push(...deliveries)
         const { topic, partition } = deliveries[0]!.target
         const event = { groupId: this.#options.groupId, topic, partition, recordCount: deliveries.length }
-        this.#cluster.observation.tell('ottla.consumer.received', () => event)
+        this.#cluster.observation.publish('ottla.consumer.received', () => event)
         this.#wake()
       },
       refused: error => this.#refused(error),

@@ -50,7 +50,7 @@ export interface Outcome {
 export type EventName = keyof ClientEvents
 
 /** An event without the field that all have. */
-export type Told<N extends EventName> = Omit<ClientEvents[N], 'clientId'>
+export type EventFields<N extends EventName> = Omit<ClientEvents[N], 'clientId'>
 
 /** The observers of one client. Those of OpenTelemetry count if they are registered before the client is created. */
 export class Observation {
@@ -71,17 +71,17 @@ export class Observation {
   }
 
   /** @param event  called only if somebody listens */
-  tell<N extends EventName>(name: N, event: () => Told<N>): void {
+  publish<N extends EventName>(name: N, event: () => EventFields<N>): void {
     if (!this.isHeard(name)) return
-    const told = event()
-    this.#metrics?.record(name, told)
-    this.#observers?.channel(name).publish({ clientId: this.#clientId, ...told })
+    const fields = event()
+    this.#metrics?.record(name, fields)
+    this.#observers?.channel(name).publish({ clientId: this.#clientId, ...fields })
   }
 
-  /** Runs an operation, and tells how long it took and whether it failed. */
+  /** Runs an operation, and publishes how long it took and whether it failed. */
   async timed<N extends 'ottla.consumer.processed' | 'ottla.consumer.committed'>(
     name: N,
-    event: () => Omit<Told<N>, keyof Outcome>,
+    event: () => Omit<EventFields<N>, keyof Outcome>,
     operation: () => unknown,
   ): Promise<void> {
     const startedAtMs = this.#clock.now()
@@ -92,7 +92,7 @@ export class Observation {
       error = thrown instanceof Error ? thrown : new Error(shown(thrown))
       throw thrown
     } finally {
-      this.tell(name, () => ({ ...event(), durationMs: this.#clock.now() - startedAtMs, error }) as unknown as Told<N>)
+      this.publish(name, () => ({ ...event(), durationMs: this.#clock.now() - startedAtMs, error }) as unknown as EventFields<N>)
     }
   }
 

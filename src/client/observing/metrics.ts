@@ -1,7 +1,7 @@
 // Metrics of OpenTelemetry, by its semantic conventions for messaging. They follow from the client's events.
 import type { Attributes, Telemetry } from '../../env/observers.ts'
 import { KafkaError } from '../../protocol/errors.ts'
-import type { EventName, Told } from './events.ts'
+import type { EventFields, EventName } from './events.ts'
 
 /** Name of the tracer and of the meter. */
 export const SCOPE = 'ottla'
@@ -33,8 +33,8 @@ export class Metrics {
     })
   }
 
-  record(name: EventName, event: Told<EventName>): void {
-    const { topic, partition, groupId, recordCount = 0, durationMs = 0, error } = event as Partial<Told<'ottla.consumer.processed'>>
+  record(name: EventName, event: EventFields<EventName>): void {
+    const { topic, partition, groupId, recordCount = 0, durationMs = 0, error } = event as Partial<EventFields<'ottla.consumer.processed'>>
     const attributes = (operation: string): Attributes => ({
       'messaging.system': 'kafka',
       'messaging.operation.name': operation,

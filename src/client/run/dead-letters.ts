@@ -72,7 +72,7 @@ export async function putAside(producer: Producer, failed: FailedRecord, logger:
 }
 
 /** Lets the copies that are under way fail at once. */
-export function abandonLetters(producer: Producer | undefined): void {
+export function abandonDeadLetters(producer: Producer | undefined): void {
   if (producer !== undefined && producer.bufferedBytes > 0) void producer.close({ timeoutMs: 0 })
 }
 

@@ -12,7 +12,7 @@ import type { ConsumedRecord } from '../api.ts'
 import { Deadline, OwnCalls, type RecordReader, type Running } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
 import { onAbort } from '../signal.ts'
-import { abandonLetters } from './dead-letters.ts'
+import { abandonDeadLetters } from './dead-letters.ts'
 import {
   addRecord,
   beginJob,
@@ -177,7 +177,7 @@ export class Run<R> implements Running {
 
   /** Copies for the dead-letter topic are not waited for, and their records come again. */
   abandon(): void {
-    abandonLetters(this.#producer)
+    abandonDeadLetters(this.#producer)
   }
 
   release(partitions: readonly TopicPartition[]): void {

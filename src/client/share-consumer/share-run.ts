@@ -6,7 +6,7 @@
 import type { SharedRecord } from '../api.ts'
 import { type Cluster, OwnCalls, ShareReader } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
-import { abandonLetters } from '../run/dead-letters.ts'
+import { abandonDeadLetters } from '../run/dead-letters.ts'
 import { type Processing, processRecords } from '../run/processing.ts'
 import type { RunOptions, RunSettings } from '../run/run.ts'
 import { onAbort } from '../signal.ts'
@@ -93,7 +93,7 @@ export class ShareRun<R> {
 
   /** The time for closing is over. Copies for the dead-letter topic are not waited for, and their records come again. */
   abandon(): void {
-    abandonLetters(this.#producer)
+    abandonDeadLetters(this.#producer)
   }
 
   #fail(error: unknown): void {

@@ -14,7 +14,7 @@ import {
   type KafkaJSDeleteTopicRecordsErrorPartition,
 } from '../errors.ts'
 import { protocolError } from '../failures.ts'
-import { readPartition, toOffset } from '../offsets.ts'
+import { readPartition, toOffset } from '../options.ts'
 import type { Admin, SeekEntry } from '../types.ts'
 import { check, checkList, checkName, checkTopics } from './arguments.ts'
 import { askMetadata, type Brokers, CHANGE_MS, connectionTo, failIf, NEW_TOPIC, partitionsOf, timeoutOf } from './brokers.ts'

@@ -23,7 +23,7 @@ export function retriesOf({ retries = DEFAULTS.retries }: RetryOptions): number 
 const MOST_COUNTED = 50_000
 
 /** The time that all waits together take, in milliseconds. */
-export function patienceMs(retry: RetryOptions): number {
+export function totalRetryTimeMs(retry: RetryOptions): number {
   if (retriesOf(retry) > MOST_COUNTED) return LONGEST_MS
   let totalMs = 0
   for (let count = 0; count < retriesOf(retry); count++) totalMs += retryTimeMs(retry, count)

@@ -3,8 +3,7 @@
 import type { OffsetToCommit } from '../../client/api.ts'
 import type { Position } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { readPartition, toOffset } from '../offsets.ts'
-import { invalid } from '../options.ts'
+import { invalid, readPartition, toOffset } from '../options.ts'
 import type { ConsumerSubscribeTopic, ConsumerSubscribeTopics, TopicPartitionOffset, TopicPartitionOffsetAndMetadata } from '../types.ts'
 import type { Selection } from './pauses.ts'
 

@@ -14,7 +14,7 @@ import type { Link } from '../cluster/link.ts'
 import { NEW_TOPIC_MS, topicsOf } from '../cluster/topics.ts'
 import { KafkaJSBrokerNotFound, KafkaJSNotImplemented } from '../errors.ts'
 import { protocolError } from '../failures.ts'
-import { toOffset } from '../offsets.ts'
+import { toOffset } from '../options.ts'
 import { toPartitionMetadata } from '../producer/records.ts'
 import type { Broker, BrokerMetadata, Cluster, PartitionMetadata, TopicOffsets } from '../types.ts'
 

@@ -2,12 +2,12 @@
 //
 // Promises: a record counts as processed when the function has returned for it, or when the program has resolved its offset. The rest of a
 // batch after a stop, a pause, a seek or a rebalance comes again, here or at another member.
-// Difference from kafkajs: a program that leaves `eachBatch` because `isRunning` or `isStale` told it to loses no records, even with
+// Difference from kafkajs: a program that leaves `eachBatch` because of `isRunning` or `isStale` loses no records, even with
 // eachBatchAutoResolve.
 import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { REBALANCE_IN_PROGRESS } from '../../protocol/errors.ts'
 import { protocolError } from '../failures.ts'
-import { toOffset } from '../offsets.ts'
+import { toOffset } from '../options.ts'
 import type { Batch, ConsumerRunConfig, EachBatchPayload, Offsets } from '../types.ts'
 
 /** Why the rest of a batch is left out. `moved`: the program has set another position. `revoked`: the group takes the partition away. */
@@ -22,7 +22,7 @@ export interface Work {
   /** Offset to go on at when the whole batch is processed. */
   readonly nextOffset: number
   interruption: Interruption | undefined
-  /** When the program last gave a sign of life: it finished a record, resolved an offset or called `heartbeat`. */
+  /** When the program last showed progress: it finished a record, resolved an offset or called `heartbeat`. */
   heardAtMs: number
 }
 
@@ -92,9 +92,9 @@ async function processBatch(
   const { target, batch, nextOffset } = work
   const lastOffset = Number(batch.messages.at(-1)?.offset)
   /** The program knows that it should stop, so it may have left out records. */
-  let wasToldToStop = false
-  const tell = (shouldStop: boolean) => {
-    if (shouldStop) wasToldToStop = true
+  let knowsOfStop = false
+  const noted = (shouldStop: boolean) => {
+    if (shouldStop) knowsOfStop = true
     return shouldStop
   }
   await eachBatch({
@@ -117,8 +117,8 @@ async function processBatch(
       else place.commitIfDue(place.now())
     },
     uncommittedOffsets: () => place.uncommitted(),
-    isRunning: () => !tell(!place.isRunning()),
-    isStale: () => tell(work.interruption !== undefined),
+    isRunning: () => !noted(!place.isRunning()),
+    isStale: () => noted(work.interruption !== undefined),
   })
-  if (autoResolve && !wasToldToStop && work.interruption !== 'moved') place.resolve(work, nextOffset)
+  if (autoResolve && !knowsOfStop && work.interruption !== 'moved') place.resolve(work, nextOffset)
 }

@@ -2,7 +2,7 @@
 
 import { ANSWER_MARGIN_MS } from '../../client/engine.ts'
 import { Link, type OpenLink } from '../cluster/link.ts'
-import { patienceMs, retriesOf, retryTimeMs } from '../cluster/retries.ts'
+import { retriesOf, retryTimeMs, totalRetryTimeMs } from '../cluster/retries.ts'
 import { NEW_TOPIC_MS } from '../cluster/topics.ts'
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts'
 import { Instrumentation, PRODUCER_EVENTS, requestEvents } from '../events.ts'
@@ -58,14 +58,14 @@ export function createProducer(common: Common, config: ProducerConfig, memberOf:
   }
 
   const open = ({ client, cluster }: OpenLink): Writer => {
-    const deliveryTimeoutMs = cluster.options.requestTimeoutMs + Math.max(patienceMs(retry), FIRST_TRY_MS)
+    const deliveryTimeoutMs = cluster.options.requestTimeoutMs + Math.max(totalRetryTimeMs(retry), FIRST_TRY_MS)
     const transactions = transactionalId ? { transactionalId, transactionTimeoutMs, operationTimeoutMs: deliveryTimeoutMs } : undefined
     const options = {
       allowAutoTopicCreation,
       idempotent,
       partitioner,
       deliveryTimeoutMs,
-      metadataTimeoutMs: Math.max(patienceMs(retry), NEW_TOPIC_MS),
+      metadataTimeoutMs: Math.max(totalRetryTimeMs(retry), NEW_TOPIC_MS),
       hasRetries: retriesOf(retry) > 0,
       transactions,
     }

@@ -2,8 +2,7 @@
 import type { Transaction as ClientTransaction, ConsumerGroupMetadata } from '../../client/api.ts'
 import type { RecordSender } from '../../client/engine.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
-import { readPartition, toOffset } from '../offsets.ts'
-import { invalid, readId } from '../options.ts'
+import { invalid, readId, readPartition, toOffset } from '../options.ts'
 import type { Offsets, Transaction } from '../types.ts'
 import type { WriteRecords } from './writer.ts'
 

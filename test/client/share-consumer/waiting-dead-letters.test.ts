@@ -4,7 +4,7 @@ import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { alter, DEAD_LETTERS, type Jobs, textOf, withDeadLetters, withJobs } from './jobs.ts'
 
 /** The lines about dead letters that the nodes have logged. */
-const told = ({ world }: Jobs['cluster']) =>
+const reported = ({ world }: Jobs['cluster']) =>
   [1, 2, 3].flatMap(id => world.findHost(hostOf(id))?.lines ?? []).filter(line => /dead letter|share group has failed/.test(line))
 const fails = () => Promise.reject(new Error('bad'))
 
@@ -53,7 +53,7 @@ test('while the brokers cannot create the topic, they say that records wait', ()
       await add('x')
       await sleep(30_000)
       await worker.stop()
-      expect(told(cluster).join()).toMatch(/wait for their dead letter topic.*replication/i)
+      expect(reported(cluster).join()).toMatch(/wait for their dead letter topic.*replication/i)
     },
     { partitions: 1 },
   ))

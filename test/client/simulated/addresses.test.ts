@@ -103,21 +103,21 @@ test('a record for brokers that refuse connections fails with the address and th
 test('a program learns that no broker answers, and when one answers again', async () => {
   const world = new SimWorld(1)
   const cluster = new FakeCluster(world, 1)
-  const told: Connectivity[] = []
+  const reported: Connectivity[] = []
   await world.run(async () => {
     const { clock } = world.env('client')
     world.env('broker1')
-    const onConnectivity = (connectivity: Connectivity) => void told.push(connectivity)
+    const onConnectivity = (connectivity: Connectivity) => void reported.push(connectivity)
     const kafka = new Kafka(world.env('client'), { bootstrapServers: 'broker1:9092', onConnectivity })
     const consumer = kafka.consumer()
     consumer.assign([{ topic: 't', partition: 0, position: 'earliest' }])
     const polling = consumer.poll({ maxWaitMs: 10_000 })
     await sleep(clock, 5000)
-    expect(told).toEqual([{ connected: false, reason: 'broker1:9092 refused the connection' }])
+    expect(reported).toEqual([{ connected: false, reason: 'broker1:9092 refused the connection' }])
     cluster.createTopic('t', 1)
     await cluster.startAll()
     await polling
-    expect(told.slice(1)).toEqual([{ connected: true }])
+    expect(reported.slice(1)).toEqual([{ connected: true }])
     await kafka.close()
   })
 })

@@ -228,21 +228,21 @@ test('offsets are committed with the records that came from them', () =>
     const source = kafka.producer()
     for (const [i, value] of values.entries()) await source.send({ topic: 'in', partition: i % 2, value })
     // Each copier crashes after some transactions, in the middle of one.
-    for (let life = 0; life < 4; life++) {
+    for (let restarts = 0; restarts < 4; restarts++) {
       const consumer = kafka.consumer({ groupId: 'g', autoCommit: false, autoOffsetReset: 'earliest' })
       const producer = kafka.producer({ transactionalId: 'copier' })
       consumer.subscribe(['in'])
-      for (let transactions = 0; transactions <= life + 1; ) {
+      for (let transactions = 0; transactions <= restarts + 1; ) {
         const records = await consumer.poll({ maxWaitMs: 100, maxRecords: 3 })
         if (records.length === 0) continue
         const copied = producer.transaction(async tx => {
           await tx.sendBatch(records.map(({ value }) => ({ topic: 'out', value })))
           await tx.commitOffsets(consumer)
-          if (++transactions > life + 1) throw new Error('crashed')
+          if (++transactions > restarts + 1) throw new Error('crashed')
         })
         await copied.catch(error => expect(error.message).toBe('crashed'))
-        if (life === 3 && (await committed(kafka, 'out')).length === values.length) break
-        if (life === 3) transactions = 0
+        if (restarts === 3 && (await committed(kafka, 'out')).length === values.length) break
+        if (restarts === 3) transactions = 0
       }
       await consumer.close()
       await producer.close()

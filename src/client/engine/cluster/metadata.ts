@@ -71,9 +71,9 @@ export interface MetadataState {
   asking: readonly string[] | undefined
   /** Time at which the next request is due. */
   dueAtMs: number
-  /** No request is sent before this time. It is the backoff after a failure, or after an answer without news. */
+  /** No request is sent before this time. It is the backoff after a failure, or after an answer that changed nothing. */
   notBeforeMs: number
-  /** Number of requests in a row that failed or brought no news although the client had seen an error. Sets the backoff. */
+  /** Number of requests in a row that failed or changed nothing although the client had seen an error. Sets the backoff. */
   fruitless: number
   /** True if an error was reported after the last request was sent. The answer in flight may then be too old to resolve it. */
   stale: boolean

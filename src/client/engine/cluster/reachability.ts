@@ -41,16 +41,16 @@ const STREAK_GAP_MS = 5000
 const UNHEARD_MS = 2000
 
 export class Reachability {
-  readonly #tell: (connectivity: Connectivity) => void
+  readonly #report: (connectivity: Connectivity) => void
   readonly #reached = new Set<string>()
   /** Addresses that have never been reached, with their current series of failures. */
   readonly #failing = new Map<string, Failing>()
   #unheardSinceMs: number | undefined
-  #isTold = false
+  #isReported = false
 
-  /** @param tell  called when no broker answers any more, and again when one answers */
-  constructor(tell: (connectivity: Connectivity) => void) {
-    this.#tell = tell
+  /** @param report  called when no broker answers any more, and again when one answers */
+  constructor(report: (connectivity: Connectivity) => void) {
+    this.#report = report
   }
 
   connected(address: Address): void {
@@ -80,8 +80,8 @@ export class Reachability {
     if (!names.includes(name)) return undefined
     const noneWorks = names.every(other => this.#failing.has(other))
     const isUnknown = UNKNOWN_NAME.has(codeNameOf(failing.error))
-    const patienceMs = noneWorks ? NONE_WORKS_MS : isUnknown ? UNKNOWN_NAME_MS : NO_ANSWER_MS
-    if (nowMs - failing.sinceMs < patienceMs) return undefined
+    const graceMs = noneWorks ? NONE_WORKS_MS : isUnknown ? UNKNOWN_NAME_MS : NO_ANSWER_MS
+    if (nowMs - failing.sinceMs < graceMs) return undefined
     const unusable = noneWorks ? [name, ...names.filter(other => other !== name)] : [name]
     const reasons = unusable.slice(0, MOST_NAMED).map(each => `${each}, which ${inability(this.#failing.get(each)!.error)}`)
     if (unusable.length > MOST_NAMED) reasons.push(`${unusable.length - MOST_NAMED} more that do not work either`)
@@ -99,17 +99,17 @@ export class Reachability {
   /** Records that a broker answered. */
   heard(): void {
     this.#unheardSinceMs = undefined
-    if (!this.#isTold) return
-    this.#isTold = false
-    this.#tell({ connected: true })
+    if (!this.#isReported) return
+    this.#isReported = false
+    this.#report({ connected: true })
   }
 
   /** Records that all known brokers were asked and none answered. */
   unheard(reason: string, nowMs: number): void {
     this.#unheardSinceMs ??= nowMs
-    if (this.#isTold || nowMs - this.#unheardSinceMs < UNHEARD_MS) return
-    this.#isTold = true
-    this.#tell({ connected: false, reason })
+    if (this.#isReported || nowMs - this.#unheardSinceMs < UNHEARD_MS) return
+    this.#isReported = true
+    this.#report({ connected: false, reason })
   }
 }
 

@@ -96,7 +96,7 @@ async function applyAssignment(group: GroupSession, task: Extract<Task, { type: 
     member.wantTopics()
     wantTopics(reading)
     if (added.length > 0)
-      reading.cluster.observation.tell('ottla.consumer.assigned', () => ({ groupId: group.options.groupId, partitions: added }))
+      reading.cluster.observation.publish('ottla.consumer.assigned', () => ({ groupId: group.options.groupId, partitions: added }))
     await callListener(group, () => group.listener.onPartitionsAssigned?.(added)).catch(error => void failures.push(error))
     member.done(task, { rejoin: leaving.length > 0 })
   }
@@ -155,7 +155,7 @@ async function handOver(
   const { options, member, reading, commits } = group
   if (how === 'revoked' && options.autoCommit) await commitBeforeGivingUp(group, partitions, deadline?.leftMs)
   if (task !== undefined && member.task !== task) return
-  reading.cluster.observation.tell('ottla.consumer.revoked', () => ({ groupId: options.groupId, partitions }))
+  reading.cluster.observation.publish('ottla.consumer.revoked', () => ({ groupId: options.groupId, partitions }))
   const { listener } = group
   const { onPartitionsRevoked, onPartitionsLost } = listener
   const callback = how === 'lost' ? (onPartitionsLost ?? onPartitionsRevoked) : onPartitionsRevoked

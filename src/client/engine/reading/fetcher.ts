@@ -9,7 +9,7 @@
 // - A position outside the log is refused with OFFSET_OUT_OF_RANGE. auto.offset.reset says where to go on.
 // - A request carries the leader epoch that the consumer knows, so that a deposed leader refuses it.
 // - Fetch sessions (KIP-227) are not used: each request names all partitions that it wants.
-// - A broker holds a fetch back until it has records. So a node is asked only when all its partitions have room: a fetch for the idle ones
+// - A broker holds a fetch back until it has records. So a node is asked only when all its partitions have space: a fetch for the idle ones
 //   alone would be held back while the busy ones run dry (KAFKA-17182).
 // - A log that was cut (after an unclean election or a lost disk) may have other records below the position (KIP-320). So a position knows
 //   the leader epoch of the record before it, and a new leader must first say that this epoch reaches up to the position in its log.

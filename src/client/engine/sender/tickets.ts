@@ -85,7 +85,7 @@ export class BatchTicket implements Ticket {
   }
 }
 
-export function tellDelivered(batch: Batch, baseOffset: number, logAppendTimeMs: number): void {
+export function settleDelivered(batch: Batch, baseOffset: number, logAppendTimeMs: number): void {
   const { topic, partition, records, shares } = batch
   let i = 0
   for (const { ticket, index, count } of shares) {
@@ -99,7 +99,7 @@ export function tellDelivered(batch: Batch, baseOffset: number, logAppendTimeMs:
   }
 }
 
-export function tellFailed({ records, failure }: Extract<SenderEffect, { type: 'failed' }>): void {
+export function settleFailed({ records, failure }: Extract<SenderEffect, { type: 'failed' }>): void {
   const owners = ownersOf(records.shares)
   // A broker writes or refuses a batch as a whole, and names the records that caused a refusal.
   const reasons = new Map(failure.recordErrors.map(({ batchIndex, batchIndexErrorMessage }) => [batchIndex, batchIndexErrorMessage]))

@@ -23,11 +23,11 @@ export interface TransactionSettings {
 }
 
 /** The first request of a transactional id may take some seconds, however short its transactions are. */
-const LEAST_PATIENCE_MS = 5000
+const LEAST_STEP_MS = 5000
 
 /** The time for the steps of a transaction, in milliseconds. */
 export function stepTimeoutMs({ transactionTimeoutMs, operationTimeoutMs = Number.POSITIVE_INFINITY }: TransactionSettings): number {
-  return Math.min(Math.max(transactionTimeoutMs, LEAST_PATIENCE_MS), operationTimeoutMs)
+  return Math.min(Math.max(transactionTimeoutMs, LEAST_STEP_MS), operationTimeoutMs)
 }
 
 export interface Identity {
@@ -108,7 +108,7 @@ export class TransactionSession {
   /** Notes that the coordinator may know of the transaction, and returns the deadline of the next step. */
   #open(): Deadline {
     const { transactionTimeoutMs } = this.#settings
-    this.#lifetime ??= new Deadline(this.#cluster.env.clock, Math.max(transactionTimeoutMs, LEAST_PATIENCE_MS))
+    this.#lifetime ??= new Deadline(this.#cluster.env.clock, Math.max(transactionTimeoutMs, LEAST_STEP_MS))
     return this.stepDeadline()
   }
 

@@ -37,7 +37,7 @@ export interface SessionPorts {
   /** The assigned partitions that the broker leads. */
   targetsAt(nodeId: number): readonly SharedPartition[]
   /** How many records the broker may be asked for now, beside those that other brokers are asked for. */
-  roomAt(nodeId: number): number
+  maxRecordsAt(nodeId: number): number
   /** How long the broker may hold a fetch back while it has no records. */
   waitMsAt(nodeId: number): number
   /** The broker is asked for this many records. 0: it has answered. */
@@ -89,7 +89,7 @@ export class BrokerSession {
     this.#ports = ports
   }
 
-  /** Call this when there may be something to ask or to tell. */
+  /** Call this when there may be something to fetch or to acknowledge. */
   drive(): void {
     if (this.#working !== undefined || this.#isOver || !this.#hasWork) return
     this.#working = this.#work()
@@ -110,7 +110,7 @@ export class BrokerSession {
     this.drive()
   }
 
-  /** Tells the last outcomes. The broker gives the other records to others. */
+  /** Sends the last acknowledgements. The broker gives the other records to others. */
   async close(): Promise<void> {
     this.#isOver = true
     await this.#working
@@ -128,7 +128,7 @@ export class BrokerSession {
   }
 
   get #wantsRecords(): boolean {
-    return this.#ports.roomAt(this.#nodeId) > 0 && this.#ports.targetsAt(this.#nodeId).length > 0
+    return this.#ports.maxRecordsAt(this.#nodeId) > 0 && this.#ports.targetsAt(this.#nodeId).length > 0
   }
 
   /** The broker leads none of the partitions any more. */
@@ -199,7 +199,7 @@ export class BrokerSession {
     const forgotten = [...this.#reads, ...[...outcomes].map(([key, { target }]) => [key, target] as const)].filter(
       ([key]) => !targets.has(key),
     )
-    const maxRecords = this.#ports.roomAt(this.#nodeId)
+    const maxRecords = this.#ports.maxRecordsAt(this.#nodeId)
     const maxWaitMs = Math.min(this.#ports.waitMsAt(this.#nodeId), this.#locks.size === 0 ? Number.POSITIVE_INFINITY : BUSY_WAIT_MS)
     const sentAtMs = this.#now
     this.#ports.asks(this.#nodeId, maxRecords)

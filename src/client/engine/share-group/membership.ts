@@ -31,7 +31,7 @@ export class ShareMembership {
   readonly #ports: MembershipPorts
   #topics: readonly string[]
   /** The topics that the coordinator knows of. */
-  #toldTopics: readonly string[] | undefined
+  #sentTopics: readonly string[] | undefined
   #epoch = JOINS
   #isOver = false
   #endPause: () => void = () => undefined
@@ -81,7 +81,7 @@ export class ShareMembership {
   /** @returns the time until the next heartbeat */
   async #beat(): Promise<number> {
     const topics = this.#topics
-    const isKnown = this.#epoch !== JOINS && topics === this.#toldTopics
+    const isKnown = this.#epoch !== JOINS && topics === this.#sentTopics
     const answer = await this.#send(this.#epoch, isKnown ? null : topics)
     if (answer.errorCode === UNKNOWN_MEMBER_ID || answer.errorCode === FENCED_MEMBER_EPOCH) {
       this.#epoch = JOINS
@@ -89,7 +89,7 @@ export class ShareMembership {
     }
     if (answer.errorCode !== NONE) throw refusal(answer.errorCode, `share group '${this.#coordinator.groupId}'`, answer.errorMessage)
     this.#epoch = answer.memberEpoch
-    this.#toldTopics = topics
+    this.#sentTopics = topics
     if (answer.assignment !== null) this.#ports.assigned(answer.assignment.topicPartitions)
     return topics === this.#topics ? answer.heartbeatIntervalMs : 0
   }

@@ -22,18 +22,18 @@ test('a listener that awaits close() does not delay a consumer that is being clo
     const producing = await withTopic(scene, 't', 1)
     await fill(producing, 't', 1, 0, 10)
     const { clock } = scene.world.env('member')
-    const told: string[] = []
+    const reported: string[] = []
     const { kafka, consumer } = await consumes(scene, closing => ({
       onPartitionsRevoked: async () => {
-        told.push('revoked')
+        reported.push('revoked')
         await closing().close()
-        told.push('closed')
+        reported.push('closed')
       },
     }))
     while ((await consumer.poll({ maxWaitMs: 1000 })).length === 0);
     const startedAt = clock.now()
     await consumer.close()
-    expect(told).toEqual(['revoked', 'closed'])
+    expect(reported).toEqual(['revoked', 'closed'])
     expect(clock.now() - startedAt).toBeLessThan(1000)
     expect((await producing.admin().describeGroups(['group']))[0]).toMatchObject({ state: 'Empty' })
     expect(await producing.admin().listGroupOffsets('group')).toMatchObject([{ offset: 10 }])

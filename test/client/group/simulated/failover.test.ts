@@ -13,20 +13,20 @@ test.each([3, 4, 6, 13])('a coordinator that stops responding costs no member it
     async cluster => {
       const { kafka, clientEnv } = cluster
       await kafka.admin().createTopics([{ name: 'orders', numPartitions: 2, replicationFactor: 3 }])
-      const told: string[] = []
+      const reported: string[] = []
       const consumer = kafka.consumer({ groupId: 'g', sessionTimeoutMs: 10_000, heartbeatIntervalMs: 3000 })
       consumer.subscribe(['orders'], {
-        onPartitionsAssigned: partitions => void told.push(`+${partitions.length}`),
-        onPartitionsRevoked: partitions => void told.push(`-${partitions.length}`),
-        onPartitionsLost: partitions => void told.push(`lost ${partitions.length}`),
+        onPartitionsAssigned: partitions => void reported.push(`+${partitions.length}`),
+        onPartitionsRevoked: partitions => void reported.push(`-${partitions.length}`),
+        onPartitionsLost: partitions => void reported.push(`lost ${partitions.length}`),
       })
-      while (told.length === 0) await consumer.poll({ maxWaitMs: 100 })
+      while (reported.length === 0) await consumer.poll({ maxWaitMs: 100 })
       for (const end = cluster.world.now + 5000 + 375 * seed; cluster.world.now < end; ) await consumer.poll({ maxWaitMs: 100 })
       const coordinatorId = cluster.partition('__consumer_offsets')!.leader
       const others = [1, 2, 3].filter(id => id !== coordinatorId)
       cluster.world.network.partition([hostOf(coordinatorId)], [...others.map(hostOf), 'client'])
       for (const end = cluster.world.now + 40_000; cluster.world.now < end; ) await consumer.poll({ maxWaitMs: 100 })
-      expect(told).toEqual(['+2'])
+      expect(reported).toEqual(['+2'])
       cluster.heal()
       await sleep(clientEnv.clock, 5000)
       await consumer.close()

@@ -49,10 +49,10 @@ test.each(['close', 'unsubscribe'] as const)(
       const producing = await withTopic(scene, 't', 1)
       const kafka = new Kafka(scene.world.env('client'), { bootstrapServers: BOOTSTRAP })
       const consumer = kafka.consumer({ groupId: 'group' })
-      let told = 0
+      let reported = 0
       const listener = {
         onPartitionsRevoked: async () => {
-          told++
+          reported++
           await consumer[how]()
         },
       }
@@ -60,7 +60,7 @@ test.each(['close', 'unsubscribe'] as const)(
       while (consumer.assignment.length === 0) await consumer.poll({ maxWaitMs: 100 })
       consumer.subscribe(['other'], listener)
       expect(await consumer.poll({ maxWaitMs: 100 })).toEqual([])
-      expect([told, consumer.assignment]).toEqual([1, []])
+      expect([reported, consumer.assignment]).toEqual([1, []])
       await Promise.all([kafka.close(), producing.close()])
     })
   },
