@@ -24,6 +24,13 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     caughtBy: 'test/client/simulated/addresses.test.ts',
   },
   {
+    name: 'a consumer that closes leaves its group before its commits are answered',
+    file: 'src/client/engine/record-reader.ts',
+    text: 'Promise.allSettled(session.commits.underWay)',
+    replacement: 'Promise.resolve()',
+    caughtBy: 'test/client/group/simulated/commits.test.ts',
+  },
+  {
     name: 'an address that was reached before counts as wrong',
     file: 'src/client/engine/cluster/reachability.ts',
     text: 'if (this.#reached.has(name)) return\n',
