@@ -3,7 +3,7 @@
 // Facts: ConsumerCoordinator and AbstractCoordinator of the Java client.
 // KIP-62: heartbeats continue while the user's program works, and a member that does not poll for max.poll.interval.ms leaves.
 // KIP-345: static members do not leave. KIP-394: the coordinator assigns the member id, then the member joins again. KIP-429:
-// cooperative members keep their partitions while they join. KIP-814: the coordinator may let a returning static leader skip the assignment.
+// cooperative members keep their partitions while they join. KIP-814: a static leader that returns may have to skip the assignment.
 // Partitions are given up and taken over only inside `poll`, so that the program keeps the partitions it is working on until it asks for
 // more records. The effects 'prepare' and 'apply' ask `poll` to do this, and the events 'prepared' and 'applied' report that it is done.
 // There are no heartbeats while a join is unanswered, because the coordinator knows that the member waits.
