@@ -1,31 +1,29 @@
 // Certificates that a program passes for its nodes (the option `tls` of `startNode` and `startCluster`), as settings.
-import { nullable, objectOf, oneOf, type Shape, text } from '../util/shape.ts'
+import { type Given, option, optionsOf, required } from '../util/input/options.ts'
+import { either, flag, oneOf, text } from '../util/shape.ts'
 import { clientListeners, parseConfig } from './config.ts'
 import { withProtocols } from './listeners.ts'
 
 type Settings = Readonly<Record<string, string>>
 
-/** Certificates of a node, as PEM text. */
-export interface NodeTls {
+const NODE_TLS = {
   /** The node's certificate, followed by those of its authorities. */
-  readonly cert: string
+  cert: required(text),
   /** Private key of `cert`. */
-  readonly key: string
+  key: required(text),
   /** Password of an encrypted `key`. */
-  readonly passphrase?: string
+  passphrase: option(text),
   /** Authorities whose certificates clients may show. Needed if `clientAuth` is set. */
-  readonly ca?: string
+  ca: option(text),
   /** Whether clients must show a certificate. Default: 'none'. */
-  readonly clientAuth?: 'required' | 'requested' | 'none'
+  clientAuth: option(oneOf('required', 'requested', 'none')),
 }
 
-export const NODE_TLS: Shape = objectOf<NodeTls>({
-  cert: text,
-  key: text,
-  passphrase: nullable(text),
-  ca: nullable(text),
-  clientAuth: nullable(oneOf('required', 'requested', 'none')),
-})
+/** Certificates of a node, as PEM text. */
+export interface NodeTls extends Given<typeof NODE_TLS> {}
+
+/** The option `tls` of `startNode` and `startCluster`. */
+export const TLS_OF_NODES = either<boolean | NodeTls>('true, false, or { cert, key }', flag, optionsOf(NODE_TLS))
 
 /** True if the user has a certificate already. */
 export function hasCertificate(settings: Settings): boolean {

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import type { Broker } from '../broker/broker.ts'
 import { overriding, parseConfig, type SignedRules, withClientPort, withLogins } from '../config/config.ts'
-import { NODE_TLS, type NodeTls } from '../config/given-tls.ts'
+import { TLS_OF_NODES } from '../config/given-tls.ts'
 import type { Env, Logger } from '../env/env.ts'
 import { skipStandstills } from '../env/real/clock.ts'
 import { holdWhile } from '../env/real/hold.ts'
@@ -12,93 +12,67 @@ import type { ListenerAddress } from '../net/kafka/server.ts'
 import type { GossipDoor } from '../node/membership/gossiping.ts'
 import type { Node } from '../node/node.ts'
 import { formatAddress } from '../util/address.ts'
-import {
-  callback,
-  either,
-  flag,
-  having,
-  logger,
-  mapOf,
-  nullable,
-  objectOf,
-  optional,
-  properties,
-  readInput,
-  secret,
-  text,
-  whole,
-} from '../util/shape.ts'
+import { type Given, option, optionNotNull, optionsOf, type Settled } from '../util/input/options.ts'
+import { callback, flag, having, logger, mapOf, properties, readInput, secret, text, whole } from '../util/shape.ts'
 import { tellUnknownTo } from '../util/tell-unknown.ts'
 import { encrypt } from './node-tls.ts'
 
-/** Options of `startNode`. */
-export interface StartNodeOptions {
+const START_NODE_OPTIONS = {
   /** Data directory of the node; created if it does not exist. Default: `log.dirs` of `config`, else ./ottla-data. */
-  readonly dataDirectory?: string
+  dataDirectory: option(text),
   /** Keeps all data in memory; it is lost when the node closes. Sockets and time are real. Default: false. */
-  readonly memory?: boolean
+  memory: option(flag, false),
   /**
    * Port for clients, 0 to 65535; 0 takes any free port. It replaces the port in `listeners` of `config`.
    * Without `listeners`, the node listens on 127.0.0.1. Default: the port in `listeners`, else 9092, or any free port if `memory` is true.
    */
-  readonly port?: number
+  port: option(whole(0, 65_535)),
   /**
    * Whether clients connect with TLS. With `true`, the node makes a certificate and an authority of its own: `node.tls` is the option with
    * which clients trust it. Or give the certificate and key that the node shows, as PEM text. Default: as `listeners` of `config` says.
    */
-  readonly tls?: boolean | NodeTls
+  tls: option(TLS_OF_NODES),
   /**
    * Users with their secrets, such as `{ alice: 'secret' }`. Clients then have to log in, by PLAIN or SCRAM:
    * `new Kafka({ …, sasl: { mechanism: 'scram-sha-256', username: 'alice', password: 'secret' } })`.
    * Default: as `listeners` of `config` says.
    */
-  readonly users?: Readonly<Record<string, string>>
+  users: option(mapOf(secret)),
   /** Kafka's configuration keys, as in server.properties. */
-  readonly config?: Readonly<Record<string, string | number | boolean | undefined>>
+  config: optionNotNull(properties, {}),
   /**
    * Called for each key of `config` that has no effect on this node, with a sentence that explains it.
    * Without this callback, such a key throws a ConfigError.
    */
-  readonly onUnknownKey?: (key: string, sentence: string) => void
+  onUnknownKey: optionNotNull(callback<(key: string, sentence: string) => void>),
   /** Receives the node's log lines. Default: warnings and errors go to stderr. */
-  readonly logger?: Logger
+  logger: option(logger<Logger>),
   /**
    * Whether the node exchanges hints with the other nodes of its cluster by gossip.
    * This takes some 20 MB of memory, so it is worth it only if the other nodes run in other processes.
    * Gossip begins after the node has started. `gossip.enable=false` in `config` turns it off. Default: false; `ottla start` passes true.
    */
-  readonly gossip?: boolean
+  gossip: option(flag, false),
   /** Aborts a start that still waits for the other nodes of its cluster. */
-  readonly signal?: AbortSignal
+  signal: optionNotNull(having<AbortSignal>('addEventListener', 'an AbortSignal')),
 }
 
-const OPTIONS = objectOf<StartNodeOptions>(
-  {
-    dataDirectory: nullable(text),
-    memory: nullable(flag),
-    port: nullable(whole(0, 65_535)),
-    tls: nullable(either('true, false, or { cert, key }', flag, NODE_TLS)),
-    users: nullable(mapOf(secret)),
-    config: optional(properties),
-    onUnknownKey: optional(callback),
-    logger: nullable(logger),
-    gossip: nullable(flag),
-    signal: optional(having('addEventListener', 'an AbortSignal')),
+/** Options of `startNode`. */
+export interface StartNodeOptions extends Given<typeof START_NODE_OPTIONS> {}
+
+const OPTIONS = optionsOf(START_NODE_OPTIONS, {
+  expected: 'options such as { memory: true }',
+  instead: {
+    inMemory: 'Use memory: true.',
+    ...Object.fromEntries(['directory', 'dataDir', 'dir', 'path', 'logDir'].map(name => [name, 'Use dataDirectory.'])),
+    host: "Use config: { listeners: 'PLAINTEXT://HOST:PORT' }.",
+    listeners: "Use config: { listeners: 'PLAINTEXT://HOST:PORT' }.",
+    nodeId: "Use config: { 'node.id': 1 }.",
+    nodes: "startCluster of 'ottla/testing' starts several nodes.",
+    topics: 'kafka.admin().createTopics([...]) makes topics.',
+    properties: 'Use config.',
   },
-  {
-    expected: 'options such as { memory: true }',
-    instead: {
-      inMemory: 'Use memory: true.',
-      ...Object.fromEntries(['directory', 'dataDir', 'dir', 'path', 'logDir'].map(name => [name, 'Use dataDirectory.'])),
-      host: "Use config: { listeners: 'PLAINTEXT://HOST:PORT' }.",
-      listeners: "Use config: { listeners: 'PLAINTEXT://HOST:PORT' }.",
-      nodeId: "Use config: { 'node.id': 1 }.",
-      nodes: "startCluster of 'ottla/testing' starts several nodes.",
-      topics: 'kafka.admin().createTopics([...]) makes topics.',
-      properties: 'Use config.',
-    },
-  },
-)
+})
 
 /** A started node. Close it to keep its data complete on disk. */
 export interface RunningNode extends AsyncDisposable {
@@ -151,7 +125,7 @@ export function startNode(options: StartNodeOptions = {}): Promise<RunningNode> 
  */
 export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNodeOptions): Promise<RunningNode> {
   const options = readInput({ call: 'startNode' }, OPTIONS, given, (call, field) => tellUnknownTo(given.logger)(call, field))
-  const { memory = false, onUnknownKey } = options
+  const { memory, onUnknownKey } = options
   const parse = (settings: Record<string, string>) => parseConfig(settings, onUnknownKey === undefined ? {} : { onUnknown: onUnknownKey })
   const plain = parse(withLogins(withListeners(options)))
   const named = options.dataDirectory ?? plain['log.dirs']?.[0] ?? plain['log.dir'] ?? 'ottla-data'
@@ -173,7 +147,7 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     hasSharedThread: memory,
     reserveBytes: memory ? 0 : RESERVE_BYTES,
     signedTokens: rules => signedTokens(rules, env.logger),
-    ...(options.gossip === true ? { gossip: await gossipDoor() } : {}),
+    ...(options.gossip ? { gossip: await gossipDoor() } : {}),
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   }).catch(async error => {
     await served?.server.close()
@@ -215,13 +189,13 @@ export function brokerOf(node: RunningNode): Broker {
   return nodes.get(node)!.broker
 }
 
-function withListeners({ config: values = {}, users, port, memory }: StartNodeOptions): Record<string, string> {
+function withListeners({ config: values, users, port, memory }: Settled<typeof START_NODE_OPTIONS>): Record<string, string> {
   // `readInput` has turned all values into text.
   const given = values as Readonly<Record<string, string>>
-  const config = users == null ? given : overriding(given, { users: JSON.stringify(users) })
+  const config = users === undefined ? given : overriding(given, { users: JSON.stringify(users) })
   if (config['process.roles']?.trim() === 'controller') return { ...config }
   if (port === undefined && config['listeners'] !== undefined) return { ...config }
-  return withClientPort(config, port ?? (memory === true ? 0 : 9092))
+  return withClientPort(config, port ?? (memory ? 0 : 9092))
 }
 
 /** Loads the module for tokens only if a listener needs it. */

@@ -8,16 +8,21 @@ export { checkHistory } from '../testing/check-history.ts'
 export {
   type CausedFault,
   type ClientRequest,
+  type ClockJumpOptions,
   Cluster,
   type ClusterNode,
+  type KillOptions,
   type NodeState,
   type OneWay,
   type Place,
   type RequestFault,
   type RequestFilter,
+  type SlowDiskOptions,
   Snapshot,
   type StartClusterOptions,
   startCluster,
+  type WaitForAllInSyncOptions,
+  type WaitForLeaderOptions,
   type WaitOptions,
 } from '../testing/cluster.ts'
 export type { HistoryEvent, HistoryFacts, SeenRecord } from '../testing/history.ts'

@@ -114,11 +114,14 @@ export const configValue: Shape<string> = value => {
   return typeof value === 'string' ? value : new Mistake(value, 'a string, a number, true or false')
 }
 
-/** Kafka's configuration keys with their values, as in server.properties. Keys whose value is undefined are removed. */
-export const properties: Shape<Readonly<Record<string, string>>> = (value, unknown) => {
+/** Kafka's configuration keys as programs give them. */
+export type GivenProperties = Readonly<Record<string, string | number | boolean | undefined>>
+
+/** Kafka's configuration keys with their values, as in server.properties. Values become text, and undefined ones are removed. */
+export const properties: Shape<GivenProperties> = (value, unknown) => {
   const read = mapOf(optional(configValue))(value, unknown)
   if (read instanceof Mistake) return read
-  return Object.fromEntries(Object.entries(read).filter((entry): entry is [string, string] => entry[1] !== undefined))
+  return Object.fromEntries(Object.entries(read).filter(([, text]) => text !== undefined))
 }
 
 export function oneOf<const T extends string | number>(...values: readonly T[]): Shape<T> {

@@ -26,15 +26,11 @@ export interface GivenConfigs {
 
 /** Adds the configuration of a snapshot, which the given one overrides. Its addresses are those of the other cluster. */
 export function configsOf(
-  given: {
-    readonly config?: NodeProperties
-    readonly nodeConfig?: GivenConfigs['nodeConfig']
-    readonly users?: Readonly<Record<string, string>> | null
-  },
+  given: GivenConfigs & { readonly users: Readonly<Record<string, string>> | undefined },
   from: { readonly state: GivenConfigs } | undefined,
 ): GivenConfigs {
-  const { nodeConfig = {}, users } = given
-  const config = users == null ? (given.config ?? {}) : overriding(given.config ?? {}, { users: JSON.stringify(users) })
+  const { nodeConfig, users } = given
+  const config = users === undefined ? given.config : overriding(given.config, { users: JSON.stringify(users) })
   if (from === undefined) return { config, nodeConfig }
   const ids = new Set([...Object.keys(from.state.nodeConfig), ...Object.keys(nodeConfig)].map(Number))
   return {
@@ -56,8 +52,8 @@ export function propertiesOf(
   o: { readonly config: NodeProperties; readonly nodeConfig: Readonly<Record<number, NodeProperties>> },
 ): Map<number, NodeProperties> {
   const ids = Array.from({ length: count }, (_, i) => i + 1)
-  const stranger = Object.keys(o.nodeConfig).find(id => !ids.includes(Number(id)))
-  if (stranger !== undefined) throw new RangeError(`nodeConfig names node ${stranger}: the nodes of this cluster are ${ids.join(', ')}.`)
+  const unknownId = Object.keys(o.nodeConfig).find(id => !ids.includes(Number(id)))
+  if (unknownId !== undefined) throw new RangeError(`nodeConfig names node ${unknownId}: the nodes of this cluster are ${ids.join(', ')}.`)
   for (const given of [o.config, ...Object.values(o.nodeConfig)]) {
     const own = OWN_KEYS.find(key => given[key] !== undefined)
     if (own !== undefined) throw new ConfigError(own, `${own} is set by startCluster itself: leave it out`)

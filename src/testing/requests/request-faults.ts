@@ -1,5 +1,6 @@
 // Faults of single requests, and the list of requests that clients have sent. Each embedded node passes its requests through here
 // before they reach their handlers.
+
 import { HANDLERS } from '../../broker/api-table.ts'
 import { type Answer, CloseConnection, type Interceptor, type RequestContext } from '../../broker/handler.ts'
 import type { Clock } from '../../env/env.ts'
@@ -8,40 +9,46 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { ERROR_CODES, errorName, KafkaError, NONE } from '../../protocol/errors.ts'
 import type { Api } from '../../protocol/schema.ts'
+import { type Given, optionNotNull } from '../../util/input/options.ts'
 import { nearestName } from '../../util/nearest.ts'
 import { plainText } from '../../util/quote.ts'
+import { flag, milliseconds, name, text, whole } from '../../util/shape.ts'
 import { type Asked, answerWithError, errorIn, serve } from './error-answer.ts'
 import { type FetchBody, FetchedPartitions } from './fetched-partitions.ts'
 import { type Body, groupsOf, namesGroups, namesTopics, topicOf, topicsOf } from './subject.ts'
 
-/** Selects requests of clients. */
-export interface RequestFilter {
+export const REQUEST_FILTER = {
   /** Only requests that name this topic. */
-  readonly topic?: string
+  topic: optionNotNull(name),
   /** Only requests that name this consumer group. */
-  readonly group?: string
+  group: optionNotNull(name),
   /** Only requests of clients with this `client.id`. */
-  readonly clientId?: string
+  clientId: optionNotNull(text),
   /** Only requests to this node. */
-  readonly node?: number
+  node: optionNotNull(whole(0)),
 }
 
-/** A fault of single requests. It needs at least one of `error`, `loseAnswer`, `close` and `delayMs`. */
-export interface RequestFault extends RequestFilter {
+/** Selects requests of clients. */
+export interface RequestFilter extends Given<typeof REQUEST_FILTER> {}
+
+export const REQUEST_FAULT = {
   /**
    * Kafka's name of an error, such as 'NOT_ENOUGH_REPLICAS'. The request is not done, and the answer has this error.
    * With `topic`, only that topic gets the error; the other topics of the request are served.
    */
-  readonly error?: string
+  error: optionNotNull(name),
   /** The request is done, but the client does not learn it: its connection closes in place of the answer. */
-  readonly loseAnswer?: boolean
+  loseAnswer: optionNotNull(flag),
   /** The request is not done, and the connection of the client closes. */
-  readonly close?: boolean
+  close: optionNotNull(flag),
   /** Time in milliseconds by which the answer, or the end of the connection, is late. */
-  readonly delayMs?: number
+  delayMs: optionNotNull(milliseconds),
   /** Number of requests to which the fault applies. Default: all, until `undo()`. */
-  readonly times?: number
+  times: optionNotNull(whole(1)),
 }
+
+/** A fault of single requests. It needs at least one of `error`, `loseAnswer`, `close` and `delayMs`. */
+export interface RequestFault extends RequestFilter, Given<typeof REQUEST_FAULT> {}
 
 /** A fault that `cluster.fail` has caused. */
 export interface CausedFault extends Disposable {
