@@ -222,6 +222,18 @@ describe('imports', () => {
     expect(filesUnder(BROWSER).filter(path => markup.test(text.get(path)!))).toEqual([])
   })
 
+  test('consumer, share and streams groups stand on their common base, which knows none of them, and not on each other', () => {
+    const kinds = ['consumer', 'share-group', 'streams'].map(kind => `src/coordinators/group/${kind}`)
+    const wrong: string[] = []
+    for (const folder of [...kinds, 'src/coordinators/group/assigned']) {
+      for (const path of filesUnder(folder)) {
+        for (const { target } of importsOf(path))
+          if (kinds.includes(dirname(target)) && dirname(target) !== folder) wrong.push(`${path} imports ${target}`)
+      }
+    }
+    expect(wrong).toEqual([])
+  })
+
   test('relative imports name a file that exists', () => {
     const wrong: string[] = []
     for (const path of everything) {

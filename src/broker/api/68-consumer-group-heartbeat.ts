@@ -2,16 +2,11 @@
 // - epoch 0 joins, -1 leaves, -2 is a static member that stops and will be back
 // - v0: the broker makes the id of a new member. v1: the client makes it (KIP-1082), and may subscribe to a regular expression
 // - a member may only name topics that it may describe, and a regular expression finds only those
+
+import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
+import { LEAVES, LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/client-host.ts'
-import { refusedHeartbeat } from '../../coordinators/group/consumer/heartbeat.ts'
-import {
-  type HeartbeatAnswer,
-  type HeartbeatRequest,
-  LEAVES,
-  LEAVES_FOR_A_WHILE,
-  type Refusal,
-  type ResolvedExpression,
-} from '../../coordinators/group/consumer/types.ts'
+import type { HeartbeatRequest, ResolvedExpression } from '../../coordinators/group/consumer/types.ts'
 import { compilePattern, PatternError } from '../../coordinators/name-pattern.ts'
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import {
@@ -38,8 +33,8 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
     if ('errorCode' in resolved) return refusedHeartbeat(resolved)
     const { clientId, connection } = context
     const body = request.memberId === '' ? { ...request, memberId: uuidFromBytes(env.random.bytes(16)) } : request
-    const heartbeat = { body, clientId, clientHost: clientHostOf(connection.clientHost), resolved }
-    return groups.ask<HeartbeatAnswer>(body.groupId, {
+    const heartbeat = { kind: 'consumer', body, clientId, clientHost: clientHostOf(connection.clientHost), resolved } as const
+    return groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),
       isSignOfLife: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),

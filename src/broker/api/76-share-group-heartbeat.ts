@@ -2,13 +2,11 @@
 // - epoch 0 joins, -1 leaves
 // - a member may only name topics that it may describe
 // - the first member of all creates the topic for the states of share groups
+
+import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
+import { LEAVES, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/client-host.ts'
-import { LEAVES, type Refusal } from '../../coordinators/group/consumer/types.ts'
-import {
-  refusedShareHeartbeat,
-  type ShareHeartbeatAnswer,
-  type ShareHeartbeatRequest,
-} from '../../coordinators/group/share-group/heartbeat.ts'
+import type { ShareHeartbeatRequest } from '../../coordinators/group/share-group/heartbeat.ts'
 import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { ShareGroupHeartbeat } from '../../protocol/api/76-share-group-heartbeat.ts'
 import {
@@ -25,17 +23,17 @@ import { isMemberId } from '../share-delivery/share-sessions.ts'
 export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
   async answer(broker, body, context) {
     const refusal = whyNot(broker, body, context)
-    if (refusal !== undefined) return refusedShareHeartbeat(refusal)
+    if (refusal !== undefined) return refusedHeartbeat(refusal)
     if (!broker.image.topics.has(SHARE_TOPIC)) await broker.topicCreation.make([{ name: SHARE_TOPIC }])
     const { clientId, connection } = context
-    const heartbeat = { body, clientId, clientHost: clientHostOf(connection.clientHost) }
-    return broker.groups.ask<ShareHeartbeatAnswer>(body.groupId, {
-      decide: (shard, request, at) => shard.shareHeartbeat({ request, heartbeat }, at),
+    const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost) } as const
+    return broker.groups.ask<PartitionsAnswer>(body.groupId, {
+      decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
       isSignOfLife: true,
-      refused: errorCode => refusedShareHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
+      refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
   },
-  failed: (_request, refusal) => refusedShareHeartbeat(refusal),
+  failed: (_request, refusal) => refusedHeartbeat(refusal),
 })
 
 function whyNot({ shares }: Broker, request: ShareHeartbeatRequest, context: RequestContext): Refusal | undefined {

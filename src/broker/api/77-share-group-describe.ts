@@ -20,7 +20,7 @@ function describe({ groups, shares }: Broker, groupId: string, context: RequestC
   const group = groups.read<DescribedShareGroup>(groupId, {
     read: shard => {
       const trouble = shard.has(groupId) ? 'is not a share group' : 'not found'
-      return shard.assigned.sharers.describe(groupId) ?? undescribed(groupId, GROUP_ID_NOT_FOUND, `Group ${groupId} ${trouble}.`)
+      return shard.assigned.shares.describe(groupId) ?? undescribed(groupId, GROUP_ID_NOT_FOUND, `Group ${groupId} ${trouble}.`)
     },
     refused: errorCode => undescribed(groupId, errorCode),
   })

@@ -8,11 +8,12 @@
 // - regular expressions do not work in Apache Kafka 4.4 either
 // We differ from Kafka: the answer to a new member waits for the internal topics, for at most half a second, and has its first tasks. In
 // Kafka it gets them with a later heartbeat.
+
+import { LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/client-host.ts'
-import { LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/consumer/types.ts'
 import { inputsOf, internalTopicsOf, type StreamsAnswer, type StreamsRequest } from '../../coordinators/group/streams/group.ts'
 import { refusedStreamsHeartbeat } from '../../coordinators/group/streams/heartbeat.ts'
-import type { StreamsReply } from '../../coordinators/group/streams/streams-groups.ts'
+import { refusedStreamsReply, type StreamsReply } from '../../coordinators/group/streams/streams-groups.ts'
 import { type InternalTopic, STATUS } from '../../coordinators/group/streams/topology.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { topicNameError } from '../../metadata/decide/topic-names.ts'
@@ -49,11 +50,11 @@ function ask(
   body: StreamsRequest,
   { clientId, connection, version }: RequestContext,
 ): StreamsReply | Promise<StreamsReply> {
-  const heartbeat = { body, clientId, clientHost: clientHostOf(connection.clientHost), apiVersion: version }
+  const heartbeat = { kind: 'streams', body, clientId, clientHost: clientHostOf(connection.clientHost), apiVersion: version } as const
   return groups.ask<StreamsReply>(body.groupId, {
-    decide: (shard, request, at) => shard.streamsHeartbeat({ request, heartbeat }, at),
+    decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
     isSignOfLife: true,
-    refused: errorCode => ({ answer: refusedStreamsHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }), missing: [] }),
+    refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: errorMessage(errorCode) }),
   })
 }
 

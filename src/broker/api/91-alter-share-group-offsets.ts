@@ -30,7 +30,7 @@ export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
     const changed = judged.filter(({ good }) => good.length > 0)
     const errorCode = await groups.ask<number>(groupId, {
       decide: (shard, request, at) =>
-        shard.restartSharers(
+        shard.restartShareGroup(
           {
             request,
             groupId,

@@ -20,7 +20,7 @@ export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
     if (shares === undefined) return refusedChange(UNSUPPORTED_VERSION)
     if (!context.may('DELETE', 'GROUP', groupId)) return refusedChange(GROUP_AUTHORIZATION_FAILED)
     if (groupId === '') return refusedChange(INVALID_GROUP_ID)
-    const exists = groups.read(groupId, { read: shard => shard.assigned.sharers.get(groupId) !== undefined, refused: () => true })
+    const exists = groups.read(groupId, { read: shard => shard.assigned.shares.held.get(groupId) !== undefined, refused: () => true })
     if (!exists) return refusedChange(GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
     const started = startedTopics(broker, groupId)
     if (typeof started === 'number') return refusedChange(started)
@@ -33,7 +33,10 @@ export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
     const deleted = new Set(judged.flatMap(({ topicId, errorCode }) => (errorCode === NONE ? [topicId] : [])))
     const errorCode = await groups.ask<number>(groupId, {
       decide: (shard, request, at) =>
-        shard.restartSharers({ request, groupId, change: before => new Map([...before].filter(([topicId]) => !deleted.has(topicId))) }, at),
+        shard.restartShareGroup(
+          { request, groupId, change: before => new Map([...before].filter(([topicId]) => !deleted.has(topicId))) },
+          at,
+        ),
       refused: code => code,
     })
     if (errorCode !== NONE) return refusedChange(errorCode)

@@ -1,7 +1,7 @@
 // StreamsGroupTopologyDescriptionUpdate: a member of a streams group sends the description of its topology, because the answer to a
 // heartbeat (88) has asked for it. Administrators read it with StreamsGroupDescribe (89). KIP-1331. We differ from Kafka: no plugin is
 // needed.
-import type { Refusal } from '../../coordinators/group/consumer/types.ts'
+import type { Refusal } from '../../coordinators/group/assigned/types.ts'
 import type { TopologyDescription } from '../../coordinators/group/streams/topology-descriptions.ts'
 import { StreamsGroupTopologyDescriptionUpdate } from '../../protocol/api/93-streams-group-topology-description-update.ts'
 import { errorMessage, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'

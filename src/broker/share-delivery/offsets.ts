@@ -8,7 +8,7 @@ import type { Broker } from '../broker.ts'
 /** @returns the topics that the group has read, by id; or the error code of the coordinator */
 export function startedTopics({ groups }: Broker, groupId: string): ReadonlyMap<Uuid, StartedTopic> | number {
   return groups.read<ReadonlyMap<Uuid, StartedTopic> | number>(groupId, {
-    read: shard => shard.assigned.sharers.get(groupId)?.started ?? new Map<Uuid, StartedTopic>(),
+    read: shard => shard.assigned.shares.held.get(groupId)?.started ?? new Map<Uuid, StartedTopic>(),
     refused: errorCode => errorCode,
   })
 }
@@ -16,7 +16,7 @@ export function startedTopics({ groups }: Broker, groupId: string): ReadonlyMap<
 /** Deletes the states of an empty share group. Does nothing for other groups. @returns the first error */
 export async function deleteStates(broker: Broker, groupId: string): Promise<number> {
   const { groups, shares } = broker
-  const isEmpty = groups.read(groupId, { read: shard => shard.assigned.sharers.get(groupId)?.members.size === 0, refused: () => false })
+  const isEmpty = groups.read(groupId, { read: shard => shard.assigned.shares.held.get(groupId)?.members.size === 0, refused: () => false })
   const started = startedTopics(broker, groupId)
   if (!isEmpty || shares === undefined || typeof started === 'number') return NONE
   return deleteOf(broker, groupId, started)

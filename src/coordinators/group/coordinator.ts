@@ -10,12 +10,14 @@ import { ZERO_UUID } from '../../util/uuid.ts'
 import { type Ask, CoordinatorRuntime, type Read } from '../runtime/coordinator-runtime.ts'
 import { partitionOfKey } from '../runtime/partition-of-key.ts'
 import type { RequestToken } from '../runtime/shard.ts'
-import type { ConsumerSettings, Topics } from './consumer/types.ts'
+import type { KindName } from './assigned/kinds.ts'
+import type { AssignedSettings, Topics } from './assigned/types.ts'
+import type { ListedGroup } from './assigned-groups.ts'
+import type { ConsumerSettings } from './consumer/types.ts'
 import { isGone } from './existing-partitions.ts'
 import { OFFSETS_TOPIC } from './records.ts'
-import { type ListedGroup, Shard, type ShardSettings } from './shard.ts'
-import type { ShareSettings } from './share-group/heartbeat.ts'
-import type { StreamsSettings } from './streams/heartbeat.ts'
+import { Shard, type ShardSettings } from './shard.ts'
+import type { StreamsSettings } from './streams/group.ts'
 
 const MINUTE_MS = 60_000
 
@@ -43,7 +45,7 @@ export class GroupCoordinator {
         new Shard(() => this.#shardSettings(log.config.maxMessageBytes), memory, {
           topics: () => this.topics,
           settingsOf: groupId => this.#consumerSettings(groupId),
-          shareSettingsOf: groupId => this.#shareSettings(groupId),
+          shareSettingsOf: groupId => this.#assignedSettings('share', groupId),
           streamsSettingsOf: groupId => this.#streamsSettings(groupId),
         }),
       loaded: shard => shard.topicsDeleted((topic, topicId) => isGone(o.image(), topic, topicId)),
@@ -131,29 +133,25 @@ export class GroupCoordinator {
     this.runtime.clientGone(this.partitionOf(groupId), request, (shard, at) => shard.gone(groupId, request, at))
   }
 
-  #consumerSettings(groupId: string): ConsumerSettings {
+  #assignedSettings(kind: KindName, groupId: string): AssignedSettings {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))
-    const policy = config['group.consumer.migration.policy'].toLowerCase()
     return {
-      sessionTimeoutMs: groupSetting(config, own, 'consumer.session.timeout.ms'),
-      heartbeatIntervalMs: groupSetting(config, own, 'consumer.heartbeat.interval.ms'),
-      assignmentIntervalMs: groupSetting(config, own, 'consumer.assignment.interval.ms'),
-      maxSize: config['group.consumer.max.size'],
-      mayUpgrade: policy === 'bidirectional' || policy === 'upgrade',
-      mayDowngrade: policy === 'bidirectional' || policy === 'downgrade',
-      assignors: config['group.consumer.assignors'],
+      sessionTimeoutMs: groupSetting(config, own, `${kind}.session.timeout.ms`),
+      heartbeatIntervalMs: groupSetting(config, own, `${kind}.heartbeat.interval.ms`),
+      assignmentIntervalMs: groupSetting(config, own, `${kind}.assignment.interval.ms`),
+      maxSize: config[`group.${kind}.max.size`],
     }
   }
 
-  #shareSettings(groupId: string): ShareSettings {
+  #consumerSettings(groupId: string): ConsumerSettings {
     const config = this.#config()
-    const own = this.#image().configs.get(groupResource(groupId))
+    const policy = config['group.consumer.migration.policy'].toLowerCase()
     return {
-      sessionTimeoutMs: groupSetting(config, own, 'share.session.timeout.ms'),
-      heartbeatIntervalMs: groupSetting(config, own, 'share.heartbeat.interval.ms'),
-      assignmentIntervalMs: groupSetting(config, own, 'share.assignment.interval.ms'),
-      maxSize: config['group.share.max.size'],
+      ...this.#assignedSettings('consumer', groupId),
+      mayUpgrade: policy === 'bidirectional' || policy === 'upgrade',
+      mayDowngrade: policy === 'bidirectional' || policy === 'downgrade',
+      assignors: config['group.consumer.assignors'],
     }
   }
 
@@ -161,13 +159,10 @@ export class GroupCoordinator {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))
     return {
-      sessionTimeoutMs: groupSetting(config, own, 'streams.session.timeout.ms'),
-      heartbeatIntervalMs: groupSetting(config, own, 'streams.heartbeat.interval.ms'),
-      assignmentIntervalMs: groupSetting(config, own, 'streams.assignment.interval.ms'),
+      ...this.#assignedSettings('streams', groupId),
       initialDelayMs: groupSetting(config, own, 'streams.initial.rebalance.delay.ms'),
       standbyReplicas: groupSetting(config, own, 'streams.num.standby.replicas'),
       rackTags: rackTagsOf(config, own),
-      maxSize: config['group.streams.max.size'],
     }
   }
 

@@ -1,6 +1,5 @@
 // The records of __consumer_offsets, in Kafka's formats: an OffsetCommit record for each committed partition, a GroupMetadata record for
-// each finished rebalance of a classic group, and those of groups with the consumer protocol (consumer/records.ts), of share groups
-// (share-group/records.ts) and of streams groups (streams/records.ts). A null value deletes.
+// each finished rebalance of a classic group, and those of consumer, share and streams groups (assigned/records.ts). A null value deletes.
 // Facts: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde; KIP-915. The partition of a group is abs(Java's hash code of its id)
 // modulo the number of partitions. Monitors and Kafka's tools rely on that.
 import { readProducerBatch } from '../../log/batches/producer-batch.ts'
@@ -10,31 +9,14 @@ import { encodeBatch, openBody, RecordWalk } from '../../protocol/records.ts'
 import { GroupMetadata, LegacyOffsetCommit, OffsetCommit } from '../../protocol/stored/classic-group.ts'
 import { encodeTxnMarker, type TxnMarker } from '../../protocol/txn-marker.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import type { GroupMetadataValue } from './classic/types.ts'
-import {
-  type ConsumerRecord,
-  decodeConsumerRecord,
-  encodeConsumerKey,
-  encodeConsumerValue,
-  isConsumerRecord,
-  roughConsumerBytes,
-} from './consumer/records.ts'
-import {
-  decodeShareGroupRecord,
-  encodeShareKey,
-  encodeShareValue,
-  isShareGroupRecord,
-  roughShareBytes,
-  type ShareGroupRecord,
-} from './share-group/records.ts'
-import {
-  decodeStreamsRecord,
-  encodeStreamsKey,
-  encodeStreamsValue,
-  isStreamsRecord,
-  roughStreamsBytes,
-  type StreamsRecord,
-} from './streams/records.ts'
+import { RecordCodec } from './assigned/records.ts'
+import type { ClassicRecord, GroupMetadataValue } from './classic/types.ts'
+import { CONSUMER_LAYOUTS } from './consumer/records.ts'
+import type { ConsumerRecord } from './consumer/types.ts'
+import type { ShareGroupRecord } from './share-group/group.ts'
+import { SHARE_LAYOUTS } from './share-group/records.ts'
+import type { StreamsRecord } from './streams/group.ts'
+import { STREAMS_LAYOUTS } from './streams/records.ts'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
@@ -79,17 +61,17 @@ export interface MarkerRecord {
 }
 
 /** A record that belongs to one group. */
-export type RecordOfGroup =
-  | OffsetRecord
-  /** A classic group. `isConverted`: it had the consumer protocol until this record, and is made from it. */
-  | { readonly type: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null; readonly isConverted?: true }
-  | AssignedRecord
+export type RecordOfGroup = OffsetRecord | ClassicRecord | AssignedRecord
 
 /** A record of a group to whose members the coordinator assigns partitions or tasks. */
 export type AssignedRecord = ConsumerRecord | ShareGroupRecord | StreamsRecord
 
 export type GroupRecord = RecordOfGroup | MarkerRecord
 
+const ASSIGNED = new RecordCodec<AssignedRecord>({ consumer: CONSUMER_LAYOUTS, share: SHARE_LAYOUTS, streams: STREAMS_LAYOUTS })
+
+/** Longer lists of records are cut into batches of about this size. */
+const BATCH_BYTES = 512 * 1024
 const GROUP_METADATA_VERSION = 3
 const OFFSET_COMMIT_VERSION = 4
 /** The only version of the record with a field for the expiry. */
@@ -108,17 +90,13 @@ export function encodeGroupRecords(records: readonly GroupRecord[], wallTimeMs: 
 }
 
 function encodeKey(record: RecordOfGroup): Buffer {
-  if (isConsumerRecord(record)) return encodeConsumerKey(record)
-  if (isShareGroupRecord(record)) return encodeShareKey(record)
-  if (isStreamsRecord(record)) return encodeStreamsKey(record)
+  if ('kind' in record) return ASSIGNED.encodeKey(record)
   if (record.type === 'group') return GroupMetadata.encodeKey({ group: record.groupId })
   return OffsetCommit.encodeKey({ group: record.groupId, topic: record.topic, partition: record.partition })
 }
 
 function encodeValue(record: RecordOfGroup): Buffer | null {
-  if (isConsumerRecord(record)) return encodeConsumerValue(record)
-  if (isShareGroupRecord(record)) return encodeShareValue(record)
-  if (isStreamsRecord(record)) return encodeStreamsValue(record)
+  if ('kind' in record) return ASSIGNED.encodeValue(record)
   if (record.value === null) return null
   if (record.type === 'group') return GroupMetadata.encodeValue(GROUP_METADATA_VERSION, record.value)
   const { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId } = record.value
@@ -133,12 +111,25 @@ function encodeValue(record: RecordOfGroup): Buffer | null {
   })
 }
 
-/** About how many bytes a record takes in a batch. Used to cut long lists into batches before they are encoded. */
+/** Cuts a list of records into batches, before they are encoded. */
+export function batchesOf(records: readonly RecordOfGroup[]): RecordOfGroup[][] {
+  const batches: RecordOfGroup[][] = []
+  let bytes = BATCH_BYTES
+  for (const record of records) {
+    if (bytes >= BATCH_BYTES) {
+      batches.push([])
+      bytes = 0
+    }
+    batches.at(-1)!.push(record)
+    bytes += roughBytes(record)
+  }
+  return batches
+}
+
+/** About how many bytes a record takes in a batch. */
 export function roughBytes(record: GroupRecord): number {
   if (record.type === 'marker') return 128
-  if (isConsumerRecord(record)) return roughConsumerBytes(record)
-  if (isShareGroupRecord(record)) return roughShareBytes(record)
-  if (isStreamsRecord(record)) return roughStreamsBytes(record)
+  if ('kind' in record) return ASSIGNED.roughBytes(record)
   return 128 + 3 * record.groupId.length + (record.type === 'offset' ? record.topic.length + 3 * (record.value?.metadata.length ?? 0) : 0)
 }
 
@@ -199,7 +190,7 @@ export class GroupLogReader {
     } else {
       const value = valueSize < 0 ? null : b.subarray(valueStart, valueStart + valueSize)
       const key = b.subarray(keyStart, keyEnd)
-      const record = decodeConsumerRecord(key, value) ?? decodeShareGroupRecord(key, value) ?? decodeStreamsRecord(key, value)
+      const record = ASSIGNED.decode(key, value)
       if (record !== undefined) this.#replay.member(record)
     }
   }

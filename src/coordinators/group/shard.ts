@@ -5,11 +5,9 @@
 // replicas are missing, a request waits for at most offsets.commit.timeout.ms and then gets an error; the change still takes effect if its
 // records become durable later. Facts: Kafka's GroupCoordinatorShard, OffsetMetadataManager, GroupMetadataManager (classic groups). We
 // differ from Kafka: a group without offsets that never finished a rebalance has no record, and is removed as soon as nobody waits in it.
-import type { OffsetDelete } from '../../protocol/api/47-offset-delete.ts'
 import {
   COORDINATOR_NOT_AVAILABLE,
   GROUP_ID_NOT_FOUND,
-  GROUP_SUBSCRIBED_TO_TOPIC,
   ILLEGAL_GENERATION,
   INCONSISTENT_GROUP_PROTOCOL,
   INVALID_PRODUCER_EPOCH,
@@ -18,42 +16,41 @@ import {
   REBALANCE_IN_PROGRESS,
   UNKNOWN_MEMBER_ID,
 } from '../../protocol/errors.ts'
-import type { RequestOf } from '../../protocol/schema.ts'
 import type { TxnMarker } from '../../protocol/txn-marker.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { appendErrorToClient } from '../runtime/append-errors.ts'
 import { Appends, type Settle } from '../runtime/appends.ts'
 import type { Shard as CoordinatorShard, Effect, Instant, RequestToken } from '../runtime/shard.ts'
-import { AssignedGroups, type GroupWorld, type ListedGroup } from './assigned-groups.ts'
+import { knowsEpochs } from './assigned/commits.ts'
+import {
+  AssignedGroups,
+  type GroupWorld,
+  type Heartbeat,
+  type ListedGroup,
+  type MemberDecision,
+  REFUSED_HEARTBEAT,
+} from './assigned-groups.ts'
 import type { ClassicGroup } from './classic/classic-group.ts'
 import { ClassicGroups, type HeldGroup } from './classic/classic-groups.ts'
-import type { GroupDescription, GroupEffect, GroupEvent, GroupMetadataValue, GroupSettings } from './classic/types.ts'
+import type { GroupDescription, GroupEffect, GroupEvent, GroupSettings } from './classic/types.ts'
 import { acceptedCommit, type CommitRequest, commitRecords, refusedCommit } from './commits.ts'
-import { CommittedOffsets, type ExpiringGroup, forgotten } from './committed-offsets.ts'
+import { CommittedOffsets } from './committed-offsets.ts'
 import { type JoinEvent, refusedClassicJoin } from './consumer/classic-members.ts'
-import { knowsEpochs } from './consumer/commits.ts'
-import type { MemberDecision, MemberRequest } from './consumer/consumer-groups.ts'
-import { type Heartbeat, refusedHeartbeat } from './consumer/heartbeat.ts'
-import type { MemberMemory } from './member-memory.ts'
+import type { MemberRequest } from './consumer/consumer-groups.ts'
+import { type DeleteOffsetsRequest, decideExpiry, decideGroupDelete, decideOffsetDelete } from './deletions.ts'
+import { Loading, type ShardContent } from './loading.ts'
+import { hasMemoryFor, MEMBER_BYTES, type MemberMemory } from './member-memory.ts'
 import {
-  type AssignedRecord,
+  batchesOf,
   type CommittingProducer,
   encodeGroupRecords,
-  GroupLogReader,
   type GroupRecord,
-  type GroupReplay,
   type MarkerRecord,
-  type OffsetRecord,
   type RecordOfGroup,
   roughBytes,
 } from './records.ts'
-import { refusedShareHeartbeat, type ShareHeartbeat } from './share-group/heartbeat.ts'
-import type { ShareGroups } from './share-group/share-groups.ts'
-import { refusedStreamsHeartbeat, type StreamsHeartbeat } from './streams/heartbeat.ts'
-import type { StreamsReply } from './streams/streams-groups.ts'
+import type { StartedTopics } from './share-group/group.ts'
 import type { SentDescription } from './streams/topology-descriptions.ts'
-
-type DeleteOffsetsRequest = RequestOf<typeof OffsetDelete>
 
 export interface ShardSettings extends GroupSettings {
   /** offset.metadata.max.bytes */
@@ -64,22 +61,23 @@ export interface ShardSettings extends GroupSettings {
   readonly retentionMs: number
 }
 
-export type { ListedGroup } from './assigned-groups.ts'
-export type { MemberMemory } from './member-memory.ts'
-
 export type ShardEffect = Effect<GroupRecord>
 
-export type { MemberRequest } from './consumer/consumer-groups.ts'
+/** Makes the answer to a request from an error code for clients. */
+type Refused = (errorCode: number) => unknown
 
-/** About how many bytes of memory a new member takes besides its protocols. */
-const NEW_MEMBER_BYTES = 1000
+/** A request whose answer waits for the log. */
+interface Waiting {
+  readonly request: RequestToken
+  readonly answer: unknown
+  readonly refused: Refused
+}
+
 /** The highest epoch of a producer id. It cannot be raised before a marker. */
 const MAX_EPOCH = 0x7fff
-/** Longer lists of deletions are cut into batches of about this size. */
-const BATCH_BYTES = 512 * 1024
 const NOTHING: readonly ShardEffect[] = []
 
-export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
+export class Shard implements CoordinatorShard<GroupRecord> {
   /** Groups to whose members this coordinator assigns partitions or tasks. */
   readonly assigned: AssignedGroups
   readonly offsets = new CommittedOffsets()
@@ -87,51 +85,32 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   readonly #memory: MemberMemory
   /** Classic groups, and groups that only have offsets. */
   readonly #groups: ClassicGroups
+  readonly #content: ShardContent
   readonly #appends = new Appends<GroupRecord>({
     timeoutMs: () => this.#settings().commitTimeoutMs,
     durable: (records, isLate) => this.#durable(records, isLate),
   })
-  /** While the log is loaded: its reader, and the last record of each group so far. */
-  #reader: GroupLogReader | undefined = new GroupLogReader(this)
-  #loading: Map<string, GroupMetadataValue> | undefined = new Map()
+  /** Undefined when the log is read. */
+  #loading: Loading | undefined
 
   constructor(settings: () => ShardSettings, memory: MemberMemory, world: GroupWorld) {
     this.#settings = settings
     this.#memory = memory
     this.#groups = new ClassicGroups(settings, memory)
     this.assigned = new AssignedGroups(world, memory)
+    this.#content = { classic: this.#groups, assigned: this.assigned, offsets: this.offsets }
+    this.#loading = new Loading(this.#content)
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ loading
 
   load(batches: Buffer): void {
-    this.#reader!.read(batches)
+    this.#loading!.reader.read(batches)
   }
 
-  offset(record: OffsetRecord): void {
-    this.offsets.replay(record)
-  }
-
-  ended(marker: { readonly producerId: number; readonly committed: boolean }): void {
-    this.offsets.replayEnd(marker)
-  }
-
-  /** A record of a group was read from the log. */
-  group(groupId: string, value: GroupMetadataValue | null): void {
-    if (value === null) this.#loading!.delete(groupId)
-    else this.#loading!.set(groupId, value)
-  }
-
-  member(record: AssignedRecord): void {
-    this.assigned.apply(record)
-  }
-
-  /** The sessions of all members begin now. */
   loaded(at: Instant): { readonly groupCount: number } {
-    const values = this.#loading!
-    this.#reader = this.#loading = undefined
-    for (const [groupId, value] of values) this.#groups.holdRecord(groupId, value, at)
-    this.assigned.loaded(at)
+    this.#loading!.finish(at)
+    this.#loading = undefined
     for (const groupId of this.offsets.groupIds()) this.#holdIfMissing(groupId)
     return { groupCount: this.#groups.size + this.assigned.size }
   }
@@ -141,12 +120,15 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   /** JoinGroup, SyncGroup, Heartbeat, LeaveGroup. An unknown group answers like an empty one. It is kept only if a member joins. */
   request(event: MemberRequest, at: Instant): readonly ShardEffect[] {
     const { groupId } = event.body
-    const { consumers, sharers } = this.assigned
-    const isLeft = event.type === 'join' && sharers.get(groupId) === undefined && this.assigned.memberCount(groupId) === 0
-    if (this.assigned.has(groupId, consumers) && !isLeft) return [refusedByOtherGroup(event)]
+    const kind = this.assigned.kindOf(groupId)
+    const isTakenOver = event.type === 'join' && this.assigned.yieldsToClassicGroup(groupId)
+    if (kind !== undefined && kind !== 'consumer' && !isTakenOver) return [refusedByOtherGroup(event)]
     if (event.type === 'join' && !this.#hasMemoryFor(event)) return [refusedJoin(event, COORDINATOR_NOT_AVAILABLE)]
-    if (isLeft) return [this.#madeClassic(event)]
-    if (consumers.get(groupId) !== undefined) return this.#answer(event.request, consumers.classicRequest(event, this.#settings(), at), at)
+    if (isTakenOver) return [this.#madeClassic(event)]
+    if (kind === 'consumer') {
+      const decision = this.assigned.consumers.classicRequest(event, this.#settings(), at)
+      return this.#answer(event.request, decision, decision.refused, at)
+    }
     const held = this.#groups.get(groupId) ?? this.#groups.hold(groupId)
     const effects = this.#stepped(held, event, at)
     this.#forgetIfUnused(groupId)
@@ -161,52 +143,16 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
     )
   }
 
-  /** ConsumerGroupHeartbeat. The first member with the consumer protocol gives it to a classic group. */
-  heartbeat(o: { readonly request: RequestToken; readonly heartbeat: Heartbeat }, at: Instant): readonly ShardEffect[] {
-    const { request, heartbeat } = o
-    const { groupId, memberEpoch } = heartbeat.body
-    const classic = this.#groups.get(groupId)?.group
-    const converted = classic === undefined || classic.judgeDelete() === NONE ? [] : this.assigned.consumers.convert(classic)
-    const isOther = this.assigned.has(groupId, this.assigned.consumers) || (classic !== undefined && memberEpoch !== 0)
-    if (converted === undefined || isOther) {
-      const errorMessage = `Group ${groupId} is not a consumer group.`
-      return [{ type: 'answer', request, body: refusedHeartbeat({ errorCode: GROUP_ID_NOT_FOUND, errorMessage }) }]
-    }
-    const { records, answer } = this.assigned.consumers.heartbeat(heartbeat, at, converted)
-    const deletion = { type: 'group', groupId, value: null } as const
-    const isStored = classic !== undefined && !classic.isForgettable
-    const refused = (errorCode: number) => refusedHeartbeat({ errorCode, errorMessage: null })
-    const all = records.length > 0 && isStored ? [deletion, ...converted, ...records] : records
-    return this.#answer(request, { records: all, answer, refused }, at)
-  }
-
-  /** ShareGroupHeartbeat. */
-  shareHeartbeat(o: { readonly request: RequestToken; readonly heartbeat: ShareHeartbeat }, at: Instant): readonly ShardEffect[] {
-    const { request, heartbeat } = o
-    const { groupId } = heartbeat.body
-    const classic = this.#groups.get(groupId)?.group
-    const refused = (errorCode: number, errorMessage: string | null = null) => refusedShareHeartbeat({ errorCode, errorMessage })
-    if (this.assigned.has(groupId, this.assigned.sharers) || classic?.isForgettable === false)
-      return [{ type: 'answer', request, body: refused(GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`) }]
-    return this.#answer(request, { ...this.assigned.sharers.heartbeat(heartbeat, at), refused }, at)
-  }
-
-  /** StreamsGroupHeartbeat. Answers with a `StreamsReply`. An empty classic group becomes a streams group. */
-  streamsHeartbeat(o: { readonly request: RequestToken; readonly heartbeat: StreamsHeartbeat }, at: Instant): readonly ShardEffect[] {
-    const { request, heartbeat } = o
-    const { groupId, memberEpoch } = heartbeat.body
-    const classic = this.#groups.get(groupId)?.group
-    const refused = (errorCode: number, errorMessage: string | null = null): StreamsReply => {
-      return { answer: refusedStreamsHeartbeat({ errorCode, errorMessage }), missing: [] }
-    }
-    if (
-      this.assigned.has(groupId, this.assigned.streams) ||
-      (classic !== undefined && (memberEpoch !== 0 || classic.judgeDelete() !== NONE))
-    )
-      return [{ type: 'answer', request, body: refused(GROUP_ID_NOT_FOUND, `Group ${groupId} is not a streams group.`) }]
-    const { records, reply: answer } = this.assigned.streams.heartbeat(heartbeat, at)
-    const deletion = classic?.isForgettable === false && records.length > 0 ? [{ type: 'group', groupId, value: null } as const] : []
-    return this.#answer(request, { records: [...deletion, ...records], answer, refused }, at)
+  /** ConsumerGroupHeartbeat, ShareGroupHeartbeat; StreamsGroupHeartbeat, which is answered with a `StreamsReply`. */
+  heartbeat(
+    { request, heartbeat }: { readonly request: RequestToken; readonly heartbeat: Heartbeat },
+    at: Instant,
+  ): readonly ShardEffect[] {
+    const { kind, body } = heartbeat
+    const refused = (errorCode: number, errorMessage: string | null = null) => REFUSED_HEARTBEAT[kind]({ errorCode, errorMessage })
+    const decision = this.assigned.heartbeat(heartbeat, this.#groups.get(body.groupId)?.group, at)
+    if (decision !== undefined) return this.#answer(request, decision, refused, at)
+    return [{ type: 'answer', request, body: refused(GROUP_ID_NOT_FOUND, `Group ${body.groupId} is not a ${kind} group.`) }]
   }
 
   /** StreamsGroupTopologyDescriptionUpdate. Answers with a `Refusal`, or with undefined if the description is kept. */
@@ -215,22 +161,20 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   }
 
   /** An administrator sets or deletes offsets of a share group. Answers with an error code. */
-  restartSharers(
-    o: { readonly request: RequestToken; readonly groupId: string; readonly change: Parameters<ShareGroups['restart']>[1] },
+  restartShareGroup(
+    o: { readonly request: RequestToken; readonly groupId: string; readonly change: (before: StartedTopics) => StartedTopics },
     at: Instant,
   ): readonly ShardEffect[] {
     const { request, groupId, change } = o
-    const isOther = this.assigned.has(groupId, this.assigned.sharers) || this.#groups.get(groupId)?.group.isForgettable === false
-    const records = isOther ? undefined : this.assigned.sharers.restart(groupId, change)
+    const isOther = this.assigned.claim({ kind: 'share', groupId, joins: true }, this.#groups.get(groupId)?.group) === undefined
+    const records = isOther ? undefined : this.assigned.shares.restart(groupId, change)
     if (records === undefined) return [{ type: 'answer', request, body: isOther ? GROUP_ID_NOT_FOUND : NON_EMPTY_GROUP }]
-    return this.#answer(request, { records, answer: NONE, refused: errorCode => errorCode }, at)
+    return this.#answer(request, { records, answer: NONE }, errorCode => errorCode, at)
   }
 
   /** Answers when the records are durable, and all earlier ones: the answer may depend on them. */
-  #answer(request: RequestToken, { records, answer, refused }: MemberDecision, at: Instant): readonly ShardEffect[] {
-    const settle: Settle<GroupRecord> = error => [
-      { type: 'answer', request, body: error === NONE ? answer : refused(appendErrorToClient(error)) },
-    ]
+  #answer(request: RequestToken, { records, answer }: MemberDecision, refused: Refused, at: Instant): readonly ShardEffect[] {
+    const settle: Settle<GroupRecord> = error => [answered({ request, answer, refused }, error)]
     return records.length > 0 ? [this.#append(records, settle)] : this.#appends.afterAll(settle, at)
   }
 
@@ -343,36 +287,17 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
 
   /** All partitions of the request must exist. */
   deleteOffsets({ request, body }: { request: RequestToken; body: DeleteOffsetsRequest }): readonly ShardEffect[] {
-    const { groupId } = body
-    const refused = (errorCode: number): ShardEffect => ({ type: 'answer', request, body: { errorCode, topics: [] } })
-    const classic = this.#groups.get(groupId)?.group
-    const group = this.assigned.withOffsetsOf(groupId) ?? classic
-    const errorCode = group !== classic ? NONE : (classic?.judgeOffsetDelete() ?? GROUP_ID_NOT_FOUND)
-    if (group === undefined || errorCode !== NONE) return [refused(errorCode)]
-    const records: RecordOfGroup[] = []
-    const topics = body.topics.map(({ name, partitions }) => {
-      const errorCode = group.isSubscribedTo(name) ? GROUP_SUBSCRIBED_TO_TOPIC : NONE
-      for (const { partitionIndex } of partitions) {
-        if (errorCode === NONE && this.offsets.has(groupId, name, partitionIndex))
-          records.push(forgotten(groupId, name, { partition: partitionIndex }))
-      }
-      return { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }
-    })
-    const answer: ShardEffect = { type: 'answer', request, body: { errorCode: NONE, topics } }
-    return this.#appendAll(records, answer, error => refused(appendErrorToClient(error)))
+    const refused = (errorCode: number) => ({ errorCode, topics: [] })
+    const decision = decideOffsetDelete(this.#content, body)
+    if (typeof decision === 'number') return [{ type: 'answer', request, body: refused(decision) }]
+    return this.#appendAll(decision.records, { request, answer: { errorCode: NONE, topics: decision.topics }, refused })
   }
 
-  /** The offsets are deleted before the group, so that a crash never leaves offsets without their group. */
   deleteGroup({ request, groupId }: { request: RequestToken; groupId: string }): readonly ShardEffect[] {
-    const answer = (errorCode: number): ShardEffect => ({ type: 'answer', request, body: [{ groupId, errorCode }] })
-    const memberCount = this.assigned.memberCount(groupId)
-    const classicVerdict = this.#groups.get(groupId)?.group.judgeDelete() ?? GROUP_ID_NOT_FOUND
-    const errorCode = memberCount === undefined ? classicVerdict : memberCount > 0 ? NON_EMPTY_GROUP : NONE
-    if (errorCode !== NONE) return [answer(errorCode)]
-    const ofClassic = [{ type: 'group', groupId, value: null } as const]
-    const deletion = memberCount === undefined ? ofClassic : this.assigned.deletionOf(groupId)
-    const records = [...this.offsets.deletionOf(groupId), ...deletion]
-    return this.#appendAll(records, answer(NONE), error => answer(appendErrorToClient(error)))
+    const answer = (errorCode: number) => [{ groupId, errorCode }]
+    const records = decideGroupDelete(this.#content, groupId)
+    if (typeof records === 'number') return [{ type: 'answer', request, body: answer(records) }]
+    return this.#appendAll(records, { request, answer: answer(NONE), refused: answer })
   }
 
   /** Deletes the offsets of deleted topics: a new topic of the same name starts without them. */
@@ -381,27 +306,10 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   }
 
   /** Deletes offsets that are older than their retention, and empty groups without offsets. */
-  expire(at: Instant): readonly ShardEffect[] {
-    const records: RecordOfGroup[] = []
-    for (const { group } of this.#groups.all()) {
-      const { groupId } = group
-      const isOver = this.#expireOffsets(group, records, at) && group.state === 'Empty' && group.deadline === undefined
-      if (isOver && group.isForgettable) this.#forgetIfUnused(groupId)
-      else if (isOver) records.push({ type: 'group', groupId, value: null })
-    }
-    for (const group of this.assigned.withOffsets()) {
-      const { groupId } = group
-      if (this.#expireOffsets(group, records, at) && this.assigned.memberCount(groupId) === 0)
-        records.push(...this.assigned.deletionOf(groupId))
-    }
+  expire({ wallTime }: Instant): readonly ShardEffect[] {
+    const { records, unstored } = decideExpiry(this.#content, { wallTime, retentionMs: this.#settings().retentionMs })
+    for (const groupId of unstored) this.#forgetIfUnused(groupId)
     return records.length === 0 ? NOTHING : [...this.#appendAll(records), logged('expired offsets and groups', { records: records.length })]
-  }
-
-  /** @returns whether the group has no offsets afterwards */
-  #expireOffsets(group: ExpiringGroup, records: RecordOfGroup[], { wallTime }: Instant): boolean {
-    const { records: expired, isLast } = this.offsets.expired(group, { wallTime, retentionMs: this.#settings().retentionMs })
-    records.push(...expired)
-    return isLast
   }
 
   // -------------------------------------------------------------------------------------------------------------------------------- reads
@@ -419,7 +327,7 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   }
 
   has(groupId: string): boolean {
-    return this.#groups.get(groupId) !== undefined || this.assigned.has(groupId)
+    return this.#groups.get(groupId) !== undefined || this.assigned.kindOf(groupId) !== undefined
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ the log
@@ -493,25 +401,16 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
   }
 
   /** Appends any number of records, in several batches if need be. Batches become durable in order, so the last one answers the request. */
-  #appendAll(records: readonly RecordOfGroup[], answer?: ShardEffect, refused?: (error: number) => ShardEffect): readonly ShardEffect[] {
-    if (records.length === 0) return answer === undefined ? NOTHING : [answer]
-    const effects: ShardEffect[] = []
+  #appendAll(records: readonly RecordOfGroup[], waiting?: Waiting): readonly ShardEffect[] {
     let failure = NONE
-    let from = 0
-    for (let bytes = 0, i = 0; i < records.length; i++) {
-      bytes += roughBytes(records[i]!)
-      const isLast = i === records.length - 1
-      if (bytes < BATCH_BYTES && !isLast) continue
-      const settle: Settle<GroupRecord> = error => {
+    const answers = (): readonly ShardEffect[] => (waiting === undefined ? NOTHING : [answered(waiting, failure)])
+    if (records.length === 0) return answers()
+    return batchesOf(records).map((batch, i, { length }) =>
+      this.#append(batch, error => {
         failure ||= error
-        if (!isLast || answer === undefined || refused === undefined) return NOTHING
-        return [failure === NONE ? answer : refused(failure)]
-      }
-      effects.push(this.#append(records.slice(from, i + 1), settle))
-      from = i + 1
-      bytes = 0
-    }
-    return effects
+        return i === length - 1 ? answers() : NOTHING
+      }),
+    )
   }
 
   /** Gives the event to the group and returns its effects as effects of the shard. */
@@ -562,10 +461,10 @@ export class Shard implements CoordinatorShard<GroupRecord>, GroupReplay {
 
   /** A member that joins again needs memory only for protocols that have become longer. */
   #hasMemoryFor({ body: { groupId, memberId, protocols } }: JoinEvent): boolean {
-    let growth = -(this.#groups.get(groupId)?.group.bytesOf(memberId) ?? this.assigned.consumers.bytesOf(groupId, memberId))
-    if (growth === 0) growth = NEW_MEMBER_BYTES
+    let growth = -(this.#groups.get(groupId)?.group.bytesOf(memberId) ?? this.assigned.consumers.held.bytesOf(groupId, memberId))
+    if (growth === 0) growth = MEMBER_BYTES
     for (const { name, metadata } of protocols) growth += name.length + metadata.length
-    return growth <= 0 || this.#memory.heldBytes + growth <= this.#memory.maxBytes
+    return growth <= 0 || hasMemoryFor(this.#memory, growth)
   }
 }
 
@@ -574,6 +473,11 @@ function refusedByOtherGroup(event: MemberRequest): ShardEffect {
   if (event.type === 'join') return refusedJoin(event, INCONSISTENT_GROUP_PROTOCOL)
   const [assignment, members] = [Buffer.alloc(0), []]
   return { type: 'answer', request: event.request, body: { errorCode: UNKNOWN_MEMBER_ID, assignment, members } }
+}
+
+/** @param error  of the log */
+function answered({ request, answer, refused }: Waiting, error: number): ShardEffect {
+  return { type: 'answer', request, body: error === NONE ? answer : refused(appendErrorToClient(error)) }
 }
 
 function refusedJoin(event: JoinEvent, errorCode: number): ShardEffect {

@@ -1,8 +1,9 @@
 // A conversation with one shard, with a log in memory. A line is a request or an event, and its effects follow as `> ` lines. After a
 // `crash`, the shard is loaded from the encoded records.
 import type { GroupWorld } from '../../../src/coordinators/group/assigned-groups.ts'
-import { encodeGroupRecords, GroupLogReader, type GroupRecord } from '../../../src/coordinators/group/records.ts'
-import { type MemberMemory, Shard, type ShardEffect, type ShardSettings } from '../../../src/coordinators/group/shard.ts'
+import type { MemberMemory } from '../../../src/coordinators/group/member-memory.ts'
+import { encodeGroupRecords, type GroupRecord } from '../../../src/coordinators/group/records.ts'
+import { Shard, type ShardEffect, type ShardSettings } from '../../../src/coordinators/group/shard.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../../src/util/uuid.ts'
 import { subscription } from './group-client.ts'
@@ -238,8 +239,7 @@ export class ShardConversation {
 
 function loadedShard(log: readonly (readonly GroupRecord[])[], now: number, memory: MemberMemory): Shard {
   const shard = new Shard(() => SETTINGS, memory, NO_CONSUMERS)
-  const reader = new GroupLogReader(shard)
-  for (const records of log) reader.read(encodeGroupRecords(records, 0))
+  for (const records of log) shard.load(encodeGroupRecords(records, 0))
   shard.loaded({ now, wallTime: now })
   return shard
 }

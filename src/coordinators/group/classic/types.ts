@@ -13,6 +13,15 @@ export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' 
 /** The value of a group's record in __consumer_offsets. */
 export type GroupMetadataValue = Out<(typeof GroupMetadata)['value']['fields']>
 
+/** The record of a classic group. Null deletes the group. */
+export interface ClassicRecord {
+  readonly type: 'group'
+  readonly groupId: string
+  readonly value: GroupMetadataValue | null
+  /** The group had the consumer protocol until this record, and is made from it. */
+  readonly isConverted?: true
+}
+
 export interface GroupSettings {
   /** group.min.session.timeout.ms, group.max.session.timeout.ms */
   readonly minSessionTimeoutMs: number

@@ -6,7 +6,6 @@ import type { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import type { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import {
   FENCED_INSTANCE_ID,
-  GROUP_MAX_SIZE_REACHED,
   ILLEGAL_GENERATION,
   INCONSISTENT_GROUP_PROTOCOL,
   MEMBER_ID_REQUIRED,
@@ -18,14 +17,17 @@ import {
 import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../../protocol/stored/consumer-protocol.ts'
 import { decodeExtensible, encodeVersioned, prefixOf } from '../../../protocol/stored/versioned.ts'
+import type { Decision } from '../assigned/held-groups.ts'
+import { admit, type Found, holderOf, identify, replace } from '../assigned/members.ts'
+import { isReconciled } from '../assigned/reconcile.ts'
+import { hashOf, topicNamesAfter } from '../assigned/target.ts'
+import { MEMBER_STATE, type Situation, type Topics } from '../assigned/types.ts'
 import { keepBytes } from '../classic/protocols.ts'
 import { CONSUMER } from '../classic/subscription.ts'
 import type { GroupEvent } from '../classic/types.ts'
-import { type ConsumerGroup, hashOf, isReconciled, newMember, subscribedTopics } from './group.ts'
-import type { Decision } from './heartbeat.ts'
-import { identify } from './leaving.ts'
-import { type ConsumerSettings, MEMBER_STATE, type Member, type Subscription, type Topics } from './types.ts'
-import { type Found, isSameList, type UpdateWorld, updateMember } from './update.ts'
+import { CONSUMER_RULES, type Expressions, subscribedTopics } from './group.ts'
+import type { ConsumerFacts, ConsumerGroup, ConsumerKind, ConsumerMember, ConsumerSettings } from './types.ts'
+import { updateMember } from './update.ts'
 
 export type JoinEvent = Extract<GroupEvent, { readonly type: 'join' }>
 type JoinAnswer = ResponseOf<typeof JoinGroup>
@@ -35,40 +37,43 @@ const FIRST_VERSION_WITH_IDS = 4
 const MAX_PROTOCOLS = 100
 /** As many as other requests may name. */
 const MAX_TOPICS = 50_000
-const NOBODY_OWNS: ReadonlyMap<string, never> = new Map<string, never>()
+const NO_EXPRESSIONS: Expressions = new Map()
 
-export function decideClassicJoin(group: ConsumerGroup, event: JoinEvent, world: UpdateWorld): Decision<JoinAnswer> {
+export function decideClassicJoin(
+  group: ConsumerGroup,
+  event: JoinEvent,
+  situation: Situation<ConsumerKind>,
+): Decision<ConsumerKind, JoinAnswer> {
   const { body, apiVersion } = event
   const protocols = body.protocols.slice(0, MAX_PROTOCOLS)
   const refused = (errorCode: number, memberId = body.memberId) => ({ records: [], answer: refusedClassicJoin(event, errorCode, memberId) })
-  const told = body.protocolType === CONSUMER && isSupported(group, protocols) ? readSubscription(protocols[0]!.metadata) : undefined
-  if (told === undefined) return refused(INCONSISTENT_GROUP_PROTOCOL)
+  const subscribed = body.protocolType === CONSUMER && isSupported(group, protocols) ? readSubscription(protocols[0]!.metadata) : undefined
+  if (subscribed === undefined) return refused(INCONSISTENT_GROUP_PROTOCOL)
   const isUnknown = body.memberId === ''
   if (isUnknown && body.groupInstanceId === null && apiVersion >= FIRST_VERSION_WITH_IDS)
     return refused(MEMBER_ID_REQUIRED, event.newMemberId)
-  const found = findMember(group, event, world.settings)
+  const found = findMember(group, event, situation.settings)
   if (typeof found === 'number') return refused(found)
   const { before } = found
-  const topicNames = [...new Set(told.topics)].sort()
-  const subscription: Subscription = {
-    instanceId: body.groupInstanceId ?? before.subscription.instanceId,
-    rackId: told.rackId ?? before.subscription.rackId,
+  const facts: ConsumerFacts = {
+    instanceId: body.groupInstanceId ?? before.facts.instanceId,
+    rackId: subscribed.rackId ?? before.facts.rackId,
     clientId: event.clientId,
     clientHost: event.clientHost,
-    topicNames: isSameList(topicNames, before.subscription.topicNames) ? before.subscription.topicNames : topicNames,
+    topicNames: topicNamesAfter(before.facts.topicNames, subscribed.topics),
     expression: '',
-    assignor: before.subscription.assignor,
+    assignor: before.facts.assignor,
     rebalanceTimeoutMs: apiVersion === 0 ? body.sessionTimeoutMs : body.rebalanceTimeoutMs,
     classic: {
       sessionTimeoutMs: body.sessionTimeoutMs,
       supportedProtocols: protocols.map(({ name, metadata }) => ({ name, metadata: keepBytes(metadata) })),
     },
   }
-  const owned = told.ownedPartitions.flatMap(({ topic, partitions }) => {
-    const topicId = world.topics.byName.get(topic)?.topicId
+  const owned = subscribed.ownedPartitions.flatMap(({ topic, partitions }) => {
+    const topicId = situation.topics.byName.get(topic)?.topicId
     return topicId === undefined ? [] : [{ topicId, partitions }]
   })
-  const { records, current } = updateMember(group, { ...found, subscription, owned, resolved: NOBODY_OWNS }, world)
+  const { records, current } = updateMember({ group, found, situation }, { facts, owned, resolved: NO_EXPRESSIONS })
   return {
     records,
     answer: {
@@ -91,11 +96,10 @@ export function refusedClassicJoin({ apiVersion }: JoinEvent, errorCode: number,
 function isSupported({ members }: ConsumerGroup, protocols: JoinEvent['body']['protocols']): boolean {
   const counts = new Map<string, number>()
   let classicCount = 0
-  for (const { subscription } of members.values()) {
-    if (subscription.classic === null) continue
+  for (const { facts } of members.values()) {
+    if (facts.classic === null) continue
     classicCount++
-    for (const name of new Set(subscription.classic.supportedProtocols.map(each => each.name)))
-      counts.set(name, (counts.get(name) ?? 0) + 1)
+    for (const name of new Set(facts.classic.supportedProtocols.map(each => each.name))) counts.set(name, (counts.get(name) ?? 0) + 1)
   }
   return protocols.some(({ name }) => (counts.get(name) ?? 0) === classicCount)
 }
@@ -111,28 +115,22 @@ function readSubscription(metadata: Buffer) {
 }
 
 /** A static member that has lost its id takes the place of the one that had the instance id, whichever protocol that used. */
-function findMember(group: ConsumerGroup, { body, newMemberId }: JoinEvent, { maxSize }: ConsumerSettings): Found | number {
+function findMember(group: ConsumerGroup, { body, newMemberId }: JoinEvent, { maxSize }: ConsumerSettings): Found<ConsumerKind> | number {
   const { memberId, groupInstanceId } = body
   const id = memberId === '' ? newMemberId : memberId
-  const holderId = groupInstanceId === null ? undefined : group.instances.get(groupInstanceId)
-  const holder = holderId === undefined ? undefined : group.members.get(holderId)
+  const holder = holderOf(group, groupInstanceId)
   if (groupInstanceId !== null && memberId !== '' && holder === undefined) return UNKNOWN_MEMBER_ID
-  if (holder !== undefined && holder.memberId !== id) {
-    if (memberId !== '') return FENCED_INSTANCE_ID
-    const current = { ...holder.current, memberEpoch: 0, previousMemberEpoch: 0 }
-    return { before: { ...holder, memberId: id, current }, replaced: holder, isNew: false }
-  }
-  const known = group.members.get(id)
-  if (known !== undefined) return { before: known, replaced: undefined, isNew: false }
-  return group.members.size >= maxSize ? GROUP_MAX_SIZE_REACHED : { before: newMember(id), replaced: undefined, isNew: true }
+  if (holder !== undefined && holder.memberId !== id) return memberId === '' ? replace(group, holder, id) : FENCED_INSTANCE_ID
+  const found = admit(CONSUMER_RULES, group, id, maxSize)
+  return 'errorCode' in found ? found.errorCode : found
 }
 
 type Body = RequestOf<typeof SyncGroup> | RequestOf<typeof Heartbeat>
 
-function judge(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: Body): Member | number {
-  const member = identify(group, memberId, groupInstanceId)
-  if (typeof member === 'number') return member
-  if (member.subscription.classic === null) return UNKNOWN_MEMBER_ID
+function judge(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: Body): ConsumerMember | number {
+  const member = identify(group, { memberId, instanceId: groupInstanceId })
+  if ('errorCode' in member) return member.errorCode
+  if (member.facts.classic === null) return UNKNOWN_MEMBER_ID
   return generationId === member.current.memberEpoch ? member : ILLEGAL_GENERATION
 }
 
@@ -140,8 +138,8 @@ export function answerClassicSync(group: ConsumerGroup, body: RequestOf<typeof S
   const refused = (errorCode: number) => ({ errorCode, assignment: Buffer.alloc(0) })
   const member = judge(group, body)
   if (typeof member === 'number') return refused(member)
-  const { current, subscription } = member
-  const [protocol] = subscription.classic!.supportedProtocols
+  const { current, facts } = member
+  const [protocol] = facts.classic!.supportedProtocols
   const { protocolType, protocolName } = body
   if ((protocolType !== null && protocolType !== CONSUMER) || (protocolName !== null && protocolName !== protocol!.name))
     return refused(INCONSISTENT_GROUP_PROTOCOL)

@@ -1,25 +1,20 @@
 // A group changes its protocol while it has members. When the first member with the consumer protocol joins a classic group, the others
-// stay and keep their partitions. They are told to join again, and go on as classic-members.ts says. When the last member with the consumer
+// stay and keep their partitions. They have to join again, and go on as classic-members.ts says. When the last member with the consumer
 // protocol has left, the group is a classic one again, and starts a rebalance. Facts: KIP-848 (online migration);
 // ConsumerGroup.fromClassicGroup, ClassicGroup.fromConsumerGroup.
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../../protocol/stored/consumer-protocol.ts'
 import { decodeExtensible } from '../../../protocol/stored/versioned.ts'
 import type { Uuid } from '../../../util/uuid.ts'
+import { deletionOf } from '../assigned/group.ts'
+import type { Records } from '../assigned/held-groups.ts'
+import { hashOf } from '../assigned/target.ts'
+import { MEMBER_STATE, NO_PARTITIONS, type Situation, type Topics } from '../assigned/types.ts'
 import type { ClassicGroup } from '../classic/classic-group.ts'
 import { CONSUMER } from '../classic/subscription.ts'
 import type { GroupMetadataValue } from '../classic/types.ts'
-import { type ConsumerGroup, deletionOf, hashOf, NO_PARTITIONS } from './group.ts'
-import type { ConsumerRecord } from './records.ts'
-import { MEMBER_STATE, type Topics } from './types.ts'
-
-/** The record of a classic group that had the consumer protocol before. */
-interface ConvertedRecord {
-  readonly type: 'group'
-  readonly groupId: string
-  readonly value: GroupMetadataValue
-  readonly isConverted: true
-}
+import { CONSUMER_RULES } from './group.ts'
+import type { ConsumerGroup, ConsumerKind, ConsumerRecord } from './types.ts'
 
 type ClassicMember = ClassicGroup['members'][number]
 
@@ -30,19 +25,20 @@ type ClassicMember = ClassicGroup['members'][number]
 export function toConsumerGroup(group: ClassicGroup, topics: Topics): ConsumerRecord[] | undefined {
   if (group.protocolType !== CONSUMER) return undefined
   const { groupId, protocolName } = group
+  const { kind } = CONSUMER_RULES
   const members = group.members.filter(({ isNew }) => !isNew)
   // A group that has not finished its first rebalance has no generation yet.
   const epoch = Math.max(group.generationId, 1)
   try {
     const all = members.map(member => ({ ...readMember(member, protocolName, epoch, topics), memberId: member.memberId }))
     if (all.some(({ hasUserData }) => hasUserData)) return undefined
-    const names = new Set(all.flatMap(({ subscription }) => subscription.topicNames))
+    const names = new Set(all.flatMap(({ facts }) => facts.topicNames))
     return [
-      ...all.map(({ memberId, subscription: value }) => ({ type: 'member', groupId, memberId, value }) as const),
-      { type: 'consumerGroup', groupId, value: { epoch, metadataHash: hashOf(names, topics) } },
-      ...all.map(({ memberId, target: value }) => ({ type: 'memberTarget', groupId, memberId, value }) as const),
-      { type: 'target', groupId, value: { epoch, timestampMs: 0 } },
-      ...all.map(({ memberId, current: value }) => ({ type: 'memberAssignment', groupId, memberId, value }) as const),
+      ...all.map(({ memberId, facts: value }) => ({ kind, groupId, type: 'member', memberId, value }) as const),
+      { kind, groupId, type: 'epoch', value: { epoch, metadataHash: hashOf(names, topics) } },
+      ...all.map(({ memberId, target: value }) => ({ kind, groupId, type: 'memberTarget', memberId, value }) as const),
+      { kind, groupId, type: 'target', value: { epoch, timestampMs: 0 } },
+      ...all.map(({ memberId, current: value }) => ({ kind, groupId, type: 'memberAssignment', memberId, value }) as const),
     ]
   } catch (error) {
     if (error instanceof ProtocolError) return undefined
@@ -54,14 +50,14 @@ export function toConsumerGroup(group: ClassicGroup, topics: Topics): ConsumerRe
 function readMember(member: ClassicMember, protocolName: string | null, epoch: number, topics: Topics) {
   const { protocols, assignment, rebalanceTimeoutMs, sessionTimeoutMs } = member
   const names = [protocolName, ...protocols.keys()]
-  // The others are told when the member joins again.
+  // The member names the others when it joins again.
   const name = names.find(each => each !== null && protocols.has(each))!
   const metadata = protocols.get(name)!
-  const told = decodeExtensible(ConsumerProtocolSubscription, metadata).value
+  const subscribed = decodeExtensible(ConsumerProtocolSubscription, metadata).value
   const given = assignment.length === 0 ? undefined : decodeExtensible(ConsumerProtocolAssignment, assignment).value
   const target = new Map<Uuid, readonly number[]>()
   // During a rebalance there is no assignment, but members with a cooperative assignor still own what they named when they joined.
-  for (const { topic, partitions } of given?.assignedPartitions ?? told.ownedPartitions) {
+  for (const { topic, partitions } of given?.assignedPartitions ?? subscribed.ownedPartitions) {
     const topicId = topics.byName.get(topic)?.topicId
     if (topicId !== undefined && partitions.length > 0)
       target.set(
@@ -71,12 +67,12 @@ function readMember(member: ClassicMember, protocolName: string | null, epoch: n
   }
   return {
     hasUserData: (given?.userData?.length ?? 0) > 0,
-    subscription: {
+    facts: {
       instanceId: member.groupInstanceId,
-      rackId: told.rackId,
+      rackId: subscribed.rackId,
       clientId: member.clientId,
       clientHost: member.clientHost,
-      topicNames: [...new Set(told.topics)].sort(),
+      topicNames: [...new Set(subscribed.topics)].sort(),
       expression: '',
       assignor: null,
       rebalanceTimeoutMs,
@@ -95,18 +91,18 @@ function readMember(member: ClassicMember, protocolName: string | null, epoch: n
 
 /**
  * The records that make a classic group from the members that have not left.
- * @returns undefined if one of them uses the consumer protocol, or there is none
+ * @returns undefined if one of them uses the consumer protocol, or there is none, or the settings forbid it
  */
 export function toClassicGroup(
   group: ConsumerGroup,
-  left: ReadonlySet<string>,
-  wallTimeMs: number,
-): (ConsumerRecord | ConvertedRecord)[] | undefined {
+  leaving: readonly string[],
+  { settings, wallTime }: Situation<ConsumerKind>,
+): Records<ConsumerKind> | undefined {
+  if (!settings.mayDowngrade) return undefined
   const { groupId } = group
+  const left = new Set(leaving)
   const members = [...group.members.values()].filter(({ memberId }) => !left.has(memberId))
-  const supports = members.map(
-    ({ subscription }) => new Map(subscription.classic?.supportedProtocols.map(each => [each.name, each.metadata])),
-  )
+  const supports = members.map(({ facts }) => new Map(facts.classic?.supportedProtocols.map(each => [each.name, each.metadata])))
   const protocol = [...(supports[0]?.keys() ?? [])].find(name => supports.every(each => each.has(name)))
   if (protocol === undefined) return undefined
   const value: GroupMetadataValue = {
@@ -115,18 +111,18 @@ export function toClassicGroup(
     generation: Math.max(...members.map(({ current }) => current.memberEpoch)),
     protocol,
     leader: members[0]!.memberId,
-    currentStateTimestamp: wallTimeMs,
+    currentStateTimestamp: wallTime,
     // Without assignments, the group starts a rebalance.
-    members: members.map(({ memberId, subscription }, i) => ({
+    members: members.map(({ memberId, facts }, i) => ({
       memberId,
-      groupInstanceId: subscription.instanceId,
-      clientId: subscription.clientId,
-      clientHost: subscription.clientHost,
-      rebalanceTimeout: subscription.rebalanceTimeoutMs,
-      sessionTimeout: subscription.classic!.sessionTimeoutMs,
+      groupInstanceId: facts.instanceId,
+      clientId: facts.clientId,
+      clientHost: facts.clientHost,
+      rebalanceTimeout: facts.rebalanceTimeoutMs,
+      sessionTimeout: facts.classic!.sessionTimeoutMs,
       subscription: supports[i]!.get(protocol)!,
       assignment: Buffer.alloc(0),
     })),
   }
-  return [...deletionOf(group), { type: 'group', groupId, value, isConverted: true }]
+  return [...deletionOf(CONSUMER_RULES, group), { type: 'group', groupId, value, isConverted: true }]
 }

@@ -4,9 +4,12 @@ import type { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-gr
 import { NONE } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema.ts'
 import type { Uuid } from '../../../util/uuid.ts'
-import { choose } from './assignors.ts'
-import { type ConsumerGroup, NO_PARTITIONS, stateOf } from './group.ts'
-import type { ConsumerSettings, Member, Topics } from './types.ts'
+import { describePartitions } from '../assigned/answers.ts'
+import { stateOf } from '../assigned/group.ts'
+import { NO_PARTITIONS, type Topics } from '../assigned/types.ts'
+import { choose } from './assignor.ts'
+import { CONSUMER_RULES } from './group.ts'
+import type { ConsumerGroup, ConsumerMember, ConsumerSettings } from './types.ts'
 
 export type DescribedConsumerGroup = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number]
 type DescribedMember = DescribedConsumerGroup['members'][number]
@@ -16,12 +19,12 @@ const CONSUMER_MEMBER = 1
 
 export function describeConsumerGroup(group: ConsumerGroup, topics: Topics, { assignors }: ConsumerSettings): DescribedConsumerGroup {
   const members = [...group.members.values()]
-  const wanted = members.map(({ subscription }) => subscription.assignor)
+  const wanted = members.map(({ facts }) => facts.assignor)
   return {
     errorCode: NONE,
     errorMessage: null,
     groupId: group.groupId,
-    groupState: stateOf(group),
+    groupState: stateOf(CONSUMER_RULES, group),
     groupEpoch: group.epoch,
     assignmentEpoch: group.targetEpoch,
     assignorName: choose(wanted, assignors).name,
@@ -29,30 +32,22 @@ export function describeConsumerGroup(group: ConsumerGroup, topics: Topics, { as
   }
 }
 
-function describeMember({ targets }: ConsumerGroup, { memberId, subscription, current }: Member, topics: Topics): DescribedMember {
+function describeMember({ targets }: ConsumerGroup, { memberId, facts, current }: ConsumerMember, topics: Topics): DescribedMember {
   // The member is responsible for a partition until it has given it up.
   const owned = new Map<Uuid, number[]>()
   for (const partitions of [current.assigned, current.revoking])
     for (const [topicId, epochs] of partitions) owned.set(topicId, [...(owned.get(topicId) ?? []), ...epochs.keys()])
   return {
     memberId,
-    instanceId: subscription.instanceId,
-    rackId: subscription.rackId,
+    instanceId: facts.instanceId,
+    rackId: facts.rackId,
     memberEpoch: current.memberEpoch,
-    clientId: subscription.clientId,
-    clientHost: subscription.clientHost,
-    subscribedTopicNames: subscription.topicNames,
-    subscribedTopicRegex: subscription.expression,
-    assignment: { topicPartitions: listOf(owned, topics) },
-    targetAssignment: { topicPartitions: listOf(targets.get(memberId) ?? NO_PARTITIONS, topics) },
-    memberType: subscription.classic === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
+    clientId: facts.clientId,
+    clientHost: facts.clientHost,
+    subscribedTopicNames: facts.topicNames,
+    subscribedTopicRegex: facts.expression,
+    assignment: { topicPartitions: describePartitions(owned, topics) },
+    targetAssignment: { topicPartitions: describePartitions(targets.get(memberId) ?? NO_PARTITIONS, topics) },
+    memberType: facts.classic === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
   }
-}
-
-/** Deleted topics are left out. */
-function listOf(partitions: ReadonlyMap<Uuid, readonly number[]>, { byId }: Topics) {
-  return [...partitions].flatMap(([topicId, numbers]) => {
-    const topic = byId.get(topicId)
-    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: [...numbers].sort((a, b) => a - b) }]
-  })
 }

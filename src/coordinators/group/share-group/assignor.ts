@@ -2,21 +2,19 @@
 // more members than partitions, each member has one. Members keep as many partitions as that allows. Facts: Kafka's SimpleAssignor.
 import { distribute, give, type Share, shareOf } from '../../../util/sticky-shares.ts'
 import type { Uuid } from '../../../util/uuid.ts'
-import type { Partitions } from '../consumer/types.ts'
+import type { Assignment } from '../assigned/target.ts'
+import type { Partitions } from '../assigned/types.ts'
 
 /** A member as the assignor sees it. */
-export interface Sharer {
+export interface Subscriber {
   readonly memberId: string
   readonly topicIds: ReadonlySet<Uuid>
   /** The last target assignment. */
   readonly before: Partitions
 }
 
-/**
- * @param assignable  the partitions of each topic, in ascending order
- * @returns by member id; every member has an entry
- */
-export function assignSharers(members: readonly Sharer[], assignable: Partitions): ReadonlyMap<string, Partitions> {
+/** @param assignable  the partitions of each topic, in ascending order */
+export function assignShareMembers(members: readonly Subscriber[], assignable: Partitions): Assignment {
   const ordered = [...members].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))
   const shares = ordered.map(shareOf)
   // Each place in a topic is given to one member. A topic with more subscribers than partitions has several places for a partition.
@@ -47,7 +45,7 @@ export function assignSharers(members: readonly Sharer[], assignable: Partitions
 
 /** Gives the member a free place for the partition, if there is one. */
 function keep(
-  share: Share<Sharer>,
+  share: Share<Subscriber>,
   { topic, partitions, count, taken }: { topic: Uuid; partitions: readonly number[]; count: number; taken: Set<number> },
   partition: number,
 ): void {

@@ -2,125 +2,72 @@
 // epoch of the group rises, and an assignor distributes the partitions anew. Facts: KIP-932; GroupMetadataManager.shareGroupHeartbeat.
 // We differ from Kafka: a partition is assigned before it has a state in __share_group_state, so a member gets it with the first answer.
 import type { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
-import { FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED, NONE, UNKNOWN_MEMBER_ID } from '../../../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
-import { hashOf, NO_PARTITIONS } from '../consumer/group.ts'
-import type { Partitions, Refusal, Topics } from '../consumer/types.ts'
-import { isSameList } from '../consumer/update.ts'
-import { assignSharers } from './assignor.ts'
+import type { RequestOf } from '../../../protocol/schema.ts'
+import { type PartitionsAnswer, partitionsAnswer } from '../assigned/answers.ts'
+import type { Admission, Decision } from '../assigned/held-groups.ts'
+import { membersWith } from '../assigned/members.ts'
+import { type Aim, type Assignment, aim, hashOf, isSameTarget, topicIdsOf, topicNamesAfter } from '../assigned/target.ts'
+import { type Client, type ImmediateAssignment, NO_PARTITIONS, type Situation, type Topics } from '../assigned/types.ts'
+import { assignShareMembers } from './assignor.ts'
 import {
-  newShareMember,
-  type ShareAssignment,
+  type ShareFacts,
   type ShareGroup,
+  type ShareGroupRecord,
+  type ShareKind,
   type ShareMember,
-  type ShareSubscription,
+  type StartedTopics,
   subscribedNames,
 } from './group.ts'
-import type { ShareGroupRecord } from './records.ts'
 
 export type ShareHeartbeatRequest = RequestOf<typeof ShareGroupHeartbeat>
-export type ShareHeartbeatAnswer = ResponseOf<typeof ShareGroupHeartbeat>
 
-export interface ShareHeartbeat {
+export interface ShareHeartbeat extends Client {
+  readonly kind: 'share'
   readonly body: ShareHeartbeatRequest
-  readonly clientId: string
-  /** In Kafka's form: "/127.0.0.1". */
-  readonly clientHost: string
 }
 
-/** The settings of one share group. */
-export interface ShareSettings {
-  readonly sessionTimeoutMs: number
-  readonly heartbeatIntervalMs: number
-  /** The shortest time between two target assignments. */
-  readonly assignmentIntervalMs: number
-  /** The most members. */
-  readonly maxSize: number
-}
-
-export interface ShareHeartbeatWorld {
-  readonly topics: Topics
-  readonly settings: ShareSettings
-  /** The group has not been compared with these topics yet. */
-  readonly areTopicsNew: boolean
-  /** Milliseconds since 1970. */
-  readonly wallTime: number
-}
-
-export interface ShareDecision {
-  readonly records: readonly ShareGroupRecord[]
-  readonly answer: ShareHeartbeatAnswer
-}
-
-/** @param group  an empty one if there is no group with this id */
-export function decideShareHeartbeat(group: ShareGroup, heartbeat: ShareHeartbeat, world: ShareHeartbeatWorld): ShareDecision {
+export function decideShareHeartbeat(
+  { group, found, situation }: Admission<ShareKind>,
+  heartbeat: ShareHeartbeat,
+): Decision<ShareKind, PartitionsAnswer> {
   const { body } = heartbeat
-  const { groupId } = group
-  const { memberId } = body
-  const known = group.members.get(memberId)
-  const refusal = whyRefused(group, known, body, world.settings)
-  if (refusal !== undefined) return { records: [], answer: refusedShareHeartbeat(refusal) }
-  const before = known ?? newShareMember(memberId)
-  const subscription = updated(before.subscription, heartbeat)
+  const { kind, groupId } = group
+  const { before, isResized } = found
+  const { memberId } = before
+  const { topics, settings } = situation
+  const facts = updated(before.facts, heartbeat)
+  const member = { ...before, facts }
   const records: ShareGroupRecord[] = []
-  if (known === undefined || subscription !== before.subscription)
-    records.push({ type: 'shareMember', groupId, memberId, value: subscription })
-  const members = new Map(group.members).set(memberId, { ...before, subscription })
-  const started = startedTopics(group, members.values(), world.topics)
-  if (started !== group.started) records.push({ type: 'shareTopics', groupId, value: started })
-  const isResubscribed = known === undefined || !isSameList(before.subscription.topicNames, subscription.topicNames)
-  const epoch = risen({ ...group, members, started }, isResubscribed || started !== group.started, world, records)
-  const { targetEpoch, target } = aim({ ...group, members, started }, { epoch, memberId }, world, records)
-  const current = follow(before.current, { targetEpoch, target, isResubscribed, subscription }, world.topics)
-  if (current !== before.current) records.push({ type: 'shareMemberAssignment', groupId, memberId, value: current })
-  const isTold = body.memberEpoch === 0 || body.subscribedTopicNames !== null || !isSame(before.current.assigned, current.assigned)
-  const topicPartitions = [...current.assigned].map(([topicId, partitions]) => ({ topicId, partitions }))
-  const { memberEpoch } = current
-  const { heartbeatIntervalMs } = world.settings
-  const assignment = isTold ? { topicPartitions } : null
-  return { records, answer: { errorCode: NONE, errorMessage: null, memberId, memberEpoch, heartbeatIntervalMs, assignment } }
-}
-
-export function refusedShareHeartbeat({ errorCode, errorMessage }: Refusal): ShareHeartbeatAnswer {
-  return { errorCode, errorMessage, memberId: null, memberEpoch: 0, heartbeatIntervalMs: 0, assignment: null }
-}
-
-/** A member may join again at any time. An answer that was lost leaves it one epoch behind. */
-function whyRefused(
-  { groupId, members }: ShareGroup,
-  member: ShareMember | undefined,
-  { memberId, memberEpoch }: ShareHeartbeatRequest,
-  { maxSize }: ShareSettings,
-): Refusal | undefined {
-  if (member === undefined) {
-    if (memberEpoch !== 0) return { errorCode: UNKNOWN_MEMBER_ID, errorMessage: `Member ${memberId} is not a member of group ${groupId}.` }
-    if (members.size < maxSize) return undefined
-    return { errorCode: GROUP_MAX_SIZE_REACHED, errorMessage: `The share group has reached its maximum capacity of ${maxSize} members.` }
-  }
-  const { memberEpoch: present, previousMemberEpoch: last } = member.current
-  if (memberEpoch === 0 || memberEpoch === present || (memberEpoch < present && memberEpoch === last)) return undefined
-  const than = memberEpoch > present ? 'greater' : 'smaller'
-  return {
-    errorCode: FENCED_MEMBER_EPOCH,
-    errorMessage: `The share group member has a ${than} member epoch (${memberEpoch}) than the one known by the group coordinator (${present}). The member must abandon all its partitions and rejoin.`,
-  }
+  if (isResized || facts !== before.facts) records.push({ kind, groupId, type: 'member', memberId, value: facts })
+  const members = membersWith(group, member)
+  const started = startedTopics(group.started, subscribedNames(members), topics)
+  if (started !== group.started) records.push({ kind, groupId, type: 'topics', value: started })
+  const after = { ...group, members, started }
+  const isResubscribed = isResized || facts.topicNames !== before.facts.topicNames
+  const epoch = raiseEpoch(after, isResubscribed || started !== group.started, situation, records)
+  const target = aim(group, { epoch, memberId, assign: () => assignAll(after, topics) }, situation, records)
+  const current = follow(member, { ...target, isResubscribed }, topics)
+  if (current !== before.current) records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
+  const needsAssignment =
+    body.memberEpoch === 0 || body.subscribedTopicNames !== null || !isSameTarget(before.current.assigned, current.assigned)
+  const assigned = needsAssignment ? current.assigned : null
+  const { heartbeatIntervalMs } = settings
+  return { records, answer: partitionsAnswer({ memberId, memberEpoch: current.memberEpoch, heartbeatIntervalMs, assigned }) }
 }
 
 /** Fields that the member leaves out keep their values. @returns `before` itself if nothing has changed */
-function updated(before: ShareSubscription, { body, clientId, clientHost }: ShareHeartbeat): ShareSubscription {
-  const names = body.subscribedTopicNames
-  const topicNames = names === null ? before.topicNames : [...new Set(names)].sort()
+function updated(before: ShareFacts, { body, clientId, clientHost }: ShareHeartbeat): ShareFacts {
+  const topicNames = topicNamesAfter(before.topicNames, body.subscribedTopicNames)
   const rackId = body.rackId ?? before.rackId
   const isSameClient = before.rackId === rackId && before.clientId === clientId && before.clientHost === clientHost
-  if (isSameClient && isSameList(topicNames, before.topicNames)) return before
-  return { rackId, clientId, clientHost, topicNames }
+  return isSameClient && topicNames === before.topicNames ? before : { rackId, clientId, clientHost, topicNames }
 }
 
-/** Adds topics and partitions that are new, and forgets deleted topics. @returns the map of the group if nothing has changed */
-function startedTopics({ started }: ShareGroup, members: Iterable<ShareMember>, { byName, byId }: Topics) {
+/** Adds topics and partitions that are new, and forgets deleted topics. @returns `started` itself if nothing has changed */
+function startedTopics(started: StartedTopics, names: ReadonlySet<string>, { byName, byId }: Topics): StartedTopics {
   const after = new Map([...started].filter(([topicId]) => byId.has(topicId)))
   let hasChanged = after.size < started.size
-  for (const name of subscribedNames(members)) {
+  for (const name of names) {
     const topic = byName.get(name)
     if (topic === undefined || after.get(topic.topicId)?.partitions.length === topic.partitions.length) continue
     after.set(topic.topicId, { name, partitions: Array.from({ length: topic.partitions.length }, (_, i) => i) })
@@ -130,56 +77,36 @@ function startedTopics({ started }: ShareGroup, members: Iterable<ShareMember>, 
 }
 
 /** @returns the epoch of the group after this request */
-function risen(after: ShareGroup, hasChanged: boolean, { topics, areTopicsNew }: ShareHeartbeatWorld, records: ShareGroupRecord[]): number {
+function raiseEpoch(
+  after: ShareGroup,
+  hasChanged: boolean,
+  { topics, areTopicsNew }: Situation<ShareKind>,
+  records: ShareGroupRecord[],
+): number {
+  const { kind, groupId } = after
   if (!hasChanged && !areTopicsNew) return after.epoch
-  const metadataHash = hashOf(subscribedNames(after.members.values()), topics)
+  const metadataHash = hashOf(subscribedNames(after.members), topics)
   if (!hasChanged && metadataHash === after.metadataHash) return after.epoch
   const epoch = after.epoch + 1
-  records.push({ type: 'shareGroup', groupId: after.groupId, value: { epoch, metadataHash } })
+  records.push({ kind, groupId, type: 'epoch', value: { epoch, metadataHash } })
   return epoch
 }
 
-/** Makes a new target assignment if the group has changed since the last one. */
-function aim(
-  after: ShareGroup,
-  { epoch, memberId }: { readonly epoch: number; readonly memberId: string },
-  { topics, settings, wallTime }: ShareHeartbeatWorld,
-  records: ShareGroupRecord[],
-): { readonly targetEpoch: number; readonly target: Partitions } {
-  const { groupId, targets, targetAtMs, members, started } = after
-  const isPaused = targetAtMs > 0 && wallTime >= targetAtMs && wallTime < targetAtMs + settings.assignmentIntervalMs
-  if (after.targetEpoch >= epoch || isPaused) return { targetEpoch: after.targetEpoch, target: targets.get(memberId) ?? NO_PARTITIONS }
-  const sharers = [...members.values()].map(({ memberId: id, subscription }) => ({
-    memberId: id,
-    topicIds: new Set(subscription.topicNames.flatMap(name => topics.byName.get(name)?.topicId ?? [])),
-    before: targets.get(id) ?? NO_PARTITIONS,
-  }))
-  const assignment = assignSharers(sharers, new Map([...started].map(([topicId, { partitions }]) => [topicId, partitions])))
-  for (const [id, value] of assignment) {
-    const last = targets.get(id)
-    if (last === undefined || !isSame(last, value)) records.push({ type: 'shareMemberTarget', groupId, memberId: id, value })
-  }
-  records.push({ type: 'shareTarget', groupId, value: { epoch, timestampMs: wallTime } })
-  return { targetEpoch: epoch, target: assignment.get(memberId)! }
+function assignAll({ members, targets, started }: ShareGroup, topics: Topics): Assignment {
+  const subscribers = [...members.values()].map(({ memberId, facts }) => {
+    return { memberId, topicIds: topicIdsOf(facts.topicNames, topics), before: targets.get(memberId) ?? NO_PARTITIONS }
+  })
+  return assignShareMembers(subscribers, new Map([...started].map(([topicId, { partitions }]) => [topicId, partitions])))
 }
 
-interface Aim {
-  readonly targetEpoch: number
-  readonly target: Partitions
-  readonly isResubscribed: boolean
-  readonly subscription: ShareSubscription
-}
-
-/** @returns `before` itself if the member has its target assignment already */
-function follow(before: ShareAssignment, { targetEpoch, target, isResubscribed, subscription }: Aim, { byId }: Topics): ShareAssignment {
-  if (before.memberEpoch === targetEpoch && !isResubscribed) return before
-  const assigned = new Map([...target].filter(([topicId]) => subscription.topicNames.includes(byId.get(topicId)?.name ?? '')))
-  if (before.memberEpoch === targetEpoch) return { ...before, assigned }
-  return { memberEpoch: targetEpoch, previousMemberEpoch: before.memberEpoch, assigned }
-}
-
-function isSame(a: Partitions, b: Partitions): boolean {
-  if (a.size !== b.size) return false
-  for (const [topicId, partitions] of a) if (!isSameList(partitions, b.get(topicId) ?? [])) return false
-  return true
+/** The member gets its target at once. @returns `current` itself if it has it already */
+function follow(
+  { facts, current }: ShareMember,
+  { targetEpoch, target, isResubscribed }: Aim & { readonly isResubscribed: boolean },
+  { byId }: Topics,
+): ImmediateAssignment {
+  if (current.memberEpoch === targetEpoch && !isResubscribed) return current
+  const assigned = new Map([...target].filter(([topicId]) => facts.topicNames.includes(byId.get(topicId)?.name ?? '')))
+  if (current.memberEpoch === targetEpoch) return { ...current, assigned }
+  return { memberEpoch: targetEpoch, previousMemberEpoch: current.memberEpoch, assigned }
 }

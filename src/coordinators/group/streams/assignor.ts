@@ -6,7 +6,7 @@
 // - with client tags (zone, for example), the copies of a task go to members whose tags have different values, as far as there are some
 //
 // Facts: Kafka's StickyTaskAssignor, which ignores client tags.
-import type { Partitions } from '../consumer/types.ts'
+import type { Partitions } from '../assigned/types.ts'
 import { idsOf, type TaskKind, taskSet } from './tasks.ts'
 
 /** Kafka's name of this assignor. There is no other one. */

@@ -2,10 +2,10 @@
 import type { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { NONE } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema.ts'
-import { NO_PARTITIONS } from '../consumer/group.ts'
-import type { AssignedPartitions, Topics } from '../consumer/types.ts'
+import { stateOf } from '../assigned/group.ts'
+import { type AssignedPartitions, NO_PARTITIONS, type Topics } from '../assigned/types.ts'
 import { TASK_ASSIGNOR } from './assignor.ts'
-import { inputsOf, type StreamsAnswer, type StreamsGroup, type StreamsMember, type Subtopology, stateOf } from './group.ts'
+import { inputsOf, STREAMS_RULES, type StreamsAnswer, type StreamsGroup, type StreamsMember, type Subtopology } from './group.ts'
 import { idsOf, listsOf, type TaskKind, withoutEpochs } from './tasks.ts'
 import type { ResolvedTopology } from './topology.ts'
 import type { TopologyDescription } from './topology-descriptions.ts'
@@ -29,7 +29,7 @@ export function describeStreamsGroup(group: StreamsGroup, { resolved, descriptio
     errorCode: NONE,
     errorMessage: null,
     groupId,
-    groupState: stateOf(group),
+    groupState: stateOf(STREAMS_RULES, group),
     groupEpoch: group.epoch,
     assignmentEpoch: group.targetEpoch,
     topology: topology === undefined ? null : { epoch: topology.epoch, subtopologies: sortedBy(subtopologies, each => each.subtopologyId) },

@@ -5,122 +5,107 @@
 // - the member takes the next step towards its target
 //
 // Facts: KIP-1071; GroupMetadataManager.streamsGroupHeartbeat, maybeUpdateStreamsTargetAssignment. We differ from Kafka:
-// - A member that names other tasks than it has is told them again, because the last answer may be lost.
+// - A member that names other tasks than it has gets them again, because the last answer may be lost.
 // - Tasks that do not exist may be named. So an application survives that its topic is made anew with fewer partitions.
 import { INVALID_REQUEST, NONE } from '../../../protocol/errors.ts'
 import { StreamsGroupTopology } from '../../../protocol/stored/streams-group.ts'
-import { hashOf, NO_PARTITIONS } from '../consumer/group.ts'
-import { reconcile, samePartitions } from '../consumer/reconcile.ts'
-import type { CurrentAssignment, Partitions, Refusal, Topics } from '../consumer/types.ts'
-import { isSameTarget } from '../consumer/update.ts'
+import { deletionOfMember } from '../assigned/group.ts'
+import type { Admission, Decision } from '../assigned/held-groups.ts'
+import { membersWith } from '../assigned/members.ts'
+import { reconcile, samePartitions } from '../assigned/reconcile.ts'
+import { type Assignment, aim, hashOf } from '../assigned/target.ts'
+import {
+  type Client,
+  type CurrentAssignment,
+  NO_PARTITIONS,
+  type OwnedPartitions,
+  type Refusal,
+  type Situation,
+} from '../assigned/types.ts'
 import { assignTasks } from './assignor.ts'
-import { type FoundStreamsMember, findStreamsMember, ownedBy } from './find-member.ts'
 import {
   inputsOf,
-  removalOfStreamsMember,
   type StreamsAnswer,
+  type StreamsFacts,
   type StreamsGroup,
+  type StreamsKind,
   type StreamsMember,
-  type StreamsMemberFacts,
+  type StreamsRecord,
   type StreamsRequest,
+  type StreamsSettings,
   type Topology,
 } from './group.ts'
-import type { StreamsRecord } from './records.ts'
-import { kindOf, listsOf, subtopologyOf, withoutEpochs } from './tasks.ts'
+import { kindOf, listsOf, subtopologyOf, tasksOf, withoutEpochs } from './tasks.ts'
 import { type ResolvedTopology, resolveTopology, STATUS, type Status } from './topology.ts'
 
-export interface StreamsHeartbeat {
+export interface StreamsHeartbeat extends Client {
+  readonly kind: 'streams'
   readonly body: StreamsRequest
-  readonly clientId: string
-  /** In Kafka's form: "/127.0.0.1". */
-  readonly clientHost: string
-  /** Of StreamsGroupHeartbeat. */
+  /** The version of StreamsGroupHeartbeat. */
   readonly apiVersion: number
 }
 
-/** The settings of one streams group. */
-export interface StreamsSettings {
-  readonly sessionTimeoutMs: number
-  readonly heartbeatIntervalMs: number
-  /** The shortest time between two target assignments. */
-  readonly assignmentIntervalMs: number
-  /** How long the first member waits for others before it gets tasks. */
-  readonly initialDelayMs: number
-  /** Standby tasks for each active task with a state. */
-  readonly standbyReplicas: number
-  /** Keys of client tags. The active task and the standby tasks go to members whose tags have different values. */
-  readonly rackTags: readonly string[]
-  /** The most members. */
-  readonly maxSize: number
-}
-
-export interface StreamsHeartbeatWorld {
-  readonly topics: Topics
-  readonly settings: StreamsSettings
-  /** The topology of the group as it fits `topics`, if that is known already. */
+/** The facts for the decision that are not in the log. */
+interface Known {
+  /** The topology of the group as it fits the topics of the cluster, if that is known already. */
   readonly resolved: ResolvedTopology | undefined
   /** The group still waits for more members. */
-  readonly isDelayed: boolean
-  /** Milliseconds since 1970. */
-  readonly wallTime: number
+  readonly isWaiting: boolean
+  /** The tasks in the request (see `ownedBy`). */
+  readonly owned: OwnedPartitions
 }
 
-export interface StreamsDecision {
-  readonly records: readonly StreamsRecord[]
-  readonly answer: StreamsAnswer
-  /** The member as it will be. Undefined: the heartbeat is refused. */
-  readonly member?: StreamsMember
+export interface StreamsDecision extends Decision<StreamsKind, StreamsAnswer> {
+  /** The member as it will be. */
+  readonly member: StreamsMember
   /** All members as they will be, except for the assignment of this one. */
-  readonly members?: ReadonlyMap<string, StreamsMember>
+  readonly members: ReadonlyMap<string, StreamsMember>
   /** The member has an address, and joins or gets other tasks than before. The others have to learn it. */
-  readonly isMoved?: boolean
-  readonly resolved?: ResolvedTopology
+  readonly isMoved: boolean
+  readonly resolved: ResolvedTopology
 }
 
-/** @param group  an empty one if there is no group with this id */
-export function decideStreamsHeartbeat(group: StreamsGroup, heartbeat: StreamsHeartbeat, world: StreamsHeartbeatWorld): StreamsDecision {
+export function decideStreamsHeartbeat(
+  { group, found, situation }: Admission<StreamsKind>,
+  heartbeat: StreamsHeartbeat,
+  known: Known,
+): StreamsDecision | Refusal {
   const { body } = heartbeat
-  const { groupId } = group
-  const { memberId } = body
-  const found = findStreamsMember(group, body, world.settings.maxSize)
-  if ('errorCode' in found) return refused(found)
-  const topology = topologyFor(group, body)
-  if ('errorCode' in topology) return refused(topology)
-  const resolved = (topology === group.topology ? world.resolved : undefined) ?? resolveTopology(topology, world.topics)
-  if ('errorCode' in resolved) return refused(resolved)
+  const { kind, groupId } = group
   const { before, replaced, isResized } = found
+  const { memberId } = before
+  const { settings } = situation
+  const { owned } = known
+  const topology = topologyFor(group, body)
+  if ('errorCode' in topology) return topology
+  const resolved = (topology === group.topology ? known.resolved : undefined) ?? resolveTopology(topology, situation.topics)
+  if ('errorCode' in resolved) return resolved
   const facts = updated(before.facts, heartbeat)
-  const records: StreamsRecord[] = []
   const member = { ...before, facts }
-  const present = replaced === undefined ? group : exchange(group, found, records)
+  const records: StreamsRecord[] = []
+  const targets = replaced === undefined ? group.targets : inherit(group, { from: replaced.memberId, to: memberId }, records)
   const isChanged = isResized || replaced !== undefined || facts !== before.facts
-  if (isChanged) records.push({ type: 'streamsMember', groupId, memberId, value: facts })
-  if (topology !== group.topology) records.push({ type: 'streamsTopology', groupId, value: topology })
-  const members = isChanged ? new Map(present.members).set(memberId, member) : present.members
-  const after = { ...present, topology, members }
+  if (isChanged) records.push({ kind, groupId, type: 'member', memberId, value: facts })
+  if (topology !== group.topology) records.push({ kind, groupId, type: 'topics', value: topology })
+  const members = isChanged ? membersWith(group, member, replaced) : group.members
+  const after = { ...group, topology, members, targets }
   const isRegrouped = isResized || RELEVANT_FACTS.some(key => !isSameFact(facts[key], before.facts[key]))
-  const epoch = risen(after, { isRegrouped, resolved }, world, records)
-  const { targetEpoch, target, isDelayed } = aim(after, { epoch, memberId, resolved }, world, records)
-  const owned = ownedBy(body)
-  const current = reconcile(before.current, {
-    targetEpoch,
-    target,
-    isResubscribed: false,
-    isSubscribed: () => true,
-    isFree: freeFor(member, members),
-    owned,
-  })
+  const epoch = raiseEpoch(after, { isRegrouped, resolved, isCompared: resolved === known.resolved }, situation, records)
+  const target = known.isWaiting
+    ? { targetEpoch: group.targetEpoch, target: NO_PARTITIONS }
+    : aim(after, { epoch, memberId, assign: () => assignAll(after, resolved, settings) }, situation, records)
+  const isFree = freeFor(member, members)
+  const current = reconcile(before.current, { ...target, isResubscribed: false, isSubscribed: () => true, isFree, owned })
   if (current !== before.current || replaced !== undefined)
-    records.push({ type: 'streamsMemberAssignment', groupId, memberId, value: current })
+    records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
   // At the end, so that the group is never without members.
-  if (replaced !== undefined) records.push(...removalOfStreamsMember(groupId, replaced.memberId))
+  if (replaced !== undefined) records.push(...deletionOfMember(group, replaced.memberId))
   const hasNewTasks = body.memberEpoch === 0 || !samePartitions(before.current.assigned, current.assigned)
-  const isTold = hasNewTasks || !hasAll(current, owned)
-  const rackTags = heartbeat.apiVersion < 1 ? [] : world.settings.rackTags
-  const status = statusOf({ topology, facts, resolved, isDelayed, rackTags })
-  const settings = { heartbeatIntervalMs: world.settings.heartbeatIntervalMs, ...FOR_WARM_UP }
-  const tasks = isTold ? listsOf(withoutEpochs(current.assigned)) : NO_LISTS
-  const answer = { ...answerOf(memberId, current.memberEpoch), ...settings, status, ...tasks }
+  const isDelayed = known.isWaiting || target.targetEpoch < epoch
+  const status = statusOf({ topology, facts, resolved, isDelayed, rackTags: heartbeat.apiVersion < 1 ? [] : settings.rackTags })
+  const tasks = hasNewTasks || !hasAll(current, owned) ? listsOf(withoutEpochs(current.assigned)) : NO_LISTS
+  const { heartbeatIntervalMs } = settings
+  const answer = { ...answerOf(memberId, current.memberEpoch), heartbeatIntervalMs, ...FOR_WARM_UP, status, ...tasks }
   const isMoved = hasNewTasks && (before.facts.userEndpoint ?? facts.userEndpoint) !== null
   return { records, answer, member: { ...member, current }, members, isMoved, resolved }
 }
@@ -129,7 +114,7 @@ export function decideStreamsHeartbeat(group: StreamsGroup, heartbeat: StreamsHe
 const FOR_WARM_UP = { taskOffsetIntervalMs: 60_000, acceptableRecoveryLag: 10_000 }
 
 /** If one of these changes, the tasks may have to be distributed anew. */
-const RELEVANT_FACTS = ['topologyEpoch', 'rackId', 'clientTags', 'processId'] as const satisfies readonly (keyof StreamsMemberFacts)[]
+const RELEVANT_FACTS = ['topologyEpoch', 'rackId', 'clientTags', 'processId'] as const satisfies readonly (keyof StreamsFacts)[]
 
 const NO_LISTS = { activeTasks: null, standbyTasks: null, warmupTasks: null }
 
@@ -152,16 +137,12 @@ function answerOf(memberId: string, memberEpoch: number) {
 }
 
 /** The answer to a member that leaves, with the epoch that it has sent. */
-export function farewell({ memberId, memberEpoch }: StreamsRequest): StreamsAnswer {
+export function answerToStreamsLeave({ memberId, memberEpoch }: StreamsRequest): StreamsAnswer {
   return answerOf(memberId, memberEpoch)
 }
 
 export function refusedStreamsHeartbeat({ errorCode, errorMessage }: Refusal): StreamsAnswer {
   return { ...answerOf('', 0), errorCode, errorMessage }
-}
-
-function refused(refusal: Refusal): StreamsDecision {
-  return { records: [], answer: refusedStreamsHeartbeat(refusal) }
 }
 
 // -------------------------------------------------------------------------------------------------------------------------- the topology
@@ -180,7 +161,7 @@ function bytesOf(topology: Topology): Buffer {
 
 function statusOf(o: {
   readonly topology: Topology
-  readonly facts: StreamsMemberFacts
+  readonly facts: StreamsFacts
   readonly resolved: ResolvedTopology
   readonly isDelayed: boolean
   readonly rackTags: readonly string[]
@@ -201,26 +182,34 @@ function statusOf(o: {
   return status
 }
 
-function valueOfTag({ clientTags }: StreamsMemberFacts, tag: string): string | undefined {
+function valueOfTag({ clientTags }: StreamsFacts, tag: string): string | undefined {
   return clientTags.find(({ key }) => key === tag)?.value
 }
 
 // ---------------------------------------------------------------------------------------------------------------------------- the member
 
-/** Gives the target of a static member to its new id. @returns the group without the old id */
-function exchange(group: StreamsGroup, { before, replaced }: FoundStreamsMember, records: StreamsRecord[]): StreamsGroup {
-  const { groupId } = group
-  const [members, targets] = [new Map(group.members), new Map(group.targets)]
-  const target = targets.get(replaced!.memberId) ?? NO_PARTITIONS
-  members.delete(replaced!.memberId)
-  targets.delete(replaced!.memberId)
-  targets.set(before.memberId, target)
-  records.push({ type: 'streamsMemberTarget', groupId, memberId: before.memberId, value: target })
-  return { ...group, members, targets }
+/** Gives the target of a static member to its new id. @returns the targets of the group afterwards */
+function inherit(
+  group: StreamsGroup,
+  { from, to }: { readonly from: string; readonly to: string },
+  records: StreamsRecord[],
+): StreamsGroup['targets'] {
+  const { kind, groupId } = group
+  const targets = new Map(group.targets)
+  const target = targets.get(from) ?? NO_PARTITIONS
+  targets.delete(from)
+  records.push({ kind, groupId, type: 'memberTarget', memberId: to, value: target })
+  return targets.set(to, target)
+}
+
+/** The tasks that the member says it owns; null: it does not say. */
+export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: StreamsRequest): OwnedPartitions {
+  if (activeTasks === null || standbyTasks === null || warmupTasks === null) return null
+  return [...tasksOf({ activeTasks, standbyTasks, warmupTasks })].map(([topicId, partitions]) => ({ topicId, partitions }))
 }
 
 /** Whether the member owns the tasks that it is assigned, and no others. One that does not say is believed to. */
-function hasAll({ assigned }: CurrentAssignment, owned: ReturnType<typeof ownedBy>): boolean {
+function hasAll({ assigned }: CurrentAssignment, owned: OwnedPartitions): boolean {
   if (owned === null) return true
   const isAssigned = ({ topicId, partitions }: (typeof owned)[number]) => {
     const epochs = assigned.get(topicId)
@@ -229,10 +218,13 @@ function hasAll({ assigned }: CurrentAssignment, owned: ReturnType<typeof ownedB
   return owned.length === assigned.size && owned.every(isAssigned)
 }
 
-/** Fields that the member leaves out keep their values, but a member that joins without an address has none. @returns `before` itself if nothing has changed */
-function updated(before: StreamsMemberFacts, { body, clientId, clientHost }: StreamsHeartbeat): StreamsMemberFacts {
+/**
+ * Fields that the member leaves out keep their values, but a member that joins without an address has none.
+ * @returns `before` itself if nothing has changed
+ */
+function updated(before: StreamsFacts, { body, clientId, clientHost }: StreamsHeartbeat): StreamsFacts {
   const { memberEpoch, instanceId, rackId, rebalanceTimeoutMs, topology, processId, userEndpoint, clientTags } = body
-  const after: StreamsMemberFacts = {
+  const after: StreamsFacts = {
     instanceId: instanceId ?? before.instanceId,
     rackId: rackId ?? before.rackId,
     clientId,
@@ -243,31 +235,36 @@ function updated(before: StreamsMemberFacts, { body, clientId, clientHost }: Str
     userEndpoint: memberEpoch === 0 ? userEndpoint : (userEndpoint ?? before.userEndpoint),
     clientTags: clientTags === null ? before.clientTags : [...clientTags].sort((a, b) => (a.key < b.key ? -1 : 1)),
   }
-  const isSame = (Object.keys(after) as (keyof StreamsMemberFacts)[]).every(key => isSameFact(after[key], before[key]))
+  const isSame = (Object.keys(after) as (keyof StreamsFacts)[]).every(key => isSameFact(after[key], before[key]))
   return isSame ? before : after
 }
 
-function isSameFact(a: StreamsMemberFacts[keyof StreamsMemberFacts], b: typeof a): boolean {
+function isSameFact(a: StreamsFacts[keyof StreamsFacts], b: typeof a): boolean {
   return a === b || (typeof a === 'object' && JSON.stringify(a) === JSON.stringify(b))
 }
 
 // ------------------------------------------------------------------------------------------------------------------------------ the group
 
 /** @returns the epoch of the group after this request */
-function risen(
+function raiseEpoch(
   after: StreamsGroup,
-  { isRegrouped, resolved }: { readonly isRegrouped: boolean; readonly resolved: ResolvedTopology },
-  { topics, settings: { standbyReplicas, rackTags: tags }, resolved: compared }: StreamsHeartbeatWorld,
+  {
+    isRegrouped,
+    resolved,
+    isCompared,
+  }: { readonly isRegrouped: boolean; readonly resolved: ResolvedTopology; readonly isCompared: boolean },
+  { topics, settings: { standbyReplicas, rackTags: tags } }: Situation<StreamsKind>,
   records: StreamsRecord[],
 ): number {
+  const { kind, groupId } = after
   const validatedEpoch = resolved.trouble === undefined ? after.topology!.epoch : -1
-  const metadataHash = resolved === compared ? after.metadataHash : hashOf(requiredTopics(after.topology), topics)
+  const metadataHash = isCompared ? after.metadataHash : hashOf(requiredTopics(after.topology), topics)
   const rackTags = tags.join()
   const value = { metadataHash, validatedEpoch, standbyReplicas, rackTags }
   const isSame = (Object.keys(value) as (keyof typeof value)[]).every(key => value[key] === after[key])
   if (!isRegrouped && isSame) return after.epoch
   const epoch = after.epoch + 1
-  records.push({ type: 'streamsGroup', groupId: after.groupId, value: { epoch, ...value } })
+  records.push({ kind, groupId, type: 'epoch', value: { epoch, ...value } })
   return epoch
 }
 
@@ -276,40 +273,16 @@ function requiredTopics(topology: Topology | undefined): ReadonlySet<string> {
   return new Set((topology?.subtopologies ?? []).flatMap(each => [...inputsOf(each), ...each.stateChangelogTopics.map(({ name }) => name)]))
 }
 
-interface Aim {
-  readonly targetEpoch: number
-  /** The target assignment of the member. */
-  readonly target: Partitions
-  readonly isDelayed: boolean
-}
-
-/** Makes a new target assignment if the group has changed since the last one. */
-function aim(
-  after: StreamsGroup,
-  { epoch, memberId, resolved }: { readonly epoch: number; readonly memberId: string; readonly resolved: ResolvedTopology },
-  { settings, isDelayed, wallTime }: StreamsHeartbeatWorld,
-  records: StreamsRecord[],
-): Aim {
-  const { groupId, targets, targetEpoch, targetAtMs, members, topology } = after
-  if (isDelayed) return { targetEpoch, target: NO_PARTITIONS, isDelayed }
-  const last = { targetEpoch, target: targets.get(memberId) ?? NO_PARTITIONS }
-  if (targetEpoch >= epoch) return { ...last, isDelayed: false }
-  if (targetAtMs > 0 && wallTime >= targetAtMs && wallTime < targetAtMs + settings.assignmentIntervalMs) return { ...last, isDelayed: true }
-  const workers = [...members.values()].map(({ memberId: id, facts }) => {
+function assignAll({ members, targets, topology }: StreamsGroup, resolved: ResolvedTopology, settings: StreamsSettings): Assignment {
+  const workers = [...members.values()].map(({ memberId, facts }) => {
     const tags = settings.rackTags.map(tag => valueOfTag(facts, tag))
-    return { memberId: id, processId: facts.processId, tags, before: targets.get(id) ?? NO_PARTITIONS }
+    return { memberId, processId: facts.processId, tags, before: targets.get(memberId) ?? NO_PARTITIONS }
   })
   const subtopologies = resolved.trouble === undefined ? topology!.subtopologies : []
   const work = subtopologies.map(({ subtopologyId, stateChangelogTopics }) => {
     return { subtopologyId, taskCount: resolved.taskCounts.get(subtopologyId)!, isStateful: stateChangelogTopics.length > 0 }
   })
-  const assignment = assignTasks(workers, work, settings.standbyReplicas)
-  for (const [id, value] of assignment) {
-    const before = targets.get(id)
-    if (before === undefined || !isSameTarget(before, value)) records.push({ type: 'streamsMemberTarget', groupId, memberId: id, value })
-  }
-  records.push({ type: 'streamsTarget', groupId, value: { epoch, timestampMs: wallTime } })
-  return { targetEpoch: epoch, target: assignment.get(memberId)!, isDelayed: false }
+  return assignTasks(workers, work, settings.standbyReplicas)
 }
 
 /**

@@ -1,8 +1,8 @@
 // The tasks of a Kafka Streams application (KIP-1071). A subtopology has a task for each partition that it reads. A task is active, or a
 // standby task that keeps a copy of its state; warm-up tasks exist in the protocol only. The tasks of one kind of a subtopology stand
 // together, as partitions of a topic do. So they have the types of partitions, and members get them by the same rules
-// (../consumer/reconcile.ts).
-import type { AssignedPartitions, Partitions } from '../consumer/types.ts'
+// (../assigned/reconcile.ts).
+import type { AssignedPartitions, Partitions } from '../assigned/types.ts'
 
 export type TaskKind = 'active' | 'standby' | 'warmup'
 

@@ -3,7 +3,7 @@
 // descriptions: they are kept in memory, and a new coordinator asks for them again.
 import type { StreamsGroupTopologyDescriptionUpdate } from '../../../protocol/api/93-streams-group-topology-description-update.ts'
 import type { RequestOf } from '../../../protocol/schema.ts'
-import type { MemberMemory } from '../member-memory.ts'
+import { hasMemoryFor, type MemberMemory } from '../member-memory.ts'
 
 export type SentDescription = RequestOf<typeof StreamsGroupTopologyDescriptionUpdate>
 export type TopologyDescription = SentDescription['topologyDescription']
@@ -33,7 +33,7 @@ export class TopologyDescriptions {
   keep(groupId: string, description: TopologyDescription): boolean {
     const bytes = Buffer.from(JSON.stringify(description))
     const before = this.#descriptions.get(groupId)?.length ?? 0
-    if (this.#memory.heldBytes - before + bytes.length > this.#memory.maxBytes) return false
+    if (!hasMemoryFor(this.#memory, bytes.length - before)) return false
     this.#memory.heldBytes += bytes.length - before
     this.#descriptions.set(groupId, bytes)
     this.#askedAt.delete(groupId)

@@ -3,7 +3,7 @@
 // CopartitionedTopicsEnforcer, ChangelogTopics. We differ from Kafka: repartition topics that are read together need one number of
 // partitions, but not the same as all others of the application.
 import { STREAMS_INVALID_TOPOLOGY } from '../../../protocol/errors.ts'
-import type { Refusal, Topics } from '../consumer/types.ts'
+import type { Refusal, Topics } from '../assigned/types.ts'
 import { inputsOf, internalTopicsOf, type Subtopology, type Topology } from './group.ts'
 
 /** Says why the members get no tasks, or what they should know. The codes are Kafka's. */

@@ -177,7 +177,7 @@ export class ConsumerConversation {
   #shown(): string[] {
     const it = this.#it
     const listed = it.shard.list().map(({ groupId, groupType, groupState }) => `${groupId} is ${groupType} and ${groupState}`)
-    const group = it.shard.assigned.consumers.get('g')
+    const group = it.shard.assigned.consumers.held.get('g')
     if (group === undefined) return listed.length === 0 ? ['no group'] : listed
     const members = [...group.members.values()].map(({ memberId, current }) => {
       const revoking = current.revoking.size === 0 ? '' : ` gives up ${this.#listed(current.revoking)}`

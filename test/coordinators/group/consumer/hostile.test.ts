@@ -26,7 +26,7 @@ test('of 100,000 protocols, the first 100 are kept', () => {
     metadata: subscription('t').subarray(0, i === 0 ? 100 : 1),
   }))
   expect(join(it, 'b', protocols)).toBe('NONE')
-  expect(it.shard.assigned.consumers.get('g')!.members.get('b')!.subscription.classic!.supportedProtocols).toHaveLength(100)
+  expect(it.shard.assigned.consumers.held.get('g')!.members.get('b')!.facts.classic!.supportedProtocols).toHaveLength(100)
   expect(join(it, 'c', protocols.slice(100))).toBe('INCONSISTENT_GROUP_PROTOCOL')
 })
 
@@ -44,5 +44,5 @@ test.each([
       metadata.map((each, i) => ({ name: `p${i}`, metadata: each })),
     ),
   ).toBe(error)
-  expect(it.shard.assigned.consumers.get('g')!.members.size).toBe(1)
+  expect(it.shard.assigned.consumers.held.get('g')!.members.size).toBe(1)
 })

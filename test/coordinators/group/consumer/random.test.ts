@@ -111,7 +111,7 @@ class World {
       this.check()
       this.it.pass(5000)
     }
-    const group = this.it.shard.assigned.consumers.get('g')
+    const group = this.it.shard.assigned.consumers.held.get('g')
     const owned = this.clients.flatMap(client => [...client.owned]).sort()
     const wanted = [...this.it.topics.values()]
       .filter(({ name }) => this.clients.some(({ topics }) => topics.includes(name)))

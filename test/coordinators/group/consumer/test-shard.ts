@@ -1,13 +1,9 @@
-// One shard with groups that use the consumer protocol, with a log, topics and time in memory.
+// One shard with consumer, share or streams groups, with a log, topics and time in memory.
 
-import type {
-  ConsumerSettings,
-  HeartbeatAnswer,
-  HeartbeatRequest,
-  ResolvedExpression,
-  TopicFacts,
-} from '../../../../src/coordinators/group/consumer/types.ts'
-import { encodeGroupRecords, GroupLogReader, type GroupRecord } from '../../../../src/coordinators/group/records.ts'
+import type { PartitionsAnswer } from '../../../../src/coordinators/group/assigned/answers.ts'
+import type { TopicFacts } from '../../../../src/coordinators/group/assigned/types.ts'
+import type { ConsumerSettings, HeartbeatRequest, ResolvedExpression } from '../../../../src/coordinators/group/consumer/types.ts'
+import { encodeGroupRecords, type GroupRecord } from '../../../../src/coordinators/group/records.ts'
 import { Shard, type ShardEffect, type ShardSettings } from '../../../../src/coordinators/group/shard.ts'
 import { compilePattern } from '../../../../src/coordinators/name-pattern.ts'
 import type { Instant, RequestToken } from '../../../../src/coordinators/runtime/shard.ts'
@@ -50,6 +46,8 @@ export class TestShard {
   refusal = 0
   #lastToken = 0
   readonly #answers = new Map<RequestToken, unknown>()
+  /** The memory for members; the shard gets a new one when it is loaded again. */
+  memory = { heldBytes: 0, maxBytes: 1 << 24 }
   shard = this.#load()
 
   /** The answer to a request that was made earlier. Undefined: there is none yet. */
@@ -89,12 +87,12 @@ export class TestShard {
       const topicNames = [...this.topics.keys()].filter(name => pattern.matches(name)).sort()
       resolved.set(expression, { topicNames, version: this.#topicsVersion, timestampMs: this.now })
     }
-    const heartbeat = { body, clientId: `client of ${memberId}`, clientHost: '/h', resolved }
+    const heartbeat = { kind: 'consumer', body, clientId: `client of ${memberId}`, clientHost: '/h', resolved } as const
     return this.decide((shard, request, at) => shard.heartbeat({ request, heartbeat }, at))
   }
 
-  heartbeatAnswer(token: RequestToken): HeartbeatAnswer | undefined {
-    return this.answerTo(token) as HeartbeatAnswer | undefined
+  heartbeatAnswer(token: RequestToken): PartitionsAnswer | undefined {
+    return this.answerTo(token) as PartitionsAnswer | undefined
   }
 
   pass(ms: number): void {
@@ -134,9 +132,9 @@ export class TestShard {
     const settingsOf = (): ConsumerSettings => ({ ...this.settings, assignors: this.assignors })
     const topics = () => ({ version: this.#topicsVersion, byName: this.topics, byId: this.#topicsById })
     const world = { topics, settingsOf, shareSettingsOf: settingsOf, streamsSettingsOf: () => this.settings }
-    const shard = new Shard(() => SETTINGS, { heldBytes: 0, maxBytes: 1 << 24 }, world)
-    const reader = new GroupLogReader(shard)
-    for (const records of this.log) reader.read(encodeGroupRecords(records, 0))
+    this.memory = { ...this.memory, heldBytes: 0 }
+    const shard = new Shard(() => SETTINGS, this.memory, world)
+    for (const records of this.log) shard.load(encodeGroupRecords(records, 0))
     shard.loaded(this.at)
     return shard
   }

@@ -1,17 +1,17 @@
 // How the partitions of a share group are distributed.
 import { expect, test } from 'vitest'
-import type { Partitions } from '../../../../src/coordinators/group/consumer/types.ts'
-import { assignSharers } from '../../../../src/coordinators/group/share-group/assignor.ts'
+import type { Partitions } from '../../../../src/coordinators/group/assigned/types.ts'
+import { assignShareMembers } from '../../../../src/coordinators/group/share-group/assignor.ts'
 import { SeededRandom } from '../../../../src/env/sim/random.ts'
 
 function assign(members: Record<string, string>, counts: Record<string, number>, before: ReadonlyMap<string, Partitions> = new Map()) {
-  const sharers = Object.entries(members).map(([memberId, topics]) => ({
+  const subscribers = Object.entries(members).map(([memberId, topics]) => ({
     memberId,
     topicIds: new Set(topics.split(' ')),
     before: before.get(memberId) ?? new Map(),
   }))
-  return assignSharers(
-    sharers,
+  return assignShareMembers(
+    subscribers,
     new Map(Object.entries(counts).map(([topic, count]) => [topic, Array.from({ length: count }, (_, i) => i)])),
   )
 }
@@ -36,7 +36,7 @@ test.each([
 test.each(Array.from({ length: 50 }, (_, seed) => seed))(
   'every partition and every member is served, while members come and go (seed %i)',
   seed => {
-    const random = new SeededRandom(seed, 'sharers')
+    const random = new SeededRandom(seed, 'share group')
     let last: ReadonlyMap<string, Partitions> = new Map()
     for (let round = 0; round < 10; round++) {
       const count = 1 + random.integer(6)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Partitions } from '../../../../src/coordinators/group/consumer/types.ts'
+import type { Partitions } from '../../../../src/coordinators/group/assigned/types.ts'
 import { assignTasks, type Work, type Worker } from '../../../../src/coordinators/group/streams/assignor.ts'
 import { idsOf, type TaskKind } from '../../../../src/coordinators/group/streams/tasks.ts'
 import { SeededRandom } from '../../../../src/env/sim/random.ts'

@@ -107,8 +107,8 @@ class World {
       shutdownApplication: false,
       ...o,
     }
-    const heartbeat = { body, clientId: memberId, apiVersion: 1, clientHost: '/h' }
-    const token = this.it.decide((shard, request, at) => shard.streamsHeartbeat({ request, heartbeat }, at))
+    const heartbeat = { kind: 'streams', body, clientId: memberId, apiVersion: 1, clientHost: '/h' } as const
+    const token = this.it.decide((shard, request, at) => shard.heartbeat({ request, heartbeat }, at))
     return (this.it.answerTo(token) as StreamsReply | undefined)?.answer
   }
 

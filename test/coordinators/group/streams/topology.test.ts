@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { TopicFacts } from '../../../../src/coordinators/group/consumer/types.ts'
+import type { TopicFacts } from '../../../../src/coordinators/group/assigned/types.ts'
 import { resolveTopology, STATUS } from '../../../../src/coordinators/group/streams/topology.ts'
 import { errorName } from '../../../../src/protocol/errors.ts'
 import { topologyOf } from './topology-of.ts'

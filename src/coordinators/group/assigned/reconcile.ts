@@ -3,20 +3,31 @@
 // Kafka's CurrentAssignmentBuilder. Difference from Kafka: the previous epoch counts until the member gets to the next one, so the same
 // answer may be lost twice.
 import type { Uuid } from '../../../util/uuid.ts'
-import { hasPartition, isReconciled, NO_PARTITIONS } from './group.ts'
-import { type AssignedPartitions, type CurrentAssignment, type HeartbeatRequest, MEMBER_STATE, type Partitions } from './types.ts'
+import type { Aim } from './target.ts'
+import {
+  type AssignedPartitions,
+  type CurrentAssignment,
+  type Kind,
+  LEAVES_FOR_A_WHILE,
+  MEMBER_STATE,
+  NO_PARTITIONS,
+  type OwnedPartitions,
+} from './types.ts'
 
-type OwnedPartitions = HeartbeatRequest['topicPartitions']
+export const NEW_ASSIGNMENT: CurrentAssignment = {
+  memberEpoch: 0,
+  previousMemberEpoch: -1,
+  state: MEMBER_STATE.Stable,
+  assigned: NO_PARTITIONS,
+  revoking: NO_PARTITIONS,
+}
 
-export interface Goal {
-  readonly targetEpoch: number
-  readonly target: Partitions
+export interface Goal extends Aim {
   /** The member has changed its subscription with this request. */
   readonly isResubscribed: boolean
   readonly isSubscribed: (topicId: Uuid) => boolean
   /** Whether no other member owns the partition. */
   readonly isFree: (topicId: Uuid, partition: number) => boolean
-  /** Partitions that the member says it owns; null: it does not say. */
   readonly owned: OwnedPartitions
 }
 
@@ -63,6 +74,28 @@ function withoutUnsubscribed(current: CurrentAssignment, { isSubscribed, owned }
     if (!isSubscribed(topicId)) for (const [partition, epoch] of epochs) put(revoking, topicId, partition, epoch)
   }
   return ownsAny(owned, revoking) ? { ...current, state: MEMBER_STATE.Unrevoked, assigned, revoking } : { ...current, assigned }
+}
+
+/**
+ * A static member stops and will be back before its session ends. It keeps its partitions meanwhile, but has given up those that it was to
+ * revoke.
+ */
+export function resting(current: CurrentAssignment): CurrentAssignment {
+  const assigned = new Map([...current.assigned].map(([topicId, epochs]) => [topicId, new Map([...epochs.keys()].map(each => [each, 0]))]))
+  return { ...current, memberEpoch: LEAVES_FOR_A_WHILE, assigned, revoking: NO_PARTITIONS }
+}
+
+export function isReconciled({ state, memberEpoch }: CurrentAssignment, targetEpoch: number): boolean {
+  return state === MEMBER_STATE.Stable && memberEpoch === targetEpoch
+}
+
+/** Whether the group waits for the member to give up partitions. */
+export function isRevoking(current: Kind['current']): boolean {
+  return 'revoking' in current && current.state === MEMBER_STATE.Unrevoked && current.revoking.size > 0
+}
+
+export function hasPartition(partitions: AssignedPartitions, topicId: Uuid, partition: number): boolean {
+  return partitions.get(topicId)?.has(partition) === true
 }
 
 /** A member that does not say what it owns may own everything. */

@@ -4,7 +4,8 @@
 
 import { distribute, give, shareOf } from '../../../util/sticky-shares.ts'
 import type { Uuid } from '../../../util/uuid.ts'
-import type { Partitions } from './types.ts'
+import type { Assignment } from '../assigned/target.ts'
+import type { Partitions } from '../assigned/types.ts'
 
 /** A member as an assignor sees it. */
 export interface Seat {
@@ -17,8 +18,6 @@ export interface Seat {
 
 /** Number of partitions by topic id. It has all topics to which a member is subscribed. */
 export type PartitionCounts = ReadonlyMap<Uuid, number>
-/** By member id. Every member has an entry. */
-export type Assignment = ReadonlyMap<string, Partitions>
 export type Assignor = (members: readonly Seat[], counts: PartitionCounts) => Assignment
 
 const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([

@@ -1,15 +1,10 @@
-// Members commit and fetch offsets with their member epoch. Streams groups have the same rules. Facts: KIP-848, KIP-1251;
+// Members of consumer groups and streams groups commit and fetch offsets with their member epoch. Facts: KIP-848, KIP-1251;
 // validateOffsetCommit and validateOffsetFetch of ConsumerGroup and StreamsGroup.
 import { ILLEGAL_GENERATION, NONE, STALE_MEMBER_EPOCH, UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION } from '../../../protocol/errors.ts'
-import type { ClassicFacts, CurrentAssignment } from './types.ts'
+import { usesClassicProtocol } from './members.ts'
+import type { Member, ReconcilingKind } from './types.ts'
 
-interface CommittingMember {
-  readonly current: CurrentAssignment
-  /** Undefined in streams groups. */
-  readonly subscription?: { readonly classic: ClassicFacts | null }
-}
-
-type Members = ReadonlyMap<string, CommittingMember>
+type Members = ReadonlyMap<string, Member<ReconcilingKind>>
 
 export interface Committer {
   readonly memberId: string
@@ -41,7 +36,7 @@ export function judgeCommit(members: Members, committer: Committer, keyOf: (topi
   const member = members.get(memberId)
   if (member === undefined) return UNKNOWN_MEMBER_ID
   const { current } = member
-  const usesClassic = isClassic(member)
+  const usesClassic = usesClassicProtocol(member)
   if (!transactional && !usesClassic && !knowsEpochs(committer)) return UNSUPPORTED_VERSION
   if (memberEpoch === current.memberEpoch) return NONE
   const stale = usesClassic || !knowsEpochs(committer) ? ILLEGAL_GENERATION : STALE_MEMBER_EPOCH
@@ -64,9 +59,5 @@ export function judgeFetch(members: Members, memberId: string | null, memberEpoc
   const member = members.get(memberId ?? '')
   if (member === undefined) return UNKNOWN_MEMBER_ID
   if (memberEpoch === member.current.memberEpoch) return NONE
-  return isClassic(member) ? ILLEGAL_GENERATION : STALE_MEMBER_EPOCH
-}
-
-function isClassic({ subscription }: CommittingMember): boolean {
-  return subscription !== undefined && subscription.classic !== null
+  return usesClassicProtocol(member) ? ILLEGAL_GENERATION : STALE_MEMBER_EPOCH
 }
