@@ -3,6 +3,9 @@
 import { type Clock, type Disk, type DiskFile, type Env, EnvError, type Kv, type KvStore } from '../env/env.ts'
 import { diskThrough, fileThrough, kvThrough } from '../env/through.ts'
 
+/** The free space of a full disk: too little for records and for new topics, enough to delete them and to give out producer ids. */
+const LEFT_FOR_DATABASES_BYTES = 1024 * 1024
+
 export class MachineFaults {
   #slowMs = 0
   #isFull = false
@@ -104,7 +107,7 @@ function faultyDisk(disk: Disk, faults: DiskFaults): Disk {
     },
     async space(path) {
       const space = await disk.space(path)
-      return faults.isFull() ? { ...space, freeBytes: 0 } : space
+      return faults.isFull() ? { ...space, freeBytes: LEFT_FOR_DATABASES_BYTES } : space
     },
   }
 }

@@ -96,8 +96,8 @@ export const OPERATIONS = {
   unregisterBroker: row(14, messages.UNREGISTER_BROKER, 'none', (image, { brokerId }: { readonly brokerId: number }, context) =>
     decideUnregisterBroker(image, brokerId, context),
   ),
-  /** One small record for 1,000 producers. Without it, none could start on any broker while the controller's disk is nearly full. */
-  allocateProducerIds: row(15, messages.ALLOCATE_PRODUCER_IDS, 'none', decideAllocateProducerIds),
+  /** Needs little space: it is one record for 1,000 producers, and without it none can start, whichever disk they write to. */
+  allocateProducerIds: row(15, messages.ALLOCATE_PRODUCER_IDS, 'toDelete', decideAllocateProducerIds),
   /** Moves replicas off a full disk, so it needs little space. */
   alterPartitionReassignments: row(20, messagesOfApi(AlterPartitionReassignments), 'toDelete', decideAlterPartitionReassignments),
   addVoter: voterRow(21, messagesOfVoterChange('addVoter', AddRaftVoter), 'toChange', additionOf),
