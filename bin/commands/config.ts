@@ -1,8 +1,10 @@
 // `ottla config …`
+
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { settings, UsageError, whole } from './failure.ts'
-import { print, printJson, table, warn } from './output.ts'
+import { table } from './output/table.ts'
+import { print, printJson, warn } from './output.ts'
 import { plainValue } from './typed/quantity.ts'
 
 export interface TargetOptions extends ClientOptions {

@@ -1,8 +1,10 @@
 // `ottla group …`
+
 import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { UsageError } from './failure.ts'
-import { print, printJson, table, visible } from './output.ts'
+import { table } from './output/table.ts'
+import { print, printJson, visible } from './output.ts'
 import { parseTopicPartitions, type TopicPartition } from './topic-partitions.ts'
 
 const STATES: readonly GroupState[] = [

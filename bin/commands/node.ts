@@ -1,9 +1,11 @@
 // `ottla node …`: controls single nodes of a cluster that `ottla start -n` runs on this machine.
+
 import { resolve } from 'node:path'
 import { FAILED, UsageError, whole } from './failure.ts'
 import { readClusterFile } from './local/cluster-file.ts'
 import { type Action, askParent, type ControlNode } from './local/control.ts'
-import { print, printJson, table } from './output.ts'
+import { table } from './output/table.ts'
+import { print, printJson } from './output.ts'
 
 export interface NodeOptions {
   readonly data: string

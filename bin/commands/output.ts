@@ -1,6 +1,6 @@
 // All output of the command line. Waits for a slow reader, ends quietly when the reader is gone, and prints remarks only on a terminal.
 // Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
-// through `visible` before it becomes part of a line. `table` does that for its cells.
+// through `visible` before it becomes part of a line.
 import { visible, visibleBytes, visibleLines } from '../../src/index/command-line/quote.ts'
 
 export { visible }
@@ -75,22 +75,6 @@ export function remarkInPlace(text: string): void {
 /** Prints a line on standard error: advice, or the reason of a failure. */
 export function warn(text: string): void {
   process.stderr.write(`${visibleLines(text)}\n`)
-}
-
-/** Matches cells with numbers: 12, -1, 1,234, 1.2 MB, 12 s ago. */
-const NUMBER = /^(-?[\d.,]+( ?([kMGTP]?B|ms|s|min|h))?( ago)?)?$/
-
-/** Formats a table. Columns of numbers are aligned to the right. */
-export function table(head: readonly string[], cells: readonly (readonly string[])[]): string {
-  const rows = cells.map(row => row.map(visible))
-  const widths = head.map((title, column) => Math.max(title.length, ...rows.map(row => (row[column] ?? '').length)))
-  const right = head.map((_, column) => rows.length > 0 && rows.every(row => NUMBER.test(row[column] ?? '')))
-  const line = (row: readonly string[]) =>
-    head
-      .map((_, column) => (right[column] ? (row[column] ?? '').padStart(widths[column]!) : (row[column] ?? '').padEnd(widths[column]!)))
-      .join('  ')
-      .trimEnd()
-  return `${[head, ...rows].map(line).join('\n')}\n`
 }
 
 /** Waits until all output is written, then ends the process, even if something still keeps it alive. */

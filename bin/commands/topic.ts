@@ -1,8 +1,10 @@
 // `ottla topic …`
+
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { whole } from './failure.ts'
-import { print, printJson, table, visible } from './output.ts'
+import { table } from './output/table.ts'
+import { print, printJson, visible } from './output.ts'
 import { settingsWithUnits } from './typed/quantity.ts'
 
 export interface CreateOptions extends ClientOptions {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { explain, FAILED, settings, UNREACHABLE, USAGE, UsageError, whole } from '../../bin/commands/failure.ts'
-import { table } from '../../bin/commands/output.ts'
+import { table } from '../../bin/commands/output/table.ts'
 import { parsePosition } from '../../bin/commands/records/position.ts'
 
 describe('positions', () => {
@@ -75,4 +75,9 @@ test('a table has aligned columns, with numbers to the right and no trailing spa
       ],
     ),
   ).toBe('topic         partitions\na                      1\na-longer-one         128\n')
+})
+
+test('a table counts wide characters as two columns, and takes any number of rows', () => {
+  expect(table(['group', 'lag'], [['注文', '1']])).toBe('group  lag\n注文     1\n')
+  expect(table(['n'], Array(200_000).fill(['1']))).toHaveLength(400_002)
 })

@@ -1,8 +1,10 @@
 // `ottla acl …`
+
 import type { Acl, AclFilter, NewAcl } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError } from '../failure.ts'
-import { print, printJson, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson } from '../output.ts'
 import { OPERATIONS_OF, operationNamed } from './acl-words.ts'
 
 export interface AclOptions extends ClientOptions {

@@ -1,6 +1,8 @@
 // `ottla group lag`: shows how far behind each group is, topic by topic.
+
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson } from '../output.ts'
 
 interface TopicLag {
   readonly groupId: string

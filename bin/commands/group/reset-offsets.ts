@@ -1,9 +1,11 @@
 // `ottla group reset-offsets`: changes the offsets from which a group continues.
+
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { counted } from '../group.ts'
-import { print, printJson, table, visible } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson, visible } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
 import { findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
 import { durationOption } from '../typed/quantity.ts'

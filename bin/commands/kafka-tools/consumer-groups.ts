@@ -3,6 +3,7 @@
 import { formatAddress } from '../../../src/index/address.ts'
 import type { Admin, GroupDescription, GroupListing, KafkaError } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
+import { columns } from '../output/table.ts'
 import { print, visible, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
@@ -180,11 +181,4 @@ export async function chosenPartitions(
       partition,
     }))
   })
-}
-
-/** Aligns cells to the left. A column is at least as wide as `widths` says; the last one has no width. */
-export function columns(widths: readonly number[], cells: readonly (readonly string[])[]): string {
-  const rows = cells.map(row => row.map(visible))
-  const wide = widths.map((width, column) => Math.max(width, ...rows.map(row => (row[column] ?? '').length)))
-  return rows.map(row => `${row.map((cell, column) => cell.padEnd(wide[column] ?? 0)).join(' ')}\n`).join('')
 }

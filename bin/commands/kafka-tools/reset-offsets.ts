@@ -2,9 +2,10 @@
 
 import type { Admin } from '../../../src/index.ts'
 import type { ResetTarget } from '../group/reset-offsets.ts'
+import { columns } from '../output/table.ts'
 import { print, visible, warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
-import { chosenGroups, chosenPartitions, columns, describeConsumerGroup, type GroupArguments } from './consumer-groups.ts'
+import { chosenGroups, chosenPartitions, describeConsumerGroup, type GroupArguments } from './consumer-groups.ts'
 
 const TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'to-datetime', 'by-duration', 'shift-by'] as const
 

@@ -1,9 +1,11 @@
 // Shared by the commands that move replicas: finds where replicas are, starts moves, shows them, and waits until they are finished.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { askWhere, beginAll, type Located, nameOf, type Relocation, targetOf } from '../../../src/index/command-line/moves.ts'
 import type { Admin, OngoingReassignment, Reassignment } from '../../../src/index.ts'
 import { counted } from '../group.ts'
-import { print, printJson, remark, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson, remark } from '../output.ts'
 import { freeAgain, slowDown } from './throttle.ts'
 
 const LOOK_MS = 500

@@ -1,7 +1,9 @@
 // `ottla quorum …`
+
 import type { QuorumReplica } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson } from '../output.ts'
 import { counted } from '../status/status.ts'
 import { durationText } from '../status/text.ts'
 

@@ -1,8 +1,10 @@
 // `ottla cluster upgrade`: raises the cluster's formats, and allows transactions, after the last node of a rolling upgrade.
 // The controller refuses a feature that some node does not support.
+
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson } from '../output.ts'
 
 export interface UpgradeOptions extends ClientOptions {
   readonly execute?: true

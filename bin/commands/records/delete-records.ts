@@ -1,7 +1,9 @@
 // `ottla topic delete-records`: deletes the oldest records of partitions.
+
 import type { Admin } from '../../../src/index.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, table } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson } from '../output.ts'
 import { type ChosenPartitions, findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
 import { type Position, parsePosition } from './position.ts'
 

@@ -1,9 +1,11 @@
 // `ottla set-aside …`: the records and databases that nodes have set aside, read from their data directories.
+
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { countIntact, listSetAside, readIntact, realDisk, type SetAsideEntry } from '../../../src/index/command-line/set-aside.ts'
 import { UsageError } from '../failure.ts'
-import { print, printJson, table, warn } from '../output.ts'
+import { table } from '../output/table.ts'
+import { print, printJson, warn } from '../output.ts'
 import { formatOf, printAll } from '../records/record-lines.ts'
 import { counted } from '../status/status.ts'
 import { sizeText } from '../status/text.ts'

@@ -1,6 +1,7 @@
 // Formats a status as text. Does no I/O.
+
 import { formatAddress } from '../../../src/index/address.ts'
-import { table } from '../output.ts'
+import { table } from '../output/table.ts'
 import { type ClusterStatus, counted, type NodeStatus, some, type TopicStatus } from './status.ts'
 
 export interface TextOptions {
