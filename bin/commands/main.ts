@@ -85,6 +85,11 @@ function addStart(ottla: Command, forked: readonly ChildProcess[]): void {
     .option('-n, --nodes <n>', 'start a cluster of this many nodes, each in its own process, on ports PORT, PORT+1, …')
     .option('-d, --data <dir>', 'data directory, created if it does not exist (default: log.dirs of the settings, else ./ottla-data)')
     .option('--memory', 'keep all data in memory; it is lost when the broker stops')
+    .option(
+      '--max-disk <size>',
+      'limit of the data directory of each node, such as 20GB or 80%; the oldest read records are deleted for it',
+    )
+    .option('--when-full <choice>', 'if only unread records are left in --max-disk: wait (default; writes wait) or delete (the oldest go)')
     .option('-p, --port <n>', 'port for clients, 0 for any free port (default: 9092)')
     .option('-c, --config <file>', "settings file in the format of Kafka's server.properties")
     .option(

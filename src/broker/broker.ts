@@ -13,6 +13,7 @@ import type { NodeReport } from '../metrics/node-report.ts'
 import type { Replicas } from '../replication/replicas.ts'
 import type { MessageName, RequestTo, ResponseTo } from './between-brokers/messages.ts'
 import type { Departures } from './departures.ts'
+import type { Grants } from './disk-budget/grants.ts'
 import type { AnswerMemory } from './fetch/answer-memory.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
 import type { ProducerIds } from './producer-ids.ts'
@@ -54,6 +55,8 @@ export interface Broker {
   readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
   readonly diskSpace: DiskSpace
+  /** The disk budgets of this node and of its followers. */
+  readonly grants: Grants
   readonly departures: Departures
   readonly certificates: Certificates
   /** Path of the data directory, as it was configured. */

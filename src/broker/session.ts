@@ -16,8 +16,11 @@ export interface ClientSession extends AuthorizedClient {
   software: { readonly name: string; readonly version: string } | undefined
   /** By partition and producer, the oldest first. Undefined until a batch is refused. */
   refusedBatches: Map<string, RefusedBatches> | undefined
-  /** Settles when a produce request that waits for the transaction coordinator has appended its batches. Later ones wait behind it. */
-  verifying?: Promise<void> | undefined
+  /**
+   * Settles when a produce request that waits for the transaction coordinator or a disk budget has appended its batches. Later ones wait
+   * behind it.
+   */
+  appending?: Promise<void> | undefined
 }
 
 /** @param logins  how clients log in at the listeners; undefined if they never have to */

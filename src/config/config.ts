@@ -116,6 +116,7 @@ export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
     flushMs: value('flush.ms'),
     retentionMs: value('retention.ms'),
     retentionBytes: value('retention.bytes'),
+    keepUnreadMs: keepUnreadMs(config, layers),
     maxMessageBytes: value('max.message.bytes'),
     maxDecompressedMessageBytes: value('max.decompressed.message.bytes'),
     indexIntervalBytes: value('index.interval.bytes'),
@@ -136,6 +137,11 @@ export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
     minInsyncReplicas: value('min.insync.replicas'),
     uncleanLeaderElectionEnable: value('unclean.leader.election.enable'),
   }
+}
+
+/** The time for which a topic's retention waits for a group without members; -1: it waits for no group. */
+export function keepUnreadMs(config: Config, layers: ConfigLayers): number {
+  return topicValue(config, layers, 'retention.keep.unread') ? topicValue(config, layers, 'retention.keep.unread.ms') : -1
 }
 
 /** @throws ConfigError with a message for the sender of the value */

@@ -32,7 +32,8 @@ export interface DescribedConfig {
 export function describeTopicConfigs(config: Config, layers: ConfigLayers, keys: readonly string[] | null): DescribedConfig[] {
   const { topic } = layers
   const inherited = inheritedConfigs(config, layers)
-  return wanted(TOPIC_KEYS, keys).map(name => {
+  const names = wanted(TOPIC_KEYS, keys).filter(name => keys !== null || definitionOf(name).listedIfSet !== true || topic?.has(name))
+  return names.map(name => {
     const described = inherited.get(name)!
     const own = topic?.get(name)
     if (own === undefined) return described

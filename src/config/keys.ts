@@ -9,6 +9,7 @@
 // - Timeouts between nodes are short, because a lost leader must be replaced within half a second.
 // - Nodes use a separate listener for each other (internal.*, cluster.*).
 import { MEMORY } from '../limits/budgets.ts'
+import { parsePartOfDisk } from '../limits/sizes.ts'
 import { MECHANISMS, SCRAM_MECHANISMS } from '../security/sasl/mechanisms.ts'
 import { whyNoUsers } from '../security/sasl/users.ts'
 import { parseServiceAddress, whyNoHostName } from '../util/address.ts'
@@ -18,7 +19,7 @@ import { type ConfigValue, type Dynamic, type KeyDefinition, LONG_MAX, parseOver
 import { whyNoAddresses, whyNoVoters } from './voters.ts'
 
 type Rules = Partial<
-  Pick<KeyDefinition, 'min' | 'max' | 'except' | 'oneOf' | 'filled' | 'fixed' | 'hidden' | 'synonyms' | 'kafkaSynonym'>
+  Pick<KeyDefinition, 'min' | 'max' | 'except' | 'oneOf' | 'filled' | 'fixed' | 'hidden' | 'listedIfSet' | 'synonyms' | 'kafkaSynonym'>
 > & {
   readonly dynamic?: Dynamic
   readonly check?: (value: never) => string | undefined
@@ -101,6 +102,8 @@ export const KEYS = {
   'log.dirs': list('broker', null, 'The data directory. A node has only one.', { check: (dirs: readonly string[]) => (dirs.length > 1 ? 'A node has one data directory' : undefined) }),
   'log.set.aside.max.bytes': long('broker', 10 * 1024 * MIB, 'While logs/set-aside holds this many bytes, nothing more is copied there: a damaged log stays as it is and serves nothing, until the folder is emptied (ottla set-aside empty). The broker never deletes from it.', { min: 1 }),
   'log.dir.free.bytes.min': long('broker', 32 * MIB, 'Produce requests are refused while the disk has fewer free bytes than this. The rest is reserved for metadata, deletions and the index. 0: no limit.', { min: 0, ...everywhere }),
+  'disk.budget': text('broker', null, 'The most that the whole data directory may hold: a size such as 20GB, or a share of its disk such as 80%. Near the limit, the oldest records that all groups have read are deleted. Not set or empty: no limit.', { check: (size: string) => (size === '' || parsePartOfDisk(size) !== undefined ? undefined : 'Expected a size such as 20GB or 500MiB, or a share of the disk from 1% to 100%') }),
+  'disk.budget.policy': word('broker', ['wait', 'delete'], 'wait', 'What happens when disk.budget is used up and all records are unread. wait: new records get a retriable error. delete: the oldest records are deleted, and a warning names the groups that lost them.'),
   'max.connections': int('broker', 2_147_483_647, 'The most client connections open at once; further ones are closed on arrival. The limit is never above half of the files that the process may open. listener.name.NAME.max.connections is the limit of one listener.', { min: 0, ...everywhere }),
   'max.connections.per.ip': int('broker', 2_147_483_647, 'The most client connections open at once from one address; further ones are closed on arrival.', { min: 0, ...everywhere }),
   'max.connections.per.ip.overrides': text('broker', '', 'max.connections.per.ip for single addresses: ADDRESS:COUNT, separated by commas.', { check: (overrides: string) => (parseOverrides(overrides) === undefined ? 'Entries must be ADDRESS:COUNT' : undefined), ...everywhere }),
@@ -230,6 +233,8 @@ export const KEYS = {
   'log.retention.hours': int('broker', 168, 'log.retention.ms in hours.', { check: perhapsForEver }),
   'retention.bytes': long('topic', -1, 'The oldest segments are deleted when a partition is larger than this; -1: no limit.', { min: -1, ...from('log.retention.bytes') }),
   'log.retention.bytes': long('broker', -1, 'retention.bytes of topics that do not set it.', { min: -1, ...everywhere }),
+  'retention.keep.unread': bool('topic', false, 'Retention, and a disk budget, delete no record that a group with a committed offset in its partition has not read yet. Listed only for topics that set it.', { listedIfSet: true }),
+  'retention.keep.unread.ms': long('topic', 7 * DAY, 'With retention.keep.unread: a group without a member or a commit for longer than this is no longer waited for. A partition in which no group has an offset keeps its records for this long. Listed only for topics that set it.', { min: 1, listedIfSet: true }),
   'log.retention.check.interval.ms': long('broker', 300_000, 'How often segments are checked for retention.', { min: 1 }),
   'index.interval.bytes': int('topic', 4096, 'The log gets at most one index entry per this many bytes.', { min: 0, ...from('log.index.interval.bytes') }),
   'log.index.interval.bytes': int('broker', 4096, 'index.interval.bytes of topics that do not set it.', { min: 0, ...everywhere }),

@@ -32,6 +32,8 @@ export interface KeyDefinition<V extends ConfigValue = ConfigValue, S extends Sc
   readonly fixed: boolean
   /** True if the key can be set but is not listed. For tests. */
   readonly hidden: boolean
+  /** True for a topic key that Kafka lacks. Tools copy all listed settings of a topic, and Kafka would refuse this one. */
+  readonly listedIfSet?: boolean
   /**
    * For a topic key: the broker keys that supply its value if it is not set, the strongest first. For a broker key:
    * its names in other units. `scale` converts the synonym's value to this key's unit.

@@ -1,4 +1,5 @@
 // Reads durations and sizes as people type them: 7d, 1h30m, 250ms, PT1H; 10GB, 512KiB.
+import { parseSize } from '../limits/sizes.ts'
 
 const MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -8,18 +9,6 @@ const MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
   d: 86_400_000,
   w: 604_800_000,
-}
-
-const BYTES: Readonly<Record<string, number>> = {
-  b: 1,
-  kb: 1e3,
-  mb: 1e6,
-  gb: 1e9,
-  tb: 1e12,
-  kib: 2 ** 10,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tib: 2 ** 40,
 }
 
 /** A number and its unit: `7d`, `1.5h`. */
@@ -41,15 +30,9 @@ export function durationMs(text: string): number | undefined {
  * @throws RangeError for `10G`, which some programs read as 10 GB and others as 10 GiB
  */
 export function sizeBytes(text: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?) ?([kmgt]?)(i?b)?$/i.exec(text)
-  if (match === null || (match[2] === '' && match[3] === undefined)) return undefined
-  const [, count, prefix = '', rest] = match
-  if (rest === undefined) {
-    const letter = prefix.toUpperCase()
-    throw new RangeError(`'${text}' has two meanings: write ${count}${letter}B (powers of 1000) or ${count}${letter}iB (powers of 1024)`)
-  }
-  const unit = BYTES[`${prefix}${rest}`.toLowerCase()]
-  return unit === undefined ? undefined : safe(Math.round(Number(count) * unit))
+  const [, count, letter] = /^(\d+(?:\.\d+)?) ?([KMGT])$/.exec(text.toUpperCase()) ?? []
+  if (letter === undefined) return parseSize(text)
+  throw new RangeError(`'${text}' has two meanings: write ${count}${letter}B (powers of 1000) or ${count}${letter}iB (powers of 1024)`)
 }
 
 const TIME_KEY_MS: readonly (readonly [ending: string, unitMs: number])[] = [

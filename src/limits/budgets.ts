@@ -99,6 +99,12 @@ export const TIME = {
    * producers that are in the log wait, and so do requests to coordinators.
    */
   endedLease: { size: 2000, per: 'request', whenUsedUp: 'the client is sent to look for another leader or coordinator' },
+  /** A produce request waits for a disk budget that is freeing space. */
+  spaceInBudget: { size: 5000, per: 'request', whenUsedUp: 'its batches get KAFKA_STORAGE_ERROR, and clients send them again' },
+  /** Asking all coordinators which records are read. */
+  groupPositions: { size: 2000, per: 'request', whenUsedUp: 'all records count as unread, and the question is repeated' },
+  /** The bytes that a follower with a disk budget has granted its leader, unless it renews the grant. */
+  diskGrant: { size: 10_000, per: 'leader', whenUsedUp: 'the leader appends without regard to that follower' },
   /** Passing leaderships to other nodes, while the controller answers. */
   handingOver: { size: 30_000, per: 'node', whenUsedUp: 'the node stops, and the controller elects new leaders afterwards' },
 } as const satisfies Record<string, Budget>
@@ -114,6 +120,16 @@ export const SHARE_OF_FILES = {
   /** TLS connections that have not finished their handshake. */
   handshakes: { size: 0.1, per: 'node', whenUsedUp: 'those that have waited longest are closed' },
   segmentFiles: { size: 0.2, per: 'node', whenUsedUp: 'unused files are closed, and a write waits until its file may be opened' },
+} as const satisfies Record<string, Budget>
+
+/** Sizes are shares of disk.budget, which limits the whole data directory (src/broker/disk-budget/). */
+export const DISK_BUDGET = {
+  /** For commits, markers, metadata and compaction while new records are refused. At most 1 GiB. */
+  margin: { size: 1 / 8, per: 'node', whenUsedUp: 'a follower copies no more records; commits and metadata go on' },
+  /** Kept free below the margin by deleting read records. At most 1 GiB. */
+  headroom: { size: 1 / 16, per: 'node', whenUsedUp: 'new records wait, or the oldest are deleted unread (disk.budget.policy)' },
+  /** One segment; less with more than eight logs. */
+  segment: { size: 1 / 64, per: 'partition', whenUsedUp: 'the next segment begins' },
 } as const satisfies Record<string, Budget>
 
 export const COUNTS = {

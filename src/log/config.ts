@@ -15,6 +15,8 @@ export interface LogConfig {
   /** -1: no limit, like retentionBytes. */
   readonly retentionMs: number
   readonly retentionBytes: number
+  /** Retention waits for groups that had a member within this time; -1: it waits for none. */
+  readonly keepUnreadMs: number
   /** Largest size of a batch as it is stored. */
   readonly maxMessageBytes: number
   /** Largest size of a record of a compressed batch, uncompressed. */
@@ -51,6 +53,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   flushMs: NO_LIMIT,
   retentionMs: 7 * 24 * 3600 * 1000,
   retentionBytes: -1,
+  keepUnreadMs: -1,
   maxMessageBytes: 1_048_588,
   maxDecompressedMessageBytes: 2_147_483_639,
   indexIntervalBytes: 4096,

@@ -117,6 +117,7 @@ export class LogStore {
   readonly #openSegments: OpenSegments
   readonly #setAside: SetAside
   readonly #pace = new CheckpointPace()
+  readonly #segmentLimit = { bytes: Number.POSITIVE_INFINITY }
   readonly #logs = new Map<string, PartitionLog>()
   /** Entries of both databases for logs that are not opened yet, by log id. */
   readonly #catalogs: Map<string, CatalogContents>
@@ -127,7 +128,8 @@ export class LogStore {
   readonly #byFolder = new Map<string, Promise<unknown>>()
   /** The log that uses a folder, by folder name. */
   readonly #openIn = new Map<string, FolderOwner>()
-  readonly #deleteTimers = new Set<Timer>()
+  /** The timers of deleted folders, by path. */
+  readonly #deleteTimers = new Map<string, Timer>()
   /** Number for the next deleted folder. */
   #deletedCount = 0
   #removals: Promise<void> = Promise.resolve()
@@ -179,6 +181,17 @@ export class LogStore {
     return this.#setAside.sizeBytes()
   }
 
+  /** For a disk budget: segments close at this size, if segment.bytes is larger. */
+  limitSegments(bytes: number): void {
+    this.#segmentLimit.bytes = bytes
+  }
+
+  /** Settles when the files of all deleted partitions are gone, without their delay. */
+  removeDeletedNow(): Promise<void> {
+    for (const path of [...this.#deleteTimers.keys()]) this.#remove(path)
+    return this.#removals
+  }
+
   /**
    * Opens a log, or creates it. Nothing is written for a new log before its first append.
    * @returns also the verdict of recovery/recovery.ts
@@ -228,6 +241,7 @@ export class LogStore {
       readAheads: this.#readAheads,
       pace: this.#pace,
       producers: this.#producers,
+      segmentLimit: this.#segmentLimit,
       fail,
     }
     const id = logId(p.topicId, p.partition).toString('hex')
@@ -324,7 +338,7 @@ export class LogStore {
 
   /** Flushes everything and writes the checkpoints. @throws the first error of a log that could not be closed in order */
   async close(): Promise<void> {
-    for (const timer of this.#deleteTimers) timer.cancel()
+    for (const timer of this.#deleteTimers.values()) timer.cancel()
     const results = await Promise.allSettled([...this.#logs.values()].map(log => log.close()))
     await Promise.allSettled([...this.#byFolder.values()])
     await this.#removals
@@ -395,15 +409,14 @@ export class LogStore {
   }
 
   #removeLater(path: string, delayMs: number): void {
-    const timer = this.#env.clock.setTimer(delayMs, () => {
-      this.#deleteTimers.delete(timer)
-      this.#remove(path)
-    })
-    this.#deleteTimers.add(timer)
+    const timer = this.#env.clock.setTimer(delayMs, () => this.#remove(path))
+    this.#deleteTimers.set(path, timer)
   }
 
   /** One folder at a time, because each deletion keeps the disk busy. */
   #remove(path: string): void {
+    this.#deleteTimers.get(path)?.cancel()
+    this.#deleteTimers.delete(path)
     this.#removals = this.#removals.then(() => this.#env.disk.remove(path)).catch((error: Error) => this.#fail(error))
   }
 

@@ -52,6 +52,8 @@ export class PartitionLog {
   readonly epochs: LeaderEpochs
   readonly compaction: LogCompaction
   readonly #log: LogState
+  /** The highest offset to which the start is being moved; 0: no move is under way. */
+  #movingStartTo = 0
 
   static async open(
     world: LogWorld,
@@ -84,6 +86,11 @@ export class PartitionLog {
     return this.#log.logStartOffset
   }
 
+  /** The log start offset after the moves that are under way. */
+  get nextLogStartOffset(): number {
+    return Math.max(this.#log.logStartOffset, this.#movingStartTo)
+  }
+
   /** The offset of the next record. Like all end offsets: exclusive. */
   get logEndOffset(): number {
     return this.#log.logEndOffset
@@ -111,6 +118,10 @@ export class PartitionLog {
 
   get sizeBytes(): number {
     return this.#log.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0)
+  }
+
+  get folderName(): string {
+    return this.#log.home.folderName
   }
 
   /** Oldest first. */
@@ -241,7 +252,13 @@ export class PartitionLog {
    * @param offset  at most the written offset
    */
   setLogStartOffset(offset: number): Promise<void> {
-    return alone(this.#log, () => moveStart(this.#log, offset))
+    this.#movingStartTo = Math.max(this.#movingStartTo, offset)
+    const moved = alone(this.#log, () => moveStart(this.#log, offset))
+    const ended = () => {
+      if (this.#movingStartTo === offset) this.#movingStartTo = 0
+    }
+    moved.then(ended, ended)
+    return moved
   }
 
   /** Deletes the segments that are past their retention, and forgets expired producers. @returns the number of deleted segments */

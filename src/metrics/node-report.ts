@@ -9,6 +9,42 @@ export interface NodeReport {
   readonly certificates: readonly CertificateEnd[]
   /** Bytes in `logs/set-aside`. */
   readonly setAsideBytes: number
+  /** One, if the node has a disk budget. */
+  readonly diskBudgets: readonly DiskBudgetReport[]
+}
+
+/** Sizes are in bytes. The part of `usedBytes` that is neither read, unread nor kept is the node's own files. */
+export interface DiskBudgetReport {
+  readonly budgetBytes: number
+  /** disk.budget.policy: 'wait' or 'delete'. */
+  readonly policy: string
+  /**
+   * Why new records are refused; null: they are not. 'unread': only unread records are left. 'unknown': a coordinator or a leader does not
+   * answer. 'kept': no records are left that the budget may delete.
+   */
+  readonly full: string | null
+  readonly usedBytes: number
+  /** Segments that all groups have read. */
+  readonly readBytes: number
+  readonly unreadBytes: number
+  /** Compacted and internal topics. */
+  readonly keptBytes: number
+  /** False: a coordinator did not answer, so all records count as unread. */
+  readonly arePositionsKnown: boolean
+  /** The records that are deleted next, up to `endOffset`. At most one entry; none if nothing may be deleted. */
+  readonly next: readonly { readonly topic: string; readonly partition: number; readonly endOffset: number; readonly isRead: boolean }[]
+  /** The groups that hold the most unread bytes, the largest first. `groupId` null: no group has committed an offset. */
+  readonly holders: readonly { readonly groupId: string | null; readonly topic: string; readonly bytes: number }[]
+  /** Some of the groups that stand before the start of a partition. */
+  readonly losses: readonly (LostRecords & { readonly groupId: string })[]
+}
+
+/** A group's offset lies before the first record that is left. */
+export interface LostRecords {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly logStartOffset: number
 }
 
 export interface NodeRelease {

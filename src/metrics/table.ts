@@ -85,6 +85,13 @@ export const METRICS = {
 
   ottla_disk_free_bytes: gauge('Free space on the disk with the data directory'),
   ottla_disk_total_bytes: gauge('Size of the disk with the data directory'),
+  ottla_disk_budget_bytes: gauge('disk.budget of this node. The metrics of the budget exist only on nodes that have one'),
+  ottla_disk_budget_used_bytes: gauge('Bytes in the data directory, by kind: read, unread, compacted (with internal topics), other', 'kind'),
+  ottla_disk_budget_full: gauge('1: the budget is used up, and new records are refused'),
+  ottla_disk_budget_next_offset: gauge('The partition whose records are deleted next, and the offset before which they are', 'topic', 'partition'),
+  ottla_disk_budget_unread_bytes: gauge('Unread bytes by their slowest group, for the 20 largest. An empty group: none has committed', 'consumergroup', 'topic'),
+  ottla_disk_budget_lost_records: gauge('Deleted records between the offset of a group and the start of the partition, for up to 20 of them', 'consumergroup', 'topic', 'partition'),
+  ottla_disk_budget_deleted_unread_records_total: counter('Unread records that this broker has deleted as a leader, for its own budget or that of a follower'),
   ottla_set_aside_bytes: gauge('Bytes of logs that were set aside after damage, until somebody empties logs/set-aside'),
   ottla_disk_flush_seconds: summary('Time of a flush of records or metadata, in the last one to two minutes'),
   ottla_disk_slow: gauge('1: flushes took 0.5 s or more again and again in the last 30 s, or one does not end'),

@@ -4,6 +4,7 @@
 // directory clean. There is one way to fail (lifetime.ts): the node stops without that mark, and `failed` gives the cause.
 
 import type { Broker } from '../broker/broker.ts'
+import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import { type Config, clientListeners, hasRole } from '../config/config.ts'
@@ -167,6 +168,8 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   const { env } = flushes
   const listeners = clientListeners(config)
   const isUsed = await refuseForeignDirectory(env.disk, directory)
+  const hasBudget = config['disk.budget'] !== null && hasRole(config, 'broker')
+  const budget = hasBudget ? await readBudget(env, { config, directory, reserveBytes }) : undefined
   const listenerKeys = await ListenerKeys.open(env, { config, listeners, expectsSettings: isUsed && hasRole(config, 'broker') })
   lifetime.owns('listener keys', async () => listenerKeys.close())
   const waiting = new WaitingListeners(env, { listeners: hasRole(config, 'broker') ? listeners : [], keys: listenerKeys })
@@ -192,6 +195,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
         listeners,
         listenerKeys,
         diskSpace,
+        budget,
         flushes,
         intercept,
         hasSharedThread,

@@ -5,7 +5,7 @@ import type { AppendSpace } from '../limits/disk-space.ts'
 import type { LeaderAppend } from '../log/append/append.ts'
 import { rejected } from '../log/append/append-result.ts'
 import { findStored } from '../log/append/producer-answers.ts'
-import type { UnpackBudget } from '../log/append/validate.ts'
+import type { Rejected, UnpackBudget } from '../log/append/validate.ts'
 import type { LogConfig } from '../log/config.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
 import { effectiveMinIsr } from '../metadata/decide/moves.ts'
@@ -45,10 +45,20 @@ export interface TopicSettings {
   readonly throttled?: { readonly leader: readonly string[]; readonly follower: readonly string[] }
 }
 
+/** The limits that disk budgets set. */
+export interface AppendBudget {
+  /** @returns undefined if the leader may append the client's batch */
+  refusalOf(replica: LocalReplica, b: Buffer): Rejected | undefined
+  /** @returns the first batches of a leader's records, as many as fit @throws KafkaError KAFKA_STORAGE_ERROR if none does */
+  fitting(replica: LocalReplica, records: Buffer): Buffer
+  appended(replica: LocalReplica, bytes: number): void
+}
+
 /** The broker around its replicas; all of them share it. */
 export interface ReplicaWorld {
   readonly clock: Clock
   readonly diskSpace: AppendSpace
+  readonly budget?: AppendBudget | undefined
   leaseUntil(): number
   /** The replica's leadership began (`leader` is set then) or ended. */
   roleChanged(replica: LocalReplica): void
@@ -424,8 +434,11 @@ export class LocalReplica implements FetchSource {
   #append(b: Buffer, o: Omit<LeaderAppend, 'leaderEpoch'>): AppendResult {
     const leader = this.#leader
     assert(leader !== undefined, `append to ${this.topic}-${this.partition}, which is not led here`)
-    const { refusal } = this.#world.diskSpace
+    const { diskSpace, budget } = this.#world
+    const { refusal } = diskSpace
     if (refusal !== undefined) return findStored(this.log, b) ?? rejected(KAFKA_STORAGE_ERROR, refusal)
+    const overBudget = o.origin === 'client' ? budget?.refusalOf(this, b) : undefined
+    if (overBudget !== undefined) return findStored(this.log, b) ?? overBudget
     const result = this.log.appendAsLeader(b, { leaderEpoch: leader.leaderEpoch, ...o })
     if (result.ok && !result.duplicate) {
       assert(
@@ -433,24 +446,27 @@ export class LocalReplica implements FetchSource {
         `appended up to ${result.lastOffset}, the log ends at ${this.log.logEndOffset}`,
       )
       this.#step({ type: 'appended', endOffset: result.lastOffset + 1, sizeBytes: result.sizeBytes })
-      this.#world.diskSpace.appended(result.sizeBytes)
+      diskSpace.appended(result.sizeBytes)
+      budget?.appended(this, result.sizeBytes)
     }
     return result
   }
 
   // ----------------------------------------------------------------------------------------------------------------------------- follower
 
-  /** @throws KafkaError as PartitionLog.appendAsFollower; KAFKA_STORAGE_ERROR also when the disk is nearly full */
-  appendAsFollower(records: Buffer, leaderEpoch: number, lease?: Lease): void {
+  /** @throws KafkaError as PartitionLog.appendAsFollower; KAFKA_STORAGE_ERROR also when the disk or its budget is nearly full */
+  appendAsFollower(fetched: Buffer, leaderEpoch: number, lease?: Lease): void {
     const { logEndOffset } = this.log
-    const { refusal } = this.#world.diskSpace
-    if (refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, refusal)
+    const { diskSpace, budget } = this.#world
+    if (diskSpace.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, diskSpace.refusal)
+    const records = budget?.fitting(this, fetched) ?? fetched
     try {
       this.log.appendAsFollower(records, { leaderEpoch, lease })
     } finally {
       if (this.log.logEndOffset > logEndOffset) {
         this.#unseen.push({ endOffset: this.log.logEndOffset, sizeBytes: records.length })
-        this.#world.diskSpace.appended(records.length)
+        diskSpace.appended(records.length)
+        budget?.appended(this, records.length)
       }
     }
   }

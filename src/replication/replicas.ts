@@ -17,7 +17,7 @@ import { type FollowerAnswer, FollowerFetches } from './leader/follower-fetches.
 import { IsrProposals } from './leader/isr-proposals.ts'
 import type { BrokerState } from './leader/leader.ts'
 import { type Lifecycle, type LifecycleEvent, type LifecycleWork, newLifecycle, step } from './lifecycle.ts'
-import { type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
+import { type AppendBudget, type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
 import type { FollowerPeer, FollowerSettings, ReplicationWorld } from './replication-world.ts'
 import { CatchUpThrottle, isListed } from './throttle.ts'
 
@@ -46,6 +46,7 @@ export interface ReplicasOptions {
   readonly store: LogStore
   readonly settingsOf: (topic: string) => TopicSettings
   readonly diskSpace: AppendSpace
+  readonly budget?: AppendBudget
   /**
    * Tells the controller that this broker's copy lost records, however long that takes. Then the partition is led elsewhere, or has no
    * leader.
@@ -120,6 +121,7 @@ export class Replicas {
     this.#world = {
       clock: env.clock,
       diskSpace: options.diskSpace,
+      budget: options.budget,
       leaseUntil: world.leaseUntil,
       roleChanged: replica => options.roleChanged?.(replica),
       leaseEnded: replica => options.leaseEnded?.(replica),

@@ -104,7 +104,7 @@ test('the default of all brokers contains only keys that were set there', () => 
 
 test('without a list of keys, all listed keys are described; hidden keys only on request', () => {
   const all = describeTopicConfigs(config, layers, null).map(({ name }) => name)
-  expect(all).toEqual(TOPIC_KEYS.filter(key => key !== 'internal.segment.bytes'))
+  expect(all).toEqual(TOPIC_KEYS.filter(key => key !== 'internal.segment.bytes' && !key.startsWith('retention.keep.unread')))
   expect(describeTopicConfigs(config, layers, ['internal.segment.bytes', 'no.such.key']).map(line)).toEqual([
     'internal.segment.bytes=null default {}',
   ])

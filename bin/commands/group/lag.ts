@@ -1,8 +1,9 @@
 // `ottla group lag`: shows how far behind each group is, topic by topic.
 
+import { type LostRecords, lostText } from '../../../src/index/command-line/sizes.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { table } from '../output/table.ts'
-import { print, printJson } from '../output.ts'
+import { print, printJson, visible } from '../output.ts'
 
 interface TopicLag {
   readonly groupId: string
@@ -11,6 +12,8 @@ interface TopicLag {
   readonly partitions: number
   /** Records that wait for the group. Null if no partition of the topic has a leader. */
   readonly lag: number | null
+  /** The partitions in which records were deleted before the group had read them. Missing if there are none. */
+  readonly lost?: readonly LostRecords[]
 }
 
 /** @param groupIds  empty for all groups that read topics */
@@ -25,14 +28,18 @@ export async function lag(groupIds: readonly string[], options: ClientOptions): 
             .sort()
     const groups = listed.length === 0 ? [] : await admin.describeGroups([...listed])
     const offsets = await Promise.all(groups.map(group => admin.progress.offsets(group)))
-    const counted = await admin.progress.lags(offsets.flat())
+    const ranges = await admin.progress.ranges(offsets.flat())
+    const counted = await admin.progress.lags(offsets.flat(), ranges)
     const lags = listed.flatMap((groupId, i) => {
       const members = groups[i]!.members.length
       return [...new Set(offsets[i]!.map(({ topic }) => topic))].sort().map((topic): TopicLag => {
         const own = offsets[i]!.filter(each => each.topic === topic)
         const known = own.flatMap(each => counted.get(each) ?? [])
         const sum = known.length === 0 ? null : known.reduce((total, each) => total + each, 0)
-        return { groupId, topic, members, partitions: own.length, lag: sum }
+        const lost = own
+          .map(({ partition, offset }) => ({ topic, partition, offset, logStartOffset: ranges.get(`${topic}-${partition}`)?.start ?? 0 }))
+          .filter(({ offset, logStartOffset }) => offset >= 0 && offset < logStartOffset)
+        return { groupId, topic, members, partitions: own.length, lag: sum, ...(lost.length === 0 ? {} : { lost }) }
       })
     })
     if (options.json) for (const each of lags) await printJson(each)
@@ -46,6 +53,10 @@ export async function lag(groupIds: readonly string[], options: ClientOptions): 
         String(members),
       ])
       await print(table(['GROUP', 'TOPIC', 'LAG', 'PARTITIONS', 'MEMBERS'], rows))
+      const losses = lags.flatMap(({ groupId, lost = [] }) =>
+        lost.map(each => `Group ${visible(groupId)} has lost records: ${lostText(each)}.\n`),
+      )
+      if (losses.length > 0) await print(`\n${losses.join('')}`)
     }
   })
 }

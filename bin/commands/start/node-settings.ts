@@ -45,6 +45,8 @@ export async function givenSettings(options: {
   readonly config?: string
   readonly set: readonly string[]
   readonly user?: readonly string[]
+  readonly maxDisk?: string
+  readonly whenFull?: string
   readonly http?: string
   readonly allowHost?: readonly string[]
   readonly json?: true
@@ -60,6 +62,8 @@ export async function givenSettings(options: {
   const typed = {
     ...settingsWithUnits('-X', options.set),
     ...usersSetting(options.user),
+    ...(options.maxDisk === undefined ? {} : { 'disk.budget': options.maxDisk }),
+    ...(options.whenFull === undefined ? {} : { 'disk.budget.policy': options.whenFull }),
     ...(options.http === undefined ? {} : { 'http.listener': options.http }),
     ...(options.allowHost === undefined ? {} : { 'http.allowed.hosts': allowedHosts(options).join() }),
   }

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { formatAddress, parseServiceAddress } from '../../../src/index/address.ts'
+import { parsePartOfDisk } from '../../../src/index/command-line/sizes.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { UsageError, whole } from '../failure.ts'
 import {
@@ -67,6 +68,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   const own = OWN_KEYS.find(key => given.config[key] !== undefined || [...byNode.values()].flat().some(text => text.startsWith(`${key}=`)))
   if (own !== undefined)
     throw new UsageError(`start -n sets ${own} of each node itself: leave it out. To start a single node with it: ottla start -X ${own}=…`)
+  refuseOverbooking(given.config['disk.budget'], nodeCount)
   const port = options.port === undefined ? DEFAULT_PORT : whole('--port', options.port, 0, 65_535)
   const directory = resolve(dataDirectory(options.data, given.config))
   const found = openDirectory(directory, nodeCount)
@@ -141,6 +143,15 @@ function refuseOptions(options: StartOptions, nodeCount: number): void {
       `${name} is for one node of a cluster on several machines, and -n for a cluster on this machine: leave one of them out`,
     )
   }
+}
+
+/** A disk budget is that of one node, and all nodes are on one disk. */
+function refuseOverbooking(budget: string | undefined, nodeCount: number): void {
+  const part = parsePartOfDisk(budget?.trim() ?? '')
+  if (part === undefined || !('share' in part) || part.share * nodeCount <= 1) return
+  throw new UsageError(
+    `--max-disk ${budget} counts for each of the ${nodeCount} nodes, and they share one disk: give at most ${Math.floor(100 / nodeCount)}%`,
+  )
 }
 
 async function refuseRunning(directory: string, found: ClusterFile | undefined): Promise<void> {

@@ -21,6 +21,8 @@ import { signalled } from './signals.ts'
 export interface StartOptions extends PlaceOptions {
   readonly data?: string
   readonly memory?: true
+  readonly maxDisk?: string
+  readonly whenFull?: string
   readonly tls?: true
   /** Port, or host and port, of the control API for tests. */
   readonly control?: string

@@ -1,5 +1,6 @@
 // Derives the status of a cluster from the answers of its brokers. Does no I/O.
 
+import { type BudgetOfNode, budgetWarnings, smallestBudget } from './disk-budgets.ts'
 import type { Facts, Loads, Settings } from './facts.ts'
 import { WITHOUT_MAJORITY } from './waiting.ts'
 
@@ -27,8 +28,7 @@ export interface QuorumStatus {
   readonly observers: readonly number[]
 }
 
-export interface NodeStatus {
-  readonly id: number
+export interface NodeStatus extends BudgetOfNode {
   /** Null if the node is not a broker, or has never been seen. */
   readonly host: string | null
   readonly port: number | null
@@ -61,6 +61,8 @@ export interface TopicStatus {
   /** Largest number of replicas of any of its partitions. */
   readonly replicationFactor: number
   readonly partitions: readonly PartitionStatus[]
+  /** The smallest disk budget among its replicas; undefined if none has one. */
+  readonly smallestBudget?: { readonly nodeId: number; readonly budgetBytes: number } | undefined
 }
 
 export interface PartitionStatus {
@@ -96,7 +98,13 @@ export function statusOf(facts: Facts, settings: Settings, loads: Loads): Cluste
     },
     quorumError: facts.quorumError?.message ?? null,
     nodes,
-    topics,
+    topics: topics.map(topic => ({
+      ...topic,
+      smallestBudget: smallestBudget(
+        nodes,
+        topic.partitions.flatMap(({ replicas }) => replicas),
+      ),
+    })),
     leaderless: named(({ leader }) => leader < 0),
     belowMinInsync: named(
       ({ topic, leader, isr, replicas }) => leader >= 0 && isr.length < Math.min(settings.minInsync.get(topic) ?? 1, replicas.length),
@@ -104,6 +112,7 @@ export function statusOf(facts: Facts, settings: Settings, loads: Loads): Cluste
     underReplicated: named(({ isr, replicas }) => isr.length < replicas.length),
     warnings: [
       ...majorityWarnings(facts, loads),
+      ...budgetWarnings(nodes),
       ...reportWarnings(loads),
       ...clockWarnings(facts),
       ...warningsOf(nodes, topics, settings),
@@ -136,6 +145,7 @@ function nodesOf(facts: Facts, topics: readonly TopicStatus[], loads: Loads): No
       sizeBytes: loads.get(id)?.sizeBytes ?? null,
       usableBytes: loads.get(id)?.usableBytes ?? null,
       release: releaseOf(id, loads),
+      diskBudget: loads.get(id)?.report?.diskBudgets?.[0],
     }
   })
 }

@@ -1,7 +1,9 @@
 // Formats a status as text. Does no I/O.
 
 import { formatAddress } from '../../../src/index/address.ts'
+import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
+import { budgetsText } from './disk-budgets.ts'
 import { type ClusterStatus, counted, type NodeStatus, some, type TopicStatus } from './status.ts'
 
 export interface TextOptions {
@@ -19,7 +21,8 @@ export interface Rates {
 }
 
 export function statusText(status: ClusterStatus, options: TextOptions): string {
-  const parts = [headline(status), quorumLine(status), `\n${nodeTable(status, options)}`, problems(status, options.nameCount)]
+  const parts = [headline(status), quorumLine(status), `\n${nodeTable(status, options)}`, budgetsText(status.nodes)]
+  parts.push(problems(status, options.nameCount))
   if (status.topics.length > 0) parts.push(`\n${topicTable(status, options)}`)
   for (const warning of status.warnings) parts.push(`\n${warning}\n`)
   return parts.join('')
@@ -95,19 +98,6 @@ export function durationText(ms: number): string {
   return ms < 6_000_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`
 }
 
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
-
-export function sizeText(bytes: number | null): string {
-  if (bytes === null) return ''
-  let value = bytes
-  let unit = 0
-  while (value >= 999.5 && unit < UNITS.length - 1) {
-    value /= 1000
-    unit++
-  }
-  return `${unit === 0 || value >= 99.95 ? Math.round(value) : value.toFixed(1)} ${UNITS[unit]}`
-}
-
 function rateText(perSecond: number | undefined): string {
   return perSecond === undefined ? '' : Math.round(perSecond).toLocaleString('en-US')
 }
@@ -130,6 +120,8 @@ function topicTable({ topics }: ClusterStatus, { rates, topicCount }: TextOption
     (a, b) => lacking(b) - lacking(a) || Number(a.isInternal) - Number(b.isInternal) || rate(b) - rate(a) || (a.name < b.name ? -1 : 1),
   )
   const head = ['TOPIC', 'PARTITIONS', 'REPLICAS', 'IN SYNC', 'LED BY (NODE:PARTITIONS)', ...(rates === undefined ? [] : ['RECORDS/S'])]
+  const hasBudgets = topics.some(({ smallestBudget }) => smallestBudget !== undefined)
+  if (hasBudgets) head.push('SMALLEST BUDGET')
   const rows = sorted
     .slice(0, topicCount)
     .map(topic => [
@@ -139,9 +131,14 @@ function topicTable({ topics }: ClusterStatus, { rates, topicCount }: TextOption
       inSync(topic),
       ledBy(topic),
       ...(rates === undefined ? [] : [rateText(rates.topics.get(topic.name))]),
+      ...(hasBudgets ? [budgetText(topic)] : []),
     ])
   const more = topics.length - topicCount
   return `${table(head, rows)}${more > 0 ? `and ${counted(more, 'topic')} more\n` : ''}`
+}
+
+function budgetText({ smallestBudget: budget }: TopicStatus): string {
+  return budget === undefined ? '' : `node ${budget.nodeId} (${sizeText(budget.budgetBytes)})`
 }
 
 function inSync({ partitions }: TopicStatus): string {

@@ -10,10 +10,12 @@
 // - transactions: the coordinator is asked before the first batch of a transaction is appended (src/broker/transactions/verification.ts).
 //   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client reports at once and
 //   does not retry
+// - disk budgets: a request waits while space is being freed. If none can be, batches get KAFKA_STORAGE_ERROR (../disk-budget/grants.ts)
 // We differ from Kafka: `timeoutMs` limits the wait for other replicas only. The wait for our own disk has no limit (when the disk fails,
 // the node stops). So a timeout of 0 does not fail every acks=all request on a topic with one replica.
 
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
+import { TIME } from '../../limits/budgets.ts'
 import { type Rejected, readSingleBatch, type UnpackBudget } from '../../log/append/validate.ts'
 import { readProducerBatch } from '../../log/batches/producer-batch.ts'
 import type { TopicImage } from '../../metadata/image/image.ts'
@@ -102,20 +104,22 @@ function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Requ
 }
 
 /**
- * Before the first batch of a transaction in a partition the transaction coordinator is asked. Later requests of the connection wait behind
- * this one.
+ * Before the first batch of a transaction in a partition the transaction coordinator is asked, and a disk budget may have to
+ * free space. Later requests of the connection wait behind this one.
  */
 function verifyAndAppend(broker: Broker, request: Request, context: RequestContext): LaterAnswer {
   const { session } = context
-  if (session.verifying === undefined && firstBatches(broker, request, context).length === 0)
+  if (session.appending === undefined && firstBatches(broker, request, context).length === 0 && !needsSpace(broker, request, context))
     return appendAll(broker, request, context, NOTHING_VERIFIED)
-  const turn = (session.verifying ?? Promise.resolve()).then(async () => {
+  const turn = (session.appending ?? Promise.resolve()).then(async () => {
     const { transactionalId } = request
     const batches = firstBatches(broker, request, context)
     const verified =
       batches.length === 0 || transactionalId === null
         ? NOTHING_VERIFIED
         : await verifyAll(broker.env.clock, broker.transactions!, { transactionalId, version: context.version, batches })
+    const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
+    while (needsSpace(broker, request, context)) await broker.grants.changed(dueMs)
     // The object keeps `await` from waiting for the acknowledgement.
     const answered: { readonly answer: LaterAnswer } = { answer: appendAll(broker, request, context, verified) }
     for (const [replica, { verification }] of verified) replica.endVerification(verification)
@@ -125,11 +129,23 @@ function verifyAndAppend(broker: Broker, request: Request, context: RequestConte
     () => {},
     () => {},
   )
-  session.verifying = appended
+  session.appending = appended
   void appended.then(() => {
-    if (session.verifying === appended) session.verifying = undefined
+    if (session.appending === appended) session.appending = undefined
   })
   return turn.then(({ answer }) => answer)
+}
+
+/** Whether the request must wait until a disk budget grants more bytes. */
+function needsSpace({ grants, image, replicas, closing }: Broker, { topicData }: Request, { version }: RequestContext): boolean {
+  if (grants.isEmpty || closing) return false
+  return topicData.some(({ name, topicId, partitionData }) => {
+    const topic = version >= 13 ? image.topicsById.get(topicId) : image.topics.get(name)
+    return partitionData.some(({ index }) => {
+      const replica = topic && replicas.leaderOf(topic, index)
+      return typeof replica === 'object' && grants.mustWait(replica)
+    })
+  })
 }
 
 const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()

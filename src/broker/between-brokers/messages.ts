@@ -9,6 +9,8 @@ import type { Lane } from '../../net/rpc/peers.ts'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import type { Broker } from '../broker.ts'
+import { BUDGET_ORDER, carryOut } from '../disk-budget/orders.ts'
+import { answerPositions, GROUP_POSITIONS } from '../disk-budget/positions.ts'
 import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
 import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
 import { writeMarkers } from '../transactions/markers.ts'
@@ -41,6 +43,10 @@ export const BROKER_MESSAGES = {
   latestOffsets: row(12, 'control', LATEST_OFFSETS, ({ broker }, request) => answerLatestOffsets(broker, request)),
   /** Records for the dead letter topic of a share group. */
   deadLetters: row(13, 'data', DEAD_LETTERS, ({ broker }, request) => broker.deadLetters.appendHere(request)),
+  /** The committed offsets of all groups in some topics, and the start offsets of share groups. */
+  groupPositions: row(14, 'control', GROUP_POSITIONS, (parts, question) => answerPositions(parts, question)),
+  /** A node with a disk budget tells a leader how much it may append, and which records it is to delete. */
+  budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
 }
 
 export type MessageName = keyof typeof BROKER_MESSAGES

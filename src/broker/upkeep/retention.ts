@@ -1,21 +1,23 @@
 // Deletes expired segments every log.retention.check.interval.ms, on leaders and followers. Nothing above the high watermark that the
 // replica knows is deleted.
+// In a topic with retention.keep.unread only the leader decides, by the positions of the groups. Its followers take over its log start.
 
-import type { Env, Timer } from '../../env/env.ts'
+import type { Timer } from '../../env/env.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Broker } from '../broker.ts'
+import { askPositions, readLogOf } from '../disk-budget/positions.ts'
+import { firstKeptOffset } from '../disk-budget/unread.ts'
 
 export class RetentionTask {
-  readonly #env: Env
-  readonly #replicas: () => Iterable<LocalReplica>
+  readonly #broker: Broker
   readonly #intervalMs: number
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #closed = false
 
-  constructor(env: Env, o: { intervalMs: number; replicas: () => Iterable<LocalReplica> }) {
-    this.#env = env
-    this.#intervalMs = o.intervalMs
-    this.#replicas = o.replicas
+  constructor(broker: Broker, intervalMs: number) {
+    this.#broker = broker
+    this.#intervalMs = intervalMs
     this.#wait()
   }
 
@@ -26,7 +28,7 @@ export class RetentionTask {
   }
 
   #wait(): void {
-    this.#timer = this.#env.clock.setTimer(this.#intervalMs, () => {
+    this.#timer = this.#broker.env.clock.setTimer(this.#intervalMs, () => {
       this.#running = this.#run().then(() => {
         if (!this.#closed) this.#wait()
       })
@@ -34,11 +36,32 @@ export class RetentionTask {
   }
 
   async #run(): Promise<void> {
-    for (const replica of [...this.#replicas()]) {
+    const { replicas, env } = this.#broker
+    for (const replica of replicas.all()) {
       if (this.#closed) return
-      // No error needs handling here: a failing disk has already stopped the node, a damaged log has stopped serving, and a deleted log is
-      // done.
-      await replica.log.deleteExpiredSegments(replica.highWatermark, this.#env.clock.wallTime()).catch(() => {})
+      await this.#expire(replica, keepsUnread(replica) ? replica.log.logStartOffset : replica.highWatermark)
     }
+    const led = replicas.all().filter(replica => keepsUnread(replica) && replica.isServing)
+    if (led.length === 0) return
+    const positions = await askPositions(this.#broker, led)
+    if (this.#closed) return
+    // All at once, so that the positions do not get old.
+    const shortened = led.map(async replica => {
+      if (!replica.isServing || replica.isLeaseOver) return
+      const keptFrom = firstKeptOffset(readLogOf(replica, positions), env.clock.wallTime())
+      if ((await this.#expire(replica, keptFrom)) > 0) replica.logStartMoved()
+    })
+    await Promise.all(shortened)
   }
+
+  /** Deletes expired segments that end at `endOffset` or before. @returns their number */
+  #expire({ log, highWatermark }: LocalReplica, endOffset: number): Promise<number> {
+    // No error needs handling here: a failing disk has already stopped the node, a damaged log has stopped serving, and a deleted log is
+    // done.
+    return log.deleteExpiredSegments(Math.min(endOffset, highWatermark), this.#broker.env.clock.wallTime()).catch(() => 0)
+  }
+}
+
+function keepsUnread({ log }: LocalReplica): boolean {
+  return log.config.keepUnreadMs >= 0
 }

@@ -247,5 +247,13 @@ async function askForNodeReport(connection: Connection, nodeId: number, options:
   if (errorCode !== NONE) throw refusal(errorCode, 'the node', null)
   if (reports.length > 0) return reports[0]
   const formats = (await askForFeatures(connection, options)).find(({ name }) => name === 'ottla.version')
-  return formats && { releases: [{ nodeId, release: olderRelease(formats.maxLevel) }], slowFlushMs: 0, certificates: [], setAsideBytes: 0 }
+  return (
+    formats && {
+      releases: [{ nodeId, release: olderRelease(formats.maxLevel) }],
+      slowFlushMs: 0,
+      certificates: [],
+      setAsideBytes: 0,
+      diskBudgets: [],
+    }
+  )
 }

@@ -2,7 +2,7 @@
 
 import { type Clock, sleep } from '../../env/env.ts'
 import { VERSION } from '../../env/version.ts'
-import type { CertificateEnd } from '../../metrics/node-report.ts'
+import type { CertificateEnd, DiskBudgetReport } from '../../metrics/node-report.ts'
 import { MetricsPage } from '../../metrics/page.ts'
 import type { FlushTimes } from '../../node/health/flush-times.ts'
 import type { Node } from '../../node/node.ts'
@@ -47,9 +47,12 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     const { freeBytes, totalBytes } = await broker.diskSpace.measure()
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
-    const { certificates, setAsideBytes } = await broker.report()
+    const { certificates, setAsideBytes, diskBudgets } = await broker.report()
     page.put('ottla_set_aside_bytes', setAsideBytes)
     putCertificates(page, certificates)
+    for (const budget of diskBudgets) putBudget(page, budget)
+    const { isEmpty, deletedUnreadCount } = broker.grants
+    if (!isEmpty || deletedUnreadCount > 0) page.put('ottla_disk_budget_deleted_unread_records_total', deletedUnreadCount)
   }
   // As in Kafka, a node that is only a broker reports nothing about the cluster.
   if (node.quorum.voters.some(({ nodeId }) => nodeId === node.nodeId)) {
@@ -78,6 +81,19 @@ function putCertificates(page: MetricsPage, certificates: readonly CertificateEn
   const name = 'ottla_certificate_expiry_timestamp_seconds'
   page.put(name, Math.min(...certificates.map(({ endsAt }) => endsAt)) / 1000)
   for (const { listener, endsAt } of certificates) page.put(name, endsAt / 1000, { listener })
+}
+
+function putBudget(page: MetricsPage, budget: DiskBudgetReport): void {
+  const { usedBytes, readBytes: read, unreadBytes: unread, keptBytes: compacted } = budget
+  page.put('ottla_disk_budget_bytes', budget.budgetBytes)
+  for (const [kind, bytes] of Object.entries({ read, unread, compacted, other: usedBytes - read - unread - compacted }))
+    page.put('ottla_disk_budget_used_bytes', bytes, { kind })
+  page.put('ottla_disk_budget_full', Number(budget.full !== null))
+  for (const { topic, partition, endOffset } of budget.next) page.put('ottla_disk_budget_next_offset', endOffset, { topic, partition })
+  for (const { groupId, topic, bytes } of budget.holders)
+    page.put('ottla_disk_budget_unread_bytes', bytes, { consumergroup: groupId ?? '', topic })
+  for (const { groupId: consumergroup, topic, partition, offset, logStartOffset } of budget.losses)
+    page.put('ottla_disk_budget_lost_records', logStartOffset - offset, { consumergroup, topic, partition })
 }
 
 const FLUSH_QUANTILES = [0.5, 0.99, 1]

@@ -96,6 +96,11 @@ export class AssignedGroups {
     return this.#holding(groupId)?.get(groupId)?.members.size
   }
 
+  /** Rises with each member that joins or leaves. Undefined: there is no such group. */
+  epochOf(groupId: string): number | undefined {
+    return this.#holding(groupId)?.get(groupId)?.epoch
+  }
+
   deletionOf(groupId: string): readonly AssignedRecord[] {
     return this.#holding(groupId)?.deletionOf(groupId) ?? []
   }

@@ -126,19 +126,20 @@ export class CommittedOffsets {
   /** @returns the records that delete expired offsets, and whether the group has none afterwards */
   expired(
     group: ExpiringGroup,
-    { wallTime, retentionMs }: { readonly wallTime: number; readonly retentionMs: number },
+    { wallTime, retentionMsOf }: { readonly wallTime: number; readonly retentionMsOf: (topic: string) => number },
   ): { readonly records: readonly OffsetRecord[]; readonly isLast: boolean } {
     const { groupId, offsetExpiry, currentStateSinceMs } = group
-    const isOver = ({ expireTimestampMs, commitTimestampMs }: CommittedOffset) => {
+    const isOver = ({ expireTimestampMs, commitTimestampMs }: CommittedOffset, topic: string) => {
       const since = offsetExpiry === 'sinceEmpty' && currentStateSinceMs >= 0 ? currentStateSinceMs : commitTimestampMs
-      return expireTimestampMs === -1 ? wallTime - since >= retentionMs : wallTime >= expireTimestampMs
+      return expireTimestampMs === -1 ? wallTime - since >= retentionMsOf(topic) : wallTime >= expireTimestampMs
     }
     const records: OffsetRecord[] = []
     let isLast = !this.#pending.hasGroup(groupId)
     for (const { topic, partitions } of this.#offsets.latestOf(groupId)) {
       const mayExpire = offsetExpiry !== 'never' && !group.isSubscribedTo(topic)
       for (const it of partitions) {
-        if (mayExpire && isOver(it.value) && !this.#pending.has(groupId, topic, it.partition)) records.push(forgotten(groupId, topic, it))
+        if (mayExpire && isOver(it.value, topic) && !this.#pending.has(groupId, topic, it.partition))
+          records.push(forgotten(groupId, topic, it))
         else isLast = false
       }
     }

@@ -1,9 +1,9 @@
 // The group coordinator of a broker. A group lives in one partition of __consumer_offsets, and the leader of that partition coordinates it.
 // The first FindCoordinator request creates the topic. Facts: Kafka's GroupCoordinatorService.
-import { type Config, groupSetting, rackTagsOf } from '../../config/config.ts'
+import { type Config, groupSetting, keepUnreadMs, rackTagsOf } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import { MEMORY } from '../../limits/budgets.ts'
-import { groupResource, type ImageChange, type MetadataImage } from '../../metadata/image/image.ts'
+import { groupResource, type ImageChange, type MetadataImage, topicResource } from '../../metadata/image/image.ts'
 import { NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNSTABLE_OFFSET_COMMIT } from '../../protocol/errors.ts'
 import type { TxnMarker } from '../../protocol/txn-marker.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
@@ -15,6 +15,7 @@ import type { AssignedSettings, Topics } from './assigned/types.ts'
 import type { ListedGroup } from './assigned-groups.ts'
 import type { ConsumerSettings } from './consumer/types.ts'
 import { isGone } from './existing-partitions.ts'
+import { IdleGroups } from './idle-groups.ts'
 import { OFFSETS_TOPIC } from './records.ts'
 import { Shard, type ShardSettings } from './shard.ts'
 import type { StreamsSettings } from './streams/group.ts'
@@ -28,6 +29,7 @@ export const STREAMS_VERSION = 'streams.version'
 export class GroupCoordinator {
   /** Must be told about the leaderships of this broker. */
   readonly runtime: CoordinatorRuntime<Shard>
+  readonly idleGroups = new IdleGroups()
   readonly #config: () => Config
   readonly #image: () => MetadataImage
   #settings: { readonly of: Config; readonly settings: ShardSettings } | undefined
@@ -178,6 +180,7 @@ export class GroupCoordinator {
         metadataMaxBytes: config['offset.metadata.max.bytes'],
         commitTimeoutMs: config['offsets.commit.timeout.ms'],
         retentionMs: config['offsets.retention.minutes'] * MINUTE_MS,
+        keepUnreadMsOf: topic => keepUnreadMs(config, { topic: this.#image().configs.get(topicResource(topic)) }),
       }
       this.#settings = { of: config, settings }
     }

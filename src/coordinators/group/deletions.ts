@@ -45,7 +45,7 @@ export function decideGroupDelete({ classic, assigned, offsets }: ShardContent, 
  */
 export function decideExpiry(
   { classic, assigned, offsets }: ShardContent,
-  time: { readonly wallTime: number; readonly retentionMs: number },
+  time: { readonly wallTime: number; readonly retentionMsOf: (topic: string) => number },
 ): { readonly records: readonly RecordOfGroup[]; readonly unstored: readonly string[] } {
   const records: RecordOfGroup[] = []
   const unstored: string[] = []

@@ -59,6 +59,8 @@ export interface ShardSettings extends GroupSettings {
   readonly commitTimeoutMs: number
   /** offsets.retention.minutes */
   readonly retentionMs: number
+  /** Offsets in a topic stay at least as long as its retention waits for their group; -1: it does not. */
+  readonly keepUnreadMsOf?: (topic: string) => number
 }
 
 export type ShardEffect = Effect<GroupRecord>
@@ -307,7 +309,9 @@ export class Shard implements CoordinatorShard<GroupRecord> {
 
   /** Deletes offsets that are older than their retention, and empty groups without offsets. */
   expire({ wallTime }: Instant): readonly ShardEffect[] {
-    const { records, unstored } = decideExpiry(this.#content, { wallTime, retentionMs: this.#settings().retentionMs })
+    const { retentionMs, keepUnreadMsOf } = this.#settings()
+    const retentionMsOf = (topic: string) => Math.max(retentionMs, keepUnreadMsOf?.(topic) ?? -1)
+    const { records, unstored } = decideExpiry(this.#content, { wallTime, retentionMsOf })
     for (const groupId of unstored) this.#forgetIfUnused(groupId)
     return records.length === 0 ? NOTHING : [...this.#appendAll(records), logged('expired offsets and groups', { records: records.length })]
   }
@@ -317,6 +321,11 @@ export class Shard implements CoordinatorShard<GroupRecord> {
   /** Undefined: there is no classic group with this id. */
   describe(groupId: string): GroupDescription | undefined {
     return this.#groups.get(groupId)?.group.describe()
+  }
+
+  /** When a classic group entered its state, in milliseconds since 1970; -1: it never had a member, or there is no such group. */
+  classicStateSinceMs(groupId: string): number {
+    return this.#groups.get(groupId)?.group.currentStateSinceMs ?? -1
   }
 
   list(): ListedGroup[] {

@@ -18,6 +18,6 @@ export type AppendResult =
       readonly recordErrors: readonly { readonly batchIndex: number; readonly batchIndexErrorMessage: string | null }[]
     }
 
-export function rejected(errorCode: number, errorMessage: string): AppendResult {
+export function rejected(errorCode: number, errorMessage: string): Extract<AppendResult, { ok: false }> {
   return { ok: false, errorCode, errorMessage, recordErrors: [] }
 }

@@ -84,7 +84,7 @@ export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppe
 function push(log: LogState, b: Buffer, producer: ProducerBatch | undefined, lease: Lease | undefined): void {
   const baseOffset = log.logEndOffset
   const active = log.segments[log.segments.length - 1]
-  const segment = active === undefined || mustRoll(active, b, log.config) ? rollSegment(log, b) : active
+  const segment = active === undefined || mustRoll(log, active, b) ? rollSegment(log, b) : active
   segment.append(b, 0, b.length)
   write(log, segment, b, lease, baseOffset)
   log.logEndOffset = segment.endOffset

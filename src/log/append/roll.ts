@@ -7,13 +7,19 @@ import type { Segment } from '../segments/segment.ts'
 import type { LogState } from '../state/state.ts'
 
 /** Whether this batch needs a new segment after the active one. */
-export function mustRoll(active: Segment, b: Buffer, config: LogConfig): boolean {
+export function mustRoll(log: LogState, active: Segment, b: Buffer): boolean {
+  const { config } = log
   if (active.sizeBytes === 0) return false
-  if (active.sizeBytes + b.length > config.segmentBytes) return true
+  if (active.sizeBytes + b.length > segmentBytesOf(log)) return true
   const timestamp = batch.maxTimestamp(b, 0)
   const isDated = timestamp >= 0 && active.firstTimestamp >= 0
   if (isDated && timestamp - active.firstTimestamp > longestMs(config) - active.jitterMs) return true
   return !active.canHold(batch.lastOffset(b, 0))
+}
+
+/** The size at which a segment is closed. A single batch may be larger than the limit of a disk budget. */
+export function segmentBytesOf({ config, world }: LogState): number {
+  return Math.min(config.segmentBytes, world.segmentLimit.bytes)
 }
 
 /** Compaction leaves the active segment alone, so max.compaction.lag.ms limits the segment's age too. */

@@ -11,6 +11,7 @@
 
 import { isFullDisk } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
+import { segmentBytesOf } from '../append/roll.ts'
 import { DamagedLogError } from '../batches/walk.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
 import { abortedIn, abortedWithin } from '../reading/aborted-transactions.ts'
@@ -133,7 +134,7 @@ export class LogCompaction {
     const transactions = new CleanedTransactions(aborted)
     const groups = groupsOf(
       segments.filter(segment => segment.baseOffset < cleanedTo),
-      { segmentBytes: log.config.segmentBytes, maxOffsets: MAX_OFFSETS },
+      { segmentBytes: segmentBytesOf(log), maxOffsets: MAX_OFFSETS },
     )
     let restatedAt = clock.now()
     for (const group of groups) {

@@ -1,7 +1,7 @@
 // Keeps damaged bytes and folders of unknown logs in `<logs>/set-aside/<n>/<name>`. Only an operator deletes them.
 // When the folder has reached its limit, it counts as a full disk for copies: a damaged log then stays as it is, and waits.
 
-import type { Disk, DiskFile } from '../../env/env.ts'
+import type { DirectoryEntry, Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
 import { flushFile, isMissing, writeFile } from '../../env/files.ts'
 import type { Segment } from '../segments/segment.ts'
@@ -148,18 +148,22 @@ export async function copyFile(disk: Disk, file: DiskFile, { position, to }: { p
 
 /** Bytes of all files below the folder. Files that somebody deletes meanwhile, or that cannot be read, do not count. */
 export async function sizeOfFolder(disk: Disk, path: string): Promise<number> {
-  const orElse =
-    <T>(value: T) =>
-    (error: unknown): T => {
-      if (!(error instanceof EnvError)) throw error
-      return value
-    }
   let sizeBytes = 0
-  for (const { name, kind } of await disk.list(path).catch(orElse([]))) {
-    const below = `${path}/${name}`
-    sizeBytes += await (kind === 'directory' ? sizeOfFolder(disk, below) : disk.size(below).catch(orElse(0)))
-  }
+  for (const entry of await disk.list(path).catch(orElse([]))) sizeBytes += await sizeOfEntry(disk, path, entry)
   return sizeBytes
+}
+
+/** The same for a file or folder in `folder`. */
+export function sizeOfEntry(disk: Disk, folder: string, { name, kind }: DirectoryEntry): Promise<number> {
+  const path = `${folder}/${name}`
+  return kind === 'directory' ? sizeOfFolder(disk, path) : disk.size(path).catch(orElse(0))
+}
+
+function orElse<T>(value: T): (error: unknown) => T {
+  return error => {
+    if (!(error instanceof EnvError)) throw error
+    return value
+  }
 }
 
 function parentOf(path: string): string {

@@ -21,6 +21,8 @@ export interface LogWorld {
   readonly readAheads: ReadAheads
   readonly pace: CheckpointPace
   readonly producers: ProducerBudget
+  /** The size at which a disk budget closes segments; Infinity without one. */
+  readonly segmentLimit: { readonly bytes: number }
   /** Stops the node. */
   fail(error: Error): void
 }

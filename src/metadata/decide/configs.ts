@@ -31,7 +31,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { isSealed } from '../../security/sealed.ts'
 import { brokerResource, configsAfter, groupResource, type MetadataImage, topicOfResource, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { formatLevel, tooEarly } from '../image/release.ts'
+import { formatLevel, RELEASE_PREFIX, tooEarly } from '../image/release.ts'
 import {
   type ApiError,
   apiError,
@@ -102,7 +102,7 @@ export function checkTopicValues(image: MetadataImage, values: Values, all = val
   const wrong = firstRefusal(values, (name, value) => {
     checkLevel(image, name, value)
     if (!isTopicKey(name)) throw new ConfigError(name, explainUnknownTopicKey(name))
-    parseTopicValue(name, value)
+    if (parseTopicValue(name, value) === true && name === KEEP_UNREAD) checkKeepsUnread(image)
   })
   if (wrong !== undefined || !COMPACTION_LAGS.some(key => values.has(key))) return wrong
   const [least, most] = COMPACTION_LAGS.map(key => all.get(key))
@@ -117,6 +117,18 @@ const EMPTY_POLICY_LEVEL = 2
 function checkLevel(image: MetadataImage, name: string, value: string): void {
   if (!name.endsWith('cleanup.policy') || value.trim() !== '' || formatLevel(image) >= EMPTY_POLICY_LEVEL) return
   throw new ConfigError(name, tooEarly(`An empty ${name} needs`, EMPTY_POLICY_LEVEL))
+}
+
+const KEEP_UNREAD = 'retention.keep.unread'
+
+/** @throws ConfigError while a broker runs a release that ignores the setting, and would delete the unread records of its replicas */
+function checkKeepsUnread({ brokers }: MetadataImage): void {
+  const older = [...brokers.values()].find(({ features }) => !features.some(({ name }) => name.startsWith(RELEASE_PREFIX)))
+  if (older === undefined) return
+  throw new ConfigError(
+    KEEP_UNREAD,
+    `${KEEP_UNREAD} needs Ottla 0.3.0 on all brokers, and broker ${older.brokerId} runs an earlier release`,
+  )
 }
 
 const COMPACTION_LAGS = ['min.compaction.lag.ms', 'max.compaction.lag.ms'] as const

@@ -10,6 +10,9 @@ import { decodeRecord, encodeRecord, type MetadataRecord, RECORD_CODECS, type Re
 /** Feature for all of Ottla's own formats: metadata records and messages between nodes. */
 export const OTTLA_VERSION = 'ottla.version'
 
+/** From 0.3.0 on, a broker's registration has a feature whose name is this, followed by its release. */
+export const RELEASE_PREFIX = 'ottla.release:'
+
 /** Features and record formats of a node's release. Tests use other values to simulate other releases. */
 export interface Release {
   readonly features: readonly SupportedFeature[]

@@ -5,6 +5,9 @@
 // (src/broker/gate.ts). The parts are closed in the reverse order.
 
 import type { Broker } from '../../broker/broker.ts'
+import { DiskBudget } from '../../broker/disk-budget/disk-budget.ts'
+import { Grants } from '../../broker/disk-budget/grants.ts'
+import type { BudgetSettings } from '../../broker/disk-budget/settings.ts'
 import { Dispatcher, isHeavy, mayOverlap } from '../../broker/dispatch.ts'
 import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
@@ -68,6 +71,8 @@ export interface BrokerRoleOptions {
   readonly listeners: readonly ListenerConfig[]
   readonly listenerKeys: ListenerKeys
   readonly diskSpace: DiskSpace
+  /** Undefined: the node has no disk budget. */
+  readonly budget: BudgetSettings | undefined
   readonly flushes: FlushTimes
   readonly intercept: Interceptor | undefined
   readonly hasSharedThread: boolean
@@ -86,6 +91,7 @@ interface Replication extends Storage {
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
   readonly shareStates: ShareCoordinator
+  readonly grants: Grants
   readonly replicas: Replicas
 }
 
@@ -116,6 +122,7 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   const serving = openBroker(env, o, openReplicas(env, o, storage), certificates)
   const recovered = await recover(env, o, serving)
   const listening = await listen(env, o, serving)
+  if (o.budget !== undefined) await keepBudget(o.budget, serving, o.lifetime)
   const brokerEpoch = await register(o, serving, recovered, listening)
   serve(env, o, serving, listening)
   const { server } = listening
@@ -156,6 +163,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
   const transactions = new TransactionCoordinator(env, { nodeId, ...coordinating })
   const shareStates = new ShareCoordinator(env, coordinating)
   const runtimes = [groups.runtime, transactions.runtime, shareStates.runtime]
+  const grants = new Grants(env.clock, nodeId)
   const replicas = new Replicas(env, {
     nodeId,
     incarnationId,
@@ -170,6 +178,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
       return { log: settings, minInsyncReplicas: settings.minInsyncReplicas, throttled }
     },
     diskSpace,
+    budget: grants,
     ruin: copy => reportRuined(env, o, copy),
     yieldLeadership: leader => void yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
@@ -185,7 +194,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
   })
   registration.onLeaseRenewed(lease => replicas.leaseRenewed(lease))
   lifetime.owns('replicas', () => replicas.close())
-  return { registration, store, config, groups, transactions, shareStates, replicas }
+  return { registration, store, config, groups, transactions, shareStates, grants, replicas }
 }
 
 /**
@@ -236,6 +245,7 @@ function openBroker(
     shareStates,
     network: others?.network,
     diskSpace,
+    grants: replication.grants,
     certificates,
     directory,
     lifetime,
@@ -245,6 +255,7 @@ function openBroker(
       slowFlushMs: flushes.slowMs,
       setAsideBytes: await replication.store.setAsideBytes(),
       certificates: listenerKeys.ends.all,
+      diskBudgets: replication.grants.own === undefined ? [] : [await replication.grants.own.report()],
     }),
     unsentBytes: () => unsent.bytes,
   })
@@ -307,6 +318,14 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
   return { gate, server }
 }
 
+/** Settles when the directory is measured. That must be before the registration, with which followers begin to copy records. */
+function keepBudget(settings: BudgetSettings, { broker, store, grants }: Serving, lifetime: Lifetime): Promise<void> {
+  const budget = new DiskBudget(broker, { settings, store, fail: lifetime.fail })
+  grants.own = budget
+  lifetime.owns('disk budget', () => budget.close())
+  return budget.start()
+}
+
 /** Settles with the broker epoch when the controller lets this broker serve, and its partitions are led or followed as the image says. */
 async function register(
   { config, lifetime, member, listeners }: BrokerRoleOptions,
@@ -348,7 +367,7 @@ async function register(
 /** Starts the background tasks, and answers the requests that have waited. */
 function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { broker, replicas }: Serving, { gate }: Listening): void {
   const intervalMs = config['log.retention.check.interval.ms']
-  const retention = new RetentionTask(env, { intervalMs, replicas: () => replicas.all() })
+  const retention = new RetentionTask(broker, intervalMs)
   lifetime.owns('retention', () => retention.close())
   const compaction = new CompactionTask(env, { config: () => broker.config, replicas: () => replicas.all(), fail: lifetime.fail })
   lifetime.owns('compaction', () => compaction.close())

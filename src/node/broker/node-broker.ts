@@ -4,6 +4,7 @@ import type { MessageName, RequestTo, ResponseTo } from '../../broker/between-br
 import { type BrokerNetwork, Messenger } from '../../broker/between-brokers/messenger.ts'
 import type { Broker, BrokerEndpoint } from '../../broker/broker.ts'
 import { Departures } from '../../broker/departures.ts'
+import type { Grants } from '../../broker/disk-budget/grants.ts'
 import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
 import { type ProducerIdBlock, ProducerIds } from '../../broker/producer-ids.ts'
@@ -50,6 +51,7 @@ export class NodeBroker implements Broker {
   readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
   readonly diskSpace: DiskSpace
+  readonly grants: Grants
   readonly departures: Departures
   readonly certificates: Certificates
   readonly directory: string
@@ -78,6 +80,7 @@ export class NodeBroker implements Broker {
       /** Undefined on a node alone. */
       network: BrokerNetwork | undefined
       diskSpace: DiskSpace
+      grants: Grants
       certificates: Certificates
       directory: string
       lifetime: Lifetime
@@ -104,6 +107,7 @@ export class NodeBroker implements Broker {
       image: () => this.image,
     })
     this.diskSpace = o.diskSpace
+    this.grants = o.grants
     this.certificates = o.certificates
     this.departures = new Departures(env, () => o.replicas.allSettled())
     this.supportedFeatures = o.supportedFeatures
@@ -181,6 +185,7 @@ export class NodeBroker implements Broker {
     this.#shares.states.applied(changes)
     this.departures.applied(this.image, changes)
     this.topicCreation.applied(changes)
+    this.grants.applied(changes)
   }
 
   async #allocateProducerIds(brokerEpoch: number): Promise<ProducerIdBlock> {

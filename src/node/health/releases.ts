@@ -4,13 +4,11 @@
 import { VERSION } from '../../env/version.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
-import { rangeOf } from '../../metadata/image/release.ts'
+import { RELEASE_PREFIX, rangeOf } from '../../metadata/image/release.ts'
 import { type NodeRelease, olderRelease } from '../../metrics/node-report.ts'
 import type { RpcIdentity } from '../../net/rpc/rpc.ts'
 
-const PREFIX = 'ottla.release:'
-
-export const RELEASE_FEATURE: SupportedFeature = { name: `${PREFIX}${VERSION}`, minVersion: 0, maxVersion: 0 }
+export const RELEASE_FEATURE: SupportedFeature = { name: `${RELEASE_PREFIX}${VERSION}`, minVersion: 0, maxVersion: 0 }
 
 /** @param met  the other nodes as they said who they are when they were last connected, by id */
 export function releasesOf(o: {
@@ -21,8 +19,8 @@ export function releasesOf(o: {
   const releases = new Map<number, string>()
   for (const [nodeId, { release, formats }] of o.met) releases.set(nodeId, release ?? olderRelease(formats.max))
   for (const [nodeId, { features }] of o.image.brokers) {
-    const named = features.find(({ name }) => name.startsWith(PREFIX))
-    releases.set(nodeId, named?.name.slice(PREFIX.length) ?? olderRelease(rangeOf({ features }).max))
+    const named = features.find(({ name }) => name.startsWith(RELEASE_PREFIX))
+    releases.set(nodeId, named?.name.slice(RELEASE_PREFIX.length) ?? olderRelease(rangeOf({ features }).max))
   }
   releases.set(o.nodeId, VERSION)
   return [...releases].map(([nodeId, release]) => ({ nodeId, release }))

@@ -249,6 +249,15 @@ export function lowWatermark(replica: LeaderReplica, logStartOffset: number): nu
   return low
 }
 
+/** Bytes that were appended in this leadership above the high watermark, and that the follower has not fetched. 0 for any other broker. */
+export function bytesAheadOf({ followers, unseen, firstUnseen }: LeaderReplica, brokerId: number): number {
+  const fetchOffset = followers.get(brokerId)?.fetchOffset ?? Number.POSITIVE_INFINITY
+  let bytes = 0
+  for (let i = unseen.length - 1; i >= firstUnseen && unseen[i]!.endOffset > fetchOffset; i--)
+    if (unseen[i]!.sizeBytes !== UNKNOWN_SIZE_BYTES) bytes += unseen[i]!.sizeBytes
+  return bytes
+}
+
 /** The end of the records that the follower has on disk and that are the same as the leader's. */
 export function ackableOffsetOf({ fetchOffset, promisedOffset }: Follower): number {
   return Math.min(fetchOffset, promisedOffset)

@@ -61,6 +61,25 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
     ],
   ],
   deadLetters: [[{ topicId, partition: 1, batch: Buffer.from('batch') }, { errorCode: 10 }]],
+  groupPositions: [
+    [
+      { topics: [{ name: 't', topicId }], offsetsPartitions: [0, 2], sharePartitions: [1] },
+      { isComplete: true, positions: [{ ...key, offset: 8 }], idleGroups: [{ groupId: 'g', idleMs: 5 }] },
+    ],
+  ],
+  budgetOrder: [
+    [
+      {
+        nodeId: 2,
+        grantBytes: 9,
+        overdraftBytes: 3,
+        maxBatchBytes: 6,
+        refusal: null,
+        deletions: [{ topicId, partition: 1, endOffset: 8, takesUnread: true }],
+      },
+      { leftBytes: -1, done: [{ topicId, partition: 1 }] },
+    ],
+  ],
 }
 
 const CASES = Object.entries<BrokerMessage<unknown, unknown>>(BROKER_MESSAGES).flatMap(([name, message]) =>

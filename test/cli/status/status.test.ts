@@ -6,8 +6,9 @@ import { frameLines } from '../../../bin/commands/status/frame.ts'
 import { notOlder } from '../../../bin/commands/status/observer.ts'
 import { RateMeter } from '../../../bin/commands/status/rates.ts'
 import { statusOf } from '../../../bin/commands/status/status.ts'
-import { durationText, sizeText, statusText } from '../../../bin/commands/status/text.ts'
+import { durationText, statusText } from '../../../bin/commands/status/text.ts'
 import type { QuorumDescription } from '../../../src/index.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
 
 interface World {
   readonly down?: readonly number[]

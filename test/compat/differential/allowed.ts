@@ -176,6 +176,11 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     step: /^describe configs: a broker v/,
+    path: /^keys\.disk\.budget(\.policy)?$/,
+    reason: 'disk.budget and disk.budget.policy exist only in Ottla: the limit of the data directory.',
+  },
+  {
+    step: /^describe configs: a broker v/,
     path: /^keys\.users(\.file)?$/,
     reason: 'users and users.file exist only in Ottla: users who can log in.',
   },

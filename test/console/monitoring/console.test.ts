@@ -63,7 +63,8 @@ test('records, requests and the lag of a group are counted', async () => {
   }
   expect(Object.fromEntries(Object.keys(series).map(name => [name, found.get(name)]))).toEqual(series)
   expect(found.get('kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}')).toBeGreaterThan(0)
-  for (const name of Object.keys(METRICS))
+  // This node has no disk budget.
+  for (const name of Object.keys(METRICS).filter(each => !each.startsWith('ottla_disk_budget_')))
     expect(
       [...found.keys()].some(each => each.startsWith(name)),
       name,

@@ -313,7 +313,9 @@ function judge(
     splitBatch(queue, batch)
   } else if (errors.isRetriable(code)) {
     if (!REFUSED_BEFORE_APPEND.has(code)) batch.maybeAppended = true
-    retryLater(state, queue, batch, errors.errorName(code), now)
+    // Only the broker's own words say whether its disk or its budget is full.
+    const cause = code === errors.KAFKA_STORAGE_ERROR && result?.errorMessage ? ` (${result.errorMessage})` : ''
+    retryLater(state, queue, batch, `${errors.errorName(code)}${cause}`, now)
   } else {
     const unnamed = `the answer does not name ${batch.topic}-${batch.partition}; the records may have been written`
     const message = result === undefined ? unnamed : (result.errorMessage ?? errors.errorMessage(code))

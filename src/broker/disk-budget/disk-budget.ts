@@ -1,0 +1,231 @@
+// Keeps this node's data directory within disk.budget. It works in rounds: measure the directory, ask for the positions of groups if space
+// is short, decide (plan.ts), and send each broker its order (orders.ts). A round begins after the pause that the plan names, or when half
+// of a grant may be used up. No round waits for the answer to an order, so a silent broker delays no other one.
+import { isInternalTopic } from '../../coordinators/internal-topics.ts'
+import type { Timer } from '../../env/env.ts'
+import { FULL_CAUSES } from '../../limits/disk-budget-text.ts'
+import { sizeText } from '../../limits/sizes.ts'
+import type { LogStore } from '../../log/log-store.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
+import type { DiskBudgetReport } from '../../metrics/node-report.ts'
+import * as batch from '../../protocol/batch.ts'
+import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import { keyOf } from '../../replication/replication-world.ts'
+import type { Broker } from '../broker.ts'
+import { isDeletable, type Order } from './orders.ts'
+import { measureOtherFiles, type OtherFiles } from './other-files.ts'
+import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, type Plan, type Usage } from './plan.ts'
+import { askPositions, type Positions, readLogOf } from './positions.ts'
+import { reportOf } from './report.ts'
+import type { BudgetSettings } from './settings.ts'
+
+interface LocalLog extends BudgetLog {
+  readonly replica: LocalReplica
+  readonly topic: string
+  readonly partition: number
+  /** -1: none. */
+  readonly leaderId: number
+}
+
+/** The shortest pause between two rounds. */
+const SOON_MS = 5
+/** The pause after a broker has answered that little of its grant is left. */
+const RENEW_MS = 25
+
+export class DiskBudget {
+  readonly #broker: Broker
+  readonly #store: LogStore
+  readonly #fail: (error: Error) => void
+  readonly #state: BudgetState
+  /** Brokers whose last order is not answered yet. */
+  readonly #awaited = new Set<number>()
+  /** Replicas whose leaders did not carry out the last deletion. */
+  readonly #stuck = new WeakSet<LocalReplica>()
+  /** The start of each log when its segments below the start were last deleted. */
+  readonly #droppedTo = new WeakMap<PartitionLog, number>()
+  /** Undefined before the first round. */
+  #plan: Plan<LocalLog> | undefined
+  /** Bytes that this node has appended since the plan was made. */
+  #appendedBytes = 0
+  /** Whether the log says that writes wait. */
+  #isWarned = false
+  #timer: Timer | undefined
+  /** When the next round begins, or the last one did. */
+  #dueMs = Number.POSITIVE_INFINITY
+  #round: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(broker: Broker, o: { settings: BudgetSettings; store: LogStore; fail: (error: Error) => void }) {
+    this.#broker = broker
+    this.#store = o.store
+    this.#fail = o.fail
+    this.#state = { settings: o.settings, doubtSinceMs: undefined }
+  }
+
+  /** Settles after the first round. Call it when the logs are open, and before anything is appended. */
+  async start(): Promise<void> {
+    this.#begin()
+    await this.#round
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#broker.grants.wake()
+    await this.#round
+  }
+
+  decideSoon(): void {
+    this.#decideIn(SOON_MS)
+  }
+
+  appended(bytes: number): void {
+    this.#appendedBytes += bytes
+    const grantBytes = this.#plan?.grantBytes ?? 0
+    if (grantBytes > 0 && this.#appendedBytes > grantBytes / 2) this.decideSoon()
+  }
+
+  /**
+   * The last resort against a leader that has no grant, or has records that were written while this node was away. Internal topics and
+   * markers of transactions always fit.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if not even the first batch does
+   */
+  fitting({ topic }: LocalReplica, records: Buffer): Buffer {
+    const leftBytes = (this.#plan?.copyBytes ?? 0) - this.#appendedBytes
+    if (records.length <= leftBytes || isInternalTopic(topic)) return records
+    let end = 0
+    while (end + batch.BATCH_HEADER_BYTES <= records.length) {
+      const next = end + Math.max(batch.BATCH_HEADER_BYTES, batch.batchSize(records, end))
+      if (next > leftBytes && !batch.isControl(records, end)) break
+      end = next
+    }
+    if (end > 0) return records.subarray(0, end)
+    throw new KafkaError(
+      KAFKA_STORAGE_ERROR,
+      `The disk budget of ${sizeText(this.#state.settings.budgetBytes)} has no space for more records`,
+    )
+  }
+
+  async report(): Promise<DiskBudgetReport> {
+    const { replicas, env } = this.#broker
+    const open = replicas.all()
+    const [files, positions] = await Promise.all([this.#measure(open), this.#askPositions(open)])
+    return reportOf(this.#state.settings, this.#usage(open, files, positions), { full: this.#plan?.full, wallTime: env.clock.wallTime() })
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------------------ rounds
+
+  #decideIn(delayMs: number): void {
+    const { clock } = this.#broker.env
+    const dueMs = clock.now() + delayMs
+    if (this.#isClosed || this.#dueMs <= dueMs) return
+    this.#dueMs = dueMs
+    if (this.#round === undefined) this.#arm()
+  }
+
+  #arm(): void {
+    const { clock } = this.#broker.env
+    this.#timer?.cancel()
+    if (!this.#isClosed) this.#timer = clock.setTimer(Math.max(SOON_MS, this.#dueMs - clock.now()), () => this.#begin())
+  }
+
+  #begin(): void {
+    this.#dueMs = Number.POSITIVE_INFINITY
+    this.#round = this.#play().then(() => {
+      this.#round = undefined
+      this.#arm()
+    }, this.#fail)
+  }
+
+  async #play(): Promise<void> {
+    const { replicas, env, image, nodeId } = this.#broker
+    const { settings } = this.#state
+    const open = replicas.all()
+    await Promise.all(open.map(replica => this.#dropBelowStart(replica)))
+    let files = await this.#measure(open)
+    if (files.deletedBytes > 0 && isShort(settings, this.#usage(open, files, undefined))) {
+      // Files of deleted topics go before any record does, without their file.delete.delay.ms.
+      await this.#store.removeDeletedNow()
+      files = await this.#measure(open)
+    }
+    const needsSpace = isShort(settings, this.#usage(open, files, undefined))
+    const positions = needsSpace ? await this.#askPositions(open) : undefined
+    if (this.#isClosed) return
+
+    const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
+    const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
+    const usage = this.#usage(open, files, positions)
+    const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, now: env.clock.now(), wallTime: env.clock.wallTime() })
+    this.#plan = plan
+    this.#appendedBytes = 0
+    this.#store.limitSegments(plan.segmentBytes)
+    this.#logChange(plan, needsSpace)
+    this.#decideIn(plan.pauseMs)
+    for (const brokerId of brokerIds) if (!this.#awaited.has(brokerId)) this.#order(brokerId, plan).catch(this.#fail)
+  }
+
+  /** A follower learns of a new start by its fetches, and would keep the segments below it until the next retention run. */
+  async #dropBelowStart({ log, highWatermark }: LocalReplica): Promise<void> {
+    if (log.logStartOffset === (this.#droppedTo.get(log) ?? 0) || highWatermark < log.logStartOffset) return
+    this.#droppedTo.set(log, log.logStartOffset)
+    // A log that fails has stopped the node already, and a log that is being deleted needs no more of this.
+    await log.deleteSegmentsBelowStart(highWatermark).catch(() => {})
+  }
+
+  #measure(open: readonly LocalReplica[]): Promise<OtherFiles> {
+    const { env, directory } = this.#broker
+    return measureOtherFiles(env.disk, directory, new Set(open.map(({ log }) => log.folderName)))
+  }
+
+  #askPositions(open: readonly LocalReplica[]): Promise<Positions | undefined> {
+    return askPositions(this.#broker, open.filter(isDeletable))
+  }
+
+  #usage(open: readonly LocalReplica[], files: OtherFiles, positions: Positions | undefined): Usage<LocalLog> {
+    const logs = open.map((replica): LocalLog => {
+      const { topic, topicId, partition } = replica
+      const leaderId = this.#broker.image.topicsById.get(topicId)?.partitions[partition]?.leader ?? -1
+      const isStuck = leaderId === -1 || this.#stuck.has(replica)
+      return { ...readLogOf(replica, positions), replica, topic, partition, leaderId, isStuck, isDeletable: isDeletable(replica) }
+    })
+    return { ...files, logs }
+  }
+
+  async #order(brokerId: number, plan: Plan<LocalLog>): Promise<void> {
+    const { deletions, grantBytes, full } = plan
+    const { nodeId } = this.#broker
+    const { budgetBytes, overdraftBytes, maxBatchBytes } = this.#state.settings
+    const own = deletions.filter(({ log }) => log.leaderId === brokerId)
+    const refusal =
+      full === undefined ? null : `The disk budget of node ${nodeId} (${sizeText(budgetBytes)}) is used up: ${FULL_CAUSES[full]!.cause}`
+    const order: Order = { nodeId, grantBytes, overdraftBytes, maxBatchBytes, refusal, deletions: own.map(orderOf) }
+    this.#awaited.add(brokerId)
+    const answer = await this.#broker.ask(brokerId, 'budgetOrder', order)
+    this.#awaited.delete(brokerId)
+    const done = new Set(answer?.done.map(keyOf))
+    for (const { log } of own) {
+      if (done.has(keyOf(log.replica))) this.#stuck.delete(log.replica)
+      else this.#stuck.add(log.replica)
+    }
+    const hasMissedPlan = this.#plan !== plan
+    if (answer !== undefined && (hasMissedPlan || (grantBytes > 0 && answer.leftBytes < grantBytes / 2))) this.#decideIn(RENEW_MS)
+  }
+
+  /** While slow consumers set the pace, writes stop and go on with each segment. That is one warning. */
+  #logChange({ full }: Plan<LocalLog>, needsSpace: boolean): void {
+    const { logger } = this.#broker.env
+    const { budgetBytes } = this.#state.settings
+    if (full !== undefined && !this.#isWarned) {
+      this.#isWarned = true
+      logger.log('warn', 'refused produce: the disk budget is used up', { budgetBytes, ...FULL_CAUSES[full], see: 'ottla cluster status' })
+    } else if (!needsSpace && this.#isWarned) {
+      this.#isWarned = false
+      logger.log('info', 'accepted produce again: the disk budget has space', { budgetBytes })
+    }
+  }
+}
+
+function orderOf({ log: { replica }, endOffset, takesUnread }: Deletion<LocalLog>): Order['deletions'][number] {
+  return { topicId: replica.topicId, partition: replica.partition, endOffset, takesUnread }
+}

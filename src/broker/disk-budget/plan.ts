@@ -1,0 +1,171 @@
+// The decision of a node with a disk budget: which records go next, how many bytes the leaders may still append, and when writes are
+// refused. A core: no I/O, no clock. disk-budget.ts calls it once a round. The same facts lead to the same plan, so a deletion that is
+// planned again before it has taken effect deletes nothing more.
+// - Whole segments go, the oldest first, across all topics. Read ones go as soon as less than the headroom is free.
+// - Unread ones go only under the policy `delete`, when no read one is left and less than half of the headroom is free.
+// - Writes are refused only when nothing is free and nothing can go. Until then they wait for the next round.
+// - While a coordinator or a leader gives no answer, read records may be left. For DOUBT_MS nothing unread goes and nothing is refused.
+import { DISK_BUDGET } from '../../limits/budgets.ts'
+import type { BudgetSettings } from './settings.ts'
+import { deletableEndOffset, type ReadLog } from './unread.ts'
+
+/** This node's copy of a partition. */
+export interface BudgetLog extends ReadLog {
+  /** False for compacted and internal topics, which are counted and left alone. */
+  readonly isDeletable: boolean
+  /** The partition has no leader, or its leader did not carry out the last deletion. */
+  readonly isStuck: boolean
+}
+
+export interface Usage<L extends BudgetLog = BudgetLog> {
+  readonly logs: readonly L[]
+  /** The databases, the reserve and all other files outside `logs`. */
+  readonly ownBytes: number
+  /** Files in `logs` that are no segments of open logs: those that are set aside or wait for their deletion. */
+  readonly strayBytes: number
+}
+
+export interface BudgetState {
+  readonly settings: BudgetSettings
+  /** Since when answers are missing, in every round that needed them. Undefined: none was missing in the last of them. */
+  doubtSinceMs: number | undefined
+}
+
+/** The leader is to move the start of the log to `endOffset`. */
+export interface Deletion<L> {
+  readonly log: L
+  readonly endOffset: number
+  readonly takesUnread: boolean
+}
+
+/** unread: only unread records are left · unknown: a coordinator or leader does not answer · kept: no records are left that may go */
+export type FullCause = 'unread' | 'unknown' | 'kept'
+
+export interface Plan<L> {
+  readonly deletions: readonly Deletion<L>[]
+  /** Bytes that each broker may append to partitions with a copy on this node, until the next plan. 0: its writes wait. */
+  readonly grantBytes: number
+  /** Why writes are refused; undefined: they are not. */
+  readonly full: FullCause | undefined
+  /** Bytes that this node may still copy from leaders. They run out only if a leader does not keep to its grant. */
+  readonly copyBytes: number
+  /** Segments close at this size. */
+  readonly segmentBytes: number
+  /** Time until the next round, unless appends use up the grants earlier. */
+  readonly pauseMs: number
+}
+
+/** A segment that could go, with all segments before it. */
+export interface Candidate<L> extends Deletion<L> {
+  readonly sizeBytes: number
+  /** The time of the newest record up to the segment's end. */
+  readonly timestamp: number
+}
+
+/** Longer than the election of a new coordinator or leader. */
+const DOUBT_MS = 4000
+const PAUSE_MS = { deleting: 25, full: 250, calm: 1000 }
+/** Partly read segments take at most about one part in this many of the budget, however many logs there are. */
+const SEGMENTS_PER_LOG = 8
+const LEAST_SEGMENT_BYTES = 16 * 1024
+/** A file system gives whole blocks to each file and folder. */
+const BLOCK_BYTES = 4096
+
+/** @param o  brokerCount: brokers that may lead partitions of this node. now: monotonic. wallTime: milliseconds since 1970 */
+export function decide<L extends BudgetLog>(
+  state: BudgetState,
+  usage: Usage<L>,
+  { brokerCount, now, wallTime }: { readonly brokerCount: number; readonly now: number; readonly wallTime: number },
+): Plan<L> {
+  const { settings } = state
+  const { headroomBytes, overdraftBytes, maxBatchBytes, policy } = settings
+  const freeBytes = freeBytesOf(settings, usage)
+  const logs = isShort(settings, usage) ? usage.logs.filter(log => log.isDeletable && log.segments.length > 0) : []
+  const candidates = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
+  const read = take(candidates.read, headroomBytes - freeBytes)
+
+  const hasDoubt = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
+  if (logs.length > 0) state.doubtSinceMs = hasDoubt ? (state.doubtSinceMs ?? now) : undefined
+  const awaitsAnswers = hasDoubt && now - state.doubtSinceMs! < DOUBT_MS
+  const unread = take(awaitsAnswers ? [] : candidates.unread, headroomBytes / 2 - freeBytes - read.freedBytes)
+
+  // Leaders may use the rest of their last grant until the new one arrives. With half of the free bytes each, the two fit together.
+  const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
+  const isFreeing = read.freedBytes + unread.freedBytes > 0
+  const isFull = grantBytes === 0 && !isFreeing && !awaitsAnswers
+  return {
+    // The last segment of a log stands for those before it.
+    deletions: [...new Map([...read.taken, ...unread.taken].map(deletion => [deletion.log, deletion])).values()],
+    grantBytes,
+    full: isFull ? causeOf(logs, hasDoubt) : undefined,
+    copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
+    segmentBytes: segmentBytesOf(settings, usage),
+    pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || hasDoubt ? PAUSE_MS.full : PAUSE_MS.calm,
+  }
+}
+
+/** Whether records are to be deleted. Only then does `decide` need the positions of groups. */
+export function isShort(settings: BudgetSettings, usage: Usage): boolean {
+  return freeBytesOf(settings, usage) < settings.headroomBytes
+}
+
+export function usedBytesOf({ logs, ownBytes, strayBytes }: Usage): number {
+  return logs.reduce((sum, log) => sum + bytesOf(log), ownBytes + strayBytes)
+}
+
+/** With the log's folder and the file that names its topic. */
+export function bytesOf({ segments }: ReadLog): number {
+  return segments.length === 0 ? 0 : segments.reduce((sum, { sizeBytes }) => sum + sizeBytes + BLOCK_BYTES / 2, 2 * BLOCK_BYTES)
+}
+
+/** The segments that may go, in the order in which they do. */
+export function candidatesOf<L extends BudgetLog>(
+  logs: readonly L[],
+  o: { readonly takesUnread: boolean; readonly wallTime: number },
+): { readonly read: Candidate<L>[]; readonly unread: Candidate<L>[] } {
+  const all: Candidate<L>[] = []
+  for (const log of logs) {
+    const readEnd = deletableEndOffset(log, { ...o, takesUnread: false })
+    const deletableEnd = deletableEndOffset(log, o)
+    // Producers set the timestamps, so a segment may seem older than the one before it.
+    let timestamp = -1
+    for (const { endOffset, sizeBytes, maxTimestamp } of log.segments) {
+      if (sizeBytes === 0 || endOffset > deletableEnd) break
+      timestamp = Math.max(timestamp, maxTimestamp)
+      all.push({ log, endOffset, takesUnread: endOffset > readEnd, sizeBytes, timestamp })
+    }
+  }
+  all.sort((a, b) => a.timestamp - b.timestamp)
+  return { read: all.filter(({ takesUnread }) => !takesUnread), unread: all.filter(({ takesUnread }) => takesUnread) }
+}
+
+/** Bytes that new records may still use; negative when the margin is in use. */
+function freeBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, usage: Usage): number {
+  return budgetBytes - marginBytes - usedBytesOf(usage) - Math.max(0, baseBytes - usage.ownBytes)
+}
+
+/** Takes segments until they free enough. The leader of a stuck log is asked again, but other segments must make up for it. */
+function take<L extends BudgetLog>(
+  candidates: readonly Candidate<L>[],
+  wantedBytes: number,
+): { readonly taken: readonly Candidate<L>[]; readonly freedBytes: number } {
+  let count = 0
+  let freedBytes = 0
+  for (const { log, sizeBytes } of candidates) {
+    if (freedBytes >= wantedBytes) break
+    count++
+    if (!log.isStuck) freedBytes += sizeBytes
+  }
+  return { taken: candidates.slice(0, count), freedBytes }
+}
+
+function causeOf(logs: readonly BudgetLog[], hasDoubt: boolean): FullCause {
+  if (hasDoubt) return 'unknown'
+  return logs.some(({ segments }) => segments[0]!.sizeBytes > 0) ? 'unread' : 'kept'
+}
+
+function segmentBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, { logs }: Usage): number {
+  const logCount = logs.filter(({ segments }) => segments.length > 0).length
+  const share = Math.min(DISK_BUDGET.segment.size, 1 / (SEGMENTS_PER_LOG * logCount))
+  return Math.max(LEAST_SEGMENT_BYTES, Math.floor((budgetBytes - marginBytes - baseBytes) * share))
+}

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest'
+import { inLab } from './lab.ts'
+
+const BOUND_MS = 90_000
+const OFTEN = { 'log.retention.check.interval.ms': '1000' }
+/** One record in each segment, which expires after a second. */
+const configs = {
+  'internal.segment.bytes': 9000,
+  'retention.ms': 1000,
+  'retention.keep.unread': true,
+  'retention.keep.unread.ms': BOUND_MS,
+}
+
+test('retention waits for the slowest group, on all replicas', () =>
+  inLab([OFTEN, OFTEN], async lab => {
+    await lab.createTopic('orders', { assignments: [[1, 2]], configs })
+    await lab.write('orders', 10)
+    await lab.pass()
+    expect([lab.startOf('orders', 1), lab.startOf('orders', 2)]).toEqual([0, 0])
+    await lab.commit('slow', 'orders', 4)
+    await lab.commit('fast', 'orders', 10)
+    await lab.pass()
+    expect([lab.startOf('orders', 1), lab.startOf('orders', 2)]).toEqual([4, 4])
+    expect(lab.replica('orders', 2).log.segments).toHaveLength(6)
+  }))
+
+test.each(['classic', 'consumer'] as const)('a %s group counts while it has a member, and for the bound after that', groupProtocol =>
+  inLab([OFTEN], async lab => {
+    await lab.createTopic('orders', { configs })
+    await lab.write('orders', 10)
+    await lab.commit('g', 'orders', 4)
+    const consumer = lab.cluster.kafka.consumer({ groupId: 'g', groupProtocol, autoCommit: false })
+    consumer.subscribe(['orders'])
+    for (const until = lab.cluster.world.now + BOUND_MS + 5000; lab.cluster.world.now < until; ) await consumer.poll({ maxWaitMs: 5000 })
+    await consumer.close()
+    await lab.pass(BOUND_MS - 5000)
+    expect(lab.startOf('orders')).toBe(4)
+    await lab.pass(10_000)
+    expect(lab.startOf('orders')).toBe(10)
+  }),
+)
+
+test('offsets do not expire before the bound', () =>
+  inLab([{ ...OFTEN, 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' }], async lab => {
+    await lab.createTopic('orders', { configs })
+    await lab.createTopic('plain')
+    await lab.commit('g', 'orders', 0)
+    await lab.commit('g', 'plain', 0)
+    await lab.pass(BOUND_MS - 5000)
+    expect((await lab.admin.listGroupOffsets('g')).map(({ topic }) => topic)).toEqual(['orders'])
+  }))
+
+test('the settings are listed only for topics that have them', () =>
+  inLab([{}], async lab => {
+    await lab.createTopic('orders', { configs: { 'retention.keep.unread': true } })
+    await lab.createTopic('plain')
+    const described = await lab.admin.describeConfigs(['orders', 'plain'].map(name => ({ type: 'topic', name })))
+    const listed = described.map(({ entries }) => entries.map(({ name }) => name).filter(name => name.includes('unread')))
+    expect(listed).toEqual([['retention.keep.unread'], []])
+  }))
