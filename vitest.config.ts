@@ -34,6 +34,7 @@ const EXAMS = [
   'test/raft/driver-crash.test.ts',
   'test/raft/driver.test.ts',
   'test/replication/failures/troubles.test.ts',
+  'test/sim/budget.test.ts',
   'test/sim/cluster.test.ts',
   'test/sim/simulation.test.ts',
   'test/testing/fixtures/standstill.test.ts',
