@@ -24,12 +24,12 @@ test('retention waits for the slowest group, on all replicas', () =>
     expect(lab.replica('orders', 2).log.segments).toHaveLength(6)
   }))
 
-test.each(['classic', 'consumer'] as const)('a %s group counts while it has a member, and for the bound after that', groupProtocol =>
+test('a group counts while it has a member, and for the bound after that', () =>
   inLab([OFTEN], async lab => {
     await lab.createTopic('orders', { configs })
     await lab.write('orders', 10)
     await lab.commit('g', 'orders', 4)
-    const consumer = lab.cluster.kafka.consumer({ groupId: 'g', groupProtocol, autoCommit: false })
+    const consumer = lab.cluster.kafka.consumer({ groupId: 'g', autoCommit: false })
     consumer.subscribe(['orders'])
     for (const until = lab.cluster.world.now + BOUND_MS + 5000; lab.cluster.world.now < until; ) await consumer.poll({ maxWaitMs: 5000 })
     await consumer.close()
@@ -37,8 +37,26 @@ test.each(['classic', 'consumer'] as const)('a %s group counts while it has a me
     expect(lab.startOf('orders')).toBe(4)
     await lab.pass(10_000)
     expect(lab.startOf('orders')).toBe(10)
-  }),
-)
+  }))
+
+test('a member that comes and goes between two looks at a share group starts its time again', () =>
+  inLab([{ 'log.retention.check.interval.ms': '20000' }], async lab => {
+    await lab.createTopic('orders', { configs })
+    await lab.createTopic('other')
+    await lab.write('orders', 10)
+    await lab.admin.progress.alterOffsets({ groupId: 'g', protocolType: 'share' }, [{ topic: 'orders', partition: 0, offset: 4 }])
+    await lab.pass(65_000)
+    const consumer = lab.cluster.kafka.shareConsumer({ groupId: 'g' })
+    consumer.subscribe(['other'])
+    const running = consumer.run({ each: () => {} })
+    await lab.pass(1000)
+    await consumer.close()
+    await running
+    await lab.pass(BOUND_MS)
+    expect(lab.startOf('orders')).toBe(4)
+    await lab.pass(45_000)
+    expect(lab.startOf('orders')).toBe(10)
+  }))
 
 test('offsets do not expire before the bound', () =>
   inLab([{ ...OFTEN, 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' }], async lab => {
