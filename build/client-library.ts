@@ -22,6 +22,8 @@ export interface ClientLibrary {
 }
 
 const ENTRY = 'client-entry'
+/** Other parts import no other file of src/client (test/tidy.test.ts), so the library exports only these. */
+const ENTRANCES: readonly string[] = ['api', 'engine', 'internal', 'kafka'].map(name => `src/client/${name}.ts`)
 const OPTIONS = { platform: 'node', transform: { target: 'node20.19' } } as const
 
 /** @param root  the folder of the project */
@@ -81,8 +83,10 @@ async function sharedModules(root: string): Promise<Exports> {
     found.imported.forEach(visit)
   }
   visit(join(root, CLIENT.source))
-  // Other scripts reach the engine only through src/client/engine.ts (test/tidy.test.ts).
-  return new Map([...shared].filter(([id]) => !nameOf(root, id).startsWith('src/client/engine/')))
+  const missing = ENTRANCES.find(path => !shared.has(join(root, path)))
+  if (missing !== undefined) throw new Error(`${CLIENT.source} does not load ${missing}, so other scripts would hold copies of its modules`)
+  const isInner = (path: string) => path.startsWith('src/client/') && !ENTRANCES.includes(path)
+  return new Map([...shared].filter(([id]) => !isInner(nameOf(root, id))))
 }
 
 /** The library exports an object for each module. */
