@@ -32,6 +32,12 @@ const ENTRY_FILE = join(ROOT, `${ENTRY}.cjs`)
 const RUNNERS: ReadonlySet<string> = new Set(FACES.flatMap(({ runner }) => runner?.module ?? []))
 const RUNNER_PREFIX = '\0runner:'
 
+/** Stands for re2js in the program, and evaluates it at the first regular expression of a client. */
+const LATE_RE2 = join(ROOT, 're2js-late.cjs')
+const LATE_RE2_SOURCE = `
+for (const name of ['RE2Set', 'RE2JSSyntaxException'])
+  Object.defineProperty(exports, name, { enumerable: true, get: () => require('re2js')[name] })`
+
 /** Modules of Node that take much time to load, and that the start of a node in memory does not use. */
 const LATE = ['assert', 'child_process', 'fs/promises', 'http', 'readline', 'readline/promises', 'timers/promises', 'tls', 'worker_threads']
 
@@ -79,6 +85,7 @@ const entry: Plugin = {
   resolveId(id, importer) {
     if (id === ENTRY) return ENTRY_FILE
     if (RUNNERS.has(id)) return RUNNER_PREFIX + id
+    if (id === 're2js' && importer !== LATE_RE2) return LATE_RE2
     // Uses the ES module version, which does not look for the native part of the package.
     if (id === 'msgpackr') return this.resolve('msgpackr/unpack', importer, { skipSelf: true })
     if (id.endsWith('/registry/registry.ts')) return { id: './registry.cjs', external: true }
@@ -89,6 +96,7 @@ const entry: Plugin = {
   },
   load(id) {
     if (id === ENTRY_FILE) return ENTRY_SOURCE
+    if (id === LATE_RE2) return LATE_RE2_SOURCE
     if (id.startsWith(RUNNER_PREFIX)) return 'module.exports = {}'
     return null
   },

@@ -78,8 +78,22 @@ describe('an expression is refused', () => {
     ['\\p{Nothing}', 'invalid character class range: `\\p{Nothing}`'],
     ['(.{0,999}){0,999}', 'expression too large'],
     ['('.repeat(2000), 'expression nests too deeply'],
+    ['(?<=a)', 'invalid or unsupported Perl syntax'],
+    ['a{2}?+', 'invalid nested repetition operator: `+`'],
+    ['(a{100}){11}', 'invalid repeat count: `{11}`'],
   ])('%s: %s', (expression, problem) => {
     expect(() => compilePattern(expression)).toThrow(new PatternError(problem))
+  })
+
+  test.each([
+    ['characters', 5000, (count: number) => 'a'.repeat(count)],
+    ['repeated characters', 5, (count: number) => `(?:${'.'.repeat(count)}){1000}`],
+    ['repetitions', 5, (count: number) => 'a{1000}'.repeat(count)],
+    ['classes with a name', 500, (count: number) => `[${'\\pN'.repeat(count)}]`],
+    ['wide ranges in any case', 15, (count: number) => `(?i)${'[b-\\x{1e942}]'.repeat(count)}`],
+  ])('with more %s than %d, because it would cost too much time or memory', (_what, most, make) => {
+    expect(compilePattern(make(most)).matches('')).toBe(false)
+    expect(() => compilePattern(make(most + 1))).toThrow('expression too large')
   })
 })
 

@@ -101,6 +101,8 @@ async function resolve({ groups, env }: Broker, request: HeartbeatRequest, conte
       }
     } catch (error) {
       if (!(error instanceof PatternError)) throw error
+      // The expression is in the log, where an earlier release has accepted it. It keeps its topics.
+      if (expression !== request.subscribedTopicRegex) continue
       const problem = `SubscribedTopicRegex \`${expression}\` is not a valid regular expression: ${error.message}.`
       return { errorCode: INVALID_REGULAR_EXPRESSION, errorMessage: problem }
     }
