@@ -7,7 +7,7 @@ import { copyImage, type MetadataImage } from '../../src/metadata/image/image.ts
 import { checkImage, checkProgress } from './invariants.ts'
 import { createTopics, type MetadataNode, openNode } from './node.ts'
 
-interface Life {
+interface Run {
   done: boolean
   node: MetadataNode | undefined
   /** The image at the last answer, or at the last event. */
@@ -21,11 +21,11 @@ interface Promised {
   clusterId: string | undefined
 }
 
-function live(world: SimWorld, promised: Promised, number: number): Life {
+function startRun(world: SimWorld, promised: Promised, number: number): Run {
   const env = world.env('n1')
-  const life: Life = { done: false, node: undefined, image: undefined }
+  const run: Run = { done: false, node: undefined, image: undefined }
   const body = async () => {
-    const node = (life.node = await openNode(env, { directory: '/data', snapshotEveryEntries: 8 }))
+    const node = (run.node = await openNode(env, { directory: '/data', snapshotEveryEntries: 8 }))
     promised.clusterId ??= node.identity.clusterId
     expect(node.identity.clusterId).toBe(promised.clusterId)
     for (const name of promised.topics) expect(node.publisher.image.topics.has(name)).toBe(true)
@@ -33,12 +33,12 @@ function live(world: SimWorld, promised: Promised, number: number): Life {
       ({ topicId }) => ({ topicId, partition: 0, verdict: 'torn', loose: false }) as const,
     )
     const { response } = await node.controller.operations.registerBroker(
-      node.registration({ incarnationId: `life ${number}`, partitions: logs }),
+      node.registration({ incarnationId: `run ${number}`, partitions: logs }),
     )
     expect(response.errorCode).toBe(0)
     for (const earlier of promised.brokerEpochs) expect(response.brokerEpoch).toBeGreaterThan(earlier)
     promised.brokerEpochs.push(response.brokerEpoch)
-    const names = Array.from({ length: 6 }, (_, nth) => `life${number}-${nth}`)
+    const names = Array.from({ length: 6 }, (_, nth) => `run${number}-${nth}`)
     await Promise.all([
       ...names.map(async name => {
         const answer = await node.controller.operations.createTopics(createTopics({ name, numPartitions: 2 }))
@@ -55,10 +55,10 @@ function live(world: SimWorld, promised: Promised, number: number): Life {
     ])
     for (const { partitions } of node.publisher.image.topics.values()) for (const p of partitions) expect(p.leader).toBe(1)
     await node.close({ cleanEpoch: response.brokerEpoch })
-    life.done = true
+    run.done = true
   }
   body().catch(error => world.failures.push({ host: 'n1', error }))
-  return life
+  return run
 }
 
 test.each([
@@ -72,13 +72,13 @@ test.each([
     const promised: Promised = { topics: new Set(), brokerEpochs: [], producerIds: [], clusterId: undefined }
     let before: MetadataImage | undefined
     for (const [number, at] of [crashAt, Math.floor(crashAt / 2), Number.POSITIVE_INFINITY].entries()) {
-      const life = live(world, promised, number)
+      const run = startRun(world, promised, number)
       const first = world.eventCount
       let died = false
-      while (!life.done && !died) {
+      while (!run.done && !died) {
         if (world.eventCount - first >= at) died = true
         else if (!(await world.step())) throw new Error(`stalled: ${world.failures.map(({ error }) => error)}`)
-        const image = life.node?.publisher.image
+        const image = run.node?.publisher.image
         if (image === undefined) continue
         checkImage(image)
         if (before !== undefined) checkProgress(before, image)

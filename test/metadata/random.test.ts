@@ -153,8 +153,8 @@ test('an old image and the differences give the new image', () => {
         .replace(/ logs=$/, ''),
     )
     if (i % 20 !== 19) continue
-    const told = follow(before, differences(before, conversation.image))
-    expect(told).toBe(view(conversation.image))
+    const followed = follow(before, differences(before, conversation.image))
+    expect(followed).toBe(view(conversation.image))
     before = copyImage(conversation.image)
   }
 })

@@ -7,7 +7,7 @@
 //   InitProducerId. initTransactions reports this code at once, and retries others until its time-out
 
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
-import { partitionOfKey } from '../../coordinators/runtime/partition-of-key.ts'
+import { partitionOfKey } from '../../coordinators/runtime/coordinator-runtime.ts'
 import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'

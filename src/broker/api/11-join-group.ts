@@ -3,7 +3,7 @@
 // requests of the connection wait meanwhile; clients keep a separate connection for their coordinator.
 
 import { newMemberId } from '../../coordinators/group/classic/classic-group.ts'
-import { clientHostOf } from '../../coordinators/group/client-host.ts'
+import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { GROUP_AUTHORIZATION_FAILED, INVALID_GROUP_ID } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'

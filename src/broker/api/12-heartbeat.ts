@@ -14,7 +14,7 @@ export const heartbeat = handler(Heartbeat, {
     if (body.groupId === '') return { errorCode: INVALID_GROUP_ID }
     return groups.ask<ResponseOf<typeof Heartbeat>>(body.groupId, {
       decide: (shard, request, at) => shard.request({ type: 'heartbeat', request, body }, at),
-      isSignOfLife: true,
+      isHeartbeat: true,
       refused: errorCode => ({ errorCode: errorCode === COORDINATOR_LOAD_IN_PROGRESS ? NONE : errorCode }),
     })
   },

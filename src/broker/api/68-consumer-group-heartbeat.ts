@@ -5,8 +5,8 @@
 
 import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
-import { clientHostOf } from '../../coordinators/group/client-host.ts'
 import type { HeartbeatRequest, ResolvedExpression } from '../../coordinators/group/consumer/types.ts'
+import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { compilePattern, PatternError } from '../../coordinators/name-pattern.ts'
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import {
@@ -36,7 +36,7 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
     const heartbeat = { kind: 'consumer', body, clientId, clientHost: clientHostOf(connection.clientHost), resolved } as const
     return groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),
-      isSignOfLife: true,
+      isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
   },

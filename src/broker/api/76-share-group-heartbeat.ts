@@ -5,7 +5,7 @@
 
 import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, type Refusal } from '../../coordinators/group/assigned/types.ts'
-import { clientHostOf } from '../../coordinators/group/client-host.ts'
+import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import type { ShareHeartbeatRequest } from '../../coordinators/group/share-group/heartbeat.ts'
 import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { ShareGroupHeartbeat } from '../../protocol/api/76-share-group-heartbeat.ts'
@@ -29,7 +29,7 @@ export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
     const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost) } as const
     return broker.groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
-      isSignOfLife: true,
+      isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
   },

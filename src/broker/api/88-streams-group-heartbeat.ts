@@ -10,7 +10,7 @@
 // Kafka it gets them with a later heartbeat.
 
 import { LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
-import { clientHostOf } from '../../coordinators/group/client-host.ts'
+import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { inputsOf, internalTopicsOf, type StreamsAnswer, type StreamsRequest } from '../../coordinators/group/streams/group.ts'
 import { refusedStreamsHeartbeat } from '../../coordinators/group/streams/heartbeat.ts'
 import { refusedStreamsReply, type StreamsReply } from '../../coordinators/group/streams/streams-groups.ts'
@@ -53,7 +53,7 @@ function ask(
   const heartbeat = { kind: 'streams', body, clientId, clientHost: clientHostOf(connection.clientHost), apiVersion: version } as const
   return groups.ask<StreamsReply>(body.groupId, {
     decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
-    isSignOfLife: true,
+    isHeartbeat: true,
     refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: errorMessage(errorCode) }),
   })
 }

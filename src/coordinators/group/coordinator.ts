@@ -6,9 +6,9 @@ import { MEMORY } from '../../limits/budgets.ts'
 import { groupResource, type ImageChange, type MetadataImage, topicResource } from '../../metadata/image/image.ts'
 import { NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNSTABLE_OFFSET_COMMIT } from '../../protocol/errors.ts'
 import type { TxnMarker } from '../../protocol/txn-marker.ts'
+import { fullHost } from '../../util/address.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { type Ask, CoordinatorRuntime, type Read } from '../runtime/coordinator-runtime.ts'
-import { partitionOfKey } from '../runtime/partition-of-key.ts'
+import { type Ask, CoordinatorRuntime, partitionOfKey, type Read } from '../runtime/coordinator-runtime.ts'
 import type { RequestToken } from '../runtime/shard.ts'
 import type { KindName } from './assigned/kinds.ts'
 import type { AssignedSettings, Topics } from './assigned/types.ts'
@@ -27,7 +27,7 @@ export const GROUP_VERSION = 'group.version'
 export const STREAMS_VERSION = 'streams.version'
 
 export class GroupCoordinator {
-  /** Must be told about the leaderships of this broker. */
+  /** The broker reports to it which partitions it leads. */
   readonly runtime: CoordinatorRuntime<Shard>
   readonly idleGroups = new IdleGroups()
   readonly #config: () => Config
@@ -186,4 +186,9 @@ export class GroupCoordinator {
     }
     return this.#settings.settings
   }
+}
+
+/** The address of a client as DescribeGroups shows it: `/127.0.0.1`, in the form of Java's InetAddress without a host name. */
+export function clientHostOf(address: string): string {
+  return `/${fullHost(address)}`
 }

@@ -26,7 +26,7 @@ interface Pending<R> {
   endOffset: number
   /** When the append times out, as `Instant.now`. Infinity until the log has answered. */
   dueAt: number
-  /** The error of the log, which is told after the appends before this one are settled. */
+  /** The error of the log, which is reported after the appends before this one are settled. */
   failure: number
 }
 

@@ -30,7 +30,7 @@ export interface Ask<S, T> {
    * The request proves that its client is alive. It is decided even if another broker may be the coordinator, and answered with
    * NOT_COORDINATOR.
    */
-  readonly isSignOfLife?: boolean
+  readonly isHeartbeat?: boolean
   /** Called when the answer has to wait. The function it returns is called when the answer is given. */
   readonly parked?: (request: RequestToken) => () => void
 }
@@ -111,7 +111,7 @@ export class CoordinatorRuntime<S extends Shard> {
     const partition = this.#leading(index)
     if (typeof partition === 'number') return o.refused(partition)
     const { isLeaseLongOver } = partition
-    if (isLeaseLongOver && o.isSignOfLife !== true) return o.refused(NOT_COORDINATOR)
+    if (isLeaseLongOver && o.isHeartbeat !== true) return o.refused(NOT_COORDINATOR)
     const request = ++this.#lastToken
     let answer: { readonly body: unknown } | undefined
     let resolve: ((body: T) => void) | undefined
@@ -189,4 +189,15 @@ export class CoordinatorRuntime<S extends Shard> {
     if (partition === undefined) return NOT_COORDINATOR
     return partition.errorCode === NONE ? partition : partition.errorCode
   }
+}
+
+/**
+ * The partition in which a coordinator keeps a key: the absolute value of Java's hash code, modulo the number of partitions. Clients of
+ * Kafka and its tools rely on that.
+ */
+export function partitionOfKey(key: string, partitionCount: number): number {
+  let hash = 0
+  for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0
+  // Kafka's Utils.abs returns 0 for the smallest integer.
+  return (hash === -(2 ** 31) ? 0 : Math.abs(hash)) % partitionCount
 }

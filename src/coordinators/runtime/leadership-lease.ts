@@ -8,7 +8,7 @@ import { TIME } from '../../limits/budgets.ts'
 import { NONE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
-const PATIENCE_MS = TIME.endedLease.size
+const RENEWAL_WAIT_MS = TIME.endedLease.size
 
 export class LeadershipLease {
   readonly #clock: Clock
@@ -29,13 +29,13 @@ export class LeadershipLease {
 
   /** The lease is over for so long that clients must look for their coordinator. */
   get isLongOver(): boolean {
-    return this.isOver && this.#clock.now() > this.#replica.leader!.leaseUntilMs + PATIENCE_MS
+    return this.isOver && this.#clock.now() > this.#replica.leader!.leaseUntilMs + RENEWAL_WAIT_MS
   }
 
   /** To be called when the lease ends. @param longOver  called when it was not renewed in time */
   ended(longOver: () => void): void {
     this.#timer?.cancel()
-    this.#timer = this.#clock.setTimer(PATIENCE_MS, () => {
+    this.#timer = this.#clock.setTimer(RENEWAL_WAIT_MS, () => {
       if (!this.isLongOver) return
       longOver()
       this.#settle(NOT_COORDINATOR)

@@ -6,8 +6,7 @@ import type { Env } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { Asks } from '../../net/rpc/broker-message.ts'
 import { COORDINATOR_NOT_AVAILABLE, NONE } from '../../protocol/errors.ts'
-import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import { partitionOfKey } from '../runtime/partition-of-key.ts'
+import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import type { ShareQuestion } from './between-brokers.ts'
 import { SHARE_TOPIC, textOf } from './records.ts'
 import { type ShareAnswer, ShareShard } from './shard.ts'
@@ -22,7 +21,7 @@ const UNAVAILABLE: ShareAnswer = { errorCode: COORDINATOR_NOT_AVAILABLE, state: 
 const NO_STATE: ShareAnswer = { errorCode: NONE, state: null }
 
 export class ShareCoordinator {
-  /** Must be told about the leaderships of this broker. */
+  /** The broker reports to it which partitions it leads. */
   readonly runtime: CoordinatorRuntime<ShareShard>
   readonly #image: () => MetadataImage
   #broker: AsksForStates | undefined

@@ -15,8 +15,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
-import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import { partitionOfKey } from '../runtime/partition-of-key.ts'
+import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import { type Answer, refusal, type TransactionRequest } from './decide.ts'
 import { type MarkersRequest, type MarkersResponse, MarkerWriter } from './markers.ts'
 import { TRANSACTIONS_TOPIC } from './records.ts'
@@ -47,7 +46,7 @@ export interface AddedPartitions {
 export type PartitionErrors = ReadonlyMap<string, number>
 
 export class TransactionCoordinator {
-  /** Must be told about the leaderships of this broker. */
+  /** The broker reports to it which partitions it leads. */
   readonly runtime: CoordinatorRuntime<TransactionShard>
   readonly #nodeId: number
   readonly #image: () => MetadataImage

@@ -53,7 +53,7 @@ export interface DescribedTransaction extends Transaction {
 }
 
 /** The longest wait of a request for the end of a transaction. */
-const PATIENCE_MS = 500
+const MAX_WAIT_MS = 500
 const FIRST_RETRY_MS = 20
 const MAX_RETRY_MS = 1000
 /** Errors after which a partition needs no marker: it has none of the transaction's records, or a later epoch has ended them. */
@@ -148,7 +148,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord> {
     at: Instant,
   ): readonly ShardEffect[] {
     const held = this.#hold(o.transactionalId)
-    const effects = this.#decide(held, { request: o.request, what: o.what, until: at.now + PATIENCE_MS }, at, o.newProducerId)
+    const effects = this.#decide(held, { request: o.request, what: o.what, until: at.now + MAX_WAIT_MS }, at, o.newProducerId)
     this.#forgetIfUnused(held)
     return effects
   }
@@ -414,7 +414,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return settled.flatMap(held => {
       if (held.undurableCount > 0) return NOTHING
       if (held.pendingCount > 0) {
-        // A request whose records were refused may still wait here. To decide it again before it is told would go on for ever.
+        // A request whose records were refused may still wait here. To decide it again before its answer would go on for ever.
         this.#settled.add(held)
         return NOTHING
       }

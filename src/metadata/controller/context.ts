@@ -6,7 +6,7 @@ import type { ClockComparison } from './clocks.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 
 /**
- * One object for the life of the controller. `sessions` and `clocks` are new each time it becomes active, and undefined while it is not.
+ * The controller has one such object. `sessions` and `clocks` are new each time it becomes active, and undefined while it is not.
  */
 export interface ControllerContext extends DecisionContext {
   readonly wallTimeMs: () => number

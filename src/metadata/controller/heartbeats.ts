@@ -2,7 +2,7 @@
 // to be fenced or to stop.
 // Facts: KIP-631, org.apache.kafka.controller.BrokerHeartbeatManager (calculateNextBrokerState), ReplicationControlManager
 // (processBrokerHeartbeat, handleBrokerInControlledShutdown).
-// We differ from Kafka: a broker that shuts down stays leader of partitions without another in-sync replica, until it is told that it may
+// We differ from Kafka: a broker that shuts down stays leader of partitions without another in-sync replica, until the controller lets it
 // stop.
 
 import { NONE } from '../../protocol/errors.ts'
@@ -92,7 +92,7 @@ export function decideHeartbeat(
   if (!wantsShutdown) return answer([], false)
   const { records, movesLeaders } = relinquish(image, brokerId, context)
   if (movesLeaders || (broker.shuttingDown && records.length > 0)) return answer(records, false)
-  const areToldOf =
+  const isShutdownKnown =
     facts.shutdownOffset === undefined ? !broker.shuttingDown : facts.shutdownOffset <= Math.min(metadataOffset, facts.othersOffset)
-  return areToldOf ? answer(fence(true), true, true) : answer([], false)
+  return isShutdownKnown ? answer(fence(true), true, true) : answer([], false)
 }

@@ -3,7 +3,7 @@
 // Facts: KIP-631, org.apache.kafka.controller.BrokerHeartbeatTracker.
 // We differ from Kafka: after a long pause of the controller's process all sessions start again, because the brokers were not silent. The
 // silence of the former quorum leader before the election counts. While heartbeats or this node's timers come late, brokers are fenced
-// later (src/env/lateness.ts). Their leases do not grow, so these still end first, also under a controller that is less patient.
+// later (src/env/lateness.ts). Their leases do not grow, so these still end first, also under a controller with shorter limits.
 import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import type { BrokerIncarnation } from '../decide/brokers.ts'
 import type { MetadataImage } from '../image/image.ts'

@@ -60,7 +60,7 @@ export interface MetadataImage {
   readonly acls: Map<string, Acl>
   /** By `keyOfEntity`. No entity is without values. */
   readonly clientQuotas: Map<string, EntityQuotas>
-  /** By `keyOfCredential`. Read at each login, so nobody is told about changes. */
+  /** By `keyOfCredential`. Read at each login, so changes are not announced. */
   readonly scramCredentials: Map<string, UserScramCredential>
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clientHostOf } from '../../../src/coordinators/group/client-host.ts'
+import { clientHostOf } from '../../../src/coordinators/group/coordinator.ts'
 
 test.each([
   ['127.0.0.1', '/127.0.0.1'],
@@ -9,6 +9,6 @@ test.each([
   ['2001:db8:1:2:3:4:5:6', '/2001:db8:1:2:3:4:5:6'],
   ['::', '/0:0:0:0:0:0:0:0'],
   ['host', '/host'],
-])('%s is shown as %s', (address, told) => {
-  expect(clientHostOf(address)).toBe(told)
+])('%s is shown as %s', (address, shown) => {
+  expect(clientHostOf(address)).toBe(shown)
 })

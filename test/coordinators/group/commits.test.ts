@@ -1,6 +1,6 @@
 // Many commits at once, and commits of many partitions.
 import { describe, expect, test } from 'vitest'
-import { partitionOfKey } from '../../../src/coordinators/runtime/partition-of-key.ts'
+import { partitionOfKey } from '../../../src/coordinators/runtime/coordinator-runtime.ts'
 import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../../src/protocol/api/08-offset-commit.ts'
@@ -96,8 +96,8 @@ test('topics can be named by their ids', () =>
     ])
     for (const wanted of [null, [topicId, absent].map(id => ({ topicId: id, partitionIndexes: [0] }))]) {
       const { groups } = await client.ask(OffsetFetch, 10, { groups: [{ groupId: 'g', topics: wanted }], requireStable: false })
-      const told = groups[0]!.topics.map(topic => [topic.topicId, topic.partitions[0]!.committedOffset, topic.partitions[0]!.errorCode])
-      expect(told).toEqual([[topicId, 5, NONE], ...(wanted === null ? [] : [[absent, -1, UNKNOWN_TOPIC_ID]])])
+      const fetched = groups[0]!.topics.map(topic => [topic.topicId, topic.partitions[0]!.committedOffset, topic.partitions[0]!.errorCode])
+      expect(fetched).toEqual([[topicId, 5, NONE], ...(wanted === null ? [] : [[absent, -1, UNKNOWN_TOPIC_ID]])])
     }
   }))
 
@@ -108,8 +108,8 @@ describe('100,000 partitions', () => {
       expect(await codes(client, commitOf('g', range(100_000)))).toEqual({ [NONE]: 1, [UNKNOWN_TOPIC_OR_PARTITION]: 99_999 })
       const topics = [{ name: 'orders', partitionIndexes: range(100_000) }]
       const { groups } = await client.ask(OffsetFetch, VERSION, { groups: [{ groupId: 'g', topics }], requireStable: true })
-      const told = groups[0]!.topics[0]!.partitions.map(({ committedOffset }) => committedOffset)
-      expect(told).toEqual([5, ...Array(99_999).fill(-1)])
+      const fetched = groups[0]!.topics[0]!.partitions.map(({ committedOffset }) => committedOffset)
+      expect(fetched).toEqual([5, ...Array(99_999).fill(-1)])
     }))
 
   test('are all refused if their records are too long for one batch', () =>

@@ -395,13 +395,13 @@ describe('groups', () => {
 
   test('requests of unknown members create no group', () =>
     withGroups(async client => {
-      const stranger = { groupId: 'g', memberId: 'm', generationId: 1, groupInstanceId: null }
-      expect((await client.ask(Heartbeat, 4, stranger)).errorCode).toBe(UNKNOWN_MEMBER_ID)
-      expect((await client.ask(SyncGroup, 4, { ...stranger, assignments: [] })).errorCode).toBe(UNKNOWN_MEMBER_ID)
-      expect((await client.ask(LeaveGroup, 1, stranger)).errorCode).toBe(UNKNOWN_MEMBER_ID)
+      const unknown = { groupId: 'g', memberId: 'm', generationId: 1, groupInstanceId: null }
+      expect((await client.ask(Heartbeat, 4, unknown)).errorCode).toBe(UNKNOWN_MEMBER_ID)
+      expect((await client.ask(SyncGroup, 4, { ...unknown, assignments: [] })).errorCode).toBe(UNKNOWN_MEMBER_ID)
+      expect((await client.ask(LeaveGroup, 1, unknown)).errorCode).toBe(UNKNOWN_MEMBER_ID)
       const left = await client.ask(LeaveGroup, 5, { groupId: 'g', members: [{ memberId: 'm' }] })
       expect([left.errorCode, left.members.map(({ errorCode }) => errorCode)]).toEqual([NONE, [UNKNOWN_MEMBER_ID]])
-      const joining = { ...stranger, protocolType: 'consumer', protocols: [{ name: 'range', metadata: Buffer.alloc(0) }] }
+      const joining = { ...unknown, protocolType: 'consumer', protocols: [{ name: 'range', metadata: Buffer.alloc(0) }] }
       expect((await client.ask(JoinGroup, 9, { ...joining, sessionTimeoutMs: 10_000 })).errorCode).toBe(UNKNOWN_MEMBER_ID)
       expect((await client.ask(JoinGroup, 3, { ...joining, memberId: '', sessionTimeoutMs: 5 })).errorCode).toBe(INVALID_SESSION_TIMEOUT)
       expect(await listed(client)).toEqual([])
@@ -441,10 +441,10 @@ describe('a node that closes', () => {
       const parked = join(one, 'g')
       await pause(scene, 50)
       const committing = commit(client, 'simple', { 'orders:0': 77 })
-      const told = expect(parked).rejects.toThrow(`JoinGroup answered ${NOT_COORDINATOR}`)
+      const refusal = expect(parked).rejects.toThrow(`JoinGroup answered ${NOT_COORDINATOR}`)
       await pause(scene, 0.01)
       await scene.restart('cleanly')
-      await told
+      await refusal
       const outcome = await committing.catch(() => [-1000])
       const again = await scene.connect()
       await groupsLoaded(scene, again)

@@ -129,8 +129,8 @@ test.each([
     const topics = [{ name: 'orders', partitionIndexes: [0, 1] }]
     const asked = { groupId: 'g', topics, groups: [{ groupId: 'g', memberId: null, memberEpoch: -1, topics }], requireStable }
     const nowhere = { committedOffset: -1, errorCode }
-    const told = [{ name: 'orders', partitions: [expect.objectContaining(nowhere), expect.objectContaining(nowhere)] }]
-    expect((await other.ask(OffsetFetch, 9, asked)).groups).toMatchObject([{ errorCode: NOT_COORDINATOR, topics: told }])
-    expect(await other.ask(OffsetFetch, 7, asked)).toMatchObject({ errorCode: NOT_COORDINATOR, topics: told })
+    const expected = [{ name: 'orders', partitions: [expect.objectContaining(nowhere), expect.objectContaining(nowhere)] }]
+    expect((await other.ask(OffsetFetch, 9, asked)).groups).toMatchObject([{ errorCode: NOT_COORDINATOR, topics: expected }])
+    expect(await other.ask(OffsetFetch, 7, asked)).toMatchObject({ errorCode: NOT_COORDINATOR, topics: expected })
   }),
 )

@@ -52,14 +52,14 @@ export class ShardConversation {
   #lastToken = 0
   /** The appends of commits with the word `together`, until the line `turn`. */
   readonly #gathered: Append[] = []
-  readonly #told: string[] = []
+  readonly #lines: string[] = []
   readonly #names = new Map<number, string>()
 
   say(line: string): string[] {
-    this.#told.length = 0
+    this.#lines.length = 0
     const [verb = '', ...words] = line.split(/\s+/)
     this.#do(verb, words, line)
-    return [...this.#told]
+    return [...this.#lines]
   }
 
   #do(verb: string, words: string[], line: string): void {
@@ -229,7 +229,7 @@ export class ShardConversation {
   }
 
   #tell(text: string): void {
-    this.#told.push(text)
+    this.#lines.push(text)
   }
 
   #at() {

@@ -77,16 +77,16 @@ test('an answer waits for the high watermark, and reads of stable state wait wit
     const counter = await start(lab)
     expect(await counter.add(1)).toBe(1)
     lab.mute.add(2)
-    const told: unknown[] = []
-    const added = counter.add(2).then(total => told.push(total))
+    const answers: unknown[] = []
+    const added = counter.add(2).then(total => answers.push(total))
     const read = counter.runtime
       .readStable<unknown>(0, { read: shard => shard.durableTotal, refused: code => code, timeoutMs: 5000 })
-      .then(total => told.push(`read ${total}`))
+      .then(total => answers.push(`read ${total}`))
     await sleep(lab.clock, 100)
-    expect([told, counter.read()]).toEqual([[], 1])
+    expect([answers, counter.read()]).toEqual([[], 1])
     lab.mute.delete(2)
     await Promise.all([added, read])
-    expect(told).toEqual([3, 'read 3'])
+    expect(answers).toEqual([3, 'read 3'])
   }))
 
 test('a refused append changes nothing and answers with the error of the log', () =>
@@ -141,21 +141,21 @@ test('clients wait for two seconds after the end of the lease, and then look for
     const counter = await start(lab)
     expect(await counter.add(1)).toBe(1)
     const broker = lab.broker(1)
-    const told: unknown[] = []
-    counter.watch().then(answer => told.push(answer))
+    const answers: unknown[] = []
+    counter.watch().then(answer => answers.push(answer))
     broker.leaseUntil = broker.env.clock.now() - 1
     counter.runtime.leaseEnded(broker.replica())
     await sleep(lab.clock, 1900)
-    expect([told, counter.read()]).toEqual([[], 1])
+    expect([answers, counter.read()]).toEqual([[], 1])
     await sleep(lab.clock, 200)
-    expect([told, counter.read(), await counter.add(2)]).toEqual([['NOT_COORDINATOR'], 'NOT_COORDINATOR', 'NOT_COORDINATOR'])
+    expect([answers, counter.read(), await counter.add(2)]).toEqual([['NOT_COORDINATOR'], 'NOT_COORDINATOR', 'NOT_COORDINATOR'])
 
     let isDecided = false
     const decide = () => {
       isDecided = true
       return []
     }
-    expect(await counter.runtime.ask<number>(0, { decide, refused: code => code, isSignOfLife: true })).toBe(NOT_COORDINATOR)
+    expect(await counter.runtime.ask<number>(0, { decide, refused: code => code, isHeartbeat: true })).toBe(NOT_COORDINATOR)
     expect(isDecided).toBe(true)
 
     broker.leaseUntil = Number.POSITIVE_INFINITY

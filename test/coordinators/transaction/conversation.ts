@@ -44,17 +44,17 @@ export class TransactionConversation {
   #coordinatorEpoch = 0
   readonly #tasks = new Map<string, MarkerTask>()
   readonly #names = new Map<number, string>()
-  readonly #told: string[] = []
+  readonly #lines: string[] = []
 
   constructor() {
     this.#shard = this.#load()
   }
 
   say(line: string): string[] {
-    this.#told.length = 0
+    this.#lines.length = 0
     const [verb = '', ...words] = line.split(/\s+/)
     this.#do(verb, words, line)
-    return [...this.#told]
+    return [...this.#lines]
   }
 
   #do(verb: string, words: readonly string[], line: string): void {
@@ -114,12 +114,12 @@ export class TransactionConversation {
         this.#perform(this.#shard.dismiss(NOT_COORDINATOR))
         return
       case 'show':
-        for (const it of this.#shard.list()) this.#told.push(written(it.transactionalId, it))
-        if (this.#told.length === 0) this.#told.push('nothing')
+        for (const it of this.#shard.list()) this.#lines.push(written(it.transactionalId, it))
+        if (this.#lines.length === 0) this.#lines.push('nothing')
         return
       case 'event':
         // The shard gives such events only to a transaction in the right state. The table has an answer for the others too.
-        this.#told.push(outcome(this.#shard.describe('t'), { type: id as 'timeOut' | 'markersWritten' | 'expire' }))
+        this.#lines.push(outcome(this.#shard.describe('t'), { type: id as 'timeOut' | 'markersWritten' | 'expire' }))
         return
       default:
         throw new Error(`no such event: ${line}`)
@@ -166,8 +166,8 @@ export class TransactionConversation {
 
   #perform(effects: readonly ShardEffect[]): void {
     for (const effect of effects) {
-      if (effect.type === 'answer') this.#told.push(`${this.#names.get(effect.request)}: ${answered(effect.body as Answer)}`)
-      else if (effect.type === 'log') this.#told.push(`log: ${effect.event}`)
+      if (effect.type === 'answer') this.#lines.push(`${this.#names.get(effect.request)}: ${answered(effect.body as Answer)}`)
+      else if (effect.type === 'log') this.#lines.push(`log: ${effect.event}`)
       else if (effect.type === 'append') this.#append(effect)
       else {
         const task = effect.task as MarkerTask
@@ -175,7 +175,7 @@ export class TransactionConversation {
         const places = task.topics.flatMap(({ topic, partitions }) => partitions.map(partition => `${topic}/${partition}`))
         const kind = task.committed ? 'commit' : 'abort'
         const version = task.transactionVersion < 2 ? '' : ` v${task.transactionVersion}`
-        this.#told.push(
+        this.#lines.push(
           `${kind} marker ${task.producerId}/${task.producerEpoch}${version} by coordinator ${task.coordinatorEpoch} to ${places.join(' ')}`,
         )
       }
@@ -185,12 +185,12 @@ export class TransactionConversation {
   #append({ id, records }: Extract<ShardEffect, { type: 'append' }>): void {
     const [record] = records as [TransactionRecord]
     if (this.#refusal !== NONE) {
-      this.#told.push(`refused by the log: ${written(record.transactionalId, record.value)}`)
+      this.#lines.push(`refused by the log: ${written(record.transactionalId, record.value)}`)
       this.#perform(this.#shard.failed([id], this.#refusal, this.#at))
       return
     }
     this.#log.push(record)
-    this.#told.push(`append ${written(record.transactionalId, record.value)}`)
+    this.#lines.push(`append ${written(record.transactionalId, record.value)}`)
     const effects = this.#shard.appended(id, this.#log.length, this.#at)
     this.#perform(effects)
     if (!this.#isSlow) this.#flush()
@@ -206,9 +206,9 @@ export class TransactionConversation {
     const end = this.#now + ms
     for (let due = this.#shard.deadline; due !== undefined && due <= end; due = this.#shard.deadline) {
       this.#now = Math.max(this.#now, due)
-      const first = this.#told.length
+      const first = this.#lines.length
       this.#perform(this.#shard.tick(this.#at))
-      for (let i = first; i < this.#told.length; i++) this.#told[i] = `${this.#now}: ${this.#told[i]}`
+      for (let i = first; i < this.#lines.length; i++) this.#lines[i] = `${this.#now}: ${this.#lines[i]}`
     }
     this.#now = end
   }

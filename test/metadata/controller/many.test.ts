@@ -168,7 +168,7 @@ test('a broker that shuts down hands over its leaderships, and may stop when the
 test('a controlled shutdown continues with a new controller', () =>
   withOrders(async many => {
     many.node(3).wantsShutdown = true
-    await many.until('it is told', () => many.leader.image.brokers.get(3)!.shuttingDown)
+    await many.until('the controller knows of the shutdown', () => many.leader.image.brokers.get(3)!.shuttingDown)
     many.elect(2)
     await many.until('it may stop', () => many.node(3).mayShutDown, 3000)
     expect(many.leader.image.brokers.get(3)!.fenced).toBe(true)

@@ -87,7 +87,7 @@ export class ClassicGroups {
     this.deadline = Math.min(this.deadline, deadline)
   }
 
-  /** Groups whose deadline is over. Call `rearm` when they have been told. */
+  /** Groups whose deadline is over. Call `rearm` when they have had their tick. */
   due({ now }: Instant): HeldGroup[] {
     return [...this.#timed].flatMap(group => {
       const held = this.#groups.get(group.groupId)

@@ -73,7 +73,7 @@ function judge(group: Group, { body }: Join, protocols: Protocols): number {
   const arrives = TABLE.joinArrives[group.state]
   if (arrives !== NONE) return arrives
   if (isUnheardOf(group) && body.memberId !== '') return UNKNOWN_MEMBER_ID
-  if (!hasRoom(group, body.memberId)) return GROUP_MAX_SIZE_REACHED
+  if (!fitsMaxSize(group, body.memberId)) return GROUP_MAX_SIZE_REACHED
   if (!suits(group, body.protocolType, protocols)) return INCONSISTENT_GROUP_PROTOCOL
   const sizeBytes = protocolsBytes(protocols) + (body.groupInstanceId?.length ?? 0)
   if (sizeBytes > MEMBER_RECORDS_MAX * settings.maxRecordBytes) return MESSAGE_TOO_LARGE
@@ -87,11 +87,11 @@ function isUnheardOf(group: Group): boolean {
   return !group.stored && group.state === 'Empty' && group.pending.size === 0
 }
 
-function hasRoom(group: Group, memberId: string): boolean {
+function fitsMaxSize(group: Group, memberId: string): boolean {
   const { maxSize } = group.settings
   const member = group.members.get(memberId)
-  const room = TABLE.room[group.state]
-  switch (room) {
+  const sizeCheck = TABLE.sizeCheck[group.state]
+  switch (sizeCheck) {
     case 'all':
       return true
     case 'waiting':
@@ -100,7 +100,7 @@ function hasRoom(group: Group, memberId: string): boolean {
     case 'members':
       return member !== undefined || group.members.size < maxSize
     case 'never':
-      return impossible(group, room)
+      return impossible(group, sizeCheck)
   }
 }
 

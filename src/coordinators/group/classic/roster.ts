@@ -302,7 +302,7 @@ export function isTimed(member: Member): boolean {
   return member.isNew || (member.awaitingJoin === undefined && member.awaitingSync === undefined)
 }
 
-/** To be called for each sign of life of a member. */
+/** To be called for each request that shows that a member is alive. */
 export function renewSession(group: Group, member: Member, at: Instant, timeoutMs = member.sessionTimeoutMs): void {
   member.expiresAt = at.now + timeoutMs
   time(group, member.expiresAt)

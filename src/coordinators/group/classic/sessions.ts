@@ -36,7 +36,7 @@ export function judgeCommit(group: Group, committer: Committer, at: Instant): nu
   // Administrators and consumers that assign partitions themselves send no generation. They may commit while the group is empty.
   const isNameless = generationId < 0 && memberId === '' && groupInstanceId === null
   if (isNameless || (generationId < 0 && group.state === 'Empty')) {
-    const verdict = (transactional ? TABLE.strangerCommitsInTransaction : TABLE.strangerCommits)[group.state]
+    const verdict = (transactional ? TABLE.nonMemberCommitsInTransaction : TABLE.nonMemberCommits)[group.state]
     return verdict === 'never' ? impossible(group, verdict) : verdict
   }
   const errorCode = identify(group, memberId, groupInstanceId)

@@ -52,8 +52,8 @@ function judge(group: Group, body: Sync['body']): number {
 }
 
 /** Before version 5 requests have no protocol, and the group may not have one yet. Both count as a match. */
-function isOrSilent(told: string | null, ours: string | null): boolean {
-  return told === null || ours === null || told === ours
+function isOrSilent(sent: string | null, ours: string | null): boolean {
+  return sent === null || ours === null || sent === ours
 }
 
 /**

@@ -43,8 +43,8 @@ export const TABLE = {
   deleteArrives:              row(NONE,              NON_EMPTY_GROUP,       NON_EMPTY_GROUP,     NON_EMPTY_GROUP,    GROUP_ID_NOT_FOUND),
   offsetDeleteArrives:        row(NONE,              'ifConsumers',         'ifConsumers',       'ifConsumers',      GROUP_ID_NOT_FOUND),
 
-  // Joining. `room` tells how group.max.size is checked: not at all, by the members that wait for the next generation, or by all members.
-  room:                       row('all',             'waiting',             'members',           'members',          'never'),
+  // Joining. `sizeCheck` says how group.max.size is checked: not at all, by the members that wait for the next generation, or by all.
+  sizeCheck:                  row('all',             'waiting',             'members',           'members',          'never'),
   newcomerJoins:              row('rebalance',       'finishIfAllRejoined', 'rebalance',         'rebalance',        'never'),
   leaderRejoins:              row('never',           'park',                'answerGeneration',  'rebalance',        'never'),
   followerRejoins:            row('never',           'park',                'answerGeneration',  'answerGeneration', 'never'),
@@ -67,11 +67,11 @@ export const TABLE = {
   memberFailed:               row('never',           'finishIfAllJoined',   'rebalance',         'rebalance',        'never'),
   pendingMemberFailed:        row('stay',            'finishIfAllJoined',   'stay',              'stay',             'never'),
 
-  // Commits, with or without a transaction. A stranger is a client that sends neither a member id nor a generation.
+  // Commits, with or without a transaction. A non-member sends neither a member id nor a generation.
   memberCommits:              row('never',           NONE,                  REBALANCE_IN_PROGRESS, NONE,             'never'),
-  strangerCommits:            row(NONE,              UNKNOWN_MEMBER_ID,     UNKNOWN_MEMBER_ID,   UNKNOWN_MEMBER_ID,  'never'),
+  nonMemberCommits:           row(NONE,              UNKNOWN_MEMBER_ID,     UNKNOWN_MEMBER_ID,   UNKNOWN_MEMBER_ID,  'never'),
   memberCommitsInTransaction: row('never',           NONE,                  NONE,                NONE,               'never'),
-  strangerCommitsInTransaction: row(NONE,            NONE,                  NONE,                NONE,               'never'),
+  nonMemberCommitsInTransaction: row(NONE,           NONE,                  NONE,                NONE,               'never'),
 }
 
 function row<

@@ -254,7 +254,7 @@ export class Conversation {
 
   #show(): string {
     const { groupState, protocolType, protocolData, members } = this.#group.describe()
-    const told = members.map(member => {
+    const shown = members.map(member => {
       const instance = member.groupInstanceId === null ? '' : `/${member.groupInstanceId}`
       const metadata = member.memberMetadata.length === 0 ? '' : `(${textOf(member.memberMetadata)})`
       return `${member.memberId}${instance}@${member.clientId}${metadata}=${member.memberAssignment}`
@@ -262,7 +262,7 @@ export class Conversation {
     const { generationId, leaderId, offsetExpiry, isForgettable } = this.#group
     const type = `type=${protocolType} protocol=${protocolData}`
     const head = `${groupState} generation=${generationId} ${type} leader=${leaderId} expiry=${offsetExpiry}`
-    return [head, ...told, ...(isForgettable ? ['forgettable'] : [])].join(' ')
+    return [head, ...shown, ...(isForgettable ? ['forgettable'] : [])].join(' ')
   }
 }
 

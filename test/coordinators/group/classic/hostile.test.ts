@@ -144,9 +144,9 @@ test('a member id fits into a response, however long the client id is, and no ch
   const writer = new Writer()
   JoinGroup.res(4).encode(effect.body, writer)
   const bytes = Buffer.concat(writer.done())
-  const told = JoinGroup.res(4).decode(bytes, 0, bytes.length)
-  expect(told.memberId).toBe(effect.body.memberId)
-  expect(answers(group.step(join({ apiVersion: 4, memberId: told.memberId }), AT))).toEqual(['NONE'])
+  const decoded = JoinGroup.res(4).decode(bytes, 0, bytes.length)
+  expect(decoded.memberId).toBe(effect.body.memberId)
+  expect(answers(group.step(join({ apiVersion: 4, memberId: decoded.memberId }), AT))).toEqual(['NONE'])
 })
 
 test('unusual protocol types, instance ids and protocol names are accepted', () => {

@@ -28,14 +28,14 @@ export class ConsumerConversation {
     const [verb = '', ...words] = line.split(/\s+/)
     const options = new Map(words.filter(word => word.includes(':')).map(word => [word.split(':')[0]!, word.slice(word.indexOf(':') + 1)]))
     const plain = words.filter(word => !word.includes(':'))
-    const told = this.#do(verb, plain, options)
+    const lines = this.#do(verb, plain, options)
     for (const [token, name] of this.#waiting) {
       const answer = this.#it.answerTo(token)
       if (answer === undefined) continue
       this.#waiting.delete(token)
-      told.unshift(`${name}: ${this.#answered(answer)}`)
+      lines.unshift(`${name}: ${this.#answered(answer)}`)
     }
-    return told
+    return lines
   }
 
   #do(verb: string, [first = '', ...rest]: string[], options: ReadonlyMap<string, string>): string[] {

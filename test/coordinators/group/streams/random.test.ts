@@ -27,7 +27,7 @@ class Thread {
   epoch = 0
   /** `active/0 3`: task 3 of subtopology 0. */
   tasks: ReadonlySet<string> = new Set()
-  told: ReadonlySet<string> | undefined
+  reported: ReadonlySet<string> | undefined
 
   constructor(memberId: string, processId: string, instanceId: string | null = null) {
     this.memberId = memberId
@@ -67,15 +67,15 @@ class World {
 
   /** @param isLost  the thread does not get the answer */
   beat(thread: Thread, isLost = false): void {
-    const { epoch, processId, instanceId, tasks, told } = thread
+    const { epoch, processId, instanceId, tasks, reported } = thread
     const joins = epoch === 0
     const answer = this.#ask(thread.memberId, epoch, {
       instanceId,
       ...(joins ? { topology: TOPOLOGY, rebalanceTimeoutMs: 60_000, processId } : {}),
-      ...(joins || told !== tasks ? listsOf(tasks) : {}),
+      ...(joins || reported !== tasks ? listsOf(tasks) : {}),
     })
-    thread.told = tasks
-    if (answer === undefined || isLost || answer.errorCode === COORDINATOR_NOT_AVAILABLE) thread.told = undefined
+    thread.reported = tasks
+    if (answer === undefined || isLost || answer.errorCode === COORDINATOR_NOT_AVAILABLE) thread.reported = undefined
     else if (answer.errorCode !== NONE) {
       thread.tasks = new Set()
       thread.epoch = 0
