@@ -4,6 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ListTransactions } from '../../src/protocol/api/66-list-transactions.ts'
+import { INVALID_REGULAR_EXPRESSION, NONE } from '../../src/protocol/errors.ts'
+import { encodeRequest } from '../../src/protocol/message.ts'
 import { ROOT } from '../compat/root.ts'
 
 const INSTALL_MS = 600_000
@@ -48,6 +51,32 @@ describe('the installed package', () => {
     expect(readdirSync(join(folder, 'node_modules')).filter(name => name.includes('libp2p'))).toEqual([])
     expect(readFileSync(join(installed, 'dist/bundle/LICENSES.txt'), 'utf8')).toMatch(/^@chainsafe\/libp2p-gossipsub@/m)
   })
+
+  test(
+    'has the library for regular expressions, which a node evaluates at the first one',
+    () => {
+      const requests = ['orders-.*', '(orders'].map(transactionalIdPattern => {
+        const body = { stateFilters: [], producerIdFilters: [], durationFilter: -1, transactionalIdPattern }
+        return Buffer.concat(encodeRequest(ListTransactions, 2, 1, null, body)).toString('hex')
+      })
+      const program = `import { once } from 'node:events'
+import { connect } from 'node:net'
+import { startNode } from 'ottla'
+const node = await startNode({ memory: true })
+const [host, port] = String(node.bootstrapServers).split(':')
+for (const request of ${JSON.stringify(requests)}) {
+  const socket = connect(Number(port), host)
+  socket.write(request, 'hex')
+  const [answer] = await once(socket, 'data')
+  // The error code follows the size, the header and the throttle time.
+  console.log(answer.readInt16BE(13))
+  socket.destroy()
+}
+await node.close()`
+      expect(run({ 'pattern.mjs': program }, 'pattern.mjs')).toEqual({ status: 0, output: `${NONE}\n${INVALID_REGULAR_EXPRESSION}\n` })
+    },
+    RUN_MS,
+  )
 
   test('shows the place of an error in its readable script', () => {
     const program = "import { startNode } from 'ottla'\nstartNode({ port: -1 }).catch(error => console.log(error.stack))\n"

@@ -150,10 +150,10 @@ export class GroupCoordinator {
     const config = this.#config()
     const policy = config['group.consumer.migration.policy'].toLowerCase()
     return {
-      ...this.#assignedSettings('consumer', groupId),
       mayUpgrade: policy === 'bidirectional' || policy === 'upgrade',
       mayDowngrade: policy === 'bidirectional' || policy === 'downgrade',
       assignors: config['group.consumer.assignors'],
+      ...this.#assignedSettings('consumer', groupId),
     }
   }
 
@@ -161,10 +161,10 @@ export class GroupCoordinator {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))
     return {
-      ...this.#assignedSettings('streams', groupId),
       initialDelayMs: groupSetting(config, own, 'streams.initial.rebalance.delay.ms'),
       standbyReplicas: groupSetting(config, own, 'streams.num.standby.replicas'),
       rackTags: rackTagsOf(config, own),
+      ...this.#assignedSettings('streams', groupId),
     }
   }
 

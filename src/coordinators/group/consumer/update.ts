@@ -41,9 +41,11 @@ export function updateMember(
   const { epoch, expressions } = mayRise ? raiseEpoch(admission, { member, hasChanged, resolved }, records) : group
   const inherited = replaced && (group.targets.get(replaced.memberId) ?? NO_PARTITIONS)
   const assign = (): Assignment => assignAll(admission, member, expressions)
+  const { targetEpoch, target } = aim(group, { epoch, memberId, inherited, assign }, situation, records)
   const subscribedIds = topicIdsOf(topicsOf(facts, expressions), situation.topics)
   const current = reconcile(before.current, {
-    ...aim(group, { epoch, memberId, inherited, assign }, situation, records),
+    targetEpoch,
+    target,
     isResubscribed,
     isSubscribed: topicId => subscribedIds.has(topicId),
     isFree: (topicId, partition) => {

@@ -45,8 +45,8 @@ export function decideShareHeartbeat(
   const after = { ...group, members, started }
   const isResubscribed = isResized || facts.topicNames !== before.facts.topicNames
   const epoch = raiseEpoch(after, isResubscribed || started !== group.started, situation, records)
-  const target = aim(group, { epoch, memberId, assign: () => assignAll(after, topics) }, situation, records)
-  const current = follow(member, { ...target, isResubscribed }, topics)
+  const { targetEpoch, target } = aim(group, { epoch, memberId, assign: () => assignAll(after, topics) }, situation, records)
+  const current = follow(member, { targetEpoch, target, isResubscribed }, topics)
   if (current !== before.current) records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
   const needsAssignment =
     body.memberEpoch === 0 || body.subscribedTopicNames !== null || !isSameTarget(before.current.assigned, current.assigned)

@@ -91,17 +91,17 @@ export function decideStreamsHeartbeat(
   const after = { ...group, topology, members, targets }
   const isRegrouped = isResized || RELEVANT_FACTS.some(key => !isSameFact(facts[key], before.facts[key]))
   const epoch = raiseEpoch(after, { isRegrouped, resolved, isCompared: resolved === known.resolved }, situation, records)
-  const target = known.isWaiting
+  const { targetEpoch, target } = known.isWaiting
     ? { targetEpoch: group.targetEpoch, target: NO_PARTITIONS }
     : aim(after, { epoch, memberId, assign: () => assignAll(after, resolved, settings) }, situation, records)
   const isFree = freeFor(member, members)
-  const current = reconcile(before.current, { ...target, isResubscribed: false, isSubscribed: () => true, isFree, owned })
+  const current = reconcile(before.current, { targetEpoch, target, isResubscribed: false, isSubscribed: () => true, isFree, owned })
   if (current !== before.current || replaced !== undefined)
     records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
   // At the end, so that the group is never without members.
   if (replaced !== undefined) records.push(...deletionOfMember(group, replaced.memberId))
   const hasNewTasks = body.memberEpoch === 0 || !samePartitions(before.current.assigned, current.assigned)
-  const isDelayed = known.isWaiting || target.targetEpoch < epoch
+  const isDelayed = known.isWaiting || targetEpoch < epoch
   const status = statusOf({ topology, facts, resolved, isDelayed, rackTags: heartbeat.apiVersion < 1 ? [] : settings.rackTags })
   const tasks = hasNewTasks || !hasAll(current, owned) ? listsOf(withoutEpochs(current.assigned)) : NO_LISTS
   const { heartbeatIntervalMs } = settings
