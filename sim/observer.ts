@@ -5,8 +5,8 @@ import { Connection } from '../src/net/kafka/connection.ts'
 import { ListOffsets } from '../src/protocol/api/02-list-offsets.ts'
 import { Metadata } from '../src/protocol/api/03-metadata.ts'
 import { InitProducerId } from '../src/protocol/api/22-init-producer-id.ts'
+import { BROKER, CLIENT_PORT, type ClusterNode } from '../src/simulation/cluster/node.ts'
 import type { History } from '../src/testing/history.ts'
-import { BROKER, CLIENT_PORT, type ClusterNode } from './cluster/cluster-node.ts'
 
 const TIMEOUT_MS = 2000
 const LATEST = -1

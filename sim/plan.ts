@@ -2,8 +2,8 @@
 // occurs. This file also draws the plans of a single broker; cluster/cluster-plan.ts draws those of whole clusters.
 
 import type { SeededRandom } from '../src/env/sim/random.ts'
-import type { FaultyOperation } from '../src/env/sim/storage.ts'
 import { SimWorld, type WorldOptions } from '../src/env/sim/world.ts'
+import type { DiskFault, Fault, RefusedBatches } from '../src/simulation/cluster/faults.ts'
 import { type TransactionsPlan, withTransactions } from './transactions/transactions-plan.ts'
 
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
@@ -20,12 +20,6 @@ export interface TopicPlan {
   readonly retains: boolean
   /** True if the topic is compacted. Every record needs a key, and has a unique one. */
   readonly compacts: boolean
-}
-
-/** A failing disk operation on a file whose path contains this text. */
-export interface DiskFault {
-  readonly operation: FaultyOperation
-  readonly path: string
 }
 
 export interface ProducerPlan {
@@ -60,53 +54,22 @@ export interface GroupPlan {
   readonly members: readonly MemberPlan[]
 }
 
-export interface RefusedBatches {
-  readonly type: 'refusedBatches'
-  readonly store: 'meta' | 'index'
-  readonly code: 'ENOSPC' | 'EDQUOT'
-  readonly writes: number
-}
-
 /** The affected node: the active controller, the leader of the partition with most writes, a node that is starting, or any node. */
 export type Aim = 'controller' | 'leader' | 'starting' | 'any'
 
 /** The side from which the node is cut off. */
 export type Parted = 'nodes' | 'clients' | 'all'
 
+/** A fault whose node is chosen when it occurs. A cut names the side from which the node is cut off; other peers are the other nodes. */
+type Aimed<F> = F extends Fault
+  ? Omit<F, 'host' | 'peers'> & { readonly aim: Aim } & (F['type'] extends 'cut' ? { readonly from: Parted } : unknown)
+  : never
+
 export type Trouble =
-  | { readonly type: 'kill'; readonly aim: Aim; readonly power: boolean; readonly silent: boolean; readonly downMs: number }
+  | Aimed<Fault>
   /** All nodes at the same moment, or one after another, each as soon as it is up. */
   | { readonly type: 'blackout'; readonly downMs: number }
-  | { readonly type: 'restart'; readonly aim: Aim; readonly downMs: number }
   | { readonly type: 'roll' }
-  | { readonly type: 'pause'; readonly aim: Aim; readonly ms: number }
-  /**
-   * The machine sleeps. Afterwards its broker has no lease until a heartbeat is answered, and often no other broker has taken over by then.
-   */
-  | { readonly type: 'sleep'; readonly aim: Aim; readonly ms: number }
-  /** @see SimNetwork.cut */
-  | {
-      readonly type: 'cut'
-      readonly aim: Aim
-      readonly from: Parted
-      readonly inward: boolean
-      readonly outward: boolean
-      readonly refusing: boolean
-      readonly ms: number
-      readonly resendMs: number
-    }
-  /** The node and all others forget or reset their connections. */
-  | { readonly type: 'disconnect'; readonly aim: Aim; readonly way: 'reset' | 'forget' | 'half-open' }
-  | { readonly type: 'slowLink'; readonly aim: Aim; readonly delayMs: number; readonly jitterMs: number; readonly ms: number }
-  | { readonly type: 'slowDisk'; readonly aim: Aim; readonly factor: number; readonly ms: number }
-  | ({ readonly type: 'brokenDisk'; readonly aim: Aim; readonly downMs: number } & DiskFault)
-  /** The disk is full for this time. Databases can still use their reserve. */
-  | { readonly type: 'crowdedDisk'; readonly aim: Aim; readonly ms: number }
-  /** This many writes to a database find the disk full. The node must continue. */
-  | ({ readonly aim: Aim } & RefusedBatches)
-  | { readonly type: 'clockJump'; readonly aim: Aim; readonly offsetMs: number }
-  /** This many writes to segment files find the disk full. The node must continue. */
-  | { readonly type: 'fullDisk'; readonly aim: Aim; readonly writes: number }
   | PartitionTrouble
   | DiskDamage
 
@@ -174,6 +137,15 @@ export interface Plan {
   readonly durationMs: number
   /** Faults. Each one occurs after this many further events. */
   readonly troubles: readonly { readonly afterEvents: number; readonly trouble: Trouble }[]
+}
+
+/** Configuration of every node, under that of its plan: retention, compaction and snapshots happen many times within a short run. */
+export const BUSY_UPKEEP: Readonly<Record<string, string>> = {
+  'log.retention.check.interval.ms': '500',
+  'log.cleaner.backoff.ms': '50',
+  'offsets.topic.num.partitions': '2',
+  'internal.snapshot.entries': '12',
+  'group.min.session.timeout.ms': '100',
 }
 
 const NEVER = '9223372036854775807'

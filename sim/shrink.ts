@@ -1,6 +1,7 @@
 // Finds the shortest list of faults with which a seed still fails in the same way.
 // Faults are numbered by their position in the seed's plan, from 1 on.
 
+import { shrink, wayOf } from '../src/simulation/shrink.ts'
 import type { Plan } from './plan.ts'
 import { type SimulationOptions, type SimulationResult, simulate } from './simulation.ts'
 
@@ -37,29 +38,4 @@ export async function shrinkTroubles(
     const result = await simulate(seed, withTroubles(plan, numbers), options)
     return reasonsOf(result).some(other => wayOf(other) === wayOf(reason))
   })
-}
-
-/** Returns the error without the numbers that differ from run to run. */
-function wayOf(reason: string): string {
-  return reason.split('\n', 1)[0]!.replaceAll(/\d[\d, .]*/g, '#')
-}
-
-/**
- * Removes items while `fails` still returns true:
- * first all of them, then halves, then smaller and smaller parts, until each remaining item is needed.
- */
-export async function shrink<T>(items: readonly T[], fails: (some: readonly T[]) => Promise<boolean>): Promise<readonly T[]> {
-  let kept = items
-  for (let size = kept.length; size > 0; ) {
-    const before = kept.length
-    for (let at = 0; at < kept.length; ) {
-      const fewer = [...kept.slice(0, at), ...kept.slice(at + size)]
-      if (await fails(fewer)) kept = fewer
-      else at += size
-    }
-    // An item that was needed before may no longer be needed, because others were removed after it was tried.
-    if (size > 1) size = Math.ceil(Math.min(size, kept.length) / 2)
-    else if (kept.length === before) return kept
-  }
-  return kept
 }

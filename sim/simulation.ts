@@ -7,6 +7,9 @@ import type { SeededRandom } from '../src/env/sim/random.ts'
 import { SimWorld } from '../src/env/sim/world.ts'
 import { OTTLA_VERSION, type Release, THIS_RELEASE } from '../src/metadata/image/release.ts'
 import { NONE } from '../src/protocol/errors.ts'
+import { SimulatedCluster } from '../src/simulation/cluster/cluster.ts'
+import { ClusterInvariants } from '../src/simulation/cluster/invariants.ts'
+import { BROKER, type ClusterNode, hostOf } from '../src/simulation/cluster/node.ts'
 import type { Anomaly } from '../src/testing/anomalies.ts'
 import { checkHistory } from '../src/testing/check-history.ts'
 import { History, type HistoryEvent } from '../src/testing/history.ts'
@@ -15,18 +18,16 @@ import { uuidFromBytes } from '../src/util/uuid.ts'
 import { churn, createTopics, movePartitions, operate } from './administration.ts'
 import { restoreBackup } from './cluster/backups.ts'
 import { damageDisk } from './cluster/bad-disks.ts'
-import { ClusterInvariants } from './cluster/cluster-invariants.ts'
-import { BROKER, CLIENT_PORT, ClusterNode, hostOf } from './cluster/cluster-node.ts'
 import { ClusterTroubles } from './cluster/cluster-troubles.ts'
 import { leadsWith } from './cluster/partition-troubles.ts'
 import { changeVoters, type QuorumWork, replaceDisks } from './cluster/quorum-operator.ts'
 import { Damages } from './damage.ts'
-import { DRAINING_PRODUCER, DrainingProducer } from './draining-producer.ts'
+import { DRAINING_PRODUCER, DrainingProducer, keepsAll } from './draining-producer.ts'
 import { ClusterGroups, MEMBERS_HOST } from './groups/cluster-groups.ts'
 import { Groups } from './groups/groups.ts'
 import { readOffsets } from './groups/offset-reader.ts'
 import { observe } from './observer.ts'
-import type { GroupPlan, Plan } from './plan.ts'
+import { BUSY_UPKEEP, type GroupPlan, type Plan } from './plan.ts'
 import { Transactions } from './transactions/transactions.ts'
 import { type Calm, type Counts, consume, produce, readAll, readDamaged, type Stage } from './workloads.ts'
 
@@ -135,6 +136,7 @@ class Simulation {
   readonly nodes: readonly ClusterNode[]
   readonly transactions: Transactions | undefined
   readonly #world: SimWorld
+  readonly #cluster: SimulatedCluster
   readonly #plan: Plan
   readonly #random: SeededRandom
   readonly #stage: Stage
@@ -157,25 +159,26 @@ class Simulation {
     this.#random = world.stream('simulation')
     this.#stopped.catch(() => {})
     const fail = (reason: string) => this.#fail(reason)
-    const ids = Array.from({ length: plan.nodes }, (_, i) => i + 1)
-    const voters = ids.slice(0, plan.voters)
     const onPowerCut = () => this.history.add({ type: 'powerCut' })
     const releasing = world.stream('releases')
     this.#releases = [plan.upgrades ? releasing.pick([RELEASE_BEFORE, THIS_RELEASE]) : THIS_RELEASE]
     const release = () => releasing.pick(this.#releases)
     const votersChange = plan.quorum !== 'as it is'
-    const { properties } = plan
+    const properties = { ...BUSY_UPKEEP, ...plan.properties }
     const nameOf = (id: number) => (plan.isAlone ? BROKER : hostOf(id))
-    this.nodes = ids.map(
-      id => new ClusterNode({ world, id, name: nameOf(id), voters, votersChange, properties, release, fail, onPowerCut }),
-    )
-    this.#invariants = new ClusterInvariants(this.nodes, plan)
+    const { nodes, voters } = plan
+    this.#cluster = new SimulatedCluster(world, { nodes, voters, nameOf, votersChange, properties, release, fail, onPowerCut })
+    this.nodes = this.#cluster.nodes
+    this.#invariants = new ClusterInvariants(this.nodes, {
+      ...plan,
+      topics: plan.topics.map(topic => ({ ...topic, keepsAll: keepsAll(topic) })),
+    })
     const topics = plan.topics.map(({ name }) => name)
     this.#damages = new Damages(this.nodes[0]!, { history: this.history, topics, random: this.#random })
     const clients = [...CLIENT_HOSTS, ...(plan.transactions?.participants.map(({ name }) => name) ?? [])]
-    this.#troubles = new ClusterTroubles(world, { nodes: this.nodes, clients, plan, damages: this.#damages })
+    this.#troubles = new ClusterTroubles(this.#cluster, { clients, plan, damages: this.#damages })
     this.#stage = {
-      bootstrapServers: this.nodes.map(({ name }) => `${name}:${CLIENT_PORT}`).join(','),
+      bootstrapServers: this.#cluster.brokers.join(','),
       requestTimeoutMs: plan.requestTimeoutMs,
       history: this.history,
       topics: plan.topics,
@@ -255,17 +258,21 @@ class Simulation {
     this.#troubles.heal()
     if (this.#plan.troubles.some(({ trouble }) => trouble.type === 'disconnect' && trouble.way === 'half-open'))
       await sleep(admin.clock, NOTICED_MS)
-    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#whatIsMissing()}`)
+    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#cluster.whatIsMissing()}`)
     if (this.#plan.backups) {
       await restoreBackup(admin, this.#stage, this.#workOn('backups'))
-      const missing = () => `every replica to be in sync after a backup was restored: ${this.#whatIsMissing()}`
+      const missing = () => `every replica to be in sync after a backup was restored: ${this.#cluster.whatIsMissing()}`
       await this.#within(this.#healMs, this.#whole(admin), missing)
     }
     if (this.#plan.upgrades) await this.#within(this.#healMs, this.#upgrade(admin), 'the upgrade to the next release')
     const disks = this.#workOn('bad disks')
     for (let left = this.#plan.badDisks ?? 0; left > 0; left--) {
       await damageDisk(admin, this.#stage, disks)
-      await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync after a bad disk: ${this.#whatIsMissing()}`)
+      await this.#within(
+        this.#healMs,
+        this.#whole(admin),
+        () => `every replica to be in sync after a bad disk: ${this.#cluster.whatIsMissing()}`,
+      )
     }
     await sleep(admin.clock, 100 + this.#random.integer(400))
     this.#running = false
@@ -277,7 +284,7 @@ class Simulation {
     await this.#within(this.#healMs, read, 'reading everything back')
     this.failures.push(...this.#damages.judge(topic => this.#plan.topics.some(({ name, flushesFirst }) => name === topic && flushesFirst)))
     this.operations['flipped bits'] = this.#damages.flippedBits
-    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#whatIsMissing()}`)
+    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#cluster.whatIsMissing()}`)
     this.#invariants.checkLogs()
     world.afterEvent = undefined
     await this.#within(2 * this.#healMs, Promise.all(this.nodes.map(node => node.stop())), 'clean closes')
@@ -317,7 +324,7 @@ class Simulation {
     return {
       nodes: this.nodes,
       random: this.#world.stream(counted === 'backups' || counted === 'bad disks' ? counted : 'quorum'),
-      whatIsMissing: () => this.#whatIsMissing(),
+      whatIsMissing: () => this.#cluster.whatIsMissing(),
       isHealed: () => this.#troubles.healed,
       keepCalm: calm => void (this.#calm = calm),
       done: () => void this.operations[counted]++,
@@ -373,28 +380,7 @@ class Simulation {
   async #whole({ clock }: Env): Promise<void> {
     // Damaged partitions of a single broker may stay without a leader.
     if (this.#plan.isAlone) return this.nodes[0]!.up()
-    while (this.#whatIsMissing() !== '') await sleep(clock, LOOK_MS)
-  }
-
-  /** Returns what is not in order yet; '' when all nodes serve and have applied the same metadata, and all replicas are in sync. */
-  #whatIsMissing(): string {
-    const down = this.nodes.filter(node => !node.serves).map(({ id }) => id)
-    if (down.length > 0) return `nodes ${down.join(', ')} do not serve`
-    const offset = Math.max(...this.nodes.map(({ node }) => node!.broker.image.offset))
-    const behind = this.nodes.filter(({ node }) => node!.broker.image.offset < offset).map(({ id }) => id)
-    if (behind.length > 0) return `nodes ${behind.join(', ')} have not applied all up to ${offset}`
-    const { image } = this.nodes[0]!.node!.broker
-    const fenced = [...image.brokers].filter(([, { fenced }]) => fenced).map(([id]) => id)
-    if (fenced.length > 0) return `brokers ${fenced.join(', ')} are fenced`
-    for (const { name, partitions } of image.topics.values()) {
-      for (const { partition, leader, replicas, isr, addingReplicas, removingReplicas } of partitions) {
-        if (addingReplicas.length + removingReplicas.length > 0)
-          return `${name}-${partition} is still moving from ${removingReplicas.join(', ')} to ${addingReplicas.join(', ')}, in sync are ${isr.join(', ')}`
-        if (leader === -1 || isr.length < replicas.length)
-          return `${name}-${partition} is led by ${leader}, in sync are ${isr.join(', ')} of ${replicas.join(', ')}`
-      }
-    }
-    return ''
+    while (this.#cluster.whatIsMissing() !== '') await sleep(clock, LOOK_MS)
   }
 
   async #within<T>(ms: number, promise: Promise<T>, what: string | (() => string)): Promise<T> {

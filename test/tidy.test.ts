@@ -67,6 +67,7 @@ const PARTS: readonly string[] = [
   'bin',
   'sim',
   'src/index',
+  'src/simulation',
   'src/kafkajs',
   'src/testing',
   'src/console',
@@ -113,13 +114,14 @@ const USERS_OF_CLIENT: ReadonlySet<string> = new Set([
   'src/kafkajs',
   'src/index',
   'src/registry',
+  'src/simulation',
   'src/testing',
   'sim',
 ])
 
 /** The interfaces, and what every version of them shares; the versions themselves are chosen by the public faces, tests and simulators. */
 const DOORS = /^src\/env\/[a-z-]+\.ts$/
-const MAY_CHOOSE_DOORS: ReadonlySet<string> = new Set(['src/index', 'src/kafkajs', 'src/testing'])
+const MAY_CHOOSE_DOORS: ReadonlySet<string> = new Set(['src/index', 'src/simulation', 'src/kafkajs', 'src/testing'])
 
 function partOf(path: string): string | undefined {
   if (path === 'src/index.ts') return 'src/index'

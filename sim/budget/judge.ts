@@ -6,8 +6,8 @@
 import type { SimWorld } from '../../src/env/sim/world.ts'
 import { TIME } from '../../src/limits/budgets.ts'
 import type { LocalReplica } from '../../src/replication/local-replica.ts'
-import type { ClusterNode } from '../cluster/cluster-node.ts'
-import { firstDifference, storedBatches } from '../stored-batches.ts'
+import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
+import { firstDifference, storedBatches } from '../../src/simulation/cluster/stored-batches.ts'
 
 /** A commit may be too late for a deletion that was decided this long before it: the age of the positions, and a flush. */
 const RACE_MS = TIME.groupPositions.size + 500

@@ -5,8 +5,8 @@ import { Kafka } from '../../src/client/kafka.ts'
 import { sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/sim/random.ts'
 import { SimWorld } from '../../src/env/sim/world.ts'
-import { THIS_RELEASE } from '../../src/metadata/image/release.ts'
-import { CLIENT_PORT, ClusterNode, hostOf } from '../cluster/cluster-node.ts'
+import { CLIENT_PORT, ClusterNode, hostOf } from '../../src/simulation/cluster/node.ts'
+import { BUSY_UPKEEP } from '../plan.ts'
 import { commit, deleteRecords, produce, READER, readAll, type Scene, wander } from './clients.ts'
 import { BudgetJudge, nameOf, replicasOf } from './judge.ts'
 
@@ -71,10 +71,9 @@ class BudgetSimulation {
     const budgets = new Map(
       IDS.map(id => {
         const bytes = id === unlimitedId ? Number.POSITIVE_INFINITY : random.integerBetween(600_000, 1_500_000)
-        const properties = { ...PROPERTIES, ...(id === unlimitedId ? {} : { 'disk.budget': String(bytes) }) }
+        const properties = { ...BUSY_UPKEEP, ...PROPERTIES, ...(id === unlimitedId ? {} : { 'disk.budget': String(bytes) }) }
         const fail = (reason: string) => this.#fail(new Error(reason))
-        const fixed = { voters: IDS, votersChange: false, release: () => THIS_RELEASE, onPowerCut: () => {} }
-        return [new ClusterNode({ world, id, name: hostOf(id), properties, fail, ...fixed }), bytes]
+        return [new ClusterNode({ world, id, name: hostOf(id), voters: IDS, properties, fail }), bytes]
       }),
     )
     this.nodes = [...budgets.keys()]

@@ -4,8 +4,8 @@
 // all other replicas are complete, and had time to store how much was acknowledged after the backup.
 
 import { type Env, sleep } from '../../src/env/env.ts'
+import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
 import type { Stage } from '../workloads.ts'
-import type { ClusterNode } from './cluster-node.ts'
 import { canSpare, isHeldByTwo, type QuorumWork } from './quorum-operator.ts'
 
 /** Time until a new high watermark is on every disk of normal speed (src/replication/high-watermarks.ts). */

@@ -2,10 +2,10 @@
 
 import type { SeededRandom } from '../../src/env/sim/random.ts'
 import { SimWorld } from '../../src/env/sim/world.ts'
+import type { DiskFault } from '../../src/simulation/cluster/faults.ts'
 import { keepsAll } from '../draining-producer.ts'
 import {
   type Aim,
-  type DiskFault,
   drawGroup,
   drawProducer,
   drawRefusedBatches,

@@ -3,16 +3,16 @@
 import type { SimProcess } from '../../src/env/sim/host.ts'
 import type { SeededRandom } from '../../src/env/sim/random.ts'
 import type { SimWorld } from '../../src/env/sim/world.ts'
+import type { SimulatedCluster } from '../../src/simulation/cluster/cluster.ts'
+import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
 import type { Damages } from '../damage.ts'
 import type { Aim, Parted, Plan, Trouble } from '../plan.ts'
-import type { ClusterNode } from './cluster-node.ts'
 import { strikePartition } from './partition-troubles.ts'
 
 /** Number of events after the last fault during which the load continues unchanged. */
 const AFTERMATH_EVENTS = 1000
 
 export interface TroublesOptions {
-  readonly nodes: readonly ClusterNode[]
   /** Host names of all clients. */
   readonly clients: readonly string[]
   readonly plan: Pick<Plan, 'isAlone' | 'troubles'>
@@ -22,6 +22,7 @@ export interface TroublesOptions {
 
 export class ClusterTroubles {
   readonly counts: Record<string, number> = {}
+  readonly #cluster: SimulatedCluster
   readonly #world: SimWorld
   readonly #o: TroublesOptions
   readonly #nodes: readonly ClusterNode[]
@@ -33,12 +34,13 @@ export class ClusterTroubles {
   #rolling = false
   #healed = false
 
-  constructor(world: SimWorld, o: TroublesOptions) {
-    this.#world = world
+  constructor(cluster: SimulatedCluster, o: TroublesOptions) {
+    this.#cluster = cluster
+    this.#world = cluster.world
     this.#o = o
-    this.#nodes = o.nodes
+    this.#nodes = cluster.nodes
     this.#plan = o.plan.troubles
-    this.#random = world.stream('troubles')
+    this.#random = cluster.world.stream('troubles')
   }
 
   begin(): void {
@@ -81,11 +83,7 @@ export class ClusterTroubles {
   heal(): void {
     this.#next = undefined
     this.#healed = true
-    this.#world.network.healAll()
-    for (const node of this.#nodes) {
-      node.healDisk()
-      node.host.wallOffsetMs = 0
-    }
+    this.#cluster.heal()
   }
 
   #do(trouble: Trouble): void {
@@ -93,65 +91,30 @@ export class ClusterTroubles {
     const victim = 'aim' in trouble ? this.#victim(trouble.aim) : this.#nodes[0]!
     this.#world.trace.sink?.(`${this.#world.now.toFixed(3)} world ${victim.name} ${JSON.stringify(trouble)}`)
     this.#world.trace.number(victim.id)
-    const { host } = victim
     switch (trouble.type) {
-      case 'kill':
-        victim.kill(trouble)
-        break
       case 'blackout':
         for (const node of this.#nodes) node.kill({ power: true, silent: false, downMs: trouble.downMs * this.#random.fraction() })
         break
-      case 'restart':
-        void victim.restart(trouble.downMs)
-        break
       case 'roll':
         void this.#roll()
-        break
-      case 'pause':
-        host.pausedUntil = this.#world.now + trouble.ms
-        break
-      case 'sleep':
-        host.suspend(trouble.ms)
         break
       case 'endedLease':
       case 'pausedFollowers':
       case 'awayAndBack':
         strikePartition({ world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed }, trouble)
         break
-      case 'cut':
-        this.#cut(victim, trouble)
-        break
-      case 'disconnect':
-        this.#disconnect(victim, trouble.way)
-        break
-      case 'slowLink':
-        this.#slow(victim, trouble)
-        break
-      case 'slowDisk':
-        host.diskSlowness = trouble.factor
-        this.#world.schedule(trouble.ms, 'heal', () => {
-          host.diskSlowness = 1
-        })
-        break
-      case 'refusedBatches':
-        victim.refuseBatches(trouble)
-        break
-      case 'brokenDisk':
-        victim.breakDisk(trouble)
-        break
-      case 'crowdedDisk':
-        victim.crowdDisk(trouble.ms)
-        break
-      case 'fullDisk':
-        host.storage.failNext({ operation: 'write', path: '.log', code: 'ENOSPC', count: trouble.writes })
-        break
-      case 'clockJump':
-        host.wallOffsetMs = trouble.offsetMs
-        break
       case 'flippedBits':
       case 'lostIndex':
       case 'oldIndex':
         this.#o.damages.begin(trouble)
+        break
+      case 'cut':
+      case 'disconnect':
+      case 'slowLink':
+        this.#cluster.apply({ ...trouble, host: victim.name, peers: this.#others(victim, 'from' in trouble ? trouble.from : 'nodes') })
+        break
+      default:
+        this.#cluster.apply({ ...trouble, host: victim.name })
     }
   }
 
@@ -173,44 +136,6 @@ export class ClusterTroubles {
   #others(victim: ClusterNode, from: Parted): string[] {
     const nodes = this.#nodes.filter(node => node !== victim).map(({ name }) => name)
     return from === 'nodes' ? nodes : from === 'clients' ? [...this.#o.clients] : [...nodes, ...this.#o.clients]
-  }
-
-  #cut(victim: ClusterNode, trouble: Trouble & { type: 'cut' }): void {
-    const { network } = this.#world
-    const name = victim.name
-    const links: [string, string][] = []
-    for (const other of this.#others(victim, trouble.from)) {
-      if (trouble.inward) links.push([other, name])
-      if (trouble.outward) links.push([name, other])
-    }
-    for (const [from, to] of links) network.cut(from, to, trouble.refusing ? 'refusing' : 'silent')
-    this.#world.schedule(trouble.ms, 'heal', () => {
-      for (const [from, to] of links) network.heal(from, to, { resendMs: trouble.resendMs })
-    })
-  }
-
-  #disconnect(victim: ClusterNode, way: 'reset' | 'forget' | 'half-open'): void {
-    const { network } = this.#world
-    for (const other of this.#others(victim, 'nodes')) {
-      if (way === 'reset') network.reset(victim.name, other)
-      else network.forget(victim.name, other, { resets: way === 'forget' })
-    }
-  }
-
-  #slow(victim: ClusterNode, { delayMs, jitterMs, ms }: Trouble & { type: 'slowLink' }): void {
-    const { network } = this.#world
-    const name = victim.name
-    const others = this.#others(victim, 'nodes')
-    for (const other of others) {
-      network.slow(name, other, { delayMs, jitterMs })
-      network.slow(other, name, { delayMs, jitterMs })
-    }
-    this.#world.schedule(ms, 'heal', () => {
-      for (const other of others) {
-        network.slow(name, other, undefined)
-        network.slow(other, name, undefined)
-      }
-    })
   }
 
   /** Restarts all nodes in order, each when the previous one serves again. */

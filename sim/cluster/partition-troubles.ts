@@ -4,9 +4,9 @@ import { sleep } from '../../src/env/env.ts'
 import type { SimWorld } from '../../src/env/sim/world.ts'
 import { findStored } from '../../src/log/append/producer-answers.ts'
 import type { PartitionImage } from '../../src/metadata/image/image.ts'
+import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
 import type { PartitionTrouble } from '../plan.ts'
 import type { Leadership } from '../workloads.ts'
-import type { ClusterNode } from './cluster-node.ts'
 
 export interface Scene {
   readonly world: SimWorld

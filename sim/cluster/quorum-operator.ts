@@ -4,9 +4,9 @@
 import type { Admin } from '../../src/client/admin/admin.ts'
 import { type Env, sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/sim/random.ts'
+import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
 import type { TopicPlan } from '../plan.ts'
 import { type Calm, kafkaOf, type Stage } from '../workloads.ts'
-import type { ClusterNode } from './cluster-node.ts'
 
 const OPERATION_MS = 2000
 const RETRY_MS = 50

@@ -25,8 +25,8 @@ import {
 } from '../../src/protocol/errors.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../src/protocol/stored/consumer-protocol.ts'
 import { decodeExtensible, encodeVersioned } from '../../src/protocol/stored/versioned.ts'
+import { BROKER, CLIENT_PORT } from '../../src/simulation/cluster/node.ts'
 import type { History } from '../../src/testing/history.ts'
-import { BROKER, CLIENT_PORT } from '../cluster/cluster-node.ts'
 import type { MemberPlan } from '../plan.ts'
 import {
   byTopic,

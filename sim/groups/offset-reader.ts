@@ -7,7 +7,7 @@ import type { MetadataImage } from '../../src/metadata/image/image.ts'
 import { Connection } from '../../src/net/kafka/connection.ts'
 import { OffsetFetch } from '../../src/protocol/api/09-offset-fetch.ts'
 import { KafkaError, NONE, NOT_COORDINATOR } from '../../src/protocol/errors.ts'
-import { CLIENT_PORT, type ClusterNode } from '../cluster/cluster-node.ts'
+import { CLIENT_PORT, type ClusterNode } from '../../src/simulation/cluster/node.ts'
 import { findCoordinator, GROUP_TIMEOUT_MS } from './group-requests.ts'
 
 /** One group in each partition of __consumer_offsets. */

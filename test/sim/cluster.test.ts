@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { hostOf } from '../../sim/cluster/cluster-node.ts'
 import { clusterPlanOf } from '../../sim/cluster/cluster-plan.ts'
 import type { Plan, Trouble } from '../../sim/plan.ts'
-import { reasonsOf, shrink, shrinkTroubles, withTroubles } from '../../sim/shrink.ts'
+import { reasonsOf, shrinkTroubles, withTroubles } from '../../sim/shrink.ts'
 import { simulate } from '../../sim/simulation.ts'
+import { hostOf } from '../../src/simulation/cluster/node.ts'
+import { shrink } from '../../src/simulation/shrink.ts'
 
 const NOTED = readFileSync(new URL('cluster-seeds.txt', import.meta.url), 'utf8')
   .split('\n')

@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { BROKER, ClusterNode } from '../../sim/cluster/cluster-node.ts'
-import { brokerPlanOf } from '../../sim/plan.ts'
+import { BUSY_UPKEEP, brokerPlanOf } from '../../sim/plan.ts'
 import { simulate } from '../../sim/simulation.ts'
 import { SimWorld } from '../../src/env/sim/world.ts'
-import { THIS_RELEASE } from '../../src/metadata/image/release.ts'
+import { BROKER, ClusterNode } from '../../src/simulation/cluster/node.ts'
 
 const NOTED = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8')
   .split('\n')
@@ -68,11 +67,8 @@ test.each(OPENINGS)('a node opens again after crashes at any event of its start,
     id: 1,
     name: BROKER,
     voters: [1],
-    votersChange: false,
-    properties: {},
-    release: () => THIS_RELEASE,
+    properties: BUSY_UPKEEP,
     fail: reason => reasons.push(reason),
-    onPowerCut: () => {},
   })
   let crashesLeft = 6
   let crashAt = random.integer(24)

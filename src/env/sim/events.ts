@@ -35,6 +35,11 @@ export class EventQueue {
     heap[at] = event
   }
 
+  /** Empties the queue. The events are in no order. */
+  takeAll(): SimEvent[] {
+    return this.#heap.splice(0)
+  }
+
   peek(): SimEvent | undefined {
     return this.#heap[0]
   }

@@ -114,6 +114,16 @@ export class SimWorld {
     return this.host(name).restart()
   }
 
+  /** Ends the pause of a host before its time. The events that have waited run next, in their order. */
+  resume(name: string): void {
+    const host = this.host(name)
+    host.pausedUntil = 0
+    for (const event of this.#queue.takeAll()) {
+      if (event.process?.host === host) event.time = Math.max(this.#now, event.due)
+      this.#queue.push(event)
+    }
+  }
+
   /** @param process  the process in which the event runs; undefined: the world itself */
   schedule(delayMs: number, kind: string, run: () => void, process?: SimProcess): SimEvent {
     return this.scheduleAt(this.#now + delayMs, kind, run, process)

@@ -1,16 +1,16 @@
 // One node of a simulation: it can be started, killed and closed, and started again with the data on its disk.
 
-import { type Config, parseConfig } from '../../src/config/config.ts'
-import type { SimHost } from '../../src/env/sim/host.ts'
-import type { FolderCopy } from '../../src/env/sim/storage.ts'
-import type { SimWorld } from '../../src/env/sim/world.ts'
-import { type Release, THIS_RELEASE } from '../../src/metadata/image/release.ts'
-import type { Voter } from '../../src/node/directory/identity.ts'
-import { Node } from '../../src/node/node.ts'
-import { prepareDirectory } from '../../src/node/prepare.ts'
-import { RELEASE_BEFORE } from '../../src/testing/next-release.ts'
-import type { Uuid } from '../../src/util/uuid.ts'
-import type { DiskFault, RefusedBatches } from '../plan.ts'
+import { type Config, parseConfig } from '../../config/config.ts'
+import type { SimHost } from '../../env/sim/host.ts'
+import type { FolderCopy } from '../../env/sim/storage.ts'
+import type { SimWorld } from '../../env/sim/world.ts'
+import { type Release, THIS_RELEASE } from '../../metadata/image/release.ts'
+import type { Voter } from '../../node/directory/identity.ts'
+import { Node } from '../../node/node.ts'
+import { prepareDirectory } from '../../node/prepare.ts'
+import { RELEASE_BEFORE } from '../../testing/next-release.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import type { DiskFault, RefusedBatches } from './faults.ts'
 
 /** The host of a single broker. */
 export const BROKER = 'broker'
@@ -30,14 +30,15 @@ export interface ClusterNodeOptions {
   readonly name: string
   /** Node ids in ascending order. */
   readonly voters: readonly number[]
-  /** True if the voters change during the run. */
-  readonly votersChange: boolean
-  readonly properties: Readonly<Record<string, string>>
-  /** Returns the release for the next start. */
-  readonly release: () => Release
+  /** True if the voters change during the run. Default: false. */
+  readonly votersChange?: boolean
+  readonly properties?: Readonly<Record<string, string>>
+  /** Returns the release for the next start. Default: this release. */
+  readonly release?: () => Release
+  /** Called when the node stops or cannot start for a reason that no fault explains. */
   readonly fail: (reason: string) => void
   /** Called at each power loss. */
-  readonly onPowerCut: () => void
+  readonly onPowerCut?: () => void
 }
 
 export class ClusterNode {
@@ -76,11 +77,6 @@ export class ClusterNode {
     this.#config = parseConfig({
       'node.id': String(o.id),
       listeners: `PLAINTEXT://${o.name}:${CLIENT_PORT}`,
-      'log.retention.check.interval.ms': '500',
-      'log.cleaner.backoff.ms': '50',
-      'offsets.topic.num.partitions': '2',
-      'internal.snapshot.entries': '12',
-      'group.min.session.timeout.ms': '100',
       ...(o.voters.length === 1
         ? {}
         : {
@@ -145,7 +141,7 @@ export class ClusterNode {
     const { world } = this.#o
     const env = processNumber === 1 ? world.env(this.name) : world.restart(this.name)
     this.#closing = undefined
-    this.release = this.#o.release()
+    this.release = this.#o.release?.() ?? THIS_RELEASE
     // Earlier releases keep no copy of `meta`, like a node in memory.
     const ofRelease = this.release === RELEASE_BEFORE ? { ...env, isInMemory: true } : env
     Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release }).then(
@@ -190,6 +186,7 @@ export class ClusterNode {
 
   /**
    * Ends the process without warning, and starts the next one after a time.
+   * @param o.downMs  Infinity: the node stays down until `start` is called
    * @param o.off  changes the machine's data while it is off
    */
   kill(o: { readonly power: boolean; readonly silent: boolean; readonly downMs: number; readonly off?: () => void }): void {
@@ -201,7 +198,7 @@ export class ClusterNode {
     const power = o.power || this.#expectedDownMs !== undefined
     this.#expectedDownMs = undefined
     this.host.storage.forgetFaults()
-    if (power) this.#o.onPowerCut()
+    if (power) this.#o.onPowerCut?.()
     this.host.crash({ power, silent: o.silent })
     o.off?.()
     this.#startIn(o.downMs)
@@ -259,6 +256,7 @@ export class ClusterNode {
   }
 
   #startIn(downMs: number): void {
+    if (!Number.isFinite(downMs)) return
     this.#o.world.schedule(downMs, 'restart', () => {
       if (!this.host.running) this.start()
     })

@@ -1,10 +1,10 @@
 // Reads the batches of a partition from a simulated disk.
 // The node is not involved, so replicas can be compared whether their nodes run or not.
 
-import type { DirectoryNode } from '../src/env/memory/tree.ts'
-import type { SimStorage } from '../src/env/sim/storage.ts'
-import * as batch from '../src/protocol/batch.ts'
-import { LOG_OVERHEAD } from '../src/protocol/batch.ts'
+import type { DirectoryNode } from '../../env/memory/tree.ts'
+import type { SimStorage } from '../../env/sim/storage.ts'
+import * as batch from '../../protocol/batch.ts'
+import { LOG_OVERHEAD } from '../../protocol/batch.ts'
 
 const SEGMENT = /^\d{20}\.log$/
 

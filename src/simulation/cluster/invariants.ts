@@ -2,22 +2,41 @@
 // Throws at the first violation. The checks run after every event, so they compare numbers, and build text only for a violation.
 // The logs are compared from time to time and at the end.
 
-import type { Broker } from '../../src/broker/broker.ts'
-import type { SimHost } from '../../src/env/sim/host.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image/image.ts'
-import { encodeRecord } from '../../src/metadata/image/records.ts'
-import { recordsOf } from '../../src/metadata/image/snapshot.ts'
-import type { LocalReplica } from '../../src/replication/local-replica.ts'
-import { Invariants, type Leaders } from '../../src/testing/invariants.ts'
-import { AssertionError } from '../../src/util/assert.ts'
-import { crc32c } from '../../src/util/crc32c.ts'
-import { keepsAll } from '../draining-producer.ts'
-import type { Plan, TopicPlan } from '../plan.ts'
-import { firstDifference, storedBatches } from '../stored-batches.ts'
-import type { ClusterNode } from './cluster-node.ts'
+import type { Broker } from '../../broker/broker.ts'
+import type { SimHost } from '../../env/sim/host.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/image/image.ts'
+import { encodeRecord } from '../../metadata/image/records.ts'
+import { recordsOf } from '../../metadata/image/snapshot.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import { Invariants, type Leaders } from '../../testing/invariants.ts'
+import { AssertionError } from '../../util/assert.ts'
+import { crc32c } from '../../util/crc32c.ts'
+import type { ClusterNode } from './node.ts'
+import { firstDifference, storedBatches } from './stored-batches.ts'
 
 /** Number of events between two comparisons of all logs. */
 const LOGS_EVERY = 4000
+
+/** The facts of a run that decide which rules hold. */
+export interface RunFacts {
+  /** True for a single broker. */
+  readonly isAlone: boolean
+  /** True if partitions move between brokers. */
+  readonly moves: boolean
+  /** True if stored records are damaged on purpose. */
+  readonly damages: boolean
+  /** A topic that is not listed is taken to flush first, and may delete records. */
+  readonly topics: readonly TopicFacts[]
+}
+
+export interface TopicFacts {
+  readonly name: string
+  /** True if records are flushed before they are acknowledged. */
+  readonly flushesFirst: boolean
+  readonly compacts: boolean
+  /** True if no record is ever deleted. */
+  readonly keepsAll: boolean
+}
 
 /** A node, with its state at the last check. */
 interface Watched {
@@ -31,7 +50,7 @@ interface Watched {
 }
 
 export class ClusterInvariants {
-  readonly #topics: readonly TopicPlan[]
+  readonly #topics: readonly TopicFacts[]
   readonly #damages: boolean
   readonly #watched: readonly Watched[]
   readonly #byHost: ReadonlyMap<SimHost, Watched>
@@ -51,7 +70,7 @@ export class ClusterInvariants {
   readonly #ofNewDisk: () => Invariants
   #events = 0
 
-  constructor(nodes: readonly ClusterNode[], { isAlone, topics, moves, damages }: Plan) {
+  constructor(nodes: readonly ClusterNode[], { isAlone, topics, moves, damages }: RunFacts) {
     const leaders: Leaders = new Map()
     this.#topics = topics
     this.#damages = damages
@@ -178,7 +197,7 @@ export class ClusterInvariants {
         continue
       }
       // As a leader it would make the others delete the records before its start.
-      if (copy !== undefined && copy.log.logStartOffset > 0 && this.#topics.some(plan => plan.name === topic && keepsAll(plan)))
+      if (copy !== undefined && copy.log.logStartOffset > 0 && this.#topics.some(({ name, keepsAll }) => name === topic && keepsAll))
         broken(`broker ${id} is in sync for ${topic}-${partition}, but its log starts at ${copy.log.logStartOffset}`)
       const logStartOffset = copy?.log.logStartOffset ?? firstOffset(storedBatches(diskOf(member), topic, partition)!)
       const difference = firstDifference({ batches, logStartOffset: log.logStartOffset }, { batches: theirs, logStartOffset }, endOffset)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { firstDifference, type StoredBatch } from '../../sim/stored-batches.ts'
+import { firstDifference, type StoredBatch } from '../../../src/simulation/cluster/stored-batches.ts'
 
 /** Parses `0-4a 5-5b`: batches with their offsets and a letter for their content. */
 function copy(text: string, logStartOffset = 0) {
