@@ -2,6 +2,7 @@
 // - read_committed: only offsets below the last stable offset are found, and latest is that offset. KIP-98
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
 //   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 answer timestamp -1
+// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
 //   LEADER_NOT_AVAILABLE)
@@ -32,6 +33,8 @@ interface Asked {
   readonly version: number
   /** True if the client asks as a reader with `read_committed`. */
   readonly isCommitted: boolean
+  /** True if the client asks for the offsets of this broker's copy, which need not be the leader. */
+  readonly isOfCopy: boolean
 }
 
 interface Found {
@@ -40,6 +43,7 @@ interface Found {
   readonly leaderEpoch: number
 }
 
+const DEBUGGING_REPLICA_ID = -2
 const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
@@ -61,6 +65,7 @@ export const listOffsets = handler(ListOffsets, {
     if (request.replicaId >= 0) return new CloseConnection('a replica lists offsets on a client listener')
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
+    const asked = { version: context.version, isCommitted, isOfCopy: request.replicaId === DEBUGGING_REPLICA_ID }
     const { slices } = context
     const duplicates = await duplicatesIn(request.topics, slices)
     const answered = new Set<string>()
@@ -75,7 +80,7 @@ export const listOffsets = handler(ListOffsets, {
         const isDuplicate = duplicates.has(key)
         if (isDuplicate) answered.add(key)
         const refusal = !mayDescribe ? TOPIC_AUTHORIZATION_FAILED : isDuplicate ? INVALID_REQUEST : undefined
-        const result = refusal ?? lookUp(broker, name, question, { version: context.version, isCommitted })
+        const result = refusal ?? lookUp(broker, name, question, asked)
         const found = result instanceof Promise ? await result : result
         answers.push({
           partitionIndex: question.partitionIndex,
@@ -100,6 +105,12 @@ function lookUp(broker: Broker, name: string, question: Question, asked: Asked):
   if (question.timestamp < 0 && version < (FIRST_VERSION_OF[question.timestamp] ?? Number.POSITIVE_INFINITY)) return UNSUPPORTED_VERSION
   const topic = broker.image.topics.get(name)
   if (topic === undefined) return UNKNOWN_TOPIC_OR_PARTITION
+  if (asked.isOfCopy && (question.timestamp === LATEST || question.timestamp === EARLIEST)) {
+    const copy = broker.replicas.readableOf(topic, question.partitionIndex, question.currentLeaderEpoch)
+    if (typeof copy === 'number') return copy
+    const offset = question.timestamp === LATEST ? copy.log.logEndOffset : copy.log.logStartOffset
+    return { offset, timestamp: -1, leaderEpoch: copy.log.leaderEpochAt(offset) }
+  }
   const replica = broker.replicas.leaderOf(topic, question.partitionIndex, question.currentLeaderEpoch)
   return typeof replica === 'number' ? replica : answerTo(replica, question.timestamp, asked)
 }
