@@ -1,8 +1,10 @@
 // The names outside the public API and the engine that other parts of Ottla may use. Programs cannot import them.
 
+export { askForFencedBrokers, askForQuorum } from './admin/cluster.ts'
 export { OPERATION_NUMBERS, RESOURCE_NUMBERS } from './admin/configs.ts'
 export { partitionsOfTasks } from './admin/groups/assigned-groups.ts'
 export type { GroupOffset } from './admin/groups/progress.ts'
 export type { OffsetMove, ResetObstacle, ResetPlan, ResetRequest, ResetTarget } from './admin/groups/reset.ts'
+export { openFetched, takeRecords, toConsumed } from './engine/reading/fetched-records.ts'
 export { KAFKA_OPTIONS } from './input.ts'
 export { clientTls } from './tls.ts'

@@ -149,7 +149,7 @@ interface AskOptions {
  * Sends DescribeQuorum.
  * @throws KafkaError NOT_LEADER_OR_FOLLOWER while there is no leader; UNSUPPORTED_VERSION if the broker has no metadata quorum
  */
-async function askForQuorum(connection: Connection, options: AskOptions): Promise<QuorumDescription> {
+export async function askForQuorum(connection: Connection, options: AskOptions): Promise<QuorumDescription> {
   if (connection.versionOf(DescribeQuorum) === undefined)
     throw new KafkaError(UNSUPPORTED_VERSION, 'the broker has no metadata quorum: it does not run in KRaft mode')
   const request = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] }
@@ -207,7 +207,7 @@ function quorumReplica({ replicaId, replicaDirectoryId, logEndOffset, ...times }
 }
 
 /** Returns the fenced brokers; undefined if the broker is too old to report them. */
-async function askForFencedBrokers(connection: Connection, options: AskOptions): Promise<BrokerDescription[] | undefined> {
+export async function askForFencedBrokers(connection: Connection, options: AskOptions): Promise<BrokerDescription[] | undefined> {
   if ((connection.versionOf(DescribeCluster) ?? 0) < FIRST_VERSION_WITH_FENCED) return undefined
   const answer = await connection.request(
     DescribeCluster,

@@ -306,7 +306,7 @@ export interface RateSeries {
   readonly recordsPerSecond: readonly (number | null)[]
 }
 
-/** The topics and groups that a screen shows. They are asked for twice a second, all others within 30 seconds. */
+/** The topics and groups that a screen shows. They are asked for at least once a second, all others within 30 seconds. */
 export interface Focus {
   readonly topics: readonly string[]
   readonly groups: readonly string[]

@@ -1,0 +1,116 @@
+// Asks for the offsets of partitions, and for the size and the end of each copy.
+// Facts: a follower answers ListOffsets with its own log end offset if the request has the replica id -2, which is meant for debugging.
+// A copy that is in sync has all records below the high watermark, so only the others are asked.
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { byTopic } from '../../../protocol/assignment/topic-partition.ts'
+import { errorName, NONE } from '../../../protocol/errors.ts'
+import { liveBrokerIds, type PartitionFacts, partitionOf, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
+import type { Request } from './brokers.ts'
+import { answered, ask, check, type Look, mayAsk, perBroker } from './look.ts'
+
+interface Question {
+  readonly replicaId: number
+  readonly isolationLevel: number
+  readonly timestamp: number
+}
+
+const START: Question = { replicaId: -1, isolationLevel: 0, timestamp: -2 }
+const STABLE_END: Question = { replicaId: -1, isolationLevel: 1, timestamp: -1 }
+const END: Question = { replicaId: -1, isolationLevel: 0, timestamp: -1 }
+const END_OF_COPY: Question = { ...END, replicaId: -2 }
+
+const END_SAMPLES = { stepMs: 1000, spanMs: 60_000 }
+const MOST_END_SAMPLES = 5
+const DISK_SAMPLES = { stepMs: 15_000, spanMs: 300_000 }
+
+export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Promise<void> {
+  const partitions = topics.flatMap(topic => topic.partitions)
+  const fresh = new Set<PartitionFacts>()
+  const ofLeader = async (nodeId: number, led: readonly PartitionFacts[]) => {
+    // In this order no offset is larger than the next.
+    const [starts, stableEnds, ends] =
+      (await ask(look, 'offsets', nodeId, (connection, options) =>
+        Promise.all([START, STABLE_END, END].map(question => listOffsets(look, led, question)(connection, options))),
+      )) ?? []
+    for (const [partition, end] of ends ?? []) {
+      partition.logStartOffset = starts!.get(partition) ?? partition.logStartOffset
+      partition.lastStableOffset = stableEnds!.get(partition) ?? end
+      partition.highWatermark = end
+      for (const inSync of partition.isr) copyOf(partition, inSync).endOffset = end
+      fresh.add(partition)
+    }
+  }
+  const ofFollower = async (nodeId: number, followed: readonly PartitionFacts[]) => {
+    for (const [partition, end] of (await ask(look, 'offsets', nodeId, listOffsets(look, followed, END_OF_COPY))) ?? [])
+      copyOf(partition, nodeId).endOffset = end
+  }
+  const live = liveBrokerIds(look.facts)
+  if (partitions.length === 0) answered(look, 'offsets')
+  await Promise.all([
+    perBroker(partitions, ({ leaderId }) => [leaderId], ofLeader),
+    perBroker(partitions, ({ replicas, isr }) => replicas.filter(id => !isr.includes(id) && live.includes(id)), ofFollower),
+  ])
+  for (const topic of topics) {
+    const value = sumOfAll(topic.partitions.map(({ highWatermark }) => highWatermark))
+    if (value !== null) topic.ends = withSample(topic.ends, { at: look.at, value }, END_SAMPLES).slice(-MOST_END_SAMPLES)
+    if (topic.partitions.every(partition => partition.leaderId < 0 || fresh.has(partition))) topic.updatedAt = look.at
+  }
+}
+
+/** Partitions with an error are left out. Their leader has changed, which the next look finds out. */
+function listOffsets({ facts }: Look, partitions: readonly PartitionFacts[], question: Question): Request<Map<PartitionFacts, number>> {
+  const { replicaId, isolationLevel, timestamp } = question
+  return async (connection, options) => {
+    const topics = byTopic(partitions).map(({ topic: name, partitions: indexes }) => ({
+      name,
+      partitions: indexes.map(partitionIndex => ({ partitionIndex, currentLeaderEpoch: -1, timestamp })),
+    }))
+    const answer = await connection.request(ListOffsets, { replicaId, isolationLevel, topics, timeoutMs: options.timeoutMs }, options)
+    const offsets = new Map<PartitionFacts, number>()
+    for (const { name: topic, partitions: answers } of answer.topics) {
+      for (const { partitionIndex, errorCode, offset } of answers) {
+        const partition = partitionOf(facts, { topic, partition: partitionIndex })
+        if (partition !== undefined && errorCode === NONE && offset >= 0) offsets.set(partition, offset)
+      }
+    }
+    return offsets
+  }
+}
+
+export async function askDisks(look: Look, topics: readonly TopicFacts[]): Promise<void> {
+  const { facts } = look
+  if (!mayAsk(look, facts.parts.disks.problem, facts.parts.disks.triedAt)) return
+  const partitions = topics.flatMap(topic => topic.partitions)
+  await Promise.all(
+    liveBrokerIds(facts).map(async nodeId => {
+      const request = { topics: byTopic(partitions.filter(({ replicas }) => replicas.includes(nodeId))) }
+      const directories = await ask(look, 'disks', nodeId, async (connection, options) => {
+        const { errorCode, results } = await connection.request(DescribeLogDirs, request, options)
+        check(errorCode)
+        return results
+      })
+      const broker = facts.brokers.get(nodeId)
+      if (directories === undefined || broker === undefined) return
+      broker.disks = directories.map(({ logDir: path, errorCode, totalBytes, usableBytes: value }) => ({
+        path,
+        totalBytes: totalBytes < 0 ? null : totalBytes,
+        free: value < 0 ? [] : withSample(broker.disks.find(disk => disk.path === path)?.free ?? [], { at: look.at, value }, DISK_SAMPLES),
+        error: errorCode === NONE ? null : errorName(errorCode),
+      }))
+      for (const { logDir: path, topics: logs } of directories) {
+        for (const { name: topic, partitions: sizes } of logs) {
+          for (const { partitionIndex, partitionSize: sizeBytes, isFutureKey } of sizes) {
+            const partition = partitionOf(facts, { topic, partition: partitionIndex })
+            if (partition !== undefined && !isFutureKey) Object.assign(copyOf(partition, nodeId), { sizeBytes, path })
+          }
+        }
+      }
+    }),
+  )
+}
+
+function copyOf({ copies }: PartitionFacts, nodeId: number) {
+  if (!copies.has(nodeId)) copies.set(nodeId, {})
+  return copies.get(nodeId)!
+}

@@ -1,0 +1,153 @@
+// Compares two states of a cluster, and says what has happened between them. Changes that belong together are one event. Pure.
+import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
+import { plainText } from '../../../util/quote.ts'
+import type { ClusterEvent, GroupState, PartitionState } from '../cluster-state.ts'
+import { counted, listed, verb } from '../words.ts'
+import type { Rows } from './concerns.ts'
+
+export type Happening = Omit<ClusterEvent, 'id' | 'happenedAt'>
+
+/** A partition in both states. */
+interface Pair {
+  readonly name: string
+  readonly was: PartitionState
+  readonly is: PartitionState
+}
+
+const CLUSTER = { type: 'cluster' } as const
+/** Of each kind in one look. A script may create a thousand topics at once. */
+const MOST_AT_ONCE = 5
+
+export function eventsBetween(before: Rows, after: Rows): Happening[] {
+  const [was, is] = [before.parts.nodes.problem, after.parts.nodes.problem]
+  if (is !== null) return was === null ? [{ kind: 'cluster', severity: 'critical', subject: CLUSTER, sentence: is.sentence }] : []
+  if (was !== null) return [{ kind: 'cluster', severity: 'ok', subject: CLUSTER, sentence: 'The cluster answers again.' }]
+  const pairs = changedPartitions(before, after)
+  return [
+    ...nodeEvents(before, after, pairs),
+    ...controllerEvents(before, after),
+    ...copyEvents(after, pairs),
+    ...topicEvents(before, after),
+    ...groupEvents(before, after),
+    ...deadLetterEvents(before, after),
+  ]
+}
+
+/** Rows that have not changed are the same objects. */
+function changedPartitions(before: Rows, after: Rows): Pair[] {
+  const same = new Set(before.topics)
+  const changed = new Map(after.topics.filter(topic => !same.has(topic)).map(topic => [topic.name, topic]))
+  return before.topics.flatMap(({ name: topic, partitions }) => {
+    const now = changed.get(topic)?.partitions
+    return (now ?? []).flatMap(is =>
+      partitions[is.partition] ? [{ name: keyOf({ topic, partition: is.partition }), was: partitions[is.partition]!, is }] : [],
+    )
+  })
+}
+
+function nodeEvents(before: Rows, after: Rows, pairs: readonly Pair[]): Happening[] {
+  const moved = pairs.filter(({ was, is }) => was.leaderId !== is.leaderId)
+  const events: Happening[] = []
+  const explained = new Set<Pair>()
+  for (const { nodeId, status } of after.nodes) {
+    const known = before.nodes.find(node => node.nodeId === nodeId)
+    if (known?.status === status) continue
+    const subject = { type: 'node', nodeId } as const
+    if (status === 'up')
+      events.push({ kind: 'node', severity: 'ok', subject, sentence: `Node ${nodeId} ${known ? 'is up again' : 'has joined'}.` })
+    else {
+      const led = moved.filter(({ was }) => was.leaderId === nodeId)
+      for (const pair of led) explained.add(pair)
+      const clauses = [`Node ${nodeId} is down`, ...leaderClauses(led, 'of its partitions')]
+      events.push({ kind: 'node', severity: 'warning', subject, sentence: `${clauses.join('; ')}.` })
+    }
+  }
+  const others = moved.filter(pair => !explained.has(pair))
+  if (others.length > 0) {
+    const severity = others.some(({ is }) => is.leaderId === null) ? 'critical' : 'ok'
+    events.push({ kind: 'leaders', severity, subject: CLUSTER, sentence: `Leaders have changed: ${leaderClauses(others).join('; ')}.` })
+  }
+  return events
+}
+
+/** "node 1 leads 4 of its partitions", "orders-0 has no leader" */
+function leaderClauses(pairs: readonly Pair[], whose?: string): string[] {
+  const leaders = [...new Set(pairs.map(({ is }) => is.leaderId))].sort((a, b) => (a ?? -1) - (b ?? -1))
+  return leaders.map(leaderId => {
+    const names = pairs.filter(({ is }) => is.leaderId === leaderId).map(({ name }) => name)
+    if (leaderId === null) return `${listed(names)} ${verb(names.length, 'has', 'have')} no leader`
+    return `node ${leaderId} leads ${whose === undefined ? listed(names) : `${names.length} ${whose}`}`
+  })
+}
+
+function controllerEvents({ quorum: was }: Rows, { quorum: is }: Rows): Happening[] {
+  if (was === null || is?.leaderId == null || is.epoch === was.epoch) return []
+  const subject = { type: 'node', nodeId: is.leaderId } as const
+  return [{ kind: 'controller', severity: 'ok', subject, sentence: `Node ${is.leaderId} is the active controller, in epoch ${is.epoch}.` }]
+}
+
+/** The copies of a node that is down leave the in-sync sets as a matter of course. */
+function copyEvents({ nodes }: Rows, pairs: readonly Pair[]): Happening[] {
+  const changed = pairs.filter(({ was, is }) => was.health !== 'healthy' || is.health !== 'healthy')
+  return nodes.flatMap(({ nodeId, status }) => {
+    const isInSync = ({ replicas }: PartitionState) => replicas.find(replica => replica.nodeId === nodeId)?.isInSync
+    return (status === 'up' ? [false, true] : []).flatMap((joins): Happening[] => {
+      const count = changed.filter(({ was, is }) => isInSync(was) === !joins && isInSync(is) === joins).length
+      const sentence = `Node ${nodeId} ${joins ? 'has caught up' : 'has fallen behind'} in ${counted(count, 'partition')}.`
+      return count === 0 ? [] : [{ kind: 'copies', severity: joins ? 'ok' : 'warning', subject: { type: 'node', nodeId }, sentence }]
+    })
+  })
+}
+
+function topicEvents(before: Rows, after: Rows): Happening[] {
+  const missingIn = (rows: Rows, other: Rows) => {
+    const names = new Set(rows.topics.map(({ name }) => name))
+    return other.topics.filter(({ name, isInternal }) => !isInternal && !names.has(name)).map(({ name }) => name)
+  }
+  if (before.topics.length === after.topics.length && before.topics.every(({ name }, i) => name === after.topics[i]!.name)) return []
+  const changes = [['created', missingIn(before, after)] as const, ['deleted', missingIn(after, before)] as const]
+  return changes.flatMap(([done, names]): Happening[] => {
+    if (names.length === 0) return []
+    const subject = done === 'created' && names.length === 1 ? ({ type: 'topic', topic: names[0]! } as const) : CLUSTER
+    const sentence = `${verb(names.length, 'Topic', 'Topics')} ${listed(names)} ${verb(names.length, 'was', 'were')} ${done}.`
+    return [{ kind: 'topic', severity: 'ok', subject, sentence }]
+  })
+}
+
+function groupEvents(before: Rows, after: Rows): Happening[] {
+  const same = new Set(before.groups)
+  const changed = new Map(after.groups.filter(group => !same.has(group)).map(group => [group.groupId, group]))
+  const events = before.groups.flatMap(was => {
+    const is = changed.get(was.groupId)
+    const sentence = is === undefined || was.updatedAt === 0 ? undefined : groupChange(was, is)
+    if (is === undefined || sentence === undefined) return []
+    return [{ kind: 'group', severity: is.severity, subject: { type: 'group', groupId: is.groupId }, sentence } as const]
+  })
+  return events.slice(0, MOST_AT_ONCE)
+}
+
+function groupChange(was: GroupState, is: GroupState): string | undefined {
+  const name = `Group ${plainText(is.groupId)}`
+  if (is.problem !== null || was.problem !== null) return undefined
+  if (was.severity === 'ok' && is.severity !== 'ok') return is.sentence
+  if (was.members.length > 0 && is.members.length === 0) return `${name} has lost its last member.`
+  if (was.members.length === 0 && is.members.length > 0) return `${name} has ${counted(is.members.length, 'member')} again.`
+  return undefined
+}
+
+/** Only the first ones are an event, because a topic may get some with each look. */
+function deadLetterEvents(before: Rows, after: Rows): Happening[] {
+  const isNew = (topic: string, lastRecordAt: number | null) => {
+    const known = before.deadLetterTopics.find(each => each.topic === topic)
+    return known === undefined ? (lastRecordAt ?? 0) > before.builtAt - 60_000 : known.waiting === 0
+  }
+  return after.deadLetterTopics
+    .filter(({ topic, waiting, lastRecordAt }) => (waiting ?? 0) > 0 && isNew(topic, lastRecordAt))
+    .slice(0, MOST_AT_ONCE)
+    .map(({ topic }) => ({
+      kind: 'dead-letters',
+      severity: 'warning',
+      subject: { type: 'dead-letters', topic },
+      sentence: `Dead letters came to ${topic}.`,
+    }))
+}

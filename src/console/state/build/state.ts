@@ -1,0 +1,108 @@
+// Makes the next state of a cluster from the facts. Pure. Only the rows whose facts have changed are made anew.
+import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
+import type { ClusterState, GroupState, RateSeries, TopicState, TransactionState } from '../cluster-state.ts'
+import type { Facts } from '../facts.ts'
+import { judge, type Rows } from './concerns.ts'
+import { eventsBetween } from './events.ts'
+import { compareGroups, groupRow } from './groups.ts'
+import { nodeRows, quorumRow } from './nodes.ts'
+import { deadLetterRows, rounded, topicRow } from './topics.ts'
+import { transactionRows } from './transactions.ts'
+
+export interface Changes {
+  readonly now: number
+  /** The names of the topics and groups that are new, changed or gone. */
+  readonly topics: ReadonlySet<string>
+  readonly groups: ReadonlySet<string>
+  /** The time for which an offset must rest before its member is suspected. */
+  readonly standstillMs: number
+}
+
+const MOST_EVENTS = 200
+const RATE_STEPS = 900
+const RATE_STEP_MS = 1000
+
+export function nextState(before: ClusterState | undefined, facts: Facts, changes: Changes): ClusterState {
+  const { now, standstillMs } = changes
+  const open = transactionRows(facts, now)
+  const starts = open.flatMap(each => each.partitions.map(held => [`${keyOf(held)}:${held.startOffset}`, each] as const))
+  const context = { facts, now, standstillMs, transactions: new Map(starts) }
+  const groups = [
+    ...(before?.groups.filter(({ groupId }) => !changes.groups.has(groupId)) ?? []),
+    ...[...changes.groups].flatMap(groupId => facts.groups.get(groupId) ?? []).map(group => groupRow(context, group)),
+  ].sort(compareGroups)
+  const readers = readersOf(groups, changes.topics)
+  const topics = [
+    ...(before?.topics.filter(({ name }) => !changes.topics.has(name)) ?? []),
+    ...[...changes.topics].flatMap(name => facts.topics.get(name) ?? []).map(topic => topicRow(topic, readers.get(topic.name) ?? [])),
+  ].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const parts = Object.entries(facts.parts).map(([part, { updatedAt, problem }]) => [part, { updatedAt, problem }])
+  const rows: Rows = {
+    builtAt: now,
+    clusterId: facts.clusterId,
+    nodes: nodeRows(facts, before?.nodes ?? [], now),
+    quorum: quorumRow(facts),
+    topics,
+    groups,
+    transactions: withHeldGroups(open, groups),
+    deadLetterTopics: deadLetterRows(facts),
+    parts: Object.fromEntries(parts),
+  }
+  const lastId = before?.events[0]?.id ?? 0
+  const happened = (before === undefined ? [] : eventsBetween(before, rows)).map((event, i) => ({
+    id: lastId + i + 1,
+    happenedAt: now,
+    ...event,
+  }))
+  const events = happened.length === 0 ? (before?.events ?? []) : [...happened.reverse(), ...before!.events].slice(0, MOST_EVENTS)
+  return { ...rows, ...judge(rows), events, rates: withRate(before?.rates, now, rateOf(rows)) }
+}
+
+function readersOf(groups: readonly GroupState[], topics: ReadonlySet<string>): Map<string, TopicState['groups'][number][]> {
+  const readers = new Map<string, { groupId: string; lag: number | null }[]>()
+  for (const { groupId, partitions } of groups) {
+    for (const { topic, lag } of partitions) {
+      if (!topics.has(topic)) continue
+      if (!readers.has(topic)) readers.set(topic, [])
+      const own = readers.get(topic)!
+      if (own.at(-1)?.groupId !== groupId) own.push({ groupId, lag })
+      else if (lag !== null) own.at(-1)!.lag = (own.at(-1)!.lag ?? 0) + lag
+    }
+  }
+  return readers
+}
+
+function withHeldGroups(transactions: readonly TransactionState[], groups: readonly GroupState[]): TransactionState[] {
+  const held = transactions.length === 0 ? [] : groups.filter(({ causes }) => causes.some(({ kind }) => kind === 'open-transaction'))
+  return transactions.map(transaction => {
+    // The first transaction of a partition holds its readers back.
+    const isFirst = (topic: string, partition: number) => {
+      const startIn = ({ partitions }: TransactionState) =>
+        partitions.find(each => each.topic === topic && each.partition === partition)?.startOffset ?? Number.POSITIVE_INFINITY
+      return Number.isFinite(startIn(transaction)) && transactions.every(other => startIn(other) >= startIn(transaction))
+    }
+    const waits = ({ partitions, causes }: GroupState) =>
+      partitions.some(
+        ({ topic, partition, causeIndex }) => causes[causeIndex ?? -1]?.kind === 'open-transaction' && isFirst(topic, partition),
+      )
+    return { ...transaction, heldGroupIds: held.filter(waits).map(({ groupId }) => groupId) }
+  })
+}
+
+/** Null before the second look, and while the cluster does not answer. */
+function rateOf({ topics, parts }: Rows): number | null {
+  const own = topics.filter(({ isInternal }) => !isInternal)
+  if (parts.nodes.problem !== null || (own.length > 0 && own.every(({ recordsPerSecond }) => recordsPerSecond === null))) return null
+  return rounded(own.reduce((sum, { recordsPerSecond }) => sum + (recordsPerSecond ?? 0), 0))
+}
+
+/** Sets the rate of the present second. Seconds without a look stay null, but for a single one that a slow look has skipped. */
+export function withRate(before: RateSeries | undefined, now: number, rate: number | null): RateSeries {
+  const at = now - (now % RATE_STEP_MS)
+  const step = before === undefined ? -1 : (at - before.startAt) / RATE_STEP_MS
+  const gap = step - (before?.recordsPerSecond.length ?? 0)
+  if (before === undefined || gap < -1 || gap >= RATE_STEPS) return { startAt: at, stepMs: RATE_STEP_MS, recordsPerSecond: [rate] }
+  const skipped = Array.from({ length: Math.max(0, gap) }, () => (gap === 1 ? rate : null))
+  const recordsPerSecond = [...before.recordsPerSecond.slice(0, step), ...skipped, rate].slice(-RATE_STEPS)
+  return { startAt: at - (recordsPerSecond.length - 1) * RATE_STEP_MS, stepMs: RATE_STEP_MS, recordsPerSecond }
+}

@@ -1,0 +1,75 @@
+// Makes the rows of topics and dead letter topics from the facts. Pure.
+import { decodePosition, redriveGroupOf } from '../../redrive/position.ts'
+import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
+import { changePerSecond, type Facts, type PartitionFacts, sumOfAll, type TopicFacts } from '../facts.ts'
+import { waitingIn } from '../lag.ts'
+
+/** The worst first. */
+const HEALTH: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
+const SCHEMAS_TOPIC = '_schemas'
+const RATE_MS = 2000
+
+export function topicRow(topic: TopicFacts, groups: TopicState['groups']): TopicState {
+  const partitions = topic.partitions.map(partition => partitionRow(partition, topic.minIsr?.value ?? 1))
+  const rate = changePerSecond(topic.ends, RATE_MS)
+  return {
+    name: topic.name,
+    isInternal: topic.isInternal || topic.name === SCHEMAS_TOPIC,
+    health: HEALTH.find(health => partitions.some(partition => partition.health === health)) ?? 'healthy',
+    recordCount: sumOfAll(topic.partitions.map(offsetCountOf)),
+    recordsPerSecond: rate === null ? null : rounded(Math.max(0, rate)),
+    sizeBytes: sumOfAll(partitions.map(sizeOf)),
+    groups,
+    partitions,
+    updatedAt: topic.updatedAt === 0 ? null : topic.updatedAt,
+  }
+}
+
+/** To one decimal place. */
+export function rounded(value: number): number {
+  return Math.round(value * 10) / 10
+}
+
+function partitionRow(facts: PartitionFacts, minIsr: number): PartitionState {
+  const { partition, leaderId, leaderEpoch, replicas, isr, copies, logStartOffset, highWatermark, lastStableOffset } = facts
+  const isBelowMinIsr = isr.length < Math.min(minIsr, replicas.length)
+  return {
+    partition,
+    health: leaderId < 0 ? 'offline' : isBelowMinIsr ? 'under-min-isr' : isr.length < replicas.length ? 'under-replicated' : 'healthy',
+    leaderId: leaderId < 0 ? null : leaderId,
+    leaderEpoch,
+    logStartOffset,
+    highWatermark,
+    lastStableOffset,
+    replicas: replicas.map(nodeId => {
+      const { endOffset, sizeBytes = null } = copies.get(nodeId) ?? {}
+      const end = endOffset === undefined ? null : Math.min(endOffset, highWatermark ?? endOffset)
+      return { nodeId, isInSync: isr.includes(nodeId), endOffset: end, sizeBytes }
+    }),
+  }
+}
+
+function offsetCountOf({ logStartOffset, highWatermark }: PartitionFacts): number | null {
+  return logStartOffset === null || highWatermark === null ? null : highWatermark - logStartOffset
+}
+
+function sizeOf({ leaderId, replicas }: PartitionState): number | null {
+  const known = replicas.filter(({ sizeBytes }) => sizeBytes !== null)
+  return (known.find(({ nodeId }) => nodeId === leaderId) ?? known[0])?.sizeBytes ?? null
+}
+
+export function deadLetterRows(facts: Facts): DeadLetterTopic[] {
+  const topics = [...facts.topics.values()].filter(({ lastRecord }) => lastRecord?.isDeadLetter)
+  return topics
+    .map(({ name: topic, unread, lastRecord }) => {
+      const positions = [...(facts.groups.get(redriveGroupOf(topic))?.partitions.values() ?? [])]
+      const waiting = unread.map(partition => {
+        const read = positions.find(each => each.topic === topic && each.partition === partition.partition)
+        if (read?.times.offset == null) return waitingIn(facts, partition)
+        const behind = waitingIn(facts, read)
+        return behind && Math.max(0, behind - decodePosition({ offset: read.times.offset, metadata: read.metadata }).sentCount)
+      })
+      return { topic, waiting: sumOfAll(waiting), lastRecordAt: lastRecord!.timestamp || null }
+    })
+    .sort((a, b) => (a.topic < b.topic ? -1 : 1))
+}

@@ -1,0 +1,116 @@
+// Dead letters are sent back at a live cluster. test/cli/repair/redrive.test.ts kills the command meanwhile.
+import { expect } from 'vitest'
+import { planRedrive, type RedriveOptions, redrive } from '../../../src/console/redrive/redrive.ts'
+import { kafkaTest, type TestKafka } from '../../../src/index/runners/vitest.ts'
+import { innerClient } from '../state/watched.ts'
+
+const test = kafkaTest({ timeoutMs: 20_000, config: { 'transaction.state.log.num.partitions': 1 } })
+
+async function sceneOf(kafka: TestKafka) {
+  const client = innerClient({ bootstrapServers: kafka.brokers })
+  const [origin, topic] = [await kafka.createTopic({ partitions: 2 }), await kafka.createTopic()]
+  return {
+    ...client,
+    origin,
+    topic,
+    fail: (value: string, error = 'Error', to = origin) =>
+      kafka.send(topic, value, { headers: { 'dlq.topic': to, 'dlq.partition': '1', 'dlq.error': error } }),
+    plan: (options: Partial<RedriveOptions> = {}) => planRedrive(client.env, client.kafka, { topic, ...options }),
+    run: (options: Partial<RedriveOptions> = {}) => redrive(client.env, client.kafka, { topic, ...options }),
+    back: async () => (await kafka.recordsOf(origin)).map(({ value }) => value),
+  }
+}
+
+test('a record that consumer.run gave up returns to its partition with its key and its own headers', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  const { origin, topic } = scene
+  await kafka.send(origin, 'bad', { key: 'k', partition: 1, headers: { trace: '7' }, timestamp: 1000 })
+  const consumer = scene.kafka.consumer({ groupId: 'billing', autoOffsetReset: 'earliest' })
+  consumer.subscribe([origin])
+  const running = consumer.run({ each: () => Promise.reject(new TypeError('no total')), deadLetterTopic: topic })
+  await kafka.next(topic)
+  await consumer.close()
+  await running
+
+  const kind = { error: 'TypeError', origin, group: 'billing', count: 1, message: 'no total', example: { partition: 0, offset: 0 } }
+  expect(await scene.plan()).toMatchObject({ waiting: 1, selected: 1, kinds: [kind], unsendable: [] })
+  expect(await scene.back()).toEqual(['bad'])
+  expect(await scene.run()).toEqual({ sent: 1, unsendable: [] })
+  const [first, second] = await kafka.recordsOf(origin)
+  expect(second).toMatchObject({ partition: 1, key: first!.key, value: 'bad' })
+  expect(second!.headers).toEqual(first!.headers)
+  expect(second!.timestamp).toBeGreaterThan(1000)
+  expect(await scene.run()).toMatchObject({ sent: 0 })
+})
+
+test('one, some and then all: each record is sent once, whatever the selections have in common', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  for (const [i, error] of [...'ABABAB'].entries()) await scene.fail(`${error}${i}`, error)
+  await scene.run({ select: { records: [{ partition: 0, offset: 3 }] } })
+  await scene.run({ select: { error: 'B', max: 1 } })
+  expect(await scene.plan({ select: { error: 'B' } })).toMatchObject({ waiting: 4, selected: 1, alreadySent: 2 })
+  await scene.run({ select: { error: 'B' } })
+  await scene.fail('B6', 'B')
+  await scene.run()
+  expect(await scene.back()).toEqual(['B3', 'B1', 'B5', 'A0', 'A2', 'A4', 'B6'])
+  expect(await scene.kafka.admin().listGroupOffsets(`ottla-redrive.${scene.topic}`)).toMatchObject([{ offset: 7, metadata: '' }])
+})
+
+test('a record that fails again during a redrive waits for the next one', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  await scene.fail('first', 'Error', scene.topic)
+  expect(await scene.run()).toMatchObject({ sent: 1 })
+  expect(await scene.plan()).toMatchObject({ waiting: 1 })
+})
+
+test('the dead letter of a share group has no copy, so the original is sent, unless it is gone', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  const { origin, topic } = scene
+  for (const [offset, value] of ['gone', 'there'].entries()) {
+    await kafka.send(origin, value, { partition: 0, headers: { trace: value } })
+    const headers = { '__dlq.errors.topic': origin, '__dlq.errors.partition': '0', '__dlq.errors.offset': String(offset) }
+    await kafka.send(topic, null, { headers })
+  }
+  await kafka.send(topic, 'no dead letter')
+  await scene.kafka.admin().deleteRecords([{ topic: origin, partition: 0, beforeOffset: 1 }])
+  expect(await scene.run()).toEqual({
+    sent: 1,
+    unsendable: [
+      { reason: 'the dead letter has no copy of the record, and the original is gone', count: 1 },
+      { reason: 'no header names an origin', count: 1 },
+    ],
+  })
+  expect((await kafka.recordsOf(origin)).at(-1)).toMatchObject({ offset: 2, value: 'there', headers: { trace: 'there' } })
+})
+
+test('a redrive stops at an origin that does not exist, and goes on when it does', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  await scene.fail('a')
+  await scene.fail('b', 'Error', 'missing')
+  expect(await scene.plan()).toMatchObject({ selected: 1, unsendable: [{ reason: 'the origin missing does not exist', count: 1 }] })
+  await expect(scene.run()).rejects.toThrow('the origin missing does not exist: create it')
+  await kafka.createTopic({ name: 'missing' })
+  expect(await scene.run()).toMatchObject({ sent: 1 })
+  expect(await scene.back()).toEqual(['a'])
+})
+
+test('a redrive at a rate ends with its signal, and one that a second redrive overtakes sends nothing more', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  for (const value of 'abcd') await scene.fail(value)
+  const stop = new AbortController()
+  const onProgress = () => stop.abort(new Error('enough'))
+  await expect(scene.run({ perSecond: 0.001, signal: stop.signal, onProgress })).rejects.toThrow('enough')
+  expect(await scene.back()).toEqual(['a'])
+
+  // The first redrive waits for its rate until the second one is done.
+  let second: Promise<unknown> | undefined
+  const { clock } = scene.env
+  const setTimer: typeof clock.setTimer = (_, callback) => {
+    second ??= scene.run()
+    void second.then(callback)
+    return { cancel: () => undefined }
+  }
+  const waiting = { clock: Object.assign(Object.create(clock), { now: () => 0, setTimer }) }
+  await expect(redrive(waiting, scene.kafka, { topic: scene.topic, perSecond: 1 })).rejects.toThrow(/^another redrive of .* has begun/)
+  expect(await scene.back()).toEqual([...'abcd'])
+})
