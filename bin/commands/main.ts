@@ -6,6 +6,7 @@ import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addSchemaRegistry } from './http/definitions.ts'
 import { finish, warn } from './output.ts'
 import { addQuorum } from './quorum/definitions.ts'
+import { addRedrive, addWhy } from './repair/definitions.ts'
 import { addSetAside } from './set-aside/definitions.ts'
 import { version } from './version.ts'
 
@@ -40,6 +41,8 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addProduce(ottla)
   addConsume(ottla)
   addGroup(ottla)
+  addWhy(ottla, client)
+  addRedrive(ottla, client)
   addTransaction(ottla)
   addConfig(ottla)
   addUser(ottla)

@@ -15,7 +15,7 @@ interface Pair {
 }
 
 const CLUSTER = { type: 'cluster' } as const
-/** Of each kind in one look. A script may create a thousand topics at once. */
+/** The most events of one kind that a look reports. A deployment may restart a thousand groups at once. */
 const MOST_AT_ONCE = 5
 
 export function eventsBetween(before: Rows, after: Rows): Happening[] {

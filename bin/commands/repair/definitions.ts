@@ -1,0 +1,36 @@
+// Defines the commands that explain and repair what has gone wrong with consumers.
+import type { Command } from 'commander'
+
+/** Adds the options with which a command connects to brokers. */
+type AsClient = (command: Command) => Command
+
+export function addWhy(ottla: Command, client: AsClient): void {
+  client(ottla.command('why <group>'))
+    .description('Say why a group stands still, and how to repair it. Changes nothing.')
+    .option('--watch <time>', 'if one look does not tell, watch the group for at most this time', '12s')
+    .action(async (id, options) => (await import('./why.ts')).why(id, options))
+}
+
+export function addRedrive(ottla: Command, client: AsClient): void {
+  client(ottla.command('redrive <topic>'))
+    .description('Send the records of a dead letter topic back to where they came from, each once. Only shows them without --execute.')
+    .option('--error <name>', 'only records that failed with this error, as the table shows it')
+    .option('--origin <topic>', 'only records that came from this topic')
+    .option(
+      '--record <partition:offset>',
+      'only this record of the dead letter topic; repeatable',
+      (value: string, previous: string[]) => [...previous, value],
+      [],
+    )
+    .option('--max <n>', 'at most this many records')
+    .option('--rate <n>', 'records per second (default: no limit)')
+    .option('--execute', 'do it; after an interruption, the same command continues')
+    .addHelpText(
+      'after',
+      `
+It knows the dead letters of consumer.run, of share groups, and of Kafka Connect, Kafka Streams and Spring. They stay in their topic, and the
+group ottla-redrive.TOPIC remembers which were sent. Records are sent in transactions: after a kill, a consumer without read_committed may
+see up to 500 of them twice.`,
+    )
+    .action(async (topic, options) => (await import('./redrive.ts')).sendBack(topic, options))
+}

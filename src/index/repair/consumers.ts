@@ -1,0 +1,19 @@
+// For the command line: finds out why a group stands still, and sends dead letters back.
+import { Kafka, type KafkaSettings } from '../../client/kafka.ts'
+import type { NetworkEnv } from '../../env/env.ts'
+import { holdProcess } from '../../env/real/hold.ts'
+import { realLogger } from '../../env/real/logger.ts'
+import { realNetworkEnv } from '../../env/real/network-env.ts'
+
+export { type DeadLetterKind, planRedrive, type RedrivePlan, redrive, type Selection } from '../../console/redrive/redrive.ts'
+export type { Cause, Repair } from '../../console/state/cluster-state.ts'
+export { counted, duration, verb } from '../../console/state/words.ts'
+export { explainGroup } from '../../console/why/explain.ts'
+export { nearestName } from '../../util/nearest.ts'
+
+/** Calls `use` with a client that can send single requests, which the public class cannot, and closes it afterwards. */
+export async function withClient<T>(settings: KafkaSettings, use: (env: NetworkEnv, kafka: Kafka) => Promise<T>): Promise<T> {
+  const env = realNetworkEnv({ logger: realLogger({ level: 'warn' }) })
+  await using kafka = new Kafka(env, { clientId: 'ottla-cli', onConnectivity: () => undefined, ...settings }, holdProcess)
+  return await use(env, kafka)
+}
