@@ -1,10 +1,9 @@
 // Reads a dead letter topic from the position of its redrive to its end, and the originals of dead letters that are not whole.
-import type { Admin, ConsumedRecord, TopicPartition } from '../../client/api.ts'
-import { type Cluster, Deadline, fetchCommitted, GroupCoordinator, leaderOf, retrying } from '../../client/engine.ts'
+import type { Admin, ConsumedRecord, Consumer, TopicPartition } from '../../client/api.ts'
+import { type Cluster, Deadline, fetchBatches, recordsIn } from '../../client/engine.ts'
 import type { Kafka } from '../../client/kafka.ts'
 import { keyOf } from '../../protocol/assignment/topic-partition.ts'
 import { KafkaError, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
-import { fetchBatches, recordsIn } from '../state/fetch.ts'
 import type { DeadLetter } from './dead-letter.ts'
 import { decodePosition, type Position, redriveGroupOf } from './position.ts'
 
@@ -41,17 +40,17 @@ export class DeadLetterReader {
   }
 
   /**
-   * @param options.isStable  true: waits until no transaction has a position under way
+   * @param consumer  one of the redrive's group. With it, the call waits until no transaction has a position under way
    * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION, GROUP_AUTHORIZATION_FAILED …
    */
-  async partitions(topic: string, { isStable }: { readonly isStable: boolean }): Promise<Unsent[]> {
+  async partitions(topic: string, consumer?: Consumer): Promise<Unsent[]> {
     const [described] = await this.#admin.describeTopics([topic], this.#waiting())
     const places = described!.partitions.map(({ partition }) => ({ topic, partition }))
-    const coordinator = new GroupCoordinator(this.#cluster, redriveGroupOf(topic))
-    const committed = await coordinator.retrying(this.#deadline(), () => fetchCommitted(coordinator, places, { requireStable: isStable }))
+    const committed = await (consumer?.committed(places, this.#waiting()) ??
+      this.#admin.listGroupOffsets(redriveGroupOf(topic), { ...this.#waiting(), partitions: places }))
     const [starts, ends] = await Promise.all([this.#offsets(places, 'earliest'), this.#offsets(places, 'latest')])
     return places.map((place, i) => {
-      const stored = committed.find(({ partition }) => partition === place.partition)
+      const stored = committed.find(each => each?.partition === place.partition)
       // An offset after the end belongs to an earlier topic with this name.
       const position = decodePosition(stored === undefined || stored.offset > ends[i]! ? { offset: 0, metadata: '' } : stored)
       return { ...place, position: { ...position, offset: Math.max(position.offset, starts[i]!) }, endOffset: ends[i]! }
@@ -114,11 +113,11 @@ export class DeadLetterReader {
     cluster.want(topic)
     const attempt = async () => {
       const goal = { timeoutMs: deadline.leftMs, signal: this.#signal, goal: `the leader of ${keyOf({ topic, partition })}` }
-      const { leaderId } = await cluster.until(() => leaderOf(cluster.metadata, topic, partition), goal)
+      const { leaderId } = await cluster.until(() => cluster.leaderOf(topic, partition), goal)
       const place = { topic, partition, offset, maxBytes, isCommitted }
       return recordsIn(await fetchBatches(await cluster.connection(leaderId, 'fetch'), place, deadline.leftMs))
     }
-    return retrying(cluster, deadline, attempt).catch(unless(OFFSET_OUT_OF_RANGE))
+    return cluster.retrying(deadline, attempt).catch(unless(OFFSET_OUT_OF_RANGE))
   }
 
   async #offsets(places: readonly TopicPartition[], spec: 'earliest' | 'latest'): Promise<number[]> {

@@ -98,7 +98,7 @@ export async function planRedrive(_env: Env, kafka: Client, { topic, select = {}
   const kinds = new Map<string, DeadLetterKind>()
   const reasons = new Map<string, number>()
   try {
-    for (const partition of await reader.partitions(topic, { isStable: false })) {
+    for (const partition of await reader.partitions(topic)) {
       for await (const { records } of reader.chunks(partition)) {
         for (const record of records) {
           const isFull = counts.selected >= (select.max ?? Number.POSITIVE_INFINITY)
@@ -144,7 +144,7 @@ export async function redrive(env: Env, kafka: Client, options: RedriveOptions):
   const run: Run = { ...options, clock: env.clock, reader, producer, consumer, sent: 0, nextSendMs: 0, reasons: new Map() }
   try {
     await producer.transaction(() => undefined)
-    for (const partition of await reader.partitions(topic, { isStable: true })) await redrivePartition(run, partition)
+    for (const partition of await reader.partitions(topic, consumer)) await redrivePartition(run, partition)
     return { sent: run.sent, unsendable: unsendableOf(run.reasons) }
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== PRODUCER_FENCED) throw error

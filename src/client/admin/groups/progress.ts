@@ -3,10 +3,8 @@
 // each of its offsets counts as a record.
 
 import { type Backlog, countLags, LAG_LIMITS, shareLag } from '../../../metrics/lag.ts'
-import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
-import { NONE } from '../../../protocol/errors.ts'
-import { asFailure, Deadline } from '../../engine.ts'
+import { asFailure, Deadline, fetchBatches } from '../../engine.ts'
 import type { Admin } from '../admin.ts'
 import { type AdminContext, beginCall } from '../call.ts'
 import { SHARE } from './groups.ts'
@@ -35,8 +33,6 @@ export interface OffsetRange {
 
 /** Time for the reads of one call. After it, the remaining offsets count as records. */
 const READING_MS = 3000
-/** The last version of Fetch that names topics. */
-const FETCH_VERSION = 12
 
 export class ProgressAdmin {
   readonly #admin: Admin
@@ -130,19 +126,14 @@ export class ProgressAdmin {
     o: { readonly target: TopicPartition; readonly offset: number; readonly maxBytes: number; readonly deadline: Deadline },
     take: (bytes: Buffer) => void,
   ): Promise<void> {
-    const { target, offset: fetchOffset, maxBytes, deadline } = o
+    const { target, offset, maxBytes, deadline } = o
     const { topic, partition } = target
     const { cluster } = this.#context
     const leader = cluster.leaderOf(topic, partition)
     if (leader === undefined || deadline.elapsedMs >= READING_MS) return
     try {
       const connection = await cluster.connectedInTime(deadline, cluster.connection(leader.leaderId, 'fetch'))
-      const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: maxBytes }] }]
-      const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [], rackId: '' }
-      const version = Math.min(FETCH_VERSION, connection.versionOf(Fetch) ?? FETCH_VERSION)
-      const { responses } = await connection.request(Fetch, request, { version, timeoutMs: deadline.leftMs })
-      const answer = responses[0]?.partitions[0]
-      if (answer?.errorCode === NONE && answer.records !== null) take(answer.records)
+      take((await fetchBatches(connection, { topic, partition, offset, maxBytes, isCommitted: false }, deadline.leftMs)).bytes)
     } catch (error) {
       asFailure(error)
     }

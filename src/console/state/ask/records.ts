@@ -1,7 +1,7 @@
 // Reads the few records that the state needs: the first ones that wait for a group, the history of groups that stand still, and the last
 // record of a topic, which shows whether it holds dead letters. All reading shares one budget of bytes.
 // Without the permission to read a topic, each of its offsets counts as a record, and the rest stays unknown.
-import { asFailure } from '../../../client/engine.ts'
+import { asFailure, type FetchedBatches, fetchBatches, recordsIn } from '../../../client/engine.ts'
 import { countLags } from '../../../metrics/lag.ts'
 import { KafkaError, TOPIC_AUTHORIZATION_FAILED } from '../../../protocol/errors.ts'
 import { deadLetterOf } from '../../redrive/dead-letter.ts'
@@ -17,7 +17,6 @@ import {
   type TopicFacts,
   withoutOffset,
 } from '../facts.ts'
-import { type FetchedBatches, fetchBatches, recordsIn } from '../fetch.ts'
 import { backlogOf, logPartitionOf, startOf, waitingIn } from '../lag.ts'
 import { isOver, type Look, mayAskAgain } from './look.ts'
 

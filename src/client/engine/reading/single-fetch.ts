@@ -1,9 +1,10 @@
 // Reads records of one partition with a single Fetch request, for programs that need no consumer.
-import type { ConsumedRecord, TopicPartition } from '../../client/api.ts'
-import { openFetched, takeRecords, toConsumed } from '../../client/internal.ts'
-import type { Connection } from '../../net/kafka/connection.ts'
-import { Fetch } from '../../protocol/api/01-fetch.ts'
-import { errorMessage, errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../../protocol/errors.ts'
+
+import type { Connection } from '../../../net/kafka/connection.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
+import { errorMessage, errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../../../protocol/errors.ts'
+import { type ConsumedRecord, openFetched, takeRecords, toConsumed } from './fetched-records.ts'
 
 export interface FetchPlace extends TopicPartition {
   readonly offset: number
