@@ -6,8 +6,8 @@
 //
 //                       ../consumer (KIP-848)          ../share-group (KIP-932)      ../streams (KIP-1071)
 // a member reads        topics by name or expression   topics by name                the topics of the topology      heartbeat
-// the epoch rises for   other topics, a member that    the same, and any new member  as in a share group, and other  heartbeat
-//                       goes                                                         tags, racks or standby tasks
+// the epoch rises for   other subscriptions or topics, the same, and a new member    other members, topics, tags,    heartbeat
+//                       and a member that goes         without topics                racks or standby tasks
 // assignors             uniform, range                 simple                        sticky, with standby tasks      assignor
 // a partition has       one owner                      any number of members         one active task                 heartbeat
 // a member gets it      when its owner gives it up     at once                       as in a consumer group          heartbeat
@@ -34,7 +34,10 @@ export const KINDS = {
   /** Words for messages. */
   title:                  row('Consumer group', 'Share group', 'Streams group'),
   assigns:                row('partitions',     'partitions',  'tasks'),
-  /** The first member ends a classic group with the same id: also one with members, only an empty one, or only one without a record. */
+  /**
+   * The first member ends a classic group with the same id. `inUse`: also one with members, which come along; `empty`: only one without
+   * members; `unstored`: only one that has no record either.
+   */
   replacesClassicGroup:   row('inUse',          'unstored',    'empty'),
   /** A client with the classic protocol ends an empty group by joining it. */
   yieldsToClassicGroup:   row(true,             false,         true),
