@@ -30,7 +30,7 @@ const CONNECT_TIMEOUT_MS = 5000
 const OPERATION_TIMEOUT_MS = 20_000
 
 /** Settings for commands that should not wait long for a single broker. */
-export interface Patience {
+export interface WaitSettings {
   readonly answerTimeoutMs?: number
   /**
    * Whether to report on standard error when no broker answers, and when one answers again. For commands that wait without a time limit.
@@ -42,7 +42,7 @@ export interface Patience {
 export async function withKafka<T>(
   options: ClientOptions,
   use: (kafka: Kafka, admin: Admin, connection: KafkaOptions) => Promise<T>,
-  { answerTimeoutMs, tellsConnectivity = false }: Patience = {},
+  { answerTimeoutMs, tellsConnectivity = false }: WaitSettings = {},
 ): Promise<T> {
   const { Kafka } = await import('../../src/index/kafka.ts')
   const directory = process.env['OTTLA_DATA'] || DEFAULT_DIRECTORY
@@ -125,6 +125,6 @@ function usable<T>(open: () => T): T {
   }
 }
 
-export function withAdmin<T>(options: ClientOptions, use: (admin: Admin) => Promise<T>, patience: Patience = {}): Promise<T> {
-  return withKafka(options, (_, admin) => use(admin), patience)
+export function withAdmin<T>(options: ClientOptions, use: (admin: Admin) => Promise<T>, waiting: WaitSettings = {}): Promise<T> {
+  return withKafka(options, (_, admin) => use(admin), waiting)
 }

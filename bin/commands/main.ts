@@ -1,6 +1,7 @@
 // Defines all commands and options. The code of a command is loaded when it runs, so `--help` and usage errors answer at once.
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
+import { VERSION } from '../../src/index/command-line/version.ts'
 import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addSchemaRegistry } from './http/definitions.ts'
@@ -8,7 +9,6 @@ import { finish, warn } from './output.ts'
 import { addQuorum } from './quorum/definitions.ts'
 import { addRedrive, addWhy } from './repair/definitions.ts'
 import { addSetAside } from './set-aside/definitions.ts'
-import { version } from './version.ts'
 
 const EXIT_CODES = `
 Exit codes: 0 done · 1 refused or failed · 2 wrong usage · 3 no broker answers
@@ -29,7 +29,7 @@ const collect = (value: string, previous: string[]) => [...previous, value]
 export function program(forked: readonly ChildProcess[] = []): Command {
   const ottla = new Command('ottla')
     .description('Apache Kafka rebuilt in TypeScript: a broker, and a client for any Kafka.')
-    .version(version(), '-V, --version', 'print the version')
+    .version(VERSION, '-V, --version', 'print the version')
     .addHelpText(
       'after',
       `${EXIT_CODES}\n\nFirst steps:\n  ottla start                  (or a cluster: ottla start -n 3)\n  ottla produce greetings      (type a line, Ctrl-D ends)\n  ottla consume greetings --from-beginning${TOOLS}`,

@@ -16,7 +16,7 @@ export async function act(action: Exclude<Action, 'list'>, texts: readonly strin
   const ids = [...new Set(texts.map(text => whole('ID', text, 0)))]
   for (const node of await ask(action, ids, options)) {
     if (options.json) await printJson({ event: action, ...node })
-    else await print(`${told(action, node)}\n`)
+    else await print(`${outcomeText(action, node)}\n`)
     const hasFailed = action === 'stop' ? node.state !== 'stopped' : action === 'start' && node.pid === null
     if (hasFailed) process.exitCode = FAILED
   }
@@ -46,7 +46,7 @@ async function ask(action: Action, nodes: readonly number[], options: NodeOption
   return answer.nodes
 }
 
-function told(action: Action, { id, pid, port, state }: ControlNode): string {
+function outcomeText(action: Action, { id, pid, port, state }: ControlNode): string {
   switch (action) {
     case 'kill':
       return `Killed node ${id}. Start it again: ottla node start ${id}`

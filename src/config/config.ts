@@ -43,8 +43,16 @@ export {
 export { CONFIG_KEYS, type ConfigKey, isConfigKey, isTopicKey, KEYS, TOPIC_KEYS, type TopicKey } from './keys.ts'
 export { listenerNameOf, listenerValue, ownListenerValue } from './listener-settings.ts'
 export { certificateUsers, isCertificateSetting, isSecretSetting, listenerTls, withCertificateSettings } from './listener-tls.ts'
-export { clientListeners, type ListenerConfig, type SecurityProtocol, usesTls, withClientPort, withProtocols } from './listeners.ts'
-export { type LoginSettings, loginSettings, type SignedRules, withLogins } from './logins.ts'
+export {
+  clientListeners,
+  type ListenerConfig,
+  type SecurityProtocol,
+  usesTls,
+  withClientPort,
+  withLogins,
+  withProtocols,
+} from './listeners.ts'
+export { type LoginSettings, loginSettings, type SignedRules } from './logins.ts'
 export { type Property, parseProperties, readProperties } from './properties.ts'
 export { explainUnknown, explainUnknownTopicKey, nearestKey, whyWithoutEffect } from './unknown.ts'
 export { ConfigError, LONG_MAX, parseOverrides } from './values.ts'

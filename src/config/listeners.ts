@@ -77,14 +77,14 @@ export function clientListeners(config: Config, hostName = 'localhost'): Listene
         `Listener ${name} has protocol ${protocol}: expected one of ${SECURITY_PROTOCOLS.join(', ')}`,
       )
     if (protocol.startsWith('SASL_')) loginSettings(config, name)
-    const told = advertised.get(name)
+    const given = advertised.get(name)
     return {
       name,
       host,
       port,
       securityProtocol: protocol,
-      advertisedHost: told?.host ?? (isWildcard(host) ? hostName : host),
-      advertisedPort: told?.port ?? port,
+      advertisedHost: given?.host ?? (isWildcard(host) ? hostName : host),
+      advertisedPort: given?.port ?? port,
     }
   })
 }
@@ -150,6 +150,22 @@ export function withProtocols(
   const clientAuth = properties['ssl.client.auth']
   if (clientAuth !== undefined) for (const name of withNewLogins) changed[`${prefixOf(name)}ssl.client.auth`] ??= clientAuth
   return changed
+}
+
+/**
+ * If the settings have users, clients log in at all listeners, unless some listener has logins already.
+ * Otherwise a node whose owner named users would let everybody in.
+ * @param settings  with `listeners`
+ * @throws ConfigError if a listener is malformed
+ */
+export function withLogins(settings: Readonly<Record<string, string>>): Record<string, string> {
+  if (!settings['users']?.trim() && !settings['users.file']?.trim()) return { ...settings }
+  const protocols: string[] = []
+  const secured = withProtocols(settings, protocol => {
+    protocols.push(protocol)
+    return protocol === 'PLAINTEXT' ? 'SASL_PLAINTEXT' : protocol === 'SSL' ? 'SASL_SSL' : protocol
+  })
+  return protocols.some(protocol => protocol.startsWith('SASL_')) ? { ...settings } : secured
 }
 
 const prefixOf = (listener: string) => `listener.name.${listener.toLowerCase()}.`

@@ -5,7 +5,6 @@ import { MECHANISMS, type Mechanism } from '../security/sasl/mechanisms.ts'
 import type { UnsecuredRules } from '../security/sasl/oauthbearer.ts'
 import type { Config } from './config.ts'
 import { listenerValue } from './listener-settings.ts'
-import { withProtocols } from './listeners.ts'
 import { ConfigError } from './values.ts'
 
 export interface LoginSettings {
@@ -93,20 +92,4 @@ function tokenRules(config: Config, listener: string): LoginSettings['tokens'] {
       clockSkewMs: Number(option('AllowableClockSkewMs') ?? 0) || 0,
     },
   }
-}
-
-/**
- * If the settings have users, clients log in at all listeners, unless some listener has logins already.
- * Otherwise a node whose owner named users would let everybody in.
- * @param settings  with `listeners`
- * @throws ConfigError if a listener is malformed
- */
-export function withLogins(settings: Readonly<Record<string, string>>): Record<string, string> {
-  if (!settings['users']?.trim() && !settings['users.file']?.trim()) return { ...settings }
-  const protocols: string[] = []
-  const secured = withProtocols(settings, protocol => {
-    protocols.push(protocol)
-    return protocol === 'PLAINTEXT' ? 'SASL_PLAINTEXT' : protocol === 'SSL' ? 'SASL_SSL' : protocol
-  })
-  return protocols.some(protocol => protocol.startsWith('SASL_')) ? { ...settings } : secured
 }

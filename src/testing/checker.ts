@@ -252,7 +252,7 @@ class Judge {
 
   /**
    * Without a final pass over the log:
-   * checks that the offsets that a producer was told rise, and that they have no gaps if it is the partition's only producer.
+   * checks that the offsets acknowledged to a producer rise, and that they have no gaps if it is the partition's only producer.
    */
   #checkAck(fate: Fate): void {
     const { sent, place, order, ackedOffset } = fate

@@ -6,7 +6,7 @@ import { OTTLA_VERSION, type Release, rangeOf, THIS_RELEASE } from '../metadata/
 import { assert } from '../util/assert.ts'
 
 export const NEXT_LEVEL = rangeOf(THIS_RELEASE).max + 1
-const NEWS = 'new here'
+const NEW_FIELD = 'new here'
 const { topicCreated } = RECORD_CODECS
 const known = topicCreated.since ?? [1]
 
@@ -24,10 +24,10 @@ export const NEXT_RELEASE: Release = {
       number: topicCreated.number,
       since: [...known, NEXT_LEVEL],
       write: (record, version) =>
-        version > known.length ? [...topicCreated.write(record, known.length), NEWS] : topicCreated.write(record, version),
+        version > known.length ? [...topicCreated.write(record, known.length), NEW_FIELD] : topicCreated.write(record, version),
       read: (fields, version) => {
         const record = topicCreated.read(fields, Math.min(version, known.length))
-        if (version > known.length) assert(fields.text() === NEWS, 'the field of the next release')
+        if (version > known.length) assert(fields.text() === NEW_FIELD, 'the field of the next release')
         return record
       },
     },

@@ -10,15 +10,15 @@ interface Logger {
 export const UNKNOWN_OPTION = 'OTTLA_UNKNOWN_OPTION'
 
 /** Options already reported, per logger, so that each is reported once. */
-const told = new WeakMap<object, Set<string>>()
+const reported = new WeakMap<object, Set<string>>()
 
 /** Reports to the program's logger or, without one, as a process warning. */
 export function tellUnknownTo(logger: Logger | undefined): TellUnknown {
   return (call, field) => {
     const key = `${call} ${field.name}`
-    const known = told.get(logger ?? process) ?? new Set()
+    const known = reported.get(logger ?? process) ?? new Set()
     if (known.has(key)) return
-    told.set(logger ?? process, known.add(key))
+    reported.set(logger ?? process, known.add(key))
     if (logger === undefined) process.emitWarning(sentence(call, field), { type: 'OttlaWarning', code: UNKNOWN_OPTION })
     else logger.log('warn', 'ignored an unknown option', { call, option: field.name, advice: field.advice })
   }

@@ -93,14 +93,14 @@ test('anomalies are marked at their time, in one row for each kind', () => {
 })
 
 test('a leadership that a paused node reports late, for an old epoch, is ignored', () => {
-  const told = [
+  const logged = [
     { timeMs: 1000, node: 1, topic: 't', partition: 0, epoch: 0 },
     { timeMs: 2000, node: 2, topic: 't', partition: 0, epoch: 2 },
     { timeMs: 2100, node: 1, topic: 't', partition: 0, epoch: 1 },
     { timeMs: 2200, node: 3, topic: 'other', partition: 0, epoch: 9 },
     { timeMs: 2300, node: 3, topic: null, partition: 0, epoch: 1 },
   ]
-  expect(leadsOf(told, { topic: 't', startedAt: 1000 })).toEqual([
+  expect(leadsOf(logged, { topic: 't', startedAt: 1000 })).toEqual([
     { atMs: 0, node: 1, log: 0 },
     { atMs: 1000, node: 2, log: 0 },
     { atMs: 1300, node: 3, log: 'metadata' },

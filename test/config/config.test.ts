@@ -45,15 +45,15 @@ log.retention.check.interval.ms=300000
 
 describe('server.properties', () => {
   test('the file that Kafka ships is accepted, and keys without effect are reported', () => {
-    const told: string[] = []
-    const config = parseConfig(parseProperties(SERVER_PROPERTIES), { onUnknown: (_key, sentence) => told.push(sentence) })
+    const warnings: string[] = []
+    const config = parseConfig(parseProperties(SERVER_PROPERTIES), { onUnknown: (_key, sentence) => warnings.push(sentence) })
     expect(config['node.id']).toBe(1)
     expect(config['broker.id']).toBe(1)
     expect(config['log.dirs']).toEqual(['/tmp/kraft-combined-logs'])
     expect(clientListeners(config)).toEqual([
       { name: 'PLAINTEXT', host: '', port: 9092, securityProtocol: 'PLAINTEXT', advertisedHost: 'localhost', advertisedPort: 9092 },
     ])
-    expect(told).toEqual([
+    expect(warnings).toEqual([
       'num.network.threads has no effect: there are no thread pools here',
       'num.io.threads has no effect: there are no thread pools here',
       'socket.send.buffer.bytes has no effect: the operating system sizes its socket buffers',

@@ -35,20 +35,20 @@ test('a slow disk reports its results late, but in order, also when it is fast a
   await env.disk.makeDirectory('/data')
   const file = await env.disk.open('/data/file', 'create')
   const store = await env.kv.open('/data/store')
-  const told: string[] = []
-  const write = (what: string) => written(file, what).then(() => told.push(what))
+  const finished: string[] = []
+  const write = (what: string) => written(file, what).then(() => finished.push(what))
   const startedAt = env.clock.now()
   act('slow-disk', 2)
   await write('as fast as ever')
   act('slow-disk', 1)
   const slow = write('slow')
-  const batch = store.batch([], { sync: true }).then(() => told.push('batch'))
+  const batch = store.batch([], { sync: true }).then(() => finished.push('batch'))
   // Both operations are done, but not reported yet.
   await new Promise<void>(resolve => env.clock.setTimer(50, resolve))
-  expect(told).toEqual(['as fast as ever'])
+  expect(finished).toEqual(['as fast as ever'])
   act('heal', 1)
   await Promise.all([write('fast again'), slow, batch])
-  expect(told.at(-1)).toBe('fast again')
+  expect(finished.at(-1)).toBe('fast again')
   expect(env.clock.now() - startedAt).toBeGreaterThanOrEqual(200)
 })
 

@@ -50,10 +50,10 @@ test('numbers and booleans are accepted as values of Kafka’s keys', async () =
 })
 
 test('an option without effect is reported to the logger, or else as a warning of the process', async () => {
-  const told: object[] = []
-  const logger = { log: (_level: string, _event: string, fields: object = {}) => void told.push(fields) }
+  const warnings: object[] = []
+  const logger = { log: (_level: string, _event: string, fields: object = {}) => void warnings.push(fields) }
   await using _node = await startNode({ memory: true, logger, inMemory: true } as never)
-  expect(told).toContainEqual({ call: 'startNode', option: 'inMemory', advice: 'Use memory: true.' })
+  expect(warnings).toContainEqual({ call: 'startNode', option: 'inMemory', advice: 'Use memory: true.' })
 
   const warning = new Promise<Error>(resolve => process.once('warning', resolve))
   await using _cluster = await startCluster({ nodes: 1, node: 1 } as never)

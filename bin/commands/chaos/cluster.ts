@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { readClusterFile } from '../local/cluster-file.ts'
 import { askParent, type ControlRequest } from '../local/control.ts'
-import type { LeadTold } from './record.ts'
+import type { LoggedLead } from './record.ts'
 
 export class ChaosCluster {
   readonly bootstrap: string
-  readonly leads: readonly LeadTold[]
+  readonly leads: readonly LoggedLead[]
   /** Descriptions of nodes that ended although nobody stopped them. */
   readonly deaths: readonly string[]
   readonly #child: ChildProcess
@@ -35,14 +35,14 @@ export class ChaosCluster {
     ]
     // Runs in its own process group: Ctrl-C then reaches only this process, which stops the cluster in order and removes its data.
     const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], detached: true, windowsHide: true })
-    const leads: LeadTold[] = []
+    const leads: LoggedLead[] = []
     const deaths: string[] = []
     let said = ''
     createInterface({ input: child.stderr! }).on('line', line => {
       said = `${said}${line}\n`.slice(-4000)
-      const lead = leadTold(line)
+      const lead = leadIn(line)
       if (lead !== undefined) leads.push(lead)
-      const death = deathTold(line)
+      const death = deathIn(line)
       if (death !== undefined) deaths.push(death)
     })
     const bootstrap = await new Promise<string | undefined>(resolve => {
@@ -54,7 +54,7 @@ export class ChaosCluster {
     throw new Error(`the cluster did not start; its output: ${said}`)
   }
 
-  private constructor(bootstrap: string, o: { child: ChildProcess; directory: string; leads: LeadTold[]; deaths: string[] }) {
+  private constructor(bootstrap: string, o: { child: ChildProcess; directory: string; leads: LoggedLead[]; deaths: string[] }) {
     this.bootstrap = bootstrap
     this.leads = o.leads
     this.deaths = o.deaths
@@ -84,14 +84,14 @@ export class ChaosCluster {
   }
 }
 
-function leadTold(line: string): LeadTold | undefined {
+function leadIn(line: string): LoggedLead | undefined {
   if (!/"event":"became (metadata )?leader"/.test(line)) return undefined
   const { time, node, topic = null, partition = 0, leaderEpoch, epoch = leaderEpoch } = JSON.parse(line)
   return { timeMs: Date.parse(time), node, topic, partition, epoch }
 }
 
 /** Finds the end of a node in the log. The node reports the cause if it can; its parent reports that it ended. */
-function deathTold(line: string): string | undefined {
+function deathIn(line: string): string | undefined {
   if (line.includes('"event":"stopped on failure"')) {
     const { node, cause } = JSON.parse(line)
     return `node ${node} stopped on failure: ${cause}`

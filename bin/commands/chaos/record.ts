@@ -35,7 +35,7 @@ export interface Lead {
 }
 
 /** A leadership as the node logged it. */
-export interface LeadTold {
+export interface LoggedLead {
   readonly timeMs: number
   readonly node: number
   /** Null for the metadata log. */
@@ -48,9 +48,9 @@ export interface LeadTold {
  * Converts the logged leaderships.
  * Ignores late ones with an old epoch: a node that was paused may log one after another node has taken over.
  */
-export function leadsOf(told: readonly LeadTold[], { topic, startedAt }: { topic: string; startedAt: number }): Lead[] {
+export function leadsOf(logged: readonly LoggedLead[], { topic, startedAt }: { topic: string; startedAt: number }): Lead[] {
   const epochs = new Map<Lead['log'], number>()
-  return told.flatMap(lead => {
+  return logged.flatMap(lead => {
     if (lead.topic !== null && lead.topic !== topic) return []
     const log = lead.topic === null ? 'metadata' : lead.partition
     if (lead.epoch <= (epochs.get(log) ?? -1)) return []
@@ -60,7 +60,7 @@ export function leadsOf(told: readonly LeadTold[], { topic, startedAt }: { topic
 }
 
 /** Number of anomalies of each kind that the report describes. */
-const MOST_TOLD = 3
+const MOST_SHOWN = 3
 
 export function verdict({ sent, acks, anomalies }: RunRecord): string {
   const found = anomalies.length === 0 ? 'no anomaly' : anomalies.length === 1 ? '1 anomaly' : `${anomalies.length} anomalies`
@@ -77,8 +77,8 @@ export function reportLines(record: RunRecord): string[] {
 
 function examples(anomalies: readonly Anomaly[]): string[] {
   return byKind(anomalies).flatMap(([kind, same]) => {
-    const told = same.slice(0, MOST_TOLD).map(({ what }) => `${kind}: ${what}`)
-    return same.length > MOST_TOLD ? [...told, `${kind}: and ${same.length - MOST_TOLD} more`] : told
+    const shown = same.slice(0, MOST_SHOWN).map(({ what }) => `${kind}: ${what}`)
+    return same.length > MOST_SHOWN ? [...shown, `${kind}: and ${same.length - MOST_SHOWN} more`] : shown
   })
 }
 

@@ -1,4 +1,4 @@
-// `ottla kafka-consumer-groups`: shows groups with their lag, and deletes groups and offsets. reset-offsets.ts moves offsets.
+// `ottla kafka-consumer-groups`: shows groups with their lag, moves their offsets, and deletes groups and offsets.
 
 import { formatAddress } from '../../../src/index/address.ts'
 import type { Admin, GroupDescription, GroupListing, KafkaError } from '../../../src/index.ts'
@@ -7,7 +7,7 @@ import { columns } from '../output/table.ts'
 import { print, visible, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
-import { resetOffsets } from './reset-offsets.ts'
+import { RESET_TARGETS, resetTarget } from './reset-target.ts'
 
 export const OPTIONS = {
   'bootstrap-server': 'value',
@@ -69,7 +69,7 @@ async function consumerGroupsOf(admin: Admin): Promise<GroupListing[]> {
 }
 
 /** Returns undefined if there is no such group. @throws Error for a group that Kafka's tool does not know */
-export async function describeConsumerGroup(admin: Admin, groupId: string): Promise<GroupDescription | undefined> {
+async function describeConsumerGroup(admin: Admin, groupId: string): Promise<GroupDescription | undefined> {
   const [group] = await admin.describeGroups([groupId]).catch(error => {
     if (error.codeName === 'GROUP_ID_NOT_FOUND') return []
     throw error
@@ -79,7 +79,7 @@ export async function describeConsumerGroup(admin: Admin, groupId: string): Prom
 }
 
 /** Returns the ids in --group, or those of all groups. */
-export async function chosenGroups(admin: Admin, given: GroupArguments): Promise<readonly string[]> {
+async function chosenGroups(admin: Admin, given: GroupArguments): Promise<readonly string[]> {
   return given.has('all-groups') ? (await consumerGroupsOf(admin)).map(({ groupId }) => groupId) : given.all('group')
 }
 
@@ -153,6 +153,32 @@ async function remove(admin: Admin, given: GroupArguments): Promise<void> {
   await print(`Deletion of requested consumer groups (${groupIds.map(groupId => `'${visible(groupId)}'`).join(', ')}) was successful.\n`)
 }
 
+async function resetOffsets(admin: Admin, given: GroupArguments): Promise<void> {
+  const option = given.one(...RESET_TARGETS)
+  if (given.has('execute') && given.has('dry-run')) throw new ToolError('Option --execute and --dry-run cannot be used together')
+  if (!given.has('execute') && !given.has('dry-run') && !given.has('export'))
+    warn('WARN: No action will be performed as the --execute option is missing.')
+  const rows: string[][] = []
+  for (const groupId of await chosenGroups(admin, given)) {
+    const state = (await describeConsumerGroup(admin, groupId))?.state
+    if (state !== undefined && state !== 'Empty' && state !== 'Dead')
+      throw new Error(`Assignments can only be reset if the group '${visible(groupId)}' is inactive, but the current state is ${state}.`)
+    const partitions = await chosenPartitions(admin, given, groupId)
+    const plan = await admin.progress.planReset({ groupId, target: resetTarget(option, given), partitions, waitsForLeaders: true })
+    const [unshifted] = plan.obstacles
+    if (unshifted !== undefined)
+      throw new Error(
+        `Cannot shift offset for partition ${unshifted.topic}-${unshifted.partition} since there is no current committed offset`,
+      )
+    if (given.has('execute')) await admin.progress.executeReset(plan)
+    rows.push(...plan.moves.map(({ topic, partition, to }) => [groupId, topic, String(partition), String(to)]))
+  }
+  const csv = rows.map(([groupId, ...rest]) => (given.all('group').length === 1 ? rest : [visible(groupId!), ...rest]).join())
+  await print(
+    given.has('export') ? `${csv.join('\n')}\n` : `\n${columns([15, 15, 10], [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows])}`,
+  )
+}
+
 async function removeOffsets(admin: Admin, given: GroupArguments): Promise<void> {
   const [groupId] = given.all('group')
   if (groupId === undefined || given.all('topic').length === 0) throw new ToolError('--delete-offsets needs --group and --topic')
@@ -165,11 +191,7 @@ async function removeOffsets(admin: Admin, given: GroupArguments): Promise<void>
 }
 
 /** The partitions in --topic NAME or --topic NAME:0,1; with --all-topics those for which the group has committed offsets. */
-export async function chosenPartitions(
-  admin: Admin,
-  given: GroupArguments,
-  groupId: string,
-): Promise<{ topic: string; partition: number }[]> {
+async function chosenPartitions(admin: Admin, given: GroupArguments, groupId: string): Promise<{ topic: string; partition: number }[]> {
   if (given.has('all-topics')) return (await admin.listGroupOffsets(groupId)).map(({ topic, partition }) => ({ topic, partition }))
   const texts = given.all('topic')
   if (texts.length === 0) throw new ToolError('One of the reset scopes should be defined: --all-topics, --topic.')

@@ -1,9 +1,10 @@
 // The tools of Apache Kafka that health checks and scripts call, by their names: `ottla kafka-topics --bootstrap-server … --list`.
 // They print what Kafka 4.3 prints where scripts read it, and have its exit codes: 0, or 1 for everything that goes wrong.
 // They are commands of `ottla` and not of their own, so that an installation never replaces the tools of a real Kafka.
+
+import { VERSION } from '../../../src/index/command-line/version.ts'
 import { explain, UNREACHABLE, USAGE } from '../failure.ts'
 import { print, warn } from '../output.ts'
-import { version } from '../version.ts'
 import { HelpWanted, ToolError } from './arguments.ts'
 
 interface Tool {
@@ -66,7 +67,7 @@ function refuse(name: string): number {
 
 async function run(name: string, { load, failure, failed }: Tool, args: readonly string[]): Promise<number> {
   if (args.includes('--version')) {
-    await print(`Ottla ${version()}\n`)
+    await print(`Ottla ${VERSION}\n`)
     return 0
   }
   try {

@@ -34,15 +34,15 @@ export async function begin(admin: Admin, moves: readonly Reassignment[], limit?
  */
 export async function untilMoved(admin: Admin, partitions: readonly Located[]): Promise<string[]> {
   const wanted = new Map(partitions.map(each => [nameOf(each), each.replicas.join()]))
-  for (let told = -1; ; ) {
+  for (let shownLeft = -1; ; ) {
     const known = (await askWhere(admin)).filter(each => wanted.has(nameOf(each)))
     const isMeant = (each: Located) => wanted.get(nameOf(each)) === each.replicas.join()
     const left = known.filter(each => each.isMoving && isMeant(each)).length
     const strayed = known.filter(each => !isMeant(each)).map(nameOf)
     // A broker may still list replicas that were just removed, so the result must be the same twice.
-    if (left === 0 && (strayed.length === 0 || told === 0)) return strayed
-    if (left !== told && left > 0) remark(`${counted(left, 'partition')} still moving …\n`)
-    told = left
+    if (left === 0 && (strayed.length === 0 || shownLeft === 0)) return strayed
+    if (left !== shownLeft && left > 0) remark(`${counted(left, 'partition')} still moving …\n`)
+    shownLeft = left
     await sleep(LOOK_MS)
   }
 }

@@ -1,9 +1,9 @@
 // `ottla consume -g`: prints the records of topics as a member of a consumer group.
-import type { Admin, Consumer } from '../../../src/index.ts'
+import type { Admin, Consumer, IsolationLevel } from '../../../src/index.ts'
 import { withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { outliveReader, readerHasGone, remark } from '../output.ts'
-import { type ConsumeOptions, isolationLevelOf } from './consume.ts'
+import type { ConsumeOptions } from './consume.ts'
 import { type Format, printAll } from './record-lines.ts'
 import { findTopics } from './topic-choice.ts'
 
@@ -13,6 +13,7 @@ const MOST_AT_ONCE = 500
 
 export interface GroupOptions extends ConsumeOptions {
   readonly print: Format
+  readonly isolationLevel: IsolationLevel
   /** Stop after this time without a record, counted from the assignment of partitions on. */
   readonly idleMs: number
 }
@@ -38,7 +39,7 @@ export async function consumeInGroup(topics: readonly string[] | RegExp, groupId
         groupId,
         autoOffsetReset,
         autoCommit: options.commit,
-        isolationLevel: isolationLevelOf(options),
+        isolationLevel: options.isolationLevel,
         ...instance,
       })
       // Makes sure that this member leaves the group. Otherwise its partitions would not be read until its session ends.

@@ -25,10 +25,6 @@ export interface ConsumeOptions extends ClientOptions {
   readonly instance?: string
 }
 
-export function isolationLevelOf({ committed }: ConsumeOptions): 'read_committed' | 'read_uncommitted' {
-  return committed === true ? 'read_committed' : 'read_uncommitted'
-}
-
 interface TopicPartition {
   readonly topic: string
   readonly partition: number
@@ -38,7 +34,8 @@ export async function consume(texts: readonly string[], options: ConsumeOptions)
   const topics = parseTopics(texts)
   const format = formatOf(options)
   const idleMs = options.idle === undefined ? Number.POSITIVE_INFINITY : durationOption('--idle', options.idle)
-  if (options.group !== undefined) return consumeInGroup(topics, options.group, { ...options, print: format, idleMs })
+  const isolationLevel = options.committed ? 'read_committed' : 'read_uncommitted'
+  if (options.group !== undefined) return consumeInGroup(topics, options.group, { ...options, print: format, idleMs, isolationLevel })
   if (!options.commit || options.instance !== undefined) throw new UsageError('--no-commit and --instance need a group: give -g GROUP')
   if (options.fromBeginning && options.offset !== undefined) throw new UsageError('--from-beginning and -o exclude each other: give one')
   const position: Position = options.fromBeginning ? { type: 'earliest' } : parsePosition(options.offset ?? 'end')
@@ -49,7 +46,7 @@ export async function consume(texts: readonly string[], options: ConsumeOptions)
     options,
     async (kafka, admin) => {
       const partitions = await choosePartitions(admin, topics, chosen)
-      const consumer = kafka.consumer({ autoOffsetReset: 'none', isolationLevel: isolationLevelOf(options) })
+      const consumer = kafka.consumer({ autoOffsetReset: 'none', isolationLevel })
       let stopped = false
       const stop = () => {
         stopped = true

@@ -3,7 +3,7 @@
 import type { KafkaError, NewTopic } from '../../../src/index.ts'
 
 /** How long the topics of a cluster wait for brokers that are still starting. */
-const PATIENCE_MS = 60_000
+const BROKERS_TIMEOUT_MS = 60_000
 const PAUSE_MS = 250
 
 /** @returns the topics, and a sentence about each entry that cannot be read */
@@ -43,7 +43,7 @@ export async function createTopics(
 ): Promise<void> {
   const { topics, refused } = topicsToCreate(text)
   for (const sentence of refused) o.say(sentence)
-  const deadline = performance.now() + (o.isMember ? PATIENCE_MS : 0)
+  const deadline = performance.now() + (o.isMember ? BROKERS_TIMEOUT_MS : 0)
   await Promise.all(
     topics.map(async topic => {
       for (;;) {

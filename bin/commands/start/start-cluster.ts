@@ -39,7 +39,7 @@ const HOST = '127.0.0.1'
 const DEFAULT_PORT = 9092
 const LEFT_OVER_TIMEOUT_MS = 5000
 /** After this time, a message says which nodes are not ready. */
-const PATIENCE_MS = 10_000
+const SLOW_START_MS = 10_000
 
 /** Settings that the parent chooses for each node. */
 const OWN_KEYS = [
@@ -243,7 +243,7 @@ async function started(cluster: LocalCluster, o: { mayLack: boolean; signal: Pro
   const late = setTimeout(() => {
     const waiting = cluster.members.filter(({ state }) => state === 'starting').map(({ id }) => id)
     remark(`ottla: node ${waiting.join(', ')} is not ready yet; --log-level info shows what it does.\n`)
-  }, PATIENCE_MS)
+  }, SLOW_START_MS)
   const enough = (): boolean => cluster.members.length - missing.length >= majorityOf(cluster.members.length)
   const hopeless = new Promise<void>(resolve => {
     for (const { id, gone } of cluster.members) {

@@ -1,6 +1,7 @@
 // `ottla start --control`: runs a cluster for tests in this process, with its data in memory, and serves the control API over HTTP.
 
 import { type Cluster, ControlApi, type HttpServer, Snapshot, serveHttp, startCluster } from '../../../src/index/chaos.ts'
+import { VERSION } from '../../../src/index/command-line/version.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
 import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema-registry.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
@@ -9,7 +10,6 @@ import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import { splitByNode } from '../local/local-cluster.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
 import { addressOf } from '../schema-registry.ts'
-import { version } from '../version.ts'
 import { givenSettings, withEnvironment } from './node-settings.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { placeOf } from './place.ts'
@@ -68,7 +68,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
     const listener = given.config['users'] === undefined ? 'PLAINTEXT' : 'SASL_PLAINTEXT'
     registry = await startOwnRegistry(options, { bootstrapServers, listener, config: given.config })
     const api = new ControlApi(cluster, {
-      version: version(),
+      version: VERSION,
       hosts: [control.host, ...(options.host === undefined ? [] : [options.host]), ...allowedHostsIn(given.config)],
       registry,
     })

@@ -53,14 +53,14 @@ const TOPICS_SHOWN = 50
 
 /** Prints the status. Nodes that do not answer in time do not delay it. */
 export async function status(options: ClientOptions): Promise<void> {
-  const patience = { timeoutMs: LOOK_TIMEOUT_MS }
+  const timeLimit = { timeoutMs: LOOK_TIMEOUT_MS }
   await withKafka(
     options,
     async (_, admin, connection) => {
-      const facts = await askFacts(admin, patience)
+      const facts = await askFacts(admin, timeLimit)
       const [settings, loads] = await Promise.all([
-        askSettings(admin, facts, patience).catch(() => NO_SETTINGS),
-        askLoads(admin, facts, patience),
+        askSettings(admin, facts, timeLimit).catch(() => NO_SETTINGS),
+        askLoads(admin, facts, timeLimit),
       ])
       const known = statusOf(facts, settings, loads)
       const absent = facts.brokers.filter(({ nodeId, isFenced }) => isFenced || loads.get(nodeId) === null)

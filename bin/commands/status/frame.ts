@@ -38,8 +38,10 @@ export function frameLines(frame: Frame): string[] {
   const forTopics = Math.max(0, height - 2 - least - heading - wantedEvents)
   const topicCount = Math.max(0, Math.min(status.topics.length, forTopics + 1))
   const lines = textLines(topicCount)
-  const roomForEvents = Math.max(height - 2 - lines.length - heading, Math.min(FEWEST_EVENTS, wantedEvents))
-  const events = history.slice(-Math.min(wantedEvents, roomForEvents)).map(({ atMs, change }) => `${timeText(atMs)}  ${changeText(change)}`)
+  const linesForEvents = Math.max(height - 2 - lines.length - heading, Math.min(FEWEST_EVENTS, wantedEvents))
+  const events = history
+    .slice(-Math.min(wantedEvents, linesForEvents))
+    .map(({ atMs, change }) => `${timeText(atMs)}  ${changeText(change)}`)
   const top = Math.max(0, height - 2 - heading - events.length)
   const body = [...lines.slice(0, top), ...(events.length === 0 ? [] : ['', 'LATELY']), ...events]
   const all = [...body, ...Array.from({ length: Math.max(0, height - 1 - body.length) }, () => ''), frame.note ?? FOOTER]

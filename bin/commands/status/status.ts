@@ -152,8 +152,8 @@ function nodesOf(facts: Facts, topics: readonly TopicStatus[], loads: Loads): No
 
 /** A node knows its own release best. */
 function releaseOf(id: number, loads: Loads): string | undefined {
-  const told = [loads.get(id), ...loads.values()].flatMap(load => load?.report?.releases ?? [])
-  return told.find(({ nodeId }) => nodeId === id)?.release
+  const reported = [loads.get(id), ...loads.values()].flatMap(load => load?.report?.releases ?? [])
+  return reported.find(({ nodeId }) => nodeId === id)?.release
 }
 
 type Member = Pick<NodeStatus, 'role' | 'lostVote' | 'metadataLag' | 'silentMs'>

@@ -33,8 +33,8 @@ export function registryApi(parts: ApiParts): HttpHandler {
   return async request => {
     const type = typeFor(request)
     try {
-      const stranger = whyForeign(request, parts.hosts)
-      if (stranger !== undefined) throw new RegistryError(403, stranger)
+      const reason = whyForeign(request, parts.hosts)
+      if (reason !== undefined) throw new RegistryError(403, reason)
       if (type === undefined) throw new RegistryError(406, 'HTTP 406 Not Acceptable')
       const result = await act(parts, request)
       return answer(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))

@@ -1,6 +1,8 @@
 // A request as the routes see it, and the checks of its parts.
+
 import { isObject } from '../../util/shape.ts'
 import type { GivenSchema } from '../decide/register.ts'
+import type { ConfigRequest } from '../decide/settings.ts'
 import { errors, RegistryError } from '../errors.ts'
 import type { SchemaType } from '../formats/format.ts'
 import { FORMATS } from '../formats/formats.ts'
@@ -141,4 +143,25 @@ function referencesOf(value: unknown): readonly SubjectVersion[] {
 
 export function malformed(message: string): RegistryError {
   return new RegistryError(400, `The body is not valid: ${message}`)
+}
+
+/** Keys of Confluent's registry that change the answers to other requests. Without effect, they would deceive. */
+const UNSUPPORTED_CONFIGS = [
+  'alias',
+  'compatibilityGroup',
+  'compatibilityPolicy',
+  'defaultMetadata',
+  'overrideMetadata',
+  'defaultRuleSet',
+  'overrideRuleSet',
+]
+
+export function configRequestOf({ body }: Call): ConfigRequest {
+  const { compatibility, compatibilityLevel, normalize } = body
+  const level = compatibility ?? compatibilityLevel
+  const unsupported = UNSUPPORTED_CONFIGS.find(key => body[key] != null)
+  if (unsupported !== undefined) throw errors.notPermitted(`The configuration ${unsupported} is not supported.`)
+  if (normalize != null && typeof normalize !== 'boolean') throw malformed('normalize must be true or false')
+  if (level == null && normalize == null) throw errors.invalidCompatibility()
+  return { ...(level == null ? {} : { compatibility: String(level) }), ...(normalize == null ? {} : { normalize }) }
 }

@@ -1,5 +1,5 @@
 // The REST API of Confluent's registry, versions 7 and 8: one table with the path and the action of each request.
-// Left out: changes to contexts, paths that begin with /contexts/NAME, and the keys of /config that config-request.ts names.
+// Left out: changes to contexts, paths that begin with /contexts/NAME, and the keys of /config that call.ts names.
 import type { Decision } from '../decide/decision.ts'
 import { deleteSubject, deleteVersion } from '../decide/delete.ts'
 import { lookUp, readGiven, register, storedForm } from '../decide/register.ts'
@@ -22,8 +22,7 @@ import {
   type Which,
   withId,
 } from '../state/state.ts'
-import { type Call, contextOfId, flag, idOf, page, schemaOf, subjectOf, versionOf, whichOf, withPrefix } from './call.ts'
-import { configRequestOf } from './config-request.ts'
+import { type Call, configRequestOf, contextOfId, flag, idOf, page, schemaOf, subjectOf, versionOf, whichOf, withPrefix } from './call.ts'
 
 /** An answer that is text in place of JSON. */
 export class PlainText {

@@ -18,7 +18,7 @@ import type { StoredLog } from './stored-log.ts'
 export type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'stopped' | 'killed' | 'failed'
 
 /** Time to wait for a port that the node had before. Another connection may briefly use it. */
-const PORT_PATIENCE_MS = 2000
+const PORT_TIMEOUT_MS = 2000
 const PORT_RETRY_MS = 20
 
 export interface EmbeddedNodeOptions {
@@ -126,8 +126,8 @@ export class EmbeddedNode implements Witness {
     const { directory, addresses, env } = this.#o
     const intercept = this.#o.intercept()
     const config = parseConfig(this.#properties())
-    const until = env.clock.now() + PORT_PATIENCE_MS
-    const told =
+    const until = env.clock.now() + PORT_TIMEOUT_MS
+    const introduction =
       addresses === undefined
         ? {}
         : {
@@ -138,7 +138,7 @@ export class EmbeddedNode implements Witness {
           }
     for (;;) {
       try {
-        return await Node.open(doors.env, { config, directory, intercept, ...told })
+        return await Node.open(doors.env, { config, directory, intercept, ...introduction })
       } catch (error) {
         const isTaken = error instanceof EnvError && error.code === 'EADDRINUSE' && this.#listeners !== undefined
         if (!isTaken || env.clock.now() > until) throw error

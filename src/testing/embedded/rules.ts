@@ -32,7 +32,7 @@ export interface Witness {
 }
 
 /** Largest number of violations in one report. */
-const MAX_TOLD = 20
+const MAX_SHOWN = 20
 /** Number of attempts. Data that changes during a check may look like a violation, so the check is repeated. */
 const LOOKS = 3
 const LOOK_AGAIN_MS = 50
@@ -87,9 +87,9 @@ export class Rules {
   /** @throws AssertionError with all violations so far */
   report(context: () => string): void {
     if (this.#broken.size === 0) return
-    const told = [...this.#broken].slice(0, MAX_TOLD)
-    if (told.length < this.#broken.size) told.push(`… and ${this.#broken.size - told.length} more`)
-    const error = new AssertionError(`The cluster broke its rules.\n  ${told.join('\n  ')}\n${context()}`)
+    const shown = [...this.#broken].slice(0, MAX_SHOWN)
+    if (shown.length < this.#broken.size) shown.push(`… and ${this.#broken.size - shown.length} more`)
+    const error = new AssertionError(`The cluster broke its rules.\n  ${shown.join('\n  ')}\n${context()}`)
     this.#broken.clear()
     throw error
   }

@@ -8,7 +8,7 @@ import type { Anomaly, TransactionAnomalyKind } from '../anomalies.ts'
 import type { Final, HistoryEvent, HistoryFacts, SeenRecord, Sent } from '../history.ts'
 
 /** Positions in the history serve as times. */
-interface Told {
+interface SeenTransaction {
   readonly name: string
   readonly records: Written[]
   /** The first record was sent. */
@@ -21,7 +21,7 @@ interface Told {
 
 interface Written {
   readonly sent: Sent
-  readonly transaction: Told
+  readonly transaction: SeenTransaction
   offset: number | undefined
 }
 
@@ -35,7 +35,7 @@ export function checkTransactions(events: readonly HistoryEvent[], facts: Histor
   const anomalies: Anomaly[] = []
   const report = (kind: TransactionAnomalyKind, what: string, timeMs?: number) => void anomalies.push({ kind, what, timeMs })
   const records = new Map<string, Written>()
-  const transactions = new Map<string, Told>()
+  const transactions = new Map<string, SeenTransaction>()
   const finals: Final[] = []
   const stableOffsets = new Map<string, Stable[]>()
   for (const [at, event] of events.entries()) {
@@ -100,7 +100,7 @@ export function checkTransactions(events: readonly HistoryEvent[], facts: Histor
 
 type Report = (kind: TransactionAnomalyKind, what: string) => void
 
-function newTransaction(name: string, beganAt: number): Told {
+function newTransaction(name: string, beganAt: number): SeenTransaction {
   return { name, records: [], beganAt, committingAt: Number.POSITIVE_INFINITY, committedAt: Number.POSITIVE_INFINITY }
 }
 
@@ -108,7 +108,7 @@ function nameOf({ topic, partition }: { readonly topic: string; readonly partiti
   return `${topic}-${partition}`
 }
 
-function checkWholeness(finals: readonly Final[], transactions: ReadonlyMap<string, Told>, report: Report): void {
+function checkWholeness(finals: readonly Final[], transactions: ReadonlyMap<string, SeenTransaction>, report: Report): void {
   // Deleted records are missing from their transactions.
   const whole = new Set(finals.filter(({ logStartOffset }) => logStartOffset === 0).map(nameOf))
   const present = new Set(finals.flatMap(({ records }) => records.map(({ id }) => id)))

@@ -9,10 +9,10 @@ test('a program that waits for a broker does not end', () => {
     import { Kafka } from '${entry}'
     const kafka = new Kafka({ bootstrapServers: '127.0.0.1:1', logger: { log() {} } })
     const producer = kafka.producer({ metadataTimeoutMs: 300, deliveryTimeoutMs: 600 })
-    try { await producer.send({ topic: 't', value: 'v' }) } catch (error) { console.log('told: ' + error.constructor.name) }
+    try { await producer.send({ topic: 't', value: 'v' }) } catch (error) { console.log('caught: ' + error.constructor.name) }
     await kafka.close()
   `
   const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8', timeout: 20_000 })
-  expect(stdout).toMatch(/^told: /)
+  expect(stdout).toMatch(/^caught: /)
   expect(status).toBe(0)
 })

@@ -63,7 +63,7 @@ describe('in Kubernetes', () => {
   })
 })
 
-test('an empty variable is not set, and one that should keep strangers out is named', () => {
+test('an empty variable is not set, and one that should restrict access is named', () => {
   const { config, data, remarks } = read({ OTTLA_NUM_PARTITIONS: '', OTTLA_LISTENERS: ' ', OTTLA_DATA: '', OTTLA_USERS_FILE: '' })
   expect([config, data]).toEqual([{}, undefined])
   expect(remarks).toEqual(['the environment variable OTTLA_USERS_FILE is empty'])

@@ -156,7 +156,7 @@ describe('nodes of one cluster', () => {
     )
   })
 
-  test('without addresses of each other, are told how to form a cluster', () => {
+  test('without addresses of each other, get advice on how to form a cluster', () => {
     const { remarks } = read({ KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '2' })
     expect(remarks.join('\n')).toMatch(/is 2, but this broker is alone.*KAFKA_CONTROLLER_QUORUM_VOTERS/)
   })

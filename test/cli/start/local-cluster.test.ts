@@ -233,9 +233,9 @@ test('nodes on several machines find each other by the same voters and secret; a
   started.push(...nodes)
   for (const running of nodes) await running.prints('\n', 30_000)
   const join1 = ['--join', `127.0.0.1:${ports[0]!.internalPort}`]
-  const stranger = await ottla([...at(4, 'other'), ...join1])
-  expect(stranger.code).toBe(1)
-  expect(stranger.err).toMatch(/Node 4 cannot join its cluster by .*it does not know the cluster secret/)
+  const withOtherSecret = await ottla([...at(4, 'other'), ...join1])
+  expect(withOtherSecret.code).toBe(1)
+  expect(withOtherSecret.err).toMatch(/Node 4 cannot join its cluster by .*it does not know the cluster secret/)
   const fourth = new Running([...at(4), ...join1])
   started.push(fourth)
   await fourth.prints('\n', 30_000)

@@ -157,10 +157,10 @@ orders           2         3  6/6      1:1 2:1
 })
 
 describe('between two states', () => {
-  const told = (before: World, after: World) => changesBetween(status(before), status(after)).map(changeText)
+  const changes = (before: World, after: World) => changesBetween(status(before), status(after)).map(changeText)
 
   test('nothing is reported if nothing happened', () => {
-    expect(told({}, {})).toEqual([])
+    expect(changes({}, {})).toEqual([])
   })
 
   test('a dead node is one event, and not one event per partition', () => {
@@ -168,7 +168,7 @@ describe('between two states', () => {
       { leader: 3, isr: [2, 3] },
       { leader: 2, isr: [2, 3] },
     ]
-    expect(told({}, { down: [1], leader: 2, partitions: after })).toEqual([
+    expect(changes({}, { down: [1], leader: 2, partitions: after })).toEqual([
       'broker 1 is down',
       'node 2 leads the quorum, epoch 5',
       'broker 3 leads 1 partition that 1 led: orders-0',
@@ -178,7 +178,7 @@ describe('between two states', () => {
 
   test('the return of a node is reported', () => {
     const before = [{ leader: 3, isr: [2, 3] }]
-    expect(told({ down: [1], partitions: before }, { partitions: [{ leader: 1, isr: ALL }] })).toEqual([
+    expect(changes({ down: [1], partitions: before }, { partitions: [{ leader: 1, isr: ALL }] })).toEqual([
       'broker 1 is up',
       'broker 1 leads 1 partition that 3 led: orders-0',
       'broker 1 is in sync again in 1 partition: orders-0',
@@ -186,7 +186,7 @@ describe('between two states', () => {
   })
 
   test("the loss of a partition's last leader is reported, and that of the quorum's leader too", () => {
-    expect(told({ partitions: [{ leader: 1, isr: [1] }] }, { leader: -1, partitions: [{ leader: -1, isr: [1] }] })).toEqual([
+    expect(changes({ partitions: [{ leader: 1, isr: [1] }] }, { leader: -1, partitions: [{ leader: -1, isr: [1] }] })).toEqual([
       'the quorum has no leader',
       'no leader any more: orders-0',
     ])

@@ -28,7 +28,7 @@ async function ask(line: string, body?: object, headers: Record<string, string> 
   return { status: answer.status, headers: answer.headers, json: isJson ? JSON.parse(answer.body) : answer.body }
 }
 
-test('a node is killed and comes back, and requests fail as told', async () => {
+test('a node is killed and comes back, and requests fail as asked', async () => {
   expect((await ask('POST /nodes/3/kill')).json).toMatchObject({ id: 3, state: 'killed' })
   expect(await ask('POST /nodes/3/kill')).toMatchObject({
     status: 409,

@@ -4,11 +4,11 @@
 // - `oneOf` may get alternatives, although a value that fits two of them is valid no more.
 // `format`, and annotations such as `title`, do not count.
 
+import { RE2JS } from 're2js'
 import { reasonsUnlessTooComplex, TooComplexError } from '../format.ts'
 import { arrayReasons } from './arrays.ts'
 import { constantSchema, type Facts, factsOf, integerBound, isIntegerOnly, isWithin } from './facts.ts'
 import { objectReasons } from './objects.ts'
-import { Patterns } from './patterns.ts'
 import { ANYTHING, ARRAY, BOOLEAN, FRACTION, INTEGER, NULL, OBJECT, type Schema, STRING } from './schema.ts'
 
 /** Schemas inside of schemas, through references too. */
@@ -248,4 +248,29 @@ function isMultiple(value: number, factor: number): boolean {
 
 function longer(length: number): string {
   return length === Number.POSITIVE_INFINITY ? 'have any length' : `have ${length} characters`
+}
+
+const MAX_PATTERN_LENGTH = 1_000
+
+/**
+ * Regular expressions of schemas, for names of properties and values of enums. Any client can send one, so they run in RE2's algorithm,
+ * whose time grows with the text alone. JavaScript's own can take for ever.
+ */
+class Patterns {
+  readonly #compiled = new Map<string, RE2JS | undefined>()
+
+  /** @returns undefined if there is no answer: the pattern looks ahead or back, is wrong, or is too long */
+  matches(pattern: string, text: string): boolean | undefined {
+    if (!this.#compiled.has(pattern)) this.#compiled.set(pattern, compilePattern(pattern))
+    return text.length > MAX_PATTERN_LENGTH ? undefined : this.#compiled.get(pattern)?.matcher(text).find()
+  }
+}
+
+function compilePattern(pattern: string): RE2JS | undefined {
+  if (pattern.length > MAX_PATTERN_LENGTH) return undefined
+  try {
+    return RE2JS.compile(RE2JS.translateRegExp(pattern))
+  } catch {
+    return undefined
+  }
 }
