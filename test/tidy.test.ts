@@ -325,6 +325,11 @@ describe('state of the process', () => {
     expect([...allowed].filter(state => !found.includes(state))).toEqual([])
   })
 
+  test('no module replaces methods: a class does what its source says', () => {
+    const replacing = /[(,]\s*[\w.]*\.prototype\s*[,)]|\.prototype(\.\w+|\[[^\]]*\])?\s*=[^=]|\bsetPrototypeOf\b|\bdefinePropert(y|ies)\b/
+    expect(filesUnder('src').filter(path => replacing.test(codeOf(path)))).toEqual([])
+  })
+
   test('a `meta` that has been used is opened with its copy, which would undo any other write', () => {
     const openers = sources.filter(path => /kv\.open\(`\$\{[\w.]+\}\/meta`/.test(text.get(path)!))
     expect(openers.filter(path => !path.startsWith('src/node/directory/meta/'))).toEqual(['src/node/prepare.ts'])

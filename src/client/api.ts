@@ -47,6 +47,7 @@ export type {
   TransactionListing,
   TransactionState,
 } from './admin/transactions.ts'
+export type { PollOptions } from './consumer/arguments.ts'
 export type { Assignment, Consumer } from './consumer/consumer.ts'
 export type { Connectivity } from './engine/cluster/reachability.ts'
 export type { AssignorName } from './engine/group/assignors.ts'
@@ -60,6 +61,7 @@ export type { DeliveredRecord } from './engine/sender/accumulator.ts'
 export type { PartitionChoice, Partitioner } from './engine/sender/partitioner.ts'
 export type { Transaction } from './engine/sender/transaction.ts'
 export type { SharedRecord } from './engine/share-group/acquired.ts'
+export type { CloseOptions } from './input.ts'
 export type {
   AdminSettings,
   Compression,
@@ -72,10 +74,9 @@ export type {
 export type { ClientEvent, ClientEvents, GroupEvent, Outcome } from './observing/events.ts'
 export type { Producer } from './producer/producer.ts'
 export type { ProducerRecord } from './record-input.ts'
-export type { RunOptions, RunSettings } from './run/run.ts'
+export type { RunOptions, RunSettings, ShareRunOptions } from './run/options.ts'
 export type { BearerToken, SaslOptions } from './sasl.ts'
 export type { ShareConsumer } from './share-consumer/share-consumer.ts'
-export type { ShareRunOptions } from './share-consumer/share-run.ts'
 export type { WaitOptions } from './signal.ts'
 export type { Pem, TlsOptions } from './tls.ts'
 export {

@@ -2,9 +2,20 @@
 // Checking here means that only the faulty record fails; a broker would refuse the whole batch.
 
 import type { RecordHeader, RecordInput } from '../protocol/records.ts'
+import {
+  Mistake,
+  matching,
+  name,
+  nullable,
+  objectOf,
+  optional,
+  type Parameter,
+  readInput,
+  type TellUnknown,
+  time,
+} from '../util/input/shape.ts'
 import { plainText } from '../util/quote.ts'
-import { Mistake, matching, name, nullable, objectOf, optional, type Parameter, readInput, type TellUnknown, time } from '../util/shape.ts'
-import { OF_RESULTS } from './input/values.ts'
+import { OF_RESULTS } from './input.ts'
 
 /** A record to write. */
 export interface ProducerRecord {

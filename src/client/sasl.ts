@@ -9,8 +9,8 @@ import { ILLEGAL_SASL_STATE, KafkaError, NONE, SASL_AUTHENTICATION_FAILED, UNSUP
 import { beginLogin, type ClientCredentials, continueLogin } from '../security/sasl/client-login.ts'
 import type { ScramMechanism } from '../security/sasl/mechanisms.ts'
 import { type Address, formatAddress } from '../util/address.ts'
+import { callback, either, Mistake, mapOf, nullable, objectOf, oneOf, type Shape, secret, text } from '../util/input/shape.ts'
 import { shown } from '../util/quote.ts'
-import { callback, either, Mistake, mapOf, nullable, objectOf, oneOf, type Shape, secret, text } from '../util/shape.ts'
 
 /** A token for the mechanism 'oauthbearer'. */
 export interface BearerToken {
@@ -44,13 +44,20 @@ function isCustom(sasl: SaslOptions): sasl is Custom {
   return 'authenticate' in sasl
 }
 
-const PASSWORD = objectOf({ mechanism: oneOf('plain', 'scram-sha-256', 'scram-sha-512'), username: text, password: secret })
-const TOKEN = objectOf({ mechanism: oneOf('oauthbearer'), token: callback }, { instead: { oauthBearerProvider: 'Use token.' } })
-const CUSTOM = objectOf({ mechanism: text, authenticate: callback })
+const PASSWORD = objectOf<Extract<SaslOptions, { readonly password: unknown }>>({
+  mechanism: oneOf('plain', 'scram-sha-256', 'scram-sha-512'),
+  username: text,
+  password: secret,
+})
+const TOKEN = objectOf<Extract<SaslOptions, { readonly token: unknown }>>(
+  { mechanism: oneOf('oauthbearer'), token: callback },
+  { instead: { oauthBearerProvider: 'Use token.' } },
+)
+const CUSTOM = objectOf<Custom>({ mechanism: text, authenticate: callback })
 const EXPECTED = "{ mechanism: 'scram-sha-256', username, password } or { mechanism: 'oauthbearer', token }"
 
 /** Only the form that belongs to the mechanism is checked, so that a mistake names the field. */
-export const SASL_OPTIONS: Shape = (value, unknown) => {
+export const SASL_OPTIONS: Shape<SaslOptions> = (value, unknown) => {
   const mechanism = typeof value === 'object' && value !== null ? (value as { mechanism?: unknown }).mechanism : undefined
   if (typeof mechanism !== 'string') return new Mistake(undefined, EXPECTED)
   const shape = 'authenticate' in (value as object) ? CUSTOM : mechanism === 'oauthbearer' ? TOKEN : PASSWORD

@@ -1,6 +1,6 @@
 // The option `signal` of calls that wait.
 import { type Given, option, optionsOf } from '../util/input/options.ts'
-import { matching, whereObject } from '../util/shape.ts'
+import { matching, whereObject } from '../util/input/shape.ts'
 
 export const SIGNAL = matching<AbortSignal>('an AbortSignal', value => typeof value === 'object' && value !== null && 'aborted' in value)
 

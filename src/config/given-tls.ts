@@ -1,6 +1,6 @@
 // Certificates that a program passes for its nodes (the option `tls` of `startNode` and `startCluster`), as settings.
 import { type Given, option, optionsOf, required } from '../util/input/options.ts'
-import { either, flag, oneOf, text } from '../util/shape.ts'
+import { either, flag, oneOf, text } from '../util/input/shape.ts'
 import { clientListeners, parseConfig } from './config.ts'
 import { withProtocols } from './listeners.ts'
 

@@ -1,7 +1,7 @@
 // The steps that all our JSON interfaces share: find the route, read the body and the query, write the answer.
 import { findRoute, type HttpAnswer, type HttpRequest } from '../env/http.ts'
+import { isObject } from '../util/input/shape.ts'
 import { plainText } from '../util/quote.ts'
-import { isObject } from '../util/shape.ts'
 import type { DescribedRoute } from './openapi.ts'
 import type { Value } from './schema.ts'
 

@@ -1,7 +1,8 @@
 // The part of JSON Schema that our HTTP interfaces use. One value checks a request, and describes it in OpenAPI.
+
+import { isObject } from '../util/input/shape.ts'
 import { nearestName } from '../util/nearest.ts'
 import { plainText, shown } from '../util/quote.ts'
-import { isObject } from '../util/shape.ts'
 
 export interface Value {
   /** Missing with `anyOf` and `oneOf`, and for a value of any type. */

@@ -1,6 +1,7 @@
 // The client library on real sockets and the real clock.
+
 import type { Admin, Consumer, Producer, ShareConsumer, TopicFormats, TypedTopic } from '../client/api.ts'
-import { KAFKA_OPTIONS } from '../client/internal.ts'
+import { KAFKA_FACTS, KAFKA_SETTINGS } from '../client/internal.ts'
 import {
   type AdminSettings,
   type ConsumerSettings,
@@ -13,16 +14,21 @@ import type { Env, Logger } from '../env/env.ts'
 import { holdProcess } from '../env/real/hold.ts'
 import { realLogger } from '../env/real/logger.ts'
 import { realNetworkEnv } from '../env/real/network-env.ts'
-import { readInput, type TellUnknown } from '../util/shape.ts'
-import { tellUnknownTo } from '../util/tell-unknown.ts'
+import { type Given, option, optionsOf } from '../util/input/options.ts'
+import { logger, matching, readInput, type TellUnknown } from '../util/input/shape.ts'
+import { tellUnknownTo } from '../util/input/tell-unknown.ts'
+
+const KAFKA_OPTIONS = {
+  /** Receives the client's log lines. Default: warnings and errors go to stderr. */
+  logger: option(logger<Logger>),
+  /** I/O interfaces to use instead of the real ones, for simulations. Log lines then go to `env.logger`. */
+  env: option(matching<Env>('an Env', value => typeof value === 'object')),
+}
 
 /** Options of `new Kafka()`. */
-export interface KafkaOptions extends KafkaSettings {
-  /** Receives the client's log lines. Default: warnings and errors go to stderr. */
-  readonly logger?: Logger
-  /** I/O interfaces to use instead of the real ones, for simulations. Log lines then go to `env.logger`. */
-  readonly env?: Env
-}
+export interface KafkaOptions extends KafkaSettings, Given<typeof KAFKA_OPTIONS> {}
+
+const OPTIONS = optionsOf({ ...KAFKA_SETTINGS, ...KAFKA_OPTIONS }, KAFKA_FACTS)
 
 /**
  * Connects to a Kafka cluster, Ottla or Apache Kafka, and creates producers, consumers and admin clients for it.
@@ -42,8 +48,8 @@ export class Kafka implements AsyncDisposable {
    */
   constructor(options: KafkaOptions) {
     const tell: TellUnknown = (call, field) => tellUnknownTo(options.logger ?? options.env?.logger)(call, field)
-    const { env, logger, ...settings } = readInput({ call: 'new Kafka' }, KAFKA_OPTIONS, options, tell)
-    if (env != null) this.#client = new KafkaClient(env, settings, undefined, tell)
+    const { env, logger, ...settings } = readInput({ call: 'new Kafka' }, OPTIONS, options, tell)
+    if (env !== undefined) this.#client = new KafkaClient(env, settings, undefined, tell)
     else this.#client = new KafkaClient(realNetworkEnv({ logger: logger ?? realLogger({ level: 'warn' }) }), settings, holdProcess, tell)
   }
 

@@ -13,8 +13,8 @@ import type { GossipDoor } from '../node/membership/gossiping.ts'
 import type { Node } from '../node/node.ts'
 import { formatAddress } from '../util/address.ts'
 import { type Given, option, optionNotNull, optionsOf, type Settled } from '../util/input/options.ts'
-import { callback, flag, having, logger, mapOf, properties, readInput, secret, text, whole } from '../util/shape.ts'
-import { tellUnknownTo } from '../util/tell-unknown.ts'
+import { callback, flag, having, logger, mapOf, properties, readInput, secret, text, whole } from '../util/input/shape.ts'
+import { tellUnknownTo } from '../util/input/tell-unknown.ts'
 import { encrypt } from './node-tls.ts'
 
 const START_NODE_OPTIONS = {

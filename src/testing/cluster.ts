@@ -7,7 +7,7 @@ import { holdWhile } from '../env/real/hold.ts'
 import type { PartitionImage } from '../metadata/image/image.ts'
 import { formatAddress } from '../util/address.ts'
 import { Checks } from '../util/input/calls.ts'
-import { tellUnknownTo } from '../util/tell-unknown.ts'
+import { tellUnknownTo } from '../util/input/tell-unknown.ts'
 import {
   CLUSTER_CALLS,
   type ClockJumpOptions,

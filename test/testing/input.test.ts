@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { startCluster } from '../../src/index/testing.ts'
 import { Kafka, startNode } from '../../src/index.ts'
-import { UNKNOWN_OPTION } from '../../src/util/tell-unknown.ts'
+import { UNKNOWN_OPTION } from '../../src/util/input/tell-unknown.ts'
 
 const quiet = { log: () => undefined }
 const consoleLike = { debug: () => 0, info: () => 0, warn: () => 0, error: () => 0 }

@@ -17,9 +17,9 @@ import {
   text,
   time,
   whole,
-} from '../../util/shape.ts'
+} from '../../util/input/shape.ts'
 import type { OffsetSpec } from '../api.ts'
-import { INT16_MAX, NODE_ID, OF_RESULTS, OFFSETS_TO_COMMIT, PARTITION_FIELDS, TOPIC_PARTITIONS } from '../input/values.ts'
+import { INT16_MAX, NODE_ID, OF_RESULTS, OFFSETS_TO_COMMIT, PARTITION_FIELDS, TOPIC_PARTITIONS } from '../input.ts'
 import { WAIT_OPTIONS } from '../signal.ts'
 import { ACL_WORDS, type AclFilter, type NewAcl } from './access/acls.ts'
 import type { QuotaChange } from './access/quotas.ts'

@@ -3,7 +3,7 @@
 import type { Connection } from '../../net/kafka/connection.ts'
 import { type Call, type Checked, Checks, type Unchecked } from '../../util/input/calls.ts'
 import { type Given, option } from '../../util/input/options.ts'
-import { flag, milliseconds, type Shape, type TellUnknown } from '../../util/shape.ts'
+import { flag, milliseconds, type Shape, type TellUnknown } from '../../util/input/shape.ts'
 import { askMetadata, type Cluster, Deadline, type MetadataAnswer } from '../engine.ts'
 import type { WaitOptions } from '../signal.ts'
 

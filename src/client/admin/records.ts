@@ -8,7 +8,7 @@ import * as errors from '../../protocol/errors.ts'
 import { type Given, option } from '../../util/input/options.ts'
 import type { FoundOffset, OffsetSpec } from '../api.ts'
 import { ANSWER_MARGIN_MS, type Cluster, type Deadline, lookUpOffsets, refusal, UNKNOWN_GRACE_MS } from '../engine.ts'
-import { ISOLATION_LEVEL } from '../input/values.ts'
+import { ISOLATION_LEVEL } from '../input.ts'
 import type { Arguments } from './arguments.ts'
 import { type AdminCall, type AdminOptions, answerTimeoutMs } from './call.ts'
 

@@ -1,11 +1,17 @@
 // The public class of consumers. The engine's RecordReader does the work, and ../run/run.ts that of `run`.
+
 import { Readable } from 'node:stream'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
+import { Checks } from '../../util/input/calls.ts'
+import type { TellUnknown } from '../../util/input/shape.ts'
 import type { CommittedOffset, ConsumedRecord, ConsumerGroupMetadata, OffsetToCommit, RebalanceListener } from '../api.ts'
 import { type Cluster, Deadline, type Group, lookUpOffsets, type Position, type ReaderOptions, RecordReader } from '../engine.ts'
+import type { CloseOptions } from '../input.ts'
 import type { Producer } from '../producer/producer.ts'
-import { Run, type RunOptions } from '../run/run.ts'
+import type { CheckedRunOptions, RunOptions } from '../run/options.ts'
+import { Run } from '../run/run.ts'
 import type { WaitOptions } from '../signal.ts'
+import { CONSUMER_CALLS, type PollOptions } from './arguments.ts'
 
 export interface Assignment extends TopicPartition {
   /**
@@ -18,17 +24,18 @@ export interface Assignment extends TopicPartition {
 export interface ConsumerOptions extends ReaderOptions {
   /** Creates the producer for the dead-letter topic of a `run`. */
   readonly openProducer: () => Producer
+  readonly tellUnknown: TellUnknown
 }
-
-const CLOSE_TIMEOUT_MS = 30_000
 
 export class Consumer {
   readonly #reader: RecordReader
+  readonly #checks: Checks<typeof CONSUMER_CALLS>
   readonly #openProducer: () => Producer
 
   /** @internal made by `Kafka.consumer` */
   constructor(cluster: Cluster, options: ConsumerOptions, onClose: () => void) {
     this.#reader = new RecordReader(cluster, options, onClose)
+    this.#checks = new Checks('consumer', CONSUMER_CALLS, options.tellUnknown)
     this.#openProducer = options.openProducer
   }
 
@@ -41,11 +48,12 @@ export class Consumer {
    * @param listener  called when partitions are assigned or taken away
    */
   subscribe(topics: readonly string[] | RegExp, listener: RebalanceListener = {}): void {
+    const given = this.#checks.read('subscribe', { topics, listener })
     const group = this.#group()
     if (!group.isSubscribed && this.assignment.length > 0) throw new Error('partitions are assigned by hand: assign([]) before subscribe')
-    if (Array.isArray(topics) && topics.length === 0)
+    if (Array.isArray(given.topics) && given.topics.length === 0)
       throw new RangeError('subscribe to at least one topic; unsubscribe() ends a subscription')
-    group.subscribe(topics, listener)
+    group.subscribe(given.topics, given.listener)
   }
 
   /**
@@ -92,32 +100,38 @@ export class Consumer {
    * @throws KafkaError REBALANCE_IN_PROGRESS, ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID (another member may have the partitions by now: poll,
    *   and commit for those still assigned), FENCED_INSTANCE_ID, GROUP_AUTHORIZATION_FAILED, OFFSET_METADATA_TOO_LARGE …
    */
-  commit(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return this.#group().commit(offsets, { once: false, signal })
+  commit(offsets?: readonly OffsetToCommit[], options?: WaitOptions): Promise<void> {
+    return this.#checks.before('commit', { offsets, options }, given =>
+      this.#group().commit(given.offsets, { once: false, signal: given.options.signal }),
+    )
   }
 
   /** As `commit`, without retries: a later commit includes this one. Commits take effect in the order in which they were made. */
-  commitAsync(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
-    return this.#group().commit(offsets, { once: true, signal })
+  commitAsync(offsets?: readonly OffsetToCommit[], options?: WaitOptions): Promise<void> {
+    return this.#checks.before('commitAsync', { offsets, options }, given =>
+      this.#group().commit(given.offsets, { once: true, signal: given.options.signal }),
+    )
   }
 
   /**
    * The offsets that the group has committed, in the order of `partitions`; undefined where there is none.
    * @throws KafkaError GROUP_AUTHORIZATION_FAILED, NETWORK_EXCEPTION …
    */
-  async committed(partitions: readonly TopicPartition[], { signal }: WaitOptions = {}): Promise<(CommittedOffset | undefined)[]> {
-    const committed = await this.#group().committed(partitions, signal)
-    return partitions.map(({ topic, partition }) => committed.find(found => found.topic === topic && found.partition === partition))
+  async committed(partitions: readonly TopicPartition[], options?: WaitOptions): Promise<(CommittedOffset | undefined)[]> {
+    const given = this.#checks.read('committed', { partitions, options })
+    const committed = await this.#group().committed(given.partitions, given.options.signal)
+    return given.partitions.map(({ topic, partition }) => committed.find(found => found.topic === topic && found.partition === partition))
   }
 
   // -------------------------------------------------------------------------------------------------------------------------- partitions
 
   /** Reads exactly these partitions from now on. A partition that was assigned before is moved to the given position. */
   assign(assignments: readonly Assignment[]): void {
+    const given = this.#checks.read('assign', { assignments })
     this.#reader.checkOpen()
     if (this.#reader.group?.isSubscribed) throw new Error('the group assigns the partitions: unsubscribe() before assign')
-    for (const { position } of assignments) this.#checkPosition(position)
-    this.#reader.assign(assignments)
+    for (const { position } of given.assignments) this.#checkPosition(position)
+    this.#reader.assign(given.assignments)
   }
 
   get assignment(): TopicPartition[] {
@@ -126,21 +140,24 @@ export class Consumer {
 
   /** Moves an assigned partition to another position. */
   seek(target: Assignment): void {
+    const checked = this.#checks.read('seek', { target }).target
     const reader = this.#reader
-    reader.checkAssigned(target)
-    this.#checkPosition(target.position)
-    reader.move(target, target.position)
+    reader.checkAssigned(checked)
+    this.#checkPosition(checked.position)
+    reader.move(checked, checked.position)
     reader.wake()
     reader.fetchAhead()
   }
 
   /** `poll` returns no records of these partitions until `resume`. Records fetched before are kept. */
   pause(partitions: readonly TopicPartition[]): void {
-    this.#reader.pause(partitions)
+    const given = this.#checks.read('pause', { partitions })
+    this.#reader.pause(given.partitions)
   }
 
   resume(partitions: readonly TopicPartition[]): void {
-    this.#reader.resume(partitions)
+    const given = this.#checks.read('resume', { partitions })
+    this.#reader.resume(given.partitions)
   }
 
   get paused(): TopicPartition[] {
@@ -152,8 +169,8 @@ export class Consumer {
    * looked up.
    * @throws KafkaError when the lookup fails or takes too long
    */
-  position(target: TopicPartition, { signal }: WaitOptions = {}): Promise<number> {
-    return this.#reader.position(target, this.#deadline(signal))
+  position(target: TopicPartition, options?: WaitOptions): Promise<number> {
+    return this.#checks.before('position', { target, options }, given => this.#reader.position(given.target, this.#deadline(given.options)))
   }
 
   /**
@@ -162,9 +179,11 @@ export class Consumer {
    */
   endOffsets(
     partitions: readonly TopicPartition[] = this.assignment,
-    { signal }: WaitOptions = {},
+    options?: WaitOptions,
   ): Promise<(TopicPartition & { readonly offset: number })[]> {
-    return this.#endOffsets(partitions, this.#deadline(signal))
+    return this.#checks.before('endOffsets', { partitions, options }, given =>
+      this.#endOffsets(given.partitions, this.#deadline(given.options)),
+    )
   }
 
   async #endOffsets(partitions: readonly TopicPartition[], deadline: Deadline): Promise<(TopicPartition & { readonly offset: number })[]> {
@@ -184,9 +203,10 @@ export class Consumer {
    * end.
    * @throws KafkaError as `position` and `endOffsets` do
    */
-  async lag(options: WaitOptions = {}): Promise<(TopicPartition & { readonly lag: number })[]> {
+  async lag(options?: WaitOptions): Promise<(TopicPartition & { readonly lag: number })[]> {
+    const given = this.#checks.read('lag', { options })
     const { assignment } = this
-    const deadline = this.#deadline(options.signal)
+    const deadline = this.#deadline(given.options)
     await Promise.all(assignment.map(target => this.#reader.position(target, deadline)))
     const ends = await this.#endOffsets(assignment, deadline)
     const positions = new Map(this.#reader.consumedPositions().map(position => [keyOf(position), position.offset]))
@@ -200,15 +220,12 @@ export class Consumer {
 
   /**
    * Returns the next records: at once when some are there, else as soon as some arrive.
-   * @param options.maxWaitMs  returns an empty list after this time
-   * @param options.maxRecords  default 500
-   * @param options.signal  ends the wait when it is aborted. No record is lost: the next `poll` returns them
    * @throws KafkaError OFFSET_OUT_OF_RANGE (with autoOffsetReset 'none'), CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION,
    *   TOPIC_AUTHORIZATION_FAILED …; from the group: FENCED_INSTANCE_ID, INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED,
    *   GROUP_AUTHORIZATION_FAILED …; and any error that a listener threw
    */
-  poll(options: { readonly maxWaitMs: number; readonly maxRecords?: number } & WaitOptions): Promise<ConsumedRecord[]> {
-    return this.#reader.poll(options)
+  poll(options: PollOptions): Promise<ConsumedRecord[]> {
+    return this.#checks.before('poll', { options }, given => this.#reader.poll(given.options))
   }
 
   /**
@@ -249,8 +266,9 @@ export class Consumer {
    * ```
    */
   async run<R = ConsumedRecord>(options: RunOptions<R>): Promise<void> {
+    const given = this.#checks.read('run', { options })
     this.#reader.checkOpen()
-    await this.#reader.serve(new Run(this.#reader, options, this.#openProducer))
+    await this.#reader.serve(new Run(this.#reader, given.options as CheckedRunOptions<R>, this.#openProducer))
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- close
@@ -260,17 +278,16 @@ export class Consumer {
    * automatic commit, calls its listener and leaves. A `run` first ends the calls under way. If the function of `run` itself closes the
    * consumer, the promise resolves at once, and the consumer closes when that function has ended. The listener may close it too, but
    * awaits that only as its first `await`.
-   * @param options.timeoutMs  time for all of that. Default 30 s
    */
-  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return this.#reader.close({ timeoutMs: options.timeoutMs ?? CLOSE_TIMEOUT_MS })
+  close(options?: CloseOptions): Promise<void> {
+    return this.#checks.before('close', { options }, given => this.#reader.close(given.options))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  #deadline(signal: AbortSignal | undefined): Deadline {
+  #deadline({ signal }: WaitOptions): Deadline {
     const { cluster, options } = this.#reader
     return new Deadline(cluster.env.clock, options.operationTimeoutMs, signal)
   }

@@ -16,7 +16,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { RecordHeader, RecordInput } from '../../protocol/records.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
-import type { Parameter, TellUnknown } from '../../util/shape.ts'
+import type { Parameter, TellUnknown } from '../../util/input/shape.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { type ProducerRecord, readRecords } from '../record-input.ts'
 import { unlessAborted } from '../signal.ts'

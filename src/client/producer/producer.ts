@@ -1,10 +1,26 @@
 // The public class of producers. The engine's RecordSender does the work.
+
 import { Writable } from 'node:stream'
-import { readInput } from '../../util/shape.ts'
+import { type Calls, Checks, lenient } from '../../util/input/calls.ts'
+import { anything, callback, listOf } from '../../util/input/shape.ts'
 import type { DeliveredRecord, Transaction } from '../api.ts'
 import { type Cluster, RecordSender, type RecordSenderOptions } from '../engine.ts'
+import { CLOSING, type CloseOptions } from '../input.ts'
 import type { ProducerRecord } from '../record-input.ts'
 import { unlessAborted, WAITING, type WaitOptions } from '../signal.ts'
+
+/** The fields of a record are checked by ../record-input.ts. */
+const CALLS = {
+  send: lenient({ options: WAITING }),
+  sendBatch: lenient({
+    records: listOf(anything, "a list of records, such as [{ topic: 'orders', value: '3 apples' }]"),
+    options: WAITING,
+  }),
+  transaction: lenient({ work: callback, options: WAITING }),
+  ready: lenient({ options: WAITING }),
+  flush: lenient({ options: WAITING }),
+  close: lenient({ options: CLOSING }),
+} satisfies Calls<Omit<Producer, 'forget'>>
 
 /**
  * Writes records. Created by `kafka.producer()`; safe to share between all parts of a program.
@@ -17,11 +33,13 @@ import { unlessAborted, WAITING, type WaitOptions } from '../signal.ts'
 export class Producer {
   readonly #sender: RecordSender
   readonly #options: RecordSenderOptions
+  readonly #checks: Checks<typeof CALLS>
 
   /** @internal Created by `Kafka.producer`. */
   constructor(cluster: Cluster, options: RecordSenderOptions, onClose: () => void) {
     this.#sender = new RecordSender(cluster, options, onClose)
     this.#options = options
+    this.#checks = new Checks('producer', CALLS, options.tellUnknown)
   }
 
   /** Size in bytes of all records that are not yet acknowledged or failed. */
@@ -43,9 +61,8 @@ export class Producer {
   }
 
   /** For the methods that programs call once for each record: they check their options only if there are some. */
-  async #unlessAborted<T>(method: string, options: WaitOptions, operation: () => Promise<T>): Promise<T> {
-    const read = readInput({ call: `producer.${method}`, name: 'options' }, WAITING, options, this.#options.tellUnknown)
-    return unlessAborted(read.signal, operation)
+  async #unlessAborted<T>(method: 'send' | 'ready' | 'flush', options: WaitOptions, operation: () => Promise<T>): Promise<T> {
+    return unlessAborted(this.#checks.read(method, { options }).options.signal, operation)
   }
 
   /**
@@ -59,9 +76,11 @@ export class Producer {
    * await producer.sendBatch(orders.map(order => ({ topic: 'orders', key: order.id, value: JSON.stringify(order) })))
    * ```
    */
-  sendBatch(records: readonly ProducerRecord[], { signal }: WaitOptions = {}): Promise<DeliveredRecord[]> {
-    if (this.#options.transactions !== undefined) return Promise.reject(outsideTransaction())
-    return unlessAborted(signal, () => this.#sender.sendBatch(records))
+  sendBatch(records: readonly ProducerRecord[], options?: WaitOptions): Promise<DeliveredRecord[]> {
+    return this.#checks.before('sendBatch', { records, options }, given => {
+      if (this.#options.transactions !== undefined) return Promise.reject(outsideTransaction())
+      return unlessAborted(given.options.signal, () => this.#sender.sendBatch(given.records as readonly ProducerRecord[]))
+    })
   }
 
   /**
@@ -84,8 +103,8 @@ export class Producer {
    * })
    * ```
    */
-  transaction<T>(work: (transaction: Transaction) => Promise<T> | T, { signal }: WaitOptions = {}): Promise<T> {
-    return this.#sender.transaction(work, signal)
+  transaction<T>(work: (transaction: Transaction) => Promise<T> | T, options?: WaitOptions): Promise<T> {
+    return this.#checks.before('transaction', { work, options }, given => this.#sender.transaction(work, given.options.signal))
   }
 
   /**
@@ -133,11 +152,10 @@ export class Producer {
   /**
    * Sends the buffered records and closes the connections. Can be called more than once. Waits for the running transaction, which is
    * aborted if it sends more records.
-   * @param options.timeoutMs  after this many milliseconds, records that are still unacknowledged fail with REQUEST_TIMED_OUT.
-   * Default: 30 s
+   * Records that are still unacknowledged after `timeoutMs` fail with REQUEST_TIMED_OUT.
    */
-  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return this.#sender.close(options.timeoutMs ?? 30_000)
+  close(options?: CloseOptions): Promise<void> {
+    return this.#checks.before('close', { options }, given => this.#sender.close(given.options.timeoutMs))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

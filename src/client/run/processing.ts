@@ -1,4 +1,5 @@
 // Processes the records of one job: decodes them, calls the program's function, retries it, and puts aside records that fail for good.
+
 import type { Logger } from '../../env/env.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import { shown } from '../../util/quote.ts'
@@ -8,10 +9,10 @@ import type { Observation } from '../observing/events.ts'
 import type { Producer } from '../producer/producer.ts'
 import { DecodeError } from '../topic/topic.ts'
 import { putAside, SHORT_TEXT } from './dead-letters.ts'
-import type { RunOptions } from './run.ts'
+import type { ProcessingOptions } from './options.ts'
 
 export interface Processing<R> {
-  readonly options: RunOptions<R>
+  readonly options: ProcessingOptions<R>
   readonly random: { fraction(): number }
   readonly logger: Logger
   readonly observation: Observation
@@ -47,7 +48,7 @@ interface Decoded<R> {
 }
 
 async function attempt<R>(processing: Processing<R>, decoded: readonly Decoded<R>[]): Promise<boolean> {
-  const { retries = 0, retryBackoffMs = 100, retryBackoffMaxMs = 10_000, onError, deadLetterTopic } = processing.options
+  const { retries, retryBackoffMs, retryBackoffMaxMs, onError, deadLetterTopic } = processing.options
   const [{ record }] = decoded as [Decoded<R>]
   for (let attempts = 1; ; attempts++) {
     try {

@@ -6,6 +6,7 @@
 // - Partitions are given up only when their jobs have ended, so that no other member works on the same records. If later records of other
 //   keys are processed already, the ones before them are processed first.
 // - A partition with many unfinished records gives no more. Then the consumer stops fetching from it, while the group is served on.
+
 import { within } from '../../env/env.ts'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import type { ConsumedRecord } from '../api.ts'
@@ -26,57 +27,9 @@ import {
   type Limit,
   openLanes,
 } from './lanes.ts'
+import type { CheckedRunOptions } from './options.ts'
 import { type Processing, processRecords } from './processing.ts'
 
-/** Options of `consumer.run()`. Either `each` or `batch` is needed. */
-export type RunOptions<R = ConsumedRecord> = RunSettings<R> &
-  (
-    | {
-        /** Processes one record. */
-        readonly each: (record: R) => unknown
-        readonly batch?: undefined
-      }
-    | {
-        /** Processes some records of one partition, in order. If they fail for good, they are given again one by one. */
-        readonly batch: (records: readonly R[]) => unknown
-        readonly each?: undefined
-      }
-  )
-
-/** Options of `consumer.run()` that do not depend on the form of the function. */
-export interface RunSettings<R = ConsumedRecord> {
-  /** Converts each record first, such as `orders.decode` of a typed topic. Default: records have bytes. */
-  readonly decode?: (record: ConsumedRecord) => R
-  /** Largest number of calls at the same time. Default: 1. */
-  readonly concurrency?: number
-  /**
-   * Which records are processed one after another: those of the same 'partition', or only those with the same 'key'. Default: 'partition'.
-   */
-  readonly order?: 'partition' | 'key'
-  /** Largest number of records in a batch. Default: 500. */
-  readonly maxRecords?: number
-  /** How often a failed call is repeated. Default: 0. */
-  readonly retries?: number
-  /** Wait before the first retry, in milliseconds. It doubles with each further retry. Default: 100 ms. */
-  readonly retryBackoffMs?: number
-  /** Longest wait between two retries, in milliseconds. Default: 10 s. */
-  readonly retryBackoffMaxMs?: number
-  /**
-   * Called with a record that failed after all retries, or that cannot be decoded. If it returns, the record is skipped; if it throws, the
-   * run ends with that error. Default: the run ends with the error of the record, unless there is a `deadLetterTopic`.
-   */
-  readonly onError?: (error: Error, record: ConsumedRecord) => unknown
-  /**
-   * Topic for records that failed, in place of ending the run. They keep key, value and headers. Further headers name their origin and the
-   * error: `dlq.topic`, `dlq.partition`, `dlq.offset`, `dlq.timestamp`, `dlq.group`, `dlq.error` and `dlq.message`. A copy that is too
-   * large for the topic is cut, first the text of the error.
-   */
-  readonly deadLetterTopic?: string
-  /** Ends the run when it is aborted. The consumer stays open. */
-  readonly signal?: AbortSignal
-}
-
-const DEFAULT_MAX_RECORDS = 500
 /** Longest wait for unfinished records that keep later, processed ones from being committed. After it, the processed ones come again. */
 const SETTLE_MS = 10_000
 
@@ -98,9 +51,9 @@ export class Run<R> implements Running {
   readonly #ownCalls: OwnCalls
 
   /** @param openProducer  creates the producer for the dead-letter topic */
-  constructor(reader: RecordReader, options: RunOptions<R>, openProducer: () => Producer) {
+  constructor(reader: RecordReader, options: CheckedRunOptions<R>, openProducer: () => Producer) {
     this.#reader = reader
-    const { concurrency = 1, order = 'partition', maxRecords = DEFAULT_MAX_RECORDS } = options
+    const { concurrency, order, maxRecords } = options
     this.#lanes = openLanes({ concurrency, order, maxRecords: options.each === undefined ? maxRecords : 1 })
     const { random, logger } = reader.cluster.env
     this.#ownCalls = new OwnCalls(random)
@@ -118,7 +71,7 @@ export class Run<R> implements Running {
   /** Resolves when the run is over and its last job has ended. Rejects with the error that ended it. */
   async done(): Promise<void> {
     const { signal } = this.#processing.options
-    const forget = signal == null ? undefined : onAbort(signal, () => this.#end('begun'))
+    const forget = signal === undefined ? undefined : onAbort(signal, () => this.#end('begun'))
     if (signal?.aborted === true) this.#end('begun')
     try {
       while (this.#limit === 'all') {

@@ -2,22 +2,32 @@
 // and share-run.ts does the work.
 
 import { within } from '../../env/env.ts'
+import { type Calls, Checks, lenient, strict } from '../../util/input/calls.ts'
+import { listOf, name, type TellUnknown } from '../../util/input/shape.ts'
 import type { SharedRecord } from '../api.ts'
 import type { Cluster } from '../engine.ts'
+import { CLOSING, type CloseOptions } from '../input.ts'
 import type { Producer } from '../producer/producer.ts'
-import { ShareRun, type ShareRunOptions } from './share-run.ts'
+import { type CheckedShareRunOptions, type ShareRunOptions, shareRunOptions } from '../run/options.ts'
+import { ShareRun } from './share-run.ts'
 
 export interface ShareConsumerOptions {
   readonly groupId: string
   /** Creates the producer for the dead-letter topic. */
   readonly openProducer: () => Producer
+  readonly tellUnknown: TellUnknown
 }
 
-const CLOSE_TIMEOUT_MS = 30_000
+const CALLS = {
+  subscribe: lenient({ topics: listOf(name, "a list of topics, such as ['jobs']") }),
+  run: strict({ options: shareRunOptions }),
+  close: lenient({ options: CLOSING }),
+} satisfies Calls<ShareConsumer>
 
 export class ShareConsumer {
   readonly #cluster: Cluster
   readonly #options: ShareConsumerOptions
+  readonly #checks: Checks<typeof CALLS>
   readonly #onClose: () => void
   #topics: readonly string[] = []
   #running:
@@ -29,14 +39,16 @@ export class ShareConsumer {
   constructor(cluster: Cluster, options: ShareConsumerOptions, onClose: () => void) {
     this.#cluster = cluster
     this.#options = options
+    this.#checks = new Checks('consumer', CALLS, options.tellUnknown)
     this.#onClose = onClose
   }
 
   /** Says which topics `run` reads. A later call changes them. */
   subscribe(topics: readonly string[]): void {
+    const given = this.#checks.read('subscribe', { topics })
     this.#checkOpen()
-    if (topics.length === 0) throw new RangeError('subscribe to at least one topic')
-    this.#topics = [...topics]
+    if (given.topics.length === 0) throw new RangeError('subscribe to at least one topic')
+    this.#topics = [...given.topics]
     this.#running?.run.subscribe(this.#topics)
   }
 
@@ -55,11 +67,12 @@ export class ShareConsumer {
    * ```
    */
   async run<R = SharedRecord>(options: ShareRunOptions<R>): Promise<void> {
+    const given = this.#checks.read('run', { options })
     this.#checkOpen()
     if (this.#running !== undefined) throw new Error('a run is under way: a consumer has one at a time; see concurrency')
     if (this.#topics.length === 0) throw new Error('subscribe to a topic before run')
     const { groupId, openProducer } = this.#options
-    const run = new ShareRun(this.#cluster, options, { groupId, openProducer, topics: this.#topics })
+    const run = new ShareRun(this.#cluster, given.options as CheckedShareRunOptions<R>, { groupId, openProducer, topics: this.#topics })
     const done = this.#cluster.occupancy.duringWork(() => run.done())
     this.#running = { run, done }
     try {
@@ -72,12 +85,13 @@ export class ShareConsumer {
   /**
    * Closes the consumer; further calls return the same promise. A `run` first ends the calls under way, and leaves the group. If the
    * function of `run` itself closes the consumer, the promise resolves at once, and the consumer closes when that function has ended.
-   * @param options.timeoutMs  time for all of that. Default 30 s
    */
-  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    const isOwnCall = this.#running?.run.isCaller === true
-    this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS)
-    return isOwnCall ? Promise.resolve() : this.#closing
+  close(options?: CloseOptions): Promise<void> {
+    return this.#checks.before('close', { options }, given => {
+      const isOwnCall = this.#running?.run.isCaller === true
+      this.#closing ??= this.#close(given.options.timeoutMs)
+      return isOwnCall ? Promise.resolve() : this.#closing
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {

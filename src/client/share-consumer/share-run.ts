@@ -3,28 +3,14 @@
 // Promises:
 // - A record is accepted only when its call has ended well. Otherwise the group delivers it again.
 // - Records stay locked for this member while the program works on them, however long that takes.
+
 import type { SharedRecord } from '../api.ts'
 import { type Cluster, OwnCalls, ShareReader } from '../engine.ts'
 import type { Producer } from '../producer/producer.ts'
 import { abandonDeadLetters } from '../run/dead-letters.ts'
+import type { CheckedShareRunOptions, ProcessingOptions, ShareRunOptions } from '../run/options.ts'
 import { type Processing, processRecords } from '../run/processing.ts'
-import type { RunOptions, RunSettings } from '../run/run.ts'
 import { onAbort } from '../signal.ts'
-
-/** Options of `run()` of a share consumer. */
-export interface ShareRunOptions<R = SharedRecord>
-  extends Pick<RunSettings<R>, 'concurrency' | 'retries' | 'retryBackoffMs' | 'retryBackoffMaxMs' | 'deadLetterTopic' | 'signal'> {
-  /** Processes one record. The group delivers it again if the process ends before the call does. */
-  readonly each: (record: R) => unknown
-  /** Converts each record first, such as `orders.decode` of a typed topic. Default: records have bytes. */
-  readonly decode?: (record: SharedRecord) => R
-  /**
-   * Called with a record that failed after all retries, or that cannot be decoded. If it returns, the group does not deliver the record
-   * again, and puts it into the dead letter topic of the group, if there is one; if it throws, the run ends with that error. Default: the
-   * run ends with the error of the record, unless there is a `deadLetterTopic`.
-   */
-  readonly onError?: (error: Error, record: SharedRecord) => unknown
-}
 
 export interface ShareRunPorts {
   readonly groupId: string
@@ -42,16 +28,16 @@ export class ShareRun<R> {
   #failure: { readonly error: unknown } | undefined
   #producer: Producer | undefined
 
-  constructor(cluster: Cluster, options: ShareRunOptions<R>, ports: ShareRunPorts) {
+  constructor(cluster: Cluster, options: CheckedShareRunOptions<R>, ports: ShareRunPorts) {
     const { random, logger } = cluster.env
-    this.#concurrency = options.concurrency ?? 1
+    this.#concurrency = options.concurrency
     this.#ownCalls = new OwnCalls(random)
     this.#reader = new ShareReader(cluster, { groupId: ports.groupId, topics: ports.topics, concurrency: this.#concurrency }, error =>
       this.#fail(error),
     )
     this.#processing = {
       // The records are those that this class gives to `processRecords`.
-      options: { ...options, ...this.#rejecting(options) } as RunOptions<R>,
+      options: { ...options, ...this.#rejecting(options) } as ProcessingOptions<R>,
       random,
       logger,
       observation: cluster.observation,
@@ -73,7 +59,7 @@ export class ShareRun<R> {
   /** Resolves when the run is over and the member has left the group. Rejects with the error that ended the run. */
   async done(): Promise<void> {
     const { signal } = this.#processing.options
-    const forget = signal == null ? undefined : onAbort(signal, () => this.end())
+    const forget = signal === undefined ? undefined : onAbort(signal, () => this.end())
     if (signal?.aborted === true) this.end()
     this.#reader.start()
     try {

@@ -1,6 +1,6 @@
 // How keys and values become bytes and back. The schemas of Zod, Valibot, ArkType and others share one interface
 // (https://standardschema.dev). Confluent's wire format: byte 0, the schema's id in four bytes (big-endian), then the payload.
-import { nullable, objectOf, readInput, refuseUnknown, whole } from '../../util/shape.ts'
+import { nullable, objectOf, readInput, refuseUnknown, whole } from '../../util/input/shape.ts'
 
 /**
  * Converts keys or values to bytes and back. `json`, `text` and `bytes` are ready-made; any object with these two functions is a format

@@ -1,18 +1,36 @@
 // A topic whose records have types: two functions that convert records. They know no connection, so they fit each way to produce and to
 // consume.
+import { type Given, option, optionsOf, required } from '../../util/input/options.ts'
+import { either, flag, having, matching } from '../../util/input/shape.ts'
 import { plainMessage, shown } from '../../util/quote.ts'
 import type { ConsumedRecord } from '../api.ts'
 import type { ProducerRecord } from '../record-input.ts'
 import { type Format, formatOf, type StandardSchema, text } from './formats.ts'
 
+const TOPIC_OPTIONS = {
+  /** Whether values may be null, which deletes the key in a compacted topic. Default: false, and a null value is an error. */
+  tombstones: option(flag, false),
+}
+
 /** How the records of a topic are written and read. */
-export interface TopicFormats<Value, Key = string, Written = Value> {
+export interface TopicFormats<Value, Key = string, Written = Value> extends Given<typeof TOPIC_OPTIONS> {
   /** Format of the values: `json`, `text`, `bytes`, one of your own, or a schema for JSON. */
   readonly value: Format<Value, Written> | StandardSchema<Written, Value>
   /** Format of the keys. Default: `text`. */
   readonly key?: Format<Key> | StandardSchema<Key>
-  /** Whether values may be null, which deletes the key in a compacted topic. Default: false, and a null value is an error. */
-  readonly tombstones?: boolean
+}
+
+const FORMAT = 'json, text, bytes, an object with encode and decode, or a schema with the Standard Schema interface'
+const format = either(FORMAT, having('decode', FORMAT), matching(FORMAT, isSchema))
+
+export const topicFormats = optionsOf(
+  { value: required(format), key: option(format), ...TOPIC_OPTIONS },
+  { expected: 'formats such as { value: json }', instead: { schema: 'Use value.', nullable: 'Use tombstones.' } },
+)
+
+/** Schemas may be functions, as those of ArkType are. */
+function isSchema(value: unknown): boolean {
+  return ((typeof value === 'object' && value !== null) || typeof value === 'function') && '~standard' in value
 }
 
 /** A topic whose keys and values have types. Created by `kafka.topic()`. */
@@ -59,7 +77,7 @@ export class DecodeError extends Error {
 }
 
 export function typedTopic<Value, Key, Written>(name: string, formats: TopicFormats<Value, Key, Written>): TypedTopic<Value, Key, Written> {
-  const value = nullable(formatOf(formats.value), formats.tombstones ?? false)
+  const value = nullable(formatOf(formats.value), formats.tombstones === true)
   const key = nullable((formats.key === undefined ? text : formatOf(formats.key)) as Format<Key>, true)
   return {
     name,

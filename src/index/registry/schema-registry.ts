@@ -1,29 +1,40 @@
 // Starts a schema registry in this process. Its code is a script of its own (src/registry/registry.ts), loaded by the first call.
-import { KAFKA_OPTIONS } from '../../client/internal.ts'
+
+import { KAFKA_FACTS, KAFKA_SETTINGS } from '../../client/internal.ts'
 import { Kafka, type KafkaSettings } from '../../client/kafka.ts'
 import type { Logger } from '../../env/env.ts'
 import { hostsOf } from '../../env/http.ts'
 import { whyNoHostName } from '../../util/address.ts'
-import { listOf, matching, nullable, objectOf, readInput, text, whole } from '../../util/shape.ts'
-import { tellUnknownTo } from '../../util/tell-unknown.ts'
+import { type Given, option, optionsOf } from '../../util/input/options.ts'
+import { listOf, logger, matching, readInput, text, whole } from '../../util/input/shape.ts'
+import { tellUnknownTo } from '../../util/input/tell-unknown.ts'
 
-/** Options of `startSchemaRegistry`: where it listens, and how it connects to Kafka, as for `new Kafka()`. */
-export interface SchemaRegistryOptions extends KafkaSettings {
+const HOST_NAME = matching<string>(
+  "a name such as 'registry.example'",
+  name => typeof name === 'string' && whyNoHostName(name) === undefined,
+)
+
+const REGISTRY_OPTIONS = {
   /**
    * Name or address to listen on; '' for all interfaces. Every program that reaches it may read and change all schemas.
    * Default: 127.0.0.1, for programs on this machine.
    */
-  readonly host?: string
+  host: option(text, '127.0.0.1'),
   /** Port for HTTP, 0 to 65535; 0 takes any free port. Default: 8081. */
-  readonly port?: number
+  port: option(whole(0, 65_535), 8081),
   /**
    * Names with a dot by which it may be called, such as that of a proxy: `['registry.example']`. Others are refused, because a web page
    * could point its own name at this machine. Default: none; with a `host` that other machines reach, any.
    */
-  readonly allowedHosts?: readonly string[]
+  allowedHosts: option(listOf(HOST_NAME), []),
   /** Receives log lines. Default: warnings and errors go to stderr. */
-  readonly logger?: Logger
+  logger: option(logger<Logger>),
 }
+
+/** Options of `startSchemaRegistry`: where it listens, and how it connects to Kafka, as for `new Kafka()`. */
+export interface SchemaRegistryOptions extends KafkaSettings, Given<typeof REGISTRY_OPTIONS> {}
+
+const OPTIONS = optionsOf({ ...KAFKA_SETTINGS, clientId: option(text, 'schema-registry'), ...REGISTRY_OPTIONS }, KAFKA_FACTS)
 
 /** A started schema registry. */
 export interface RunningSchemaRegistry extends AsyncDisposable {
@@ -39,14 +50,6 @@ export interface ClearableSchemaRegistry extends RunningSchemaRegistry {
   /** Removes all schemas and settings. */
   clear(): Promise<void>
 }
-
-const HOST_NAME = matching("a name such as 'registry.example'", name => typeof name === 'string' && whyNoHostName(name) === undefined)
-const ADDRESS = objectOf<Pick<SchemaRegistryOptions, 'host' | 'port' | 'allowedHosts'>>({
-  host: nullable(text),
-  port: nullable(whole(0, 65_535)),
-  allowedHosts: nullable(listOf(HOST_NAME)),
-})
-const DEFAULT_PORT = 8081
 
 /**
  * Starts a schema registry that clients of Confluent's Schema Registry use, and resolves when it serves. It keeps its data in the topic
@@ -66,11 +69,8 @@ export function startSchemaRegistry(options: SchemaRegistryOptions): Promise<Run
 }
 
 export async function startClearableRegistry(options: SchemaRegistryOptions): Promise<ClearableSchemaRegistry> {
-  const call = 'startSchemaRegistry'
   const tell = tellUnknownTo(options?.logger)
-  const { host: givenHost, port: givenPort, allowedHosts: givenNames, ...others } = options ?? {}
-  const { logger, ...settings } = readInput({ call }, KAFKA_OPTIONS, others, tell)
-  const { host, port, allowedHosts } = readInput({ call }, ADDRESS, { host: givenHost, port: givenPort, allowedHosts: givenNames }, tell)
+  const { host, port, allowedHosts, logger, ...settings } = readInput({ call: 'startSchemaRegistry' }, OPTIONS, options ?? {}, tell)
   const [{ Registry }, { serveHttp }, { realNetworkEnv }, { realLogger }, { holdProcess }] = await Promise.all([
     import('../../registry/registry.ts'),
     import('../../env/real/http/server.ts'),
@@ -79,11 +79,10 @@ export async function startClearableRegistry(options: SchemaRegistryOptions): Pr
     import('../../env/real/hold.ts'),
   ])
   const env = realNetworkEnv({ logger: logger ?? realLogger({ level: 'warn' }) })
-  const address = { host: host ?? '127.0.0.1', port: port ?? DEFAULT_PORT }
-  const kafka = new Kafka(env, { clientId: 'schema-registry', ...settings }, holdProcess, tell)
-  const registry = await Registry.open(env, kafka, { hosts: hostsOf(address.host, allowedHosts ?? []) })
+  const kafka = new Kafka(env, settings, holdProcess, tell)
+  const registry = await Registry.open(env, kafka, { hosts: hostsOf(host, allowedHosts) })
   try {
-    const server = await serveHttp(registry.answer, address)
+    const server = await serveHttp(registry.answer, { host, port })
     const close = async () => {
       await server.close()
       await registry.close()

@@ -1,7 +1,7 @@
 // Answers HTTP requests as Confluent's registry does. It knows nothing of sockets and of Kafka.
 import { findRoute, type HttpAnswer, type HttpHandler, type HttpRequest, whyForeign } from '../../env/http.ts'
+import { isObject } from '../../util/input/shape.ts'
 import { plainText } from '../../util/quote.ts'
-import { isObject } from '../../util/shape.ts'
 import type { Decide } from '../decide/decision.ts'
 import { RegistryError, refusalOf } from '../errors.ts'
 import type { SchemaValue } from '../state/records.ts'

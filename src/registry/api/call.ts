@@ -1,6 +1,6 @@
 // A request as the routes see it, and the checks of its parts.
 
-import { isObject } from '../../util/shape.ts'
+import { isObject } from '../../util/input/shape.ts'
 import type { GivenSchema } from '../decide/register.ts'
 import type { ConfigRequest } from '../decide/settings.ts'
 import { errors, RegistryError } from '../errors.ts'

@@ -1,6 +1,6 @@
 // The metadata and the rules of a schema, which Confluent calls a data contract. Clients write the same contract in several ways.
 // Source of the defaults and of the sets: Metadata, RuleSet and Rule in io.confluent.kafka.schemaregistry.client.rest.entities.
-import { isObject } from '../../util/shape.ts'
+import { isObject } from '../../util/input/shape.ts'
 import type { SchemaValue } from './records.ts'
 
 export type Contract = Pick<SchemaValue, 'metadata' | 'ruleSet'>

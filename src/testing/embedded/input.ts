@@ -24,8 +24,8 @@ import {
   secret,
   text,
   whole,
-} from '../../util/shape.ts'
-import { tellUnknownTo } from '../../util/tell-unknown.ts'
+} from '../../util/input/shape.ts'
+import { tellUnknownTo } from '../../util/input/tell-unknown.ts'
 import type { Cluster } from '../cluster.ts'
 import type { OneWay, Place } from '../faults.ts'
 import { REQUEST_FAULT, REQUEST_FILTER } from '../requests/request-faults.ts'

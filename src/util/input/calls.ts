@@ -1,6 +1,6 @@
 // Checks the arguments of a class's public methods. The class has a table with one row for each method, and each method begins with a line
 // that passes its arguments to `Checks`.
-import { type Mistake, readInput, refuseUnknown, type Shape, type TellUnknown } from '../shape.ts'
+import { type Mistake, readInput, refuseUnknown, type Shape, type TellUnknown } from './shape.ts'
 
 type Shapes = Readonly<Record<string, Shape>>
 

@@ -8,7 +8,7 @@
 //
 // The compiler carries the type and the sentence over to the interface, and so to editors and the API reference. `optionsOf` makes the
 // check. Code behind the check works with `Settled`, in which the defaults are filled in.
-import { isObject, Mistake, noteUnknown, type ObjectFacts, type Shape } from '../shape.ts'
+import { isObject, Mistake, noteUnknown, type ObjectFacts, type Shape } from './shape.ts'
 
 type Presence = 'required' | 'optional' | 'has default'
 

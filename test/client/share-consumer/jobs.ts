@@ -1,8 +1,8 @@
 // A share group on a simulated cluster of three nodes.
 
+import type { ShareRunOptions } from '../../../src/client/api.ts'
 import type { SharedRecord } from '../../../src/client/engine/share-group/acquired.ts'
 import type { Kafka } from '../../../src/client/kafka.ts'
-import type { ShareRunOptions } from '../../../src/client/share-consumer/share-run.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { type Release, THIS_RELEASE } from '../../../src/metadata/image/release.ts'
 import { DescribeShareGroupOffsets } from '../../../src/protocol/api/90-describe-share-group-offsets.ts'

@@ -12,13 +12,13 @@ export const BORDER: readonly Mutant[] = [
   {
     name: 'an offset below 0 is committed',
     file: 'src/client/input.ts',
-    text: 'partition, offset: whole(0), leaderEpoch',
-    replacement: 'partition, offset: whole(-1), leaderEpoch',
+    text: 'offset: whole(0), leaderEpoch',
+    replacement: 'offset: whole(-1), leaderEpoch',
     caughtBy: 'test/client/input.test.ts',
   },
   {
     name: 'a time is rounded where it is written, not where it is read',
-    file: 'src/util/shape.ts',
+    file: 'src/util/input/shape.ts',
     text: 'Number.isFinite(number) ? Math.floor(number)',
     replacement: 'Number.isFinite(number) ? number',
     caughtBy: 'test/client/simulated/mistakes.test.ts',
@@ -32,7 +32,7 @@ export const BORDER: readonly Mutant[] = [
   },
   {
     name: 'an unknown option causes a warning each time',
-    file: 'src/util/tell-unknown.ts',
+    file: 'src/util/input/tell-unknown.ts',
     text: 'if (known.has(key)) return',
     replacement: '',
     caughtBy: 'test/client/input.test.ts',

@@ -41,6 +41,7 @@ function consumerWith(scene: Scene, assignor: CustomAssignor): Consumer {
     backoff,
     group,
     openProducer: () => expect.unreachable(),
+    tellUnknown: () => expect.unreachable(),
   } as const
   return new Consumer(cluster, options, () => undefined)
 }

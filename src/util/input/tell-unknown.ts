@@ -1,5 +1,5 @@
 // Warns a program that it passes an option without effect. It is no error, because such a program may have worked for years.
-import { plainText } from './quote.ts'
+import { plainText } from '../quote.ts'
 import type { TellUnknown, UnknownField } from './shape.ts'
 
 interface Logger {

@@ -1,8 +1,8 @@
 // Checks the arguments of public functions against a table of shapes. A value that does not fit is refused before anything is done;
 // the error names the field, the expected type and the value. An unknown field is reported and ignored. A value with only one possible
 // meaning is converted: the text '3' becomes the number 3. The caller's value is never changed; conversions work on a copy.
-import { nearestName } from './nearest.ts'
-import { plainText, shown } from './quote.ts'
+import { nearestName } from '../nearest.ts'
+import { plainText, shown } from '../quote.ts'
 
 /** The reason why a value was refused. */
 export class Mistake {
@@ -196,7 +196,7 @@ export interface ObjectFacts {
   readonly tolerated?: ReadonlySet<string>
 }
 
-/** Data whose type is an interface of its own, such as a partition. Options have a table instead: input/options.ts. */
+/** Data whose type is an interface of its own, such as a partition. Options have a table instead: options.ts. */
 export function objectOf<T>(fields: Fields<T>, facts: ObjectFacts = {}): Shape<T> {
   const shapes = new Map<string, Shape>(Object.entries(fields))
   const names = [...shapes.keys()]
@@ -316,62 +316,4 @@ function mistakeError(
   // A missing field may be present under another name.
   const advice = unknown.map(({ name: other, advice: text = '' }) => `. There is no option ${plainText(other)}. ${text}`.trimEnd())
   return new (isRange ? RangeError : TypeError)(`${call}: ${what}${advice.join('')}`)
-}
-
-type MethodName<C> = { [M in keyof C]: C[M] extends (...args: never) => unknown ? M : never }[keyof C] & string
-
-/** The parameters of a method, in order, and whether it reports errors by rejecting or by throwing. */
-interface Call {
-  readonly fails: 'rejects' | 'throws'
-  readonly parameters: Readonly<Record<string, Shape>>
-  /** Unknown options are errors. Set it for each new method; programs that use an older one may have some. */
-  readonly refusesUnknown?: boolean
-}
-
-/** One entry for each public method of a class. A missing one is a compile error. */
-export type Calls<C> = {
-  readonly [M in MethodName<C>]: Call & {
-    readonly fails: C[M] extends (...args: never) => Promise<unknown> ? 'rejects' : 'throws'
-  }
-}
-
-export function rejecting(parameters: Readonly<Record<string, Shape>> = {}, o: Pick<Call, 'refusesUnknown'> = {}) {
-  return { ...o, fails: 'rejects', parameters } as const
-}
-
-export function throwing(parameters: Readonly<Record<string, Shape>> = {}, o: Pick<Call, 'refusesUnknown'> = {}) {
-  return { ...o, fails: 'throws', parameters } as const
-}
-
-/**
- * Replaces the methods of a class by ones that check their arguments first.
- * @param o.instance  name of an instance as users write it: `consumer`
- */
-export function checkCalls<C extends object>(
-  prototype: C,
-  calls: Calls<C>,
-  o: { readonly instance: string; readonly tellUnknown: (instance: C) => TellUnknown },
-): void {
-  for (const [method, { fails, parameters, refusesUnknown }] of Object.entries<Call>(calls)) {
-    const shapes = Object.entries(parameters)
-    if (shapes.length === 0) continue
-    const body = Reflect.get(prototype, method) as (...args: unknown[]) => unknown
-    const checked = function (this: C, ...given: unknown[]): unknown {
-      const call = `${o.instance}.${method}`
-      const read = [...given]
-      try {
-        const tell = refusesUnknown ? refuseUnknown : o.tellUnknown(this)
-        for (const [i, [name, shape]] of shapes.entries()) {
-          const value = readInput({ call, name }, shape, given[i], tell)
-          // Only arguments that were passed are replaced, because a method may depend on their number.
-          if (i < given.length) read[i] = value
-        }
-      } catch (error) {
-        if (fails === 'rejects') return Promise.reject(error)
-        throw error
-      }
-      return Reflect.apply(body, this, read)
-    }
-    Object.defineProperty(prototype, method, { value: checked, writable: true, configurable: true })
-  }
 }
