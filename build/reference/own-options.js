@@ -7,7 +7,7 @@ export function load(application) {
     for (const reflection of Object.values(project.reflections)) {
       const extended = reflection.extendedTypes?.filter(({ name }) => name !== 'Given')
       if (extended !== undefined) reflection.extendedTypes = extended.length === 0 ? undefined : extended
-      if (reflection.inheritedFrom?.name.startsWith('Given.')) reflection.inheritedFrom = undefined
+      if (/^(Given|Values)\./.test(reflection.inheritedFrom?.name ?? '')) reflection.inheritedFrom = undefined
     }
   })
 }

@@ -13,7 +13,7 @@ export const WAIT_OPTIONS = {
 }
 
 /** Options of calls that wait. */
-export interface WaitOptions extends Given<typeof WAIT_OPTIONS> {}
+export interface WaitOptions extends Given<typeof WAIT_OPTIONS, undefined> {}
 
 export const WAITING = whereObject(optionsOf(WAIT_OPTIONS))
 

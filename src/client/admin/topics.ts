@@ -33,7 +33,7 @@ export const NEW_TOPIC = {
 }
 
 /** A topic to create. */
-export interface NewTopic extends Given<typeof NEW_TOPIC> {}
+export interface NewTopic extends Given<typeof NEW_TOPIC, undefined> {}
 
 export const NEW_PARTITIONS = {
   /** Name of the topic. */

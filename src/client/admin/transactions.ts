@@ -53,7 +53,7 @@ export const TRANSACTION_FILTER = {
 }
 
 /** Limits `listTransactions` to some transactional ids. */
-export interface TransactionFilter extends Given<typeof TRANSACTION_FILTER> {}
+export interface TransactionFilter extends Given<typeof TRANSACTION_FILTER, undefined> {}
 
 /** A transaction that is open in a partition. */
 export interface OpenTransaction extends TopicPartition {

@@ -32,7 +32,7 @@ const POLL_OPTIONS = {
   /** Largest number of records that `poll` returns. Default: 500. */
   maxRecords: option(amount(), 500),
   /** Ends the wait when it is aborted. No record is lost: the next `poll` returns them. */
-  signal: option(SIGNAL),
+  signal: option<AbortSignal | undefined>(SIGNAL),
 }
 
 /** Options of `consumer.poll()`. */

@@ -85,6 +85,7 @@ export function senderSettings(settings: Settled<typeof PRODUCER_SETTINGS>) {
     batchBytes: settings.batchBytes ?? (transactionalId === undefined && acks !== 0 ? 256 : 64) * KIB,
     deliveryTimeoutMs,
     metadataTimeoutMs: Math.min(settings.metadataTimeoutMs, deliveryTimeoutMs),
+    partitioner: settings.partitioner,
     codecOf: () => codec,
     transactions,
   }

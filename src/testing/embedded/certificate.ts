@@ -16,7 +16,7 @@ export interface WithCertificate {
  */
 export async function withCertificate(
   properties: ReadonlyMap<number, NodeProperties>,
-  { tls, directory }: { readonly tls: boolean | NodeTls | undefined; readonly directory: string | undefined },
+  { tls, directory }: { readonly tls?: boolean | NodeTls; readonly directory?: string },
 ): Promise<WithCertificate> {
   if (!tls) return { properties, ca: undefined }
   const made = tls === true && ![...properties.values()].every(hasCertificate) ? await ownCertificate(directory) : undefined

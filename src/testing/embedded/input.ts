@@ -121,7 +121,7 @@ const LEADER_OPTIONS = {
 }
 
 /** Options of `waitForLeader` and `waitForController`. */
-export interface WaitForLeaderOptions extends WaitOptions, Given<typeof LEADER_OPTIONS> {}
+export interface WaitForLeaderOptions extends WaitOptions, Given<typeof LEADER_OPTIONS, undefined> {}
 
 const IN_SYNC_OPTIONS = {
   /** Only this topic. Default: all topics. */
@@ -129,7 +129,7 @@ const IN_SYNC_OPTIONS = {
 }
 
 /** Options of `waitForAllInSync`. */
-export interface WaitForAllInSyncOptions extends WaitOptions, Given<typeof IN_SYNC_OPTIONS> {}
+export interface WaitForAllInSyncOptions extends WaitOptions, Given<typeof IN_SYNC_OPTIONS, undefined> {}
 
 const KILL_OPTIONS = {
   /** True: the machine also loses power, so data that was not flushed is lost. Only for clusters in memory. Default: false. */

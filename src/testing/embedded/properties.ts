@@ -26,7 +26,7 @@ export interface GivenConfigs {
 
 /** Adds the configuration of a snapshot, which the given one overrides. Its addresses are those of the other cluster. */
 export function configsOf(
-  given: GivenConfigs & { readonly users: Readonly<Record<string, string>> | undefined },
+  given: GivenConfigs & { readonly users?: Readonly<Record<string, string>> },
   from: { readonly state: GivenConfigs } | undefined,
 ): GivenConfigs {
   const { nodeConfig, users } = given

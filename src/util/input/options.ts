@@ -23,17 +23,17 @@ export interface Option<T = unknown, P extends Presence = Presence> {
 export type Table = Readonly<Record<string, Option>>
 
 type ValueOf<Row> = Row extends Option<infer T> ? T : never
-type IsRequired = { readonly presence: 'required' }
-
-/** The options of a table as programs pass them. */
-export type Given<Rows> = { readonly [K in keyof Rows as Rows[K] extends IsRequired ? K : never]: ValueOf<Rows[K]> } & {
-  readonly [K in keyof Rows as Rows[K] extends IsRequired ? never : K]?: ValueOf<Rows[K]> | undefined
+type Values<Rows, Present, Unset> = {
+  readonly [K in keyof Rows as Rows[K] extends { presence: Present } ? K : never]: ValueOf<Rows[K]>
+} & {
+  readonly [K in keyof Rows as Rows[K] extends { presence: Present } ? never : K]?: ValueOf<Rows[K]> | Unset
 }
+
+/** The options of a table as programs pass them. With `Given<Rows, undefined>`, the compiler also accepts `{ option: undefined }`. */
+export type Given<Rows, Unset = never> = Values<Rows, 'required', Unset>
 
 /** The options of a table after their check, with the defaults. */
-export type Settled<Rows> = {
-  readonly [K in keyof Rows]: ValueOf<Rows[K]> | (Rows[K] extends { readonly presence: 'optional' } ? undefined : never)
-}
+export type Settled<Rows> = Values<Rows, 'required' | 'has default', never>
 
 export function required<T>(shape: Shape<T>): Option<T, 'required'> {
   return { presence: 'required', shape, byDefault: undefined }

@@ -34,7 +34,7 @@ export const NEW_USER = {
 }
 
 /** A user to add, or whose password changes. */
-export interface NewUser extends Given<typeof NEW_USER> {}
+export interface NewUser extends Given<typeof NEW_USER, undefined> {}
 
 export const REMOVE_USER_OPTIONS = {
   /** Remove only the credentials for these mechanisms. Default: both. */
@@ -42,7 +42,7 @@ export const REMOVE_USER_OPTIONS = {
 }
 
 /** Options of `removeUser`. */
-export interface RemoveUserOptions extends AdminOptions, Given<typeof REMOVE_USER_OPTIONS> {}
+export interface RemoveUserOptions extends AdminOptions, Given<typeof REMOVE_USER_OPTIONS, undefined> {}
 
 export function listUsers(call: AdminCall): Promise<UserDescription[]> {
   return askAny(call, async (connection, ask) => {

@@ -93,7 +93,7 @@ export const GROUP_FILTER = {
 }
 
 /** Limits `listGroups` to some groups. */
-export interface GroupFilter extends Given<typeof GROUP_FILTER> {}
+export interface GroupFilter extends Given<typeof GROUP_FILTER, undefined> {}
 
 export const LIST_GROUP_OFFSETS_OPTIONS = {
   /** Partitions to look up. Default: all. */
