@@ -10,7 +10,7 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
   readonly body: string
   /** Address of the client, and the port that it has reached. Undefined: the request came by no socket. */
-  readonly arrival?: { readonly from: string; readonly port: number }
+  readonly arrival?: { readonly from: string; readonly port: number; readonly isEncrypted?: boolean }
   /** Aborted when the client has left, or the answer is complete. */
   readonly signal?: AbortSignal
 }

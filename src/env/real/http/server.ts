@@ -58,7 +58,8 @@ export function httpServerOf(handler: HttpHandler, o: { readonly maxHeaderSize?:
 }
 
 async function answer(handler: HttpHandler, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const arrival = { from: request.socket.remoteAddress ?? '', port: request.socket.localPort ?? 0 }
+  const { socket } = request
+  const arrival = { from: socket.remoteAddress ?? '', port: socket.localPort ?? 0, isEncrypted: 'encrypted' in socket }
   const end = new AbortController()
   response.once('close', () => end.abort())
   const body = await bodyOf(request).catch(() => undefined)

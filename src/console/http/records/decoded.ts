@@ -1,0 +1,179 @@
+// A record as people read it. Its parts are decoded when a filter or an answer first needs them. Pure.
+import { isUtf8 } from 'node:buffer'
+import type { ConsumedRecord } from '../../../client/api.ts'
+import { deadLetterOf } from '../../redrive/dead-letter.ts'
+import type { Decoding, Format, ShownBytes, ShownRecord } from '../contract.ts'
+import type { FoundSchema } from '../schemas/schemas.ts'
+import { type Field, HIDDEN, parseExactly, parseField, valuesAt, withHidden } from './fields.ts'
+import type { Filtered } from './filter.ts'
+
+/** How the records of one request are shown. */
+export interface View extends Required<Pick<Decoding, 'keyFormat' | 'valueFormat'>> {
+  readonly hidden: readonly Field[]
+  /** By id. A text says why the schema is missing. Bytes whose id is not here only look as if they had a schema. */
+  readonly schemas: Map<number, FoundSchema | string>
+}
+
+/** `text` is empty for hex, which is written only as far as it is shown. */
+type Part = Pick<ShownBytes, 'format' | 'text' | 'schema' | 'problem'> & { readonly bytes: Buffer | null }
+
+/** The magic byte 0 and the id, as Confluent's serializers write them. */
+export const SCHEMA_PREFIX_BYTES = 5
+const MOST_HEADERS_IN_LIST = 50
+export const CHARACTERS_IN_LIST = 1000
+const FORMATS_OF_SCHEMAS = { AVRO: 'avro', PROTOBUF: 'protobuf', JSON: 'json-schema' } as const
+const JSON_FORMATS: ReadonlySet<Part['format']> = new Set(['json', 'avro', 'protobuf', 'json-schema'])
+// biome-ignore lint/suspicious/noControlCharactersInRegex: text has no control characters but tabs and line breaks
+const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/
+
+export function viewOf({ keyFormat = 'auto', valueFormat = 'auto', hide = [] }: Decoding): View {
+  return { keyFormat, valueFormat, hidden: hide.map(parseField), schemas: new Map() }
+}
+
+/** Returns undefined if the bytes name no schema. */
+export function schemaIdOf(bytes: Buffer | null): number | undefined {
+  const id = bytes !== null && bytes.length >= SCHEMA_PREFIX_BYTES && bytes[0] === 0 ? bytes.readInt32BE(1) : 0
+  return id > 0 ? id : undefined
+}
+
+export class DecodedRecord implements Filtered {
+  readonly #record: ConsumedRecord
+  readonly #view: View
+  readonly #parts: { key?: Part; value?: Part } = {}
+  readonly #documents: { key?: unknown; value?: unknown } = {}
+
+  constructor(record: ConsumedRecord, view: View) {
+    this.#record = record
+    this.#view = view
+  }
+
+  texts(): readonly string[] {
+    const ofPart = ({ format, text, bytes }: Part) => (format === 'hex' ? bytes!.toString() : text)
+    return [
+      ofPart(this.#part('key')),
+      ofPart(this.#part('value')),
+      ...this.#record.headers.map(({ value }) => bufferOf(value)?.toString() ?? ''),
+    ]
+  }
+
+  valuesOf({ part: name, steps }: Field): readonly unknown[] {
+    const record = this.#record
+    if (name === 'header')
+      return record.headers.filter(({ key }) => key === steps[0]).map(({ value }) => bufferOf(value)?.toString() ?? null)
+    if (name !== 'key' && name !== 'value') return [record[name]]
+    const { format, text, bytes } = this.#part(name)
+    if (JSON_FORMATS.has(format)) return valuesAt((this.#documents[name] ??= parseExactly(text)), steps)
+    return steps.length > 0 || bytes === null ? [] : [format === 'hex' ? bytes.toString('hex') : text]
+  }
+
+  /** @param mostCharacters  of the key, the value and each header */
+  shown(mostCharacters: number): ShownRecord {
+    const { partition, offset, timestamp, key, value, headers } = this.#record
+    const sizeOfHeaders = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0)
+    const letter = deadLetterOf({ headers: headers.filter(header => this.#hiddenSteps('header', header.key).length === 0) })
+    const listed = mostCharacters > CHARACTERS_IN_LIST ? headers : headers.slice(0, MOST_HEADERS_IN_LIST)
+    return {
+      partition,
+      offset,
+      timestamp,
+      sizeBytes: (key?.length ?? 0) + (value?.length ?? 0) + sizeOfHeaders,
+      key: shownBytes(this.#visible('key'), mostCharacters),
+      value: shownBytes(this.#visible('value'), mostCharacters),
+      headers: listed.map(header => ({ name: cut(header.key, mostCharacters), value: shownBytes(this.#header(header), mostCharacters) })),
+      ...(letter === undefined ? {} : { failure: { error: letter.error, message: letter.message, origin: letter.origin.topic } }),
+    }
+  }
+
+  /** One line in the form that `ottla produce --json` reads. */
+  exported(): string {
+    const { topic, partition, offset, timestamp, headers } = this.#record
+    const json = ({ format, text, bytes }: Part, keepsJson: boolean): string => {
+      if (keepsJson && JSON_FORMATS.has(format)) return withHidden(text, [])
+      return JSON.stringify(bytes === null ? null : format === 'hex' ? { base64: bytes.toString('base64') } : text)
+    }
+    const pairs = headers.map(header => `[${JSON.stringify(header.key)},${json(this.#header(header), false)}]`)
+    const place = JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1)
+    return `${place},"key":${json(this.#visible('key'), true)},"value":${json(this.#visible('value'), true)},"headers":[${pairs.join()}]}\n`
+  }
+
+  #part(name: 'key' | 'value'): Part {
+    return (this.#parts[name] ??= decode(this.#record[name], this.#view[`${name}Format`], this.#view.schemas))
+  }
+
+  #visible(name: 'key' | 'value'): Part {
+    return hide(this.#part(name), this.#hiddenSteps(name))
+  }
+
+  #header({ key, value }: ConsumedRecord['headers'][number]): Part {
+    return hide(plain(bufferOf(value)), this.#hiddenSteps('header', key))
+  }
+
+  #hiddenSteps(part: Field['part'], header?: string): readonly Field['steps'][] {
+    const fields = this.#view.hidden.filter(field => field.part === part)
+    return part === 'header' ? fields.filter(({ steps }) => steps[0] === header).map(() => []) : fields.map(({ steps }) => steps)
+  }
+}
+
+function decode(bytes: Buffer | null, format: Format, schemas: View['schemas']): Part {
+  if (bytes === null || format === 'hex') return { format: bytes === null ? 'null' : 'hex', text: '', bytes }
+  if (format === 'text') return { format, text: bytes.toString(), bytes }
+  if (format !== 'auto') return numberIn(bytes, format)
+  const found = schemas.get(schemaIdOf(bytes) ?? 0)
+  if (found === undefined) return plain(bytes)
+  if (typeof found === 'string') return { ...plain(bytes), problem: found }
+  const { id, subject, version, type, parsed } = found
+  try {
+    const { name, json } = parsed.read(bytes.subarray(SCHEMA_PREFIX_BYTES))
+    return { format: FORMATS_OF_SCHEMAS[type], text: json, bytes, schema: { id, name: name || (subject ?? ''), subject, version } }
+  } catch (error) {
+    if ((error as Error).name !== 'UnfitDataError') throw error
+    return { ...plain(bytes), problem: `It does not fit schema ${id}: ${(error as Error).message}.` }
+  }
+}
+
+function plain(bytes: Buffer | null): Part {
+  if (bytes === null) return { format: 'null', text: '', bytes }
+  const text = isUtf8(bytes) ? bytes.toString() : undefined
+  if (text === undefined || CONTROL.test(text)) return { format: 'hex', text: '', bytes }
+  return { format: isDocument(text) ? 'json' : 'text', text, bytes }
+}
+
+function isDocument(text: string): boolean {
+  try {
+    return /^\s*[[{]/.test(text) && JSON.parse(text) !== undefined
+  } catch {
+    return false
+  }
+}
+
+function numberIn(bytes: Buffer, format: 'number' | 'double'): Part {
+  const { length } = bytes
+  const lengths = format === 'number' ? [1, 2, 4, 8] : [4, 8]
+  if (!lengths.includes(length)) return { format: 'hex', text: '', bytes, problem: `A ${format} has ${lengths.join(' or ')} bytes.` }
+  const whole = () => (length === 8 ? bytes.readBigInt64BE() : bytes.readIntBE(0, length))
+  const floating = () => (length === 8 ? bytes.readDoubleBE() : bytes.readFloatBE())
+  return { format: 'number', text: String(format === 'number' ? whole() : floating()), bytes }
+}
+
+/** A part that is no JSON is hidden as a whole: it may be damaged JSON, or lack its schema, and still contain the field. */
+function hide(part: Part, hidden: readonly Field['steps'][]): Part {
+  if (hidden.length === 0 || part.bytes === null) return part
+  if (JSON_FORMATS.has(part.format)) return { ...part, text: withHidden(part.text, hidden) }
+  return { format: 'text', text: HIDDEN, bytes: part.bytes }
+}
+
+function shownBytes({ bytes, text, ...part }: Part, mostCharacters: number): ShownBytes {
+  const sizeBytes = bytes?.length ?? 0
+  if (part.format !== 'hex') return { ...part, text: cut(text, mostCharacters), sizeBytes, isCut: text.length > mostCharacters }
+  const count = Math.floor(mostCharacters / 3)
+  return { ...part, text: bytes!.toString('hex', 0, count).replace(/..(?!$)/g, '$& '), sizeBytes, isCut: sizeBytes > count }
+}
+
+/** The result is a copy, because a slice keeps the whole text in memory. */
+function cut(text: string, mostCharacters: number): string {
+  return text.length <= mostCharacters ? text : Buffer.from(text.slice(0, mostCharacters).replace(/[\ud800-\udbff]$/, '')).toString()
+}
+
+export function bufferOf(bytes: Uint8Array | null): Buffer | null {
+  return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+}

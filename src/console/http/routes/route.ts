@@ -1,0 +1,107 @@
+// The form of a row in the table of routes (routes.ts), and what follows from a row: the check of a request, and its permissions.
+import type { DescribedRoute } from '../../../http/openapi.ts'
+import { type Fields, flag, object, optional, type Schema, text, type Value, whyUnfit, whyUnknown } from '../../../http/schema.ts'
+import type { AclOperation } from '../../../security/authorizer.ts'
+import type { Plan } from '../changes/change.ts'
+import type { Context, Streamed } from '../context.ts'
+import type { Changes, Permissions, PermissionsRequest, Posts, Reads } from '../contract.ts'
+import { ConsoleError } from '../failure.ts'
+import { SCHEMAS_TOPIC } from '../schemas/sources.ts'
+import type { Need } from '../users/rights.ts'
+import { CHANGE } from './answers.ts'
+
+/** The kinds of requests of which only some may be under way at a time. */
+export type Budget = 'searches' | 'follows' | 'watches'
+
+/** A permission that a route needs. `target` is the topic that is written to, and `schemas` the topic of the registry. */
+type Needed = readonly [operation: AclOperation, on: 'cluster' | 'topic' | 'target' | 'group' | 'schemas']
+
+interface Facts<Request> {
+  readonly summary: string
+  readonly request: Fields<Request>
+  readonly needs?: readonly Needed[]
+  readonly budget?: Budget
+}
+
+type Run<Request, Result> = (context: Context, request: Request) => Promise<Result>
+type Request = Readonly<Record<string, unknown>>
+
+export type Route = DescribedRoute &
+  Pick<Facts<unknown>, 'needs' | 'budget'> &
+  (
+    | { readonly kind: 'read'; readonly run: Run<Request, unknown> }
+    | { readonly kind: 'change'; readonly run: Run<Request, Plan> }
+    | { readonly kind: 'stream'; readonly run: Run<Request, Streamed> }
+    /** It needs no login, and the console answers it itself. */
+    | { readonly kind: 'session' }
+  )
+
+type Calls = Reads & Posts
+type Answered<Path extends keyof Calls> = Facts<Calls[Path]['request']> & { readonly answer: Schema<Calls[Path]['answer']> }
+
+export const READ_ONLY = 'This console is read-only: it was started with --read-only.'
+
+/** The request is checked against `request` before `run` gets it. */
+const checked = <R, Result>(run: Run<R, Result>): Run<Request, Result> => run as Run<unknown, Result>
+
+function described<R>(method: 'GET' | 'POST', path: string, { request, ...facts }: Facts<R>) {
+  return { method, path, ...facts, [method === 'GET' ? 'query' : 'body']: object<R>(request) }
+}
+
+export function read<Path extends keyof Calls>(
+  method: 'GET' | 'POST',
+  path: Path,
+  run: Run<Calls[Path]['request'], Calls[Path]['answer']>,
+  facts: Answered<Path>,
+): Route {
+  return { ...described(method, path, facts), answer: facts.answer, kind: 'read', run: checked(run) }
+}
+
+export function session<Path extends keyof Calls>(method: 'GET' | 'POST', path: Path, facts: Answered<Path>): Route {
+  return { ...described(method, path, facts), answer: facts.answer, kind: 'session' }
+}
+
+export function change<Path extends keyof Changes>(path: Path, plan: Run<Changes[Path], Plan>, facts: Facts<Changes[Path]>): Route {
+  const execute = optional(flag('Make the change. Without it, the answer only says what would happen'))
+  const request = { ...facts.request, execute }
+  return { ...described<object>('POST', path, { ...facts, request }), answer: CHANGE, kind: 'change', run: checked(plan) }
+}
+
+export function stream<R>(
+  path: string,
+  run: Run<R, Streamed>,
+  { answer, ...facts }: Facts<R> & { readonly answerType: string; readonly answer: string },
+): Route {
+  return { ...described('GET', path, facts), answer: text(answer), kind: 'stream', run: checked(run) }
+}
+
+/** @throws ConsoleError that names the first field that does not fit */
+export function checkRequest({ query, body }: Route, request: Request): Request {
+  const schema: Value = (query ?? body)!
+  const reason = (query && whyUnknown(request, schema.properties!, 'parameter')) ?? whyUnfit(request, schema)
+  if (reason !== undefined) throw new ConsoleError('invalid', reason)
+  return request
+}
+
+/** Returns the permissions that a route needs for the topic and the group of a request. */
+export function needsOf({ setup, client }: Context, { needs = [], kind }: Route, { topic, toTopic = topic, group }: Request): Need[] {
+  // Another registry has rules of its own. But a change must not be open to everybody who can log in.
+  const isOurs = setup.registry === undefined || (kind === 'change' && client.user !== null)
+  const names = { cluster: '', topic, target: toTopic, group, schemas: isOurs ? SCHEMAS_TOPIC : undefined }
+  return needs.flatMap(([operation, on]) => {
+    const name = names[on]
+    return typeof name === 'string' ? [{ operation, resource: on === 'cluster' || on === 'group' ? on : 'topic', name }] : []
+  })
+}
+
+export async function permissionsAmong(routes: readonly Route[], context: Context, request: PermissionsRequest): Promise<Permissions> {
+  const { rights } = context.client
+  const needs = routes.map(route => needsOf(context, route, { ...request }))
+  const lacking = await rights.lacking(needs.flat())
+  const reasons = routes.flatMap(({ path, kind }, i) => {
+    const need = needs[i]!.find(each => lacking.has(each))
+    if (kind === 'change' && context.setup.isReadOnly) return [[path, READ_ONLY]]
+    return need === undefined ? [] : [[path, rights.sentenceOn(need)]]
+  })
+  return { denied: Object.fromEntries(reasons) }
+}

@@ -1,0 +1,223 @@
+// Records and schemas through the console's interface.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { FollowEvents, RecordList, ShownRecord } from '../../../src/console/http/contract.ts'
+import { httpClient } from '../../../src/env/real/http/client.ts'
+import { Kafka, type Producer, startSchemaRegistry } from '../../../src/index.ts'
+import { type Cluster, startCluster } from '../../../src/testing/cluster.ts'
+import { logger, openConsole, type TestConsole, textOf, urlOf } from './console.ts'
+
+let cluster: Cluster
+let kafka: Kafka
+let producer: Producer
+let api: TestConsole
+
+beforeAll(async () => {
+  cluster = await startCluster({ logger })
+  kafka = new Kafka({ bootstrapServers: cluster.bootstrapServers, logger })
+  producer = kafka.producer()
+  api = openConsole(cluster.bootstrapServers)
+  await kafka.admin().createTopics([{ name: 'orders', numPartitions: 3 }])
+  const order = (id: number) => ({
+    topic: 'orders',
+    partition: id % 3,
+    key: `c-${id}`,
+    value: `{"total":${id},"card":"4111"}`,
+    timestamp: 1e12 + id,
+  })
+  await producer.sendBatch(Array.from({ length: 300 }, (_, id) => order(id)))
+})
+afterAll(async () => {
+  await api[Symbol.asyncDispose]()
+  await kafka.close()
+  await cluster.close()
+})
+
+const keysOf = (records: readonly ShownRecord[]) => records.map(({ key }) => key.text)
+
+/** Goes on with the cursor as a page does, until it has `count` records or there are no more. */
+async function list(request: Parameters<typeof api.get<'/api/record/list'>>[1], count = Infinity, of = api): Promise<ShownRecord[]> {
+  let answer: RecordList = await of.get('/api/record/list', request)
+  const records = [...answer.records]
+  while (answer.next !== null && records.length < count) {
+    answer = await of.get('/api/record/list', { ...request, cursor: answer.next })
+    records.push(...answer.records)
+  }
+  return records.slice(0, count)
+}
+
+test('the pages of a list have each record once', async () => {
+  const keys = keysOf(await list({ topic: 'orders', limit: 70 }))
+  expect(keys[0]).toBe('c-299')
+  expect(keys.toSorted()).toEqual(Array.from({ length: 300 }, (_, id) => `c-${id}`).sort())
+})
+
+test.each([
+  [{ from: 'beginning', partition: [1] }, ['c-1', 'c-4']],
+  [{ from: '99', partition: [2] }, ['c-299']],
+  [{ from: `@${1e12 + 298}` }, ['c-298', 'c-299']],
+  [{ from: '15m' }, []],
+  [{ filter: 'value.total > 100 and value.total < 102' }, ['c-101']],
+  [{ filter: 'C-42' }, ['c-42']],
+])('records are found by %j', async (request, keys) => {
+  expect(keysOf(await list({ topic: 'orders', ...request }, 2))).toEqual(keys)
+})
+
+test.each([
+  [{ topic: 'nowhere' }, 404, 'There is no topic nowhere.'],
+  [{ topic: 'orders', partition: [3] }, 404, 'has no partition 3'],
+  [{ topic: 'orders', from: 'yesterday' }, 400, "from is 'yesterday'"],
+  [{ topic: 'orders', cursor: 'b0.1' }, 400, 'The cursor is none'],
+  [{ topic: 'orders', filter: 'key >' }, 400, 'The filter needs a value'],
+])('a list of %j is refused', async (request, status, reason) => {
+  await expect(api.get('/api/record/list', request)).rejects.toMatchObject({ status, message: expect.stringContaining(reason) })
+})
+
+test('records of aborted transactions are left out, however many they are', async () => {
+  await producer.send({ topic: 'undone', key: 'valid', value: 'x' })
+  await using inTransactions = kafka.producer({ transactionalId: 'undo' })
+  const batch = Array.from({ length: 2000 }, () => ({ topic: 'undone', value: 'x' }))
+  await expect(inTransactions.transaction(tx => tx.sendBatch(batch).then(() => Promise.reject(new Error('undo'))))).rejects.toThrow('undo')
+  expect(keysOf(await list({ topic: 'undone' }))).toEqual(['valid'])
+  await expect(api.get('/api/record/describe', { topic: 'undone', partition: 0, offset: 5 })).rejects.toMatchObject({ status: 404 })
+})
+
+test('a record is cut in a list and whole on its own, with the groups that have read it', async () => {
+  await producer.sendBatch([0, 1].map(() => ({ topic: 'long', value: 'é'.repeat(3000), headers: { trace: 'abc' } })))
+  await kafka.admin().alterGroupOffsets('reader', [{ topic: 'long', partition: 0, offset: 1 }])
+  expect((await list({ topic: 'long' }))[0]!.value).toMatchObject({ text: 'é'.repeat(1000), isCut: true, sizeBytes: 6000 })
+  const describe = (offset: number) => api.get('/api/record/describe', { topic: 'long', partition: 0, offset })
+  expect((await describe(0)).record).toMatchObject({ sizeBytes: 6008, value: { isCut: false }, headers: [{ name: 'trace' }] })
+  await expect.poll(async () => (await describe(0)).groups).toEqual([{ groupId: 'reader', offset: 1, hasRead: true }])
+  expect((await describe(1)).groups).toMatchObject([{ hasRead: false }])
+})
+
+test('an export has the filter and lacks the hidden fields', async () => {
+  const answer = await api.ask(`GET ${urlOf('/api/record/export', { topic: 'orders', filter: 'total >= 299', hide: ['value.card'] })}`)
+  expect(answer.headers['content-disposition']).toBe('attachment; filename="orders.jsonl"')
+  const value = { total: 299, card: '(hidden)' }
+  expect(JSON.parse(await textOf(answer))).toEqual({
+    topic: 'orders',
+    partition: 2,
+    offset: 99,
+    timestamp: 1e12 + 299,
+    key: 'c-299',
+    value,
+    headers: [],
+  })
+})
+
+test('a follower looks at each record once, also if it comes back', async () => {
+  await producer.send({ topic: 'live', key: 'before', value: 'wanted' })
+  const request = { topic: 'live', filter: 'wanted', cursor: (await api.get('/api/record/list', { topic: 'live' })).follow }
+  const seen = { keys: [] as string[], scanned: 0, cursor: '' }
+  for (const key of ['first', 'second']) {
+    await producer.sendBatch(['other', 'other', 'wanted'].map(value => ({ topic: 'live', key, value })))
+    const headers = seen.cursor === '' ? {} : { 'last-event-id': seen.cursor }
+    for await (const { data } of await api.events<FollowEvents['records']>(urlOf('/api/record/follow', request), { headers })) {
+      Object.assign(seen, { keys: [...seen.keys, ...keysOf(data.records)], scanned: seen.scanned + data.scanned, cursor: data.cursor })
+      if (seen.keys.includes(key)) break
+    }
+  }
+  expect(seen).toMatchObject({ keys: ['first', 'second'], scanned: 6 })
+})
+
+test('a record is written, as a tombstone too, and sent again with the same bytes', async () => {
+  await kafka.admin().createTopics([{ name: 'notes' }])
+  const record = { topic: 'notes', key: 'a', value: { base64: 'AP8=' }, headers: [{ name: 'h', value: null }] }
+  expect(await api.preview('/api/produce', record)).toMatchObject({
+    text: 'A record of 4 bytes is written to topic notes.',
+    isExecuted: false,
+  })
+  await api.execute('/api/produce', record)
+  await api.execute('/api/produce', { topic: 'notes', key: 'a', value: null })
+  await api.execute('/api/record/resend', { topic: 'notes', partition: 0, offset: 0, key: 'b' })
+  const written = (await list({ topic: 'notes', from: 'beginning' })).map(({ key, value, headers }) => [
+    key.text,
+    value.format,
+    value.text,
+    headers.length,
+  ])
+  expect(written).toEqual([
+    ['a', 'hex', '00 ff', 1],
+    ['a', 'null', '', 0],
+    ['b', 'hex', '00 ff', 1],
+  ])
+})
+
+const AVRO = (more = '') => `{"type":"record","name":"shop.Order","fields":[{"name":"total","type":"long"}${more}]}`
+const SCHEMAS = [
+  { type: 'AVRO', schema: AVRO(), bytes: Buffer.of(0xf0, 0x01), format: 'avro', name: 'shop.Order' },
+  {
+    type: 'PROTOBUF',
+    schema: 'syntax = "proto3"; message A {} message Order { int32 total = 1; }',
+    bytes: Buffer.of(2, 2, 8, 120),
+    format: 'protobuf',
+    name: 'Order',
+  },
+  { type: 'JSON', schema: '{"title":"An order"}', bytes: Buffer.from('{"total":120}'), format: 'json-schema', name: 'An order' },
+] as const
+const framed = (id: number, bytes: Buffer) => Buffer.concat([Buffer.of(0, 0, 0, 0, id), bytes])
+
+test.each(SCHEMAS)('a value of $type is shown, filtered and changed as JSON', async ({ type, schema, bytes, format, name }) => {
+  const [topic, subject] = [format, `${format}-value`]
+  await api.execute('/api/schema/add', { subject, type, schema })
+  const { id } = (await api.get('/api/schema/describe', { subject })).versions[0]!
+  await producer.send({ topic, value: framed(id, bytes) })
+  await api.execute('/api/record/resend', { topic, partition: 0, offset: 0, value: '{"total":7}' })
+  const values = (await list({ topic, filter: 'value.total > 5', from: 'beginning' })).map(({ value }) => value)
+  expect(values).toMatchObject([
+    { format, text: '{"total":120}', schema: { id, name, subject, version: 1 } },
+    { format, text: '{"total":7}' },
+  ])
+  await expect(api.preview('/api/record/resend', { topic, partition: 0, offset: 0, value: '{' })).rejects.toThrow(
+    `does not fit schema ${id}`,
+  )
+  await expect
+    .poll(async () => (await api.get('/api/schema/list', { search: subject })).rows)
+    .toEqual([{ subject, type, latestVersion: 1, topics: [topic] }])
+})
+
+test('a schema is checked against its subject before it is added', async () => {
+  const add = (schema: string) => ({ subject: 'a/b c', type: 'AVRO', schema }) as const
+  const check = (schema: string) => api.json('POST /api/schema/check', { body: add(schema) })
+  await expect(api.preview('/api/schema/add', add('{"type":"nothing"}'))).rejects.toMatchObject({ status: 400 })
+  await api.execute('/api/schema/add', add(AVRO()))
+  expect((await api.preview('/api/schema/add', add(AVRO()))).text).toContain('has this schema already')
+  const [fit, unfit] = [AVRO(',{"name":"n","type":"int","default":0}'), AVRO(',{"name":"n","type":"int"}')]
+  expect([await check(fit), await check(unfit)]).toMatchObject([
+    { isCompatible: true },
+    { isCompatible: false, reasons: [expect.any(String)] },
+  ])
+  await expect(api.execute('/api/schema/add', add(unfit))).rejects.toMatchObject({ status: 409 })
+  await api.execute('/api/schema/add', add(fit))
+  expect(await api.get('/api/schema/describe', { subject: 'a/b c' })).toMatchObject({
+    compatibility: 'BACKWARD',
+    versions: [{ version: 1 }, { version: 2 }],
+  })
+})
+
+test('schemas come from another registry if one is named, and bytes without one say why they are hex', async () => {
+  await using other = await startCluster({ logger })
+  const registry = await startSchemaRegistry({ bootstrapServers: other.bootstrapServers, port: 0, logger })
+  await using named = openConsole(cluster.bootstrapServers, { registry: httpClient(new URL(registry.url)) })
+  await named.execute('/api/schema/add', {
+    subject: 'money',
+    type: 'AVRO',
+    schema: '{"type":"enum","name":"shop.Money","symbols":["EUR"]}',
+  })
+  const references = [{ name: 'shop.Money', subject: 'money', version: 1 }]
+  await named.execute('/api/schema/add', { subject: 'far-value', type: 'AVRO', schema: AVRO(',{"name":"in","type":"Money"}'), references })
+  await producer.sendBatch(
+    [framed(2, Buffer.of(2, 0)), framed(2, Buffer.of(2)), framed(99, Buffer.of(2))].map(value => ({ topic: 'far', value })),
+  )
+  expect((await list({ topic: 'far', from: 'beginning' }, 3, named)).map(({ value }) => value)).toMatchObject([
+    { format: 'avro', text: '{"total":1,"in":"EUR"}' },
+    { format: 'hex', problem: 'It does not fit schema 2: it ends in the middle of a value.' },
+    { format: 'hex', problem: expect.stringContaining('schema 99, which the registry does not have') },
+  ])
+  await registry.close()
+  await expect(named.get('/api/schema/list', {})).rejects.toMatchObject({
+    status: 503,
+    message: expect.stringContaining(`registry at ${registry.url}`),
+  })
+})
