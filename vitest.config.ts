@@ -20,6 +20,7 @@ const EXAMS = [
   'test/cli/status/cluster.test.ts',
   'test/cli/status/troubles.test.ts',
   'test/client/group/simulated/failover.test.ts',
+  'test/console/http/serving.test.ts',
   'test/coordinators/group/durability.test.ts',
   'test/crash/crash.test.ts',
   'test/env/copy-on-write.test.ts',

@@ -5,11 +5,14 @@
 // Everybody on the machine can read the command line of a process, so secrets are removed from it.
 const SECRET_SETTING = /^((?:-X|--set=)?(?:\d+:)?[\w.-]*(?:users|secret|password|jaas\.config|keystore\.key)=).*/is
 const SCRAM_CREDENTIAL = /(SCRAM-SHA-\d+=).*/is
+const URL_WITH_PASSWORD = /(https?:\/\/[^:/]*:).*@/is
 const addsUser = process.argv[2] === 'user' && process.argv[3] === 'add'
 const title = process.argv.map((arg, i, all) => {
   const before = all[i - 1] ?? ''
   const isUser = before === '--user' || arg.startsWith('--user=') || (addsUser && i > 3 && !before.startsWith('-'))
-  return isUser ? arg.replace(/:.*/s, ':') : arg.replace(SECRET_SETTING, '$1').replace(SCRAM_CREDENTIAL, '$1')
+  return isUser
+    ? arg.replace(/:.*/s, ':')
+    : arg.replace(SECRET_SETTING, '$1').replace(SCRAM_CREDENTIAL, '$1').replace(URL_WITH_PASSWORD, '$1@')
 })
 if (title.join() !== process.argv.join()) process.title = title.join(' ')
 // Compose files and CI jobs replace a missing value by nothing, so an empty variable is not set.

@@ -4,6 +4,7 @@
 // Native modules stay outside.
 // - dist/bundle/gossip.cjs: the dependencies of gossip, which a node runs in a thread (src/index/gossip-thread.ts).
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
+// - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each public face (faces.ts).
@@ -25,7 +26,11 @@ const ROOT = dirname(DIST)
 const BUNDLE = join(DIST, 'bundle')
 const ENTRY = 'ottla-entry'
 const GOSSIP_FILE = join(ROOT, 'src/index/gossip-thread.ts')
-const REGISTRY_FILE = join(ROOT, 'src/registry/registry.ts')
+/** Parts that most processes never use. Each is a script of its own. */
+const LATE_SCRIPTS = [
+  { source: 'registry/registry.ts', file: 'registry.cjs' },
+  { source: 'console/http/console-api.ts', file: 'console.cjs' },
+] as const
 const ENTRY_FILE = join(ROOT, `${ENTRY}.cjs`)
 
 /** Modules of test runners. The bundle holds an empty object for each, which the entry file of the face fills. */
@@ -80,6 +85,14 @@ function faceSource({ path, source, runner }: Face): string {
   return `  '${path}': runner => { ${fill}return require('./${source}') },`
 }
 
+const lateScripts: Plugin = {
+  name: 'late-scripts',
+  resolveId(id, importer) {
+    const script = LATE_SCRIPTS.find(({ source }) => importer !== undefined && id.endsWith(`/${source}`))
+    return script === undefined ? null : { id: `./${script.file}`, external: true }
+  },
+}
+
 const entry: Plugin = {
   name: 'entry',
   resolveId(id, importer) {
@@ -88,7 +101,6 @@ const entry: Plugin = {
     if (id === 're2js' && importer !== LATE_RE2) return LATE_RE2
     // Uses the ES module version, which does not look for the native part of the package.
     if (id === 'msgpackr') return this.resolve('msgpackr/unpack', importer, { skipSelf: true })
-    if (id.endsWith('/registry/registry.ts')) return { id: './registry.cjs', external: true }
     if (id === './libp2p.ts' && importer?.includes('gossip')) return join(ROOT, 'src/index/libp2p-in-thread.ts')
     // This module finds its native binary relative to its own directory, so it stays outside the bundle.
     if (id === './binding' && importer?.includes('classic-level')) return { id: 'classic-level/binding.js', external: true }
@@ -109,7 +121,7 @@ async function bundleProgram({ sharedBy }: ClientLibrary): Promise<string[]> {
     input: ENTRY,
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [entry, browserProgramBeside(ROOT), sharedBy('./client.cjs')],
+    plugins: [entry, lateScripts, browserProgramBeside(ROOT), sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
@@ -126,17 +138,17 @@ async function bundleGossip(): Promise<string[]> {
   return output[0].moduleIds
 }
 
-async function bundleRegistry({ sharedBy }: ClientLibrary): Promise<string[]> {
+async function bundleLateScript({ source, file }: (typeof LATE_SCRIPTS)[number], { sharedBy }: ClientLibrary): Promise<string[]> {
   const build = await rolldown({
     cwd: ROOT,
-    input: REGISTRY_FILE,
+    input: join(ROOT, 'src', source),
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [sharedBy('./client.cjs')],
+    plugins: [lateScripts, sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
-  writeFileSync(join(BUNDLE, 'registry.cjs'), ascii(output[0].code))
+  writeFileSync(join(BUNDLE, file), ascii(output[0].code))
   return output[0].moduleIds
 }
 
@@ -166,7 +178,7 @@ writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
 const modules = [
   ...client.modules,
   ...(await bundleProgram(client)),
-  ...(await bundleRegistry(client)),
+  ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),
   ...(await bundleGossip()),
   ...(await bundleBrowser()),
 ]

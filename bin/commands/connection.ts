@@ -45,18 +45,13 @@ export async function withKafka<T>(
   { answerTimeoutMs, tellsConnectivity = false }: WaitSettings = {},
 ): Promise<T> {
   const { Kafka } = await import('../../src/index/kafka.ts')
-  const directory = process.env['OTTLA_DATA'] || DEFAULT_DIRECTORY
-  const given = options.bootstrapServer === undefined ? undefined : withPorts(options.bootstrapServer)
-  const bootstrapServers = given ?? runningBootstrap(directory) ?? DEFAULT_BOOTSTRAP
-  const security =
-    options.security ?? (await securityOf(options)) ?? (given === undefined ? await localSecurity(directory, bootstrapServers) : {})
+  const { bootstrapServers, security, isPrivate } = await clusterOf(options)
   const timeouts = {
     connectTimeoutMs: answerTimeoutMs ?? CONNECT_TIMEOUT_MS,
     ...(answerTimeoutMs === undefined ? {} : { requestTimeoutMs: answerTimeoutMs }),
   }
   const onConnectivity = tellsConnectivity ? tell : () => undefined
   const settings = { bootstrapServers, clientId: 'ottla-cli', onConnectivity, ...timeouts, ...security }
-  const isPrivate = security.tls !== undefined || bootstrapServers.split(',').every(isOnThisMachine)
   const logins = options.user === undefined ? [{}] : loginsOf(credentials(options.user), { isPrivate })
   for (const [i, login] of logins.entries()) {
     const kafka = usable(() => new Kafka({ ...settings, ...login }))
@@ -74,6 +69,23 @@ export async function withKafka<T>(
     }
   }
   throw new Error('unreachable')
+}
+
+/** The directory in which commands look for a cluster of this machine. */
+export function localDirectory(): string {
+  return process.env['OTTLA_DATA'] || DEFAULT_DIRECTORY
+}
+
+/** Returns the cluster that the options name. `isPrivate`: nobody else can read the connections to it. */
+export async function clusterOf(
+  options: ClientOptions,
+): Promise<{ readonly bootstrapServers: string; readonly security: ClientSecurity; readonly isPrivate: boolean }> {
+  const directory = localDirectory()
+  const given = options.bootstrapServer === undefined ? undefined : withPorts(options.bootstrapServer)
+  const bootstrapServers = given ?? runningBootstrap(directory) ?? DEFAULT_BOOTSTRAP
+  const security =
+    options.security ?? (await securityOf(options)) ?? (given === undefined ? await localSecurity(directory, bootstrapServers) : {})
+  return { bootstrapServers, security, isPrivate: security.tls !== undefined || bootstrapServers.split(',').every(isOnThisMachine) }
 }
 
 async function whyUnreachable(bootstrapServers: string, security: ClientSecurity, cause: Error): Promise<Error> {
@@ -97,7 +109,7 @@ async function securityOf({ tlsCa, commandConfig }: ClientOptions): Promise<Clie
 }
 
 /** The certificates are ASCII; between them may be text in any encoding. */
-async function readPem(option: string, path: string): Promise<string> {
+export async function readPem(option: string, path: string): Promise<string> {
   const { toUtf8 } = await import('../../src/index/command-line/saved-text.ts')
   try {
     return toUtf8(readFileSync(path)).toString('latin1')

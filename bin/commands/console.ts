@@ -1,26 +1,100 @@
-// `ottla console`: shows a cluster in a browser, until a signal ends the command.
-
-import { type ClientOptions, withKafka } from './connection.ts'
-import { whole } from './failure.ts'
+// `ottla console`: shows any Kafka cluster in a browser, until a signal ends the command.
+import { hostname } from 'node:os'
+import { resolve } from 'node:path'
+import { isLoopback } from '../../src/index/address.ts'
+import { LazyPort } from '../../src/index/http/lazy-port.ts'
+import { asksForLogin, openWebConsole, usableKeys, type WebConsoleOptions } from '../../src/index/http/web-console.ts'
+import { writeToStderr } from '../../src/index/own-output.ts'
+import type { Logger } from '../../src/index.ts'
+import { type ClientOptions, clusterOf, localDirectory, readPem, withKafka } from './connection.ts'
+import { UsageError, whole } from './failure.ts'
 import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'
+import { localClusterIn } from './http/local-nodes.ts'
+import { urlOf } from './http/own-console.ts'
+import { runningBootstrap } from './local/cluster-file.ts'
+import { authorityFile } from './local/local-tls.ts'
 import { outliveOutput, print, printJson } from './output.ts'
 import { signalled } from './start/signals.ts'
+import { loggerTo } from './start/start.ts'
+import { isOnThisMachine } from './typed/credentials.ts'
 
 export interface ConsoleOptions extends ClientOptions, AllowHostOption {
   readonly port: string
+  readonly host: string
+  /** Files with the console's own certificate and key. */
+  readonly tlsCert?: string
+  readonly tlsKey?: string
+  readonly schemaRegistry?: string
+  readonly readOnly?: true
 }
 
 export async function webConsole(options: ConsoleOptions): Promise<void> {
-  const port = whole('--port', options.port, 0, 65_535)
-  const hosts = allowedHosts(options)
+  const { host } = options
+  const address = { host, port: whole('--port', options.port, 0, 65_535) }
+  const given = { allowedHosts: allowedHosts(options), registry: registryOf(options), keys: await keysOf(options) }
+  const exposed = `--host ${host}: other machines get the console only with a login and over TLS.`
+  if (!isLoopback(host) && given.keys === undefined) throw new UsageError(`${exposed} Give --tls-cert and --tls-key.`)
   outliveOutput()
   const signal = signalled()
-  await withKafka(options, async kafka => {
-    const { serveWebConsole } = await import('../../src/index/http/web-console.ts')
-    const server = await serveWebConsole(kafka, port, hosts)
-    if (options.json) await printJson({ event: 'ready', url: server.url })
-    else await print(`Open ${server.url} in a browser. Ctrl-C ends it.\n`)
+  const logger = loggerTo(writeToStderr, 'warn', options.json === true)
+  const cluster = await reach(options, logger)
+  if (!isLoopback(host) && cluster.login === 'none')
+    throw new UsageError(`${exposed} The cluster must have users, and this command no login of its own, by --user or otherwise.`)
+  const port = await LazyPort.open(address)
+  try {
+    const facts = { host, logger, servedBy: null, isReadOnly: options.readOnly === true }
+    port.serve(() => openWebConsole({ ...given, ...cluster, ...facts }))
+    const url = urlOf(port, { isEncrypted: given.keys !== undefined, name: hostname() })
+    if (options.json) await printJson({ event: 'ready', url })
+    else await print(`Open ${url} in a browser. Ctrl-C ends it.\n`)
     await signal
-    await server.close()
+  } finally {
+    await port.close()
+  }
+}
+
+/** A command with a login of its own gives its rights to the pages. Without one, a cluster with users asks in the browser. */
+async function reach(
+  options: ConsoleOptions,
+  logger: Logger,
+): Promise<Pick<WebConsoleOptions, 'connection' | 'login' | 'connectionOptions' | 'localCluster'>> {
+  const { bootstrapServers, security, isPrivate } = await clusterOf(options)
+  const bare = { bootstrapServers, ...security }
+  const connection = await withKafka({ ...options, security }, async (_kafka, _admin, found) => found).catch(async (error: unknown) => {
+    if (options.user !== undefined || security.sasl !== undefined || !(await asksForLogin(bare, logger))) throw error
+    return undefined
   })
+  const directory = resolve(localDirectory())
+  const portOf = (server: string) => server.replace(/.*:/, '')
+  const localPorts = runningBootstrap(directory)?.split(',').map(portOf) ?? []
+  const isLocal = bootstrapServers.split(',').every(server => isOnThisMachine(server) && localPorts.includes(portOf(server).trim()))
+  const { commandConfig, tlsCa = commandConfig === undefined && security.tls !== undefined ? authorityFile(directory) : undefined } =
+    options
+  return {
+    connection: connection ?? bare,
+    login: connection !== undefined ? 'none' : isPrivate ? 'private' : 'scram',
+    connectionOptions: {
+      ...(tlsCa && { '--tls-ca': resolve(tlsCa) }),
+      ...(commandConfig && { '--command-config': resolve(commandConfig) }),
+    },
+    localCluster: isLocal ? localClusterIn(directory) : undefined,
+  }
+}
+
+/** The message does not show the text, because it may have a password. */
+function registryOf({ schemaRegistry: text }: ConsoleOptions): URL | undefined {
+  if (text === undefined) return undefined
+  if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text)
+  throw new UsageError('--schema-registry: expected a URL such as http://localhost:8081 or https://NAME:SECRET@registry.example')
+}
+
+async function keysOf({ tlsCert, tlsKey }: ConsoleOptions): Promise<WebConsoleOptions['keys']> {
+  if (tlsCert === undefined && tlsKey === undefined) return undefined
+  if (tlsCert === undefined || tlsKey === undefined) throw new UsageError('--tls-cert and --tls-key go together: give both')
+  const keys = { cert: await readPem('--tls-cert', tlsCert), key: await readPem('--tls-key', tlsKey) }
+  try {
+    return usableKeys(keys)
+  } catch (error) {
+    throw new UsageError(`--tls-cert and --tls-key: ${(error as Error).message}`)
+  }
 }

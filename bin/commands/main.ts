@@ -130,7 +130,9 @@ function addStart(ottla: Command, forked: readonly ChildProcess[]): void {
       'for tests: keep all data in memory, and serve an HTTP API that causes faults and shows what clients asked',
     )
     .option('--schema-registry <[host:]port>', "also serve clients of Confluent's Schema Registry; 8081 is their default port")
-    .addOption(allowHost('--http, --control and --schema-registry'))
+    .option('--console <[host:]port>', 'serve the console for browsers there, or `off` (default: a free port of this machine near 8090)')
+    .option('--read-only', 'the console refuses all changes; clients can still write')
+    .addOption(allowHost('--http, --control, --schema-registry and --console'))
     .option('--from <file>', 'with --control: begin with the topics, records and groups of a snapshot, which GET /snapshot returns')
     .addOption(new Option('--member <id>').hideHelp())
     .addOption(new Option('--breakable').hideHelp())

@@ -15,6 +15,7 @@ import { formatAddress } from '../util/address.ts'
 import { type Given, option, optionNotNull, optionsOf, type Settled } from '../util/input/options.ts'
 import { callback, flag, having, logger, mapOf, properties, readInput, secret, text, whole } from '../util/input/shape.ts'
 import { tellUnknownTo } from '../util/input/tell-unknown.ts'
+import { type ConsoleListener, consoleListenerOf } from './http/console-listener.ts'
 import { encrypt } from './node-tls.ts'
 
 const START_NODE_OPTIONS = {
@@ -187,6 +188,11 @@ const nodes = new WeakMap<RunningNode, Node>()
 /** The broker of a node in this process, for requests without a connection (src/broker/direct-requests.ts). */
 export function brokerOf(node: RunningNode): Broker {
   return nodes.get(node)!.broker
+}
+
+/** The listener by which the console in this process reaches a node; undefined if the node is no broker. */
+export function listenerForConsole(node: RunningNode): ConsoleListener | undefined {
+  return consoleListenerOf(nodes.get(node)!)
 }
 
 function withListeners({ config: values, users, port, memory }: Settled<typeof START_NODE_OPTIONS>): Record<string, string> {

@@ -8,7 +8,7 @@ import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import { type Config, clientListeners, hasRole } from '../config/config.ts'
-import { type Env, EnvError } from '../env/env.ts'
+import { type Env, EnvError, type TlsKeys } from '../env/env.ts'
 import { freeSpaceToStart } from '../limits/disk-reserve.ts'
 import { DiskSpace } from '../limits/disk-space.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
@@ -137,6 +137,11 @@ export class Node {
   /** Traffic with clients since the start; undefined if the node is not a broker. */
   get traffic(): ClientTraffic | undefined {
     return this.#role?.traffic()
+  }
+
+  /** Returns the certificate and key that a listener for clients has now; undefined if it has no TLS. */
+  keysOf(name: string): TlsKeys | undefined {
+    return this.#role?.keys.of({ name })
   }
 
   /** Calls the listener with each change of the metadata from now on, after it is applied here. */

@@ -1,11 +1,10 @@
 // Fixtures, metrics and the console agree on the lag after transactions. The partitions have their leaders on three brokers.
 import { expect } from 'vitest'
 import { putGroups } from '../../src/console/monitoring/group-metrics.ts'
-import { WebConsole } from '../../src/console/web/web-console.ts'
-import { RealClock } from '../../src/env/real/clock.ts'
 import { kafkaTest } from '../../src/index/runners/vitest.ts'
 import { Kafka, type Transaction } from '../../src/index.ts'
 import { MetricsPage } from '../../src/metrics/page.ts'
+import { openConsole } from './http/console.ts'
 
 const test = kafkaTest({ nodes: 3, timeoutMs: 20_000 })
 
@@ -16,9 +15,8 @@ test('markers and aborted records are no lag', async ({ kafka }) => {
   const write = (tx: Transaction) => tx.sendBatch([0, 0, 1, 1, 2, 2].map(partition => ({ topic, partition, value: 'x' })))
   await producer.transaction(write)
   await expect(producer.transaction(tx => write(tx).then(() => Promise.reject(new Error('aborted'))))).rejects.toThrow('aborted')
-  const pages = new WebConsole(new RealClock(), client)
-  const textOf = async (url: string) =>
-    (await pages.answer({ method: 'GET', url, headers: { host: 'localhost' }, body: '' })).body.replace(/(?:<[^>]*>|\s)+/g, ' ')
+  await using pages = openConsole([kafka.brokers].flat().join())
+  const textOf = async (url: string) => (await pages.ask(`GET ${url}`)).body.replace(/(?:<[^>]*>|\s)+/g, ' ')
 
   // Each partition has two records, their marker, two aborted records and their marker.
   for (const [offset, lag] of [

@@ -7,8 +7,13 @@ type AsClient = (command: Command) => Command
 
 export function addConsole(ottla: Command, client: AsClient): void {
   client(ottla.command('console'))
-    .description('Show topics, records and groups in a browser on this machine. Records can be written there, too.')
-    .option('-p, --port <n>', 'port on 127.0.0.1; 0 takes any free one', '8080')
+    .description('Show any Kafka cluster in a browser: what is wrong, why, and how to repair it. `ottla start` serves the same.')
+    .option('-p, --port <n>', 'port for HTTP; 0 takes any free one', '8080')
+    .option('--host <address>', 'address to listen on; other machines need a cluster with users, --tls-cert and --tls-key', '127.0.0.1')
+    .option('--tls-cert <file>', 'serve the console over TLS, with the certificate in this PEM file')
+    .option('--tls-key <file>', 'PEM file with the key of that certificate')
+    .option('--schema-registry <url>', 'decode records with the schemas of this registry (default: those in the topic _schemas)')
+    .option('--read-only', 'refuse all changes')
     .addOption(allowHost('the pages'))
     .action(async options => (await import('../console.ts')).webConsole(options))
 }

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import type { DoorFault } from '../../../src/index/chaos.ts'
 import type { NodeState } from './cluster-file.ts'
 import { freeze, thaw } from './freeze.ts'
-import type { FromMember, MemberSettings, ToMember } from './messages.ts'
+import type { FromMember, MemberSettings, Serving, ToMember } from './messages.ts'
 
 export interface MemberProcessOptions {
   readonly id: number
@@ -22,8 +22,8 @@ export class MemberProcess {
   ended: string | undefined
   /** Exit code; undefined while the process runs, and if a signal ended it. */
   exitCode: number | undefined
-  /** `http://HOST:PORT` with metrics, if the node serves them. */
-  http: string | undefined
+  /** Undefined until the node serves. */
+  serving: Serving | undefined
   /** Resolves when the node serves, or has ended. */
   readonly ready: Promise<void>
   readonly gone: Promise<void>
@@ -57,7 +57,7 @@ export class MemberProcess {
     this.ready = new Promise(resolve => {
       this.#child.on('message', (message: FromMember) => {
         if (message.type !== 'ready') return
-        this.http = message.http
+        this.serving = message
         if (this.state === 'starting') this.#become('running')
         resolve()
       })

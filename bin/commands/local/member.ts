@@ -1,13 +1,12 @@
 // A node of `ottla start -n` in its own process. It gets its settings from its parent, and ends when the parent ends.
 import { standStill } from './freeze.ts'
-import type { FromMember, MemberSettings, ToMember } from './messages.ts'
+import type { FromMember, MemberSettings, Serving, ToMember } from './messages.ts'
 
 export interface Parent {
   readonly settings: Promise<MemberSettings>
   /** Resolves when the node should stop: the parent requests it or has ended, or this process received SIGTERM. */
   readonly stop: Promise<void>
-  /** @param http  address with metrics, if the node serves them */
-  ready(http: string | undefined): void
+  ready(serving: Serving): void
 }
 
 /** @returns undefined if this process was not forked */
@@ -39,5 +38,5 @@ export function joinParent(): Parent | undefined {
   })
   process.on('disconnect', leave)
   process.on('SIGTERM', leave)
-  return { settings, stop, ready: http => void process.send?.({ type: 'ready', http } satisfies FromMember) }
+  return { settings, stop, ready: serving => void process.send?.({ type: 'ready', ...serving } satisfies FromMember) }
 }

@@ -1,6 +1,7 @@
 // Messages between the parent of a local cluster and a node process, over the channel of a forked process.
 import type { DoorFault } from '../../../src/index/chaos.ts'
 import type { LogLevel } from '../../../src/index.ts'
+import type { ConsoleAddress, OwnCluster } from '../http/own-console.ts'
 
 /** Settings with which a node of a local cluster is started. */
 export interface MemberSettings {
@@ -13,6 +14,16 @@ export interface MemberSettings {
   readonly json: boolean
   /** True if faults of its network and disk will be caused. */
   readonly breakable: boolean
+  /** Undefined: the node serves no console. */
+  readonly console: MemberConsole | undefined
+}
+
+export interface MemberConsole {
+  /** If the port is taken, the node takes one near it that is not among `avoided`. */
+  readonly address: ConsoleAddress
+  readonly avoided: readonly number[]
+  readonly isReadOnly: boolean
+  readonly cluster: Pick<OwnCluster, 'bootstrapServers' | 'directory'>
 }
 
 export type ToMember =
@@ -24,8 +35,15 @@ export type ToMember =
   /** Stop in order. The end of the channel has the same meaning. */
   | { readonly type: 'stop' }
 
-export interface FromMember {
+export interface FromMember extends Serving {
   readonly type: 'ready'
+}
+
+export interface Serving {
+  /** That of the listener for clients. */
+  readonly securityProtocol: string
+  /** The URL of the node's console, if it serves one. */
+  readonly console: string | undefined
   /** `http://HOST:PORT` with metrics, if the node serves them. */
   readonly http: string | undefined
 }

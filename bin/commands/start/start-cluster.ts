@@ -8,8 +8,20 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { formatAddress, parseServiceAddress } from '../../../src/index/address.ts'
 import { parsePartOfDisk } from '../../../src/index/command-line/sizes.ts'
+import type { LazyPort } from '../../../src/index/http/lazy-port.ts'
+import { writeToStderr } from '../../../src/index/own-output.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { UsageError, whole } from '../failure.ts'
+import {
+  consoleField,
+  consoleText,
+  givenAddress,
+  openGivenPort,
+  openPortNear,
+  refuseExposed,
+  serveOwnConsole,
+  USUAL_ADDRESS,
+} from '../http/own-console.ts'
 import {
   type ClusterFile,
   clearUnformed,
@@ -23,7 +35,7 @@ import {
 import { askParent, serveControl } from '../local/control.ts'
 import { LocalCluster, majorityOf, splitByNode } from '../local/local-cluster.ts'
 import { authorityFile } from '../local/local-tls.ts'
-import type { MemberSettings } from '../local/messages.ts'
+import type { MemberConsole, MemberSettings } from '../local/messages.ts'
 import { choosePorts, type NodePorts } from '../local/ports.ts'
 import { outliveReader, print, printJson, remark, warn } from '../output.ts'
 import { counted } from '../status/status.ts'
@@ -33,7 +45,7 @@ import { type OwnBrokers, ownConnection } from './own-connection.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { LISTENER_KEYS } from './place.ts'
 import { signalled } from './signals.ts'
-import { endLogger, type StartOptions, trustText } from './start.ts'
+import { endLogger, loggerTo, type StartOptions, trustText } from './start.ts'
 
 const HOST = '127.0.0.1'
 const DEFAULT_PORT = 9092
@@ -62,6 +74,7 @@ const OWN_KEYS = [
 export async function startCluster(typed: StartOptions, nodeCount: number, forked: readonly ChildProcess[]): Promise<void> {
   refuseOptions(typed, nodeCount)
   checkRegistryOption(typed)
+  refuseExposed(givenAddress(typed), '')
   const { all, byNode } = splitByNode(typed.set, nodeCount)
   const given = await givenSettings({ ...typed, set: all, replaced: [...OWN_KEYS, ...LISTENER_KEYS] })
   const options = withEnvironment(typed, given)
@@ -83,6 +96,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   const token = randomBytes(16).toString('hex')
   const control = await serveControl(token, request => cluster.control(request))
   let registry: RunningSchemaRegistry | undefined
+  let consolePort: LazyPort | undefined
   try {
     const { knownSettings, newClusterId } = await import('../../../src/index/cluster-directories.ts')
     const known = (config: Readonly<Record<string, string>>) => {
@@ -97,14 +111,24 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
     const ports = await choosePorts({ nodeCount, port, before: found?.nodes ?? [] })
     const clusterId = found?.clusterId ?? newClusterId()
     const running = { pid: process.pid, controlPort: control.port, token }
+    const configOf = (id: number) => ({
+      ...config,
+      ...monitoredAt(http, id),
+      ...ownConfigs.get(id),
+      ...placeOf(id, { clusterId, directory, ports }),
+    })
+    const services = [options.schemaRegistry, ...ports.map((_, i) => configOf(i + 1)['http.listener'])]
+    const consoles = await openConsoles(options, { directory, ports, services })
+    consolePort = consoles?.port
     const settingsOf = (id: number): MemberSettings => ({
       directory: nodeDirectory(directory, id),
       port: ports[id - 1]!.port,
       tls: options.tls === true,
-      config: { ...config, ...monitoredAt(http, id), ...ownConfigs.get(id), ...placeOf(id, { clusterId, directory, ports }) },
+      config: configOf(id),
       logLevel: options.logLevel,
       json: options.json === true,
       breakable,
+      console: consoles?.ofMember(id),
     })
     if (found?.formed !== true) await form(directory, { clusterId, ports, before: found })
     cluster.plan({ clusterId, ports, running, settingsOf }, true)
@@ -113,10 +137,12 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
     const brokers = brokersOf(cluster, { directory, isEncrypted: options.tls === true, config: given.config })
     if (given.createTopics !== undefined) await createTopicsIn(brokers, given.createTopics, given.remark)
     registry = await startOwnRegistry(options, brokers)
-    await announce(cluster, options, { directory, clusterId, registry })
+    const url = consolePort && serveConsole(consolePort, options, { cluster, brokers, directory })
+    await announce(cluster, options, { directory, clusterId, registry, url })
     const reason = await Promise.race([signal, cluster.abandoned.then(() => 'abandoned' as const)])
     if (reason === 'abandoned') throw new Error('no node is running any more: see their output above. The same command starts them again.')
   } finally {
+    await consolePort?.close()
     await registry?.close()
     const stopped = await cluster.stop()
     control.close()
@@ -281,6 +307,35 @@ function brokersOf(cluster: LocalCluster, { directory, isEncrypted, config }: Br
   return { bootstrapServers: bootstrapServers.join(), listener: isEncrypted ? 'SASL_SSL' : 'SASL_PLAINTEXT', ca, config }
 }
 
+/**
+ * Opens the port of the parent's console, which stays when nodes are killed. Node 1 gets the next port, and so on.
+ * @param o.services  addresses of the other HTTP servers
+ */
+async function openConsoles(
+  options: StartOptions,
+  o: { readonly directory: string; readonly ports: readonly NodePorts[]; readonly services: readonly (string | undefined)[] },
+): Promise<{ readonly port: LazyPort; readonly ofMember: (id: number) => MemberConsole } | undefined> {
+  if (options.console === 'off' || options.breakable) return undefined
+  const given = givenAddress(options)
+  const avoided = [
+    ...o.ports.flatMap(({ port, internalPort }) => [port, internalPort]),
+    ...o.services.flatMap(text => parseServiceAddress(text ?? '')?.port ?? []),
+  ]
+  const port = await (given === undefined ? openPortNear(USUAL_ADDRESS, avoided) : openGivenPort(given))
+  if (port === undefined) return undefined
+  const cluster = { bootstrapServers: o.ports.map(each => `${HOST}:${each.port}`).join(), directory: o.directory }
+  const addressOf = (id: number) => ({ ...port.address, port: given?.port === 0 ? 0 : port.address.port + id })
+  return { port, ofMember: id => ({ address: addressOf(id), avoided, isReadOnly: options.readOnly === true, cluster }) }
+}
+
+function serveConsole(port: LazyPort, options: StartOptions, o: { cluster: LocalCluster; brokers: OwnBrokers; directory: string }): string {
+  const { cluster, brokers, directory } = o
+  const { securityProtocol } = cluster.members.find(({ serving }) => serving !== undefined)!.serving!
+  const caFile = brokers.ca === undefined ? undefined : authorityFile(directory)
+  const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
+  return serveOwnConsole(port, { ...brokers, securityProtocol, caFile, directory }, { isReadOnly: options.readOnly === true, logger })
+}
+
 async function createTopicsIn(brokers: OwnBrokers, text: string, say: (sentence: string) => void): Promise<void> {
   const { createTopics } = await import('./create-topics.ts')
   const { Kafka } = await import('../../../src/index/kafka.ts')
@@ -296,27 +351,41 @@ async function createTopicsIn(brokers: OwnBrokers, text: string, say: (sentence:
 async function announce(
   cluster: LocalCluster,
   { json, tls, user }: StartOptions,
-  { directory, clusterId, registry }: { directory: string; clusterId: string; registry: RunningSchemaRegistry | undefined },
+  {
+    directory,
+    clusterId,
+    registry,
+    url,
+  }: { directory: string; clusterId: string; registry: RunningSchemaRegistry | undefined; url: string | undefined },
 ): Promise<void> {
   const caFile = tls === true ? authorityFile(directory) : undefined
   const nodes = cluster.nodes()
   const bootstrap = nodes.map(({ port }) => `${HOST}:${port}`).join()
-  const urls = new Map(cluster.members.flatMap(({ id, http }) => (http === undefined ? [] : [[id, http] as const])))
+  const serving = new Map(cluster.members.map(member => [member.id, member.serving]))
+  const metrics = [...serving.values()].flatMap(each => (each?.http === undefined ? [] : [`${each.http}/metrics`]))
   if (json) {
     await printJson({
       event: 'ready',
       bootstrap,
       clusterId,
-      nodes: nodes.map(({ id, pid, port, state }) => ({ id, pid, port, state, ...(urls.has(id) ? { http: urls.get(id) } : {}) })),
+      nodes: nodes.map(({ id, pid, port, state }) => ({
+        id,
+        pid,
+        port,
+        state,
+        http: serving.get(id)?.http,
+        console: serving.get(id)?.console,
+      })),
       ...(caFile === undefined ? {} : { caFile }),
       ...registryField(registry),
+      ...consoleField(url),
     })
     return
   }
   await print(
-    `Ottla is ready at ${bootstrap} (${nodes.length} nodes, data in ${directory}).${registryText(registry)} Ctrl-C stops them all.\n`,
+    `Ottla is ready at ${bootstrap} (${nodes.length} nodes, data in ${directory}${consoleText(url)}).${registryText(registry)} Ctrl-C stops them all.\n`,
   )
-  if (urls.size > 0) await print(`Metrics: ${[...urls.values()].map(url => `${url}/metrics`).join(', ')}\n`)
+  if (metrics.length > 0) await print(`Metrics: ${metrics.join(', ')}\n`)
   if (caFile !== undefined) await print(trustText(caFile, { bootstrap, hasUsers: (user ?? []).length > 0 }))
 }
 

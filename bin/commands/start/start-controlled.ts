@@ -7,6 +7,16 @@ import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { settings, UsageError, whole } from '../failure.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
+import {
+  consoleField,
+  consoleText,
+  givenAddress,
+  openGivenPort,
+  openPortNear,
+  refuseExposed,
+  serveOwnConsole,
+  USUAL_ADDRESS,
+} from '../http/own-console.ts'
 import { splitByNode } from '../local/local-cluster.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
 import { addressOf } from '../schema-registry.ts'
@@ -40,6 +50,8 @@ export async function startControlled(typed: StartOptions & { readonly control: 
   refuseOptions(typed)
   checkRegistryOption(typed)
   const control = addressOf('--control', typed.control)
+  const consoleAddress = givenAddress(typed)
+  refuseExposed(consoleAddress, '')
   const from = typed.from === undefined ? undefined : await snapshotIn(typed.from)
   const nodeCount = typed.nodes === undefined ? (from?.nodes ?? 1) : whole('-n', typed.nodes, 1, MOST_NODES)
   if (from !== undefined && nodeCount !== from.nodes) throw new UsageError(`the snapshot has ${from.nodes} nodes: leave out -n`)
@@ -47,6 +59,8 @@ export async function startControlled(typed: StartOptions & { readonly control: 
   const given = await givenSettings({ ...typed, set: all })
   const options = withEnvironment(typed, given)
   const { knownSettings } = await import('../../../src/index/cluster-directories.ts')
+  let consolePort = consoleAddress && (await openGivenPort(consoleAddress))
+  const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
   const signal = signalled({ logger: endLogger(options) })
   const cluster = await start(() => {
     const config = Object.fromEntries(
@@ -59,7 +73,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
       config,
       nodeConfig,
       ...(from === undefined ? {} : { from }),
-      logger: loggerTo(writeToStderr, options.logLevel, options.json === true),
+      logger,
     })
   }, given.located)
   let registry: ClearableSchemaRegistry | undefined
@@ -73,10 +87,14 @@ export async function startControlled(typed: StartOptions & { readonly control: 
       registry,
     })
     const server = await serve(api, control)
-    await announce(cluster, options, { control: server.url, registry })
+    if (typed.console === undefined) consolePort = await openPortNear(USUAL_ADDRESS)
+    const own = { bootstrapServers, securityProtocol: listener, config: given.config }
+    const url = consolePort && serveOwnConsole(consolePort, own, { isReadOnly: typed.readOnly === true, logger })
+    await announce(cluster, options, { control: server.url, registry, url })
     await signal
     await server.close()
   } finally {
+    await consolePort?.close()
     await registry?.close()
     await cluster.close()
   }
@@ -130,7 +148,11 @@ function listenersOf(
 async function announce(
   cluster: Cluster,
   options: StartOptions,
-  { control, registry }: { readonly control: string; readonly registry: RunningSchemaRegistry | undefined },
+  {
+    control,
+    registry,
+    url,
+  }: { readonly control: string; readonly url: string | undefined; readonly registry: RunningSchemaRegistry | undefined },
 ): Promise<void> {
   const { bootstrapServers: bootstrap, clusterId } = cluster
   const nodes = cluster.nodes.map(({ id, bootstrapServers, state }) => ({
@@ -139,11 +161,12 @@ async function announce(
     port: Number(bootstrapServers.split(':').at(-1)),
     state,
   }))
-  if (options.json) await printJson({ event: 'ready', bootstrap, clusterId, control, ...registryField(registry), nodes })
+  if (options.json)
+    await printJson({ event: 'ready', bootstrap, clusterId, control, ...registryField(registry), ...consoleField(url), nodes })
   else {
     const count = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`
     await print(
-      `Ottla is ready at ${bootstrap} (${count}, in memory). Control: ${control}/status${registryText(registry)} Ctrl-C stops it.\n`,
+      `Ottla is ready at ${bootstrap} (${count}, in memory${consoleText(url)}). Control: ${control}/status${registryText(registry)} Ctrl-C stops it.\n`,
     )
   }
 }

@@ -11,6 +11,18 @@ import { preloadNode } from '../../../src/index/preload.ts'
 import { stayLean } from '../../../src/index/stay-lean.ts'
 import type { Logger, LogLevel, RunningNode, StartNodeOptions } from '../../../src/index.ts'
 import { UsageError, whole } from '../failure.ts'
+import {
+  type ConsoleOption,
+  consoleField,
+  consoleText,
+  givenAddress,
+  type OwnCluster,
+  openGivenPort,
+  openPortNear,
+  refuseExposed,
+  serveOwnConsole,
+  USUAL_ADDRESS,
+} from '../http/own-console.ts'
 import { refuseCluster } from '../local/cluster-file.ts'
 import { joinParent } from '../local/member.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
@@ -18,7 +30,7 @@ import { dataDirectory, type GivenSettings, givenSettings, withEnvironment } fro
 import { LISTENER_KEYS, type PlaceOptions, placeOf } from './place.ts'
 import { signalled } from './signals.ts'
 
-export interface StartOptions extends PlaceOptions {
+export interface StartOptions extends PlaceOptions, ConsoleOption {
   readonly data?: string
   readonly memory?: true
   readonly maxDisk?: string
@@ -63,6 +75,7 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
   if (nodeCount > 1) return (await import('./start-cluster.ts')).startCluster(typed, nodeCount, forked)
   const registryParts = typed.schemaRegistry === undefined ? undefined : await import('./own-registry.ts')
   registryParts?.checkRegistryOption(typed)
+  const consoleAddress = givenAddress(typed)
   const given = await givenSettings({ ...typed, replaced: typed.host === undefined ? [] : LISTENER_KEYS })
   const options = withEnvironment(typed, given)
   const { overriding } = await import('../../../src/index/settings.ts')
@@ -72,6 +85,8 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
   const port = options.port === undefined || options.host !== undefined ? defaultPort(config) : whole('--port', options.port, 0, 65_535)
   // Checked before any data is written: the data of a node that never served would prevent a later `start -n` in this directory.
   if (port !== undefined && port > 0) await (await import('../local/ports.ts')).refuseTaken(port)
+  let consolePort = consoleAddress && (await openGivenPort(consoleAddress))
+  const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
   // Listens for signals before the ready line is printed, so that a signal right after it is not missed.
   const signal = signalled({ logger: endLogger(options) })
   await runNode({
@@ -80,10 +95,14 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
       ...(port === undefined ? {} : { port }),
       ...(options.tls === undefined ? {} : { tls: true }),
       config,
-      logger: loggerTo(writeToStderr, options.logLevel, options.json === true),
+      logger,
       onUnknownKey: given.onUnknownKey,
     },
     async ready(node) {
+      const own = await clusterOfNode(node, config)
+      if (own === undefined && consoleAddress !== undefined)
+        throw new UsageError('--console needs a broker, and this node is a controller: leave it out, or start `ottla console`')
+      refuseExposed(consoleAddress, own?.securityProtocol ?? '')
       const isMember = node.internalListener !== null
       const created = createTopicsOf(given, node, isMember)
       // A topic of a cluster may need brokers that start only when this one is ready.
@@ -92,23 +111,39 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
       const brokers = { bootstrapServers: node.bootstrapServers, listener: listener?.name ?? '', ca: node.tls?.ca, config }
       const registry = await registryParts?.startOwnRegistry(typed, brokers)
       const caFile = node.caFile ?? (node.tls && temporaryFile('ca.pem', node.tls.ca))
+      // It comes last, so that it takes no port that the user has named for something else.
+      if (typed.console === undefined && own !== undefined) consolePort = await openPortNear(USUAL_ADDRESS)
+      const url = consolePort && serveOwnConsole(consolePort, { ...own!, caFile }, { isReadOnly: typed.readOnly === true, logger })
       if (options.json)
-        await printJson({ ...readyObject(node), ...(caFile === undefined ? {} : { caFile }), ...registryParts?.registryField(registry) })
+        await printJson({
+          ...readyObject(node),
+          ...(caFile === undefined ? {} : { caFile }),
+          ...registryParts?.registryField(registry),
+          ...consoleField(url),
+        })
       else {
-        await print(
-          `${readyText(node, options.memory ? 'in memory' : `data in ${directory}`)}${registryParts?.registryText(registry) ?? ''} Ctrl-C stops it.\n`,
-        )
+        const where = `${options.memory ? 'in memory' : `data in ${directory}`}${consoleText(url)}`
+        await print(`${readyText(node, where)}${registryParts?.registryText(registry) ?? ''} Ctrl-C stops it.\n`)
         if (node.http !== undefined) await print(`Metrics: ${node.http}/metrics\n`)
         if (caFile !== undefined)
           await print(trustText(caFile, { bootstrap: node.bootstrapServers, hasUsers: (options.user ?? []).length > 0 }))
       }
       if (typed.inImage !== undefined) await print(startedText(node))
-      return registry
+      return [consolePort, registry]
     },
     end: signal,
   }).catch(error => {
     throw given.located(error)
   })
+}
+
+/** Returns undefined for a node that is no broker. */
+async function clusterOfNode(node: RunningNode, config: OwnCluster['config']): Promise<OwnCluster | undefined> {
+  const listener = (await import('../../../src/index/start-node.ts')).listenerForConsole(node)
+  if (listener === undefined) return undefined
+  const { advertised: bootstrapServers, securityProtocol } = listener
+  const own = { id: node.nodeId, listener, isAlone: node.internalListener === null }
+  return { bootstrapServers, securityProtocol, ca: node.tls?.ca, caFile: node.caFile, config, node: own }
 }
 
 /** In the image of Ottla, a node listens on all interfaces, because it can only be reached from outside of its container. */
@@ -164,10 +199,18 @@ async function startMember(): Promise<void> {
   const settings = await parent.settings
   const { directory, port, tls, config, logLevel, json } = settings
   const doors = settings.breakable ? (await import('../local/breakable.ts')).hearFaults(settings) : undefined
+  const logger = loggerTo(writeToStderr, logLevel, json)
   await runNode({
-    start: { dataDirectory: directory, port, tls, config, logger: loggerTo(writeToStderr, logLevel, json) },
+    start: { dataDirectory: directory, port, tls, config, logger },
     doors,
-    ready: async ({ http }) => parent.ready(http),
+    async ready(node) {
+      const own = (await clusterOfNode(node, config))!
+      const wanted = settings.console
+      const consolePort = wanted && (await openPortNear(wanted.address, wanted.avoided))
+      const url = consolePort && serveOwnConsole(consolePort, { ...own, ...wanted.cluster }, { isReadOnly: wanted.isReadOnly, logger })
+      parent.ready({ http: node.http, console: url, securityProtocol: own.securityProtocol })
+      return [consolePort]
+    },
     end: parent.stop,
   })
 }
@@ -176,8 +219,8 @@ interface Run {
   readonly start: StartNodeOptions
   /** I/O interfaces in front of the real ones, to cause faults. */
   readonly doors?: BreakableDoors | undefined
-  /** Returns something that has to close before the node. */
-  readonly ready: (node: RunningNode) => Promise<{ close(): Promise<void> } | undefined | void>
+  /** Returns the servers that have to close before the node. */
+  readonly ready: (node: RunningNode) => Promise<readonly ({ close(): Promise<void> } | undefined)[]>
   /** Resolves when the node should stop. */
   readonly end: Promise<void>
 }
@@ -197,7 +240,7 @@ async function runNode({ start: options, doors, ready, end }: Run): Promise<void
   })
   const failure = await Promise.race([end, node.failed])
   if (failure instanceof Error) throw failure
-  await beside?.close()
+  for (const server of beside) await server?.close()
   await node.close()
   // The disk may fail during the last writes.
   // No acknowledged record is lost, but the next start recovers as after a crash, so the exit code is 1.

@@ -59,6 +59,7 @@ export interface BrokerRole {
   readonly brokerEpoch: number
   /** The bound addresses, in the order of the configuration. */
   readonly listeners: readonly ListenerAddress[]
+  readonly keys: ListenerKeys
   readonly traffic: () => ClientTraffic
 }
 
@@ -126,7 +127,7 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   const brokerEpoch = await register(o, serving, recovered, listening)
   serve(env, o, serving, listening)
   const { server } = listening
-  return { broker: serving.broker, brokerEpoch, listeners: server.listeners, traffic: () => server.traffic }
+  return { broker: serving.broker, brokerEpoch, listeners: server.listeners, keys, traffic: () => server.traffic }
 }
 
 async function openStorage(env: Env, { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions): Promise<Storage> {

@@ -58,7 +58,12 @@ describe('a started broker', () => {
     await running.prints('\n')
     const ready = JSON.parse(running.out)
     const port = Number(ready.bootstrap.split(':')[1])
-    expect(ready).toEqual({ event: 'ready', bootstrap: ready.bootstrap, nodes: [{ id: 1, pid: running.child.pid, port }] })
+    expect(ready).toEqual({
+      event: 'ready',
+      bootstrap: ready.bootstrap,
+      nodes: [{ id: 1, pid: running.child.pid, port }],
+      console: expect.stringMatching(/^http:\/\/127\.0\.0\.1:\d+$/),
+    })
     running.child.kill('SIGINT')
     expect(await running.exit).toBe(0)
   })

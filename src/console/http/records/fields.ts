@@ -1,6 +1,7 @@
 // Names of the parts of a record, such as `value.items[0].sku`, and the two things that are done with them: finding and hiding. Pure.
+
+import { isObject } from '../../../util/input/shape.ts'
 import { plainText } from '../../../util/quote.ts'
-import { isObject } from '../../../util/shape.ts'
 import { ConsoleError } from '../failure.ts'
 
 export interface Field {
