@@ -67,9 +67,14 @@ async function writeTypes(dist: string): Promise<void> {
     chunkFileNames: '[name].d.cts',
     codeSplitting: { groups: [{ name: 'types', minShareCount: 2 }] },
   })
-  for (const { fileName, code } of chunks) writeFileSync(join(dist, fileName), code.replace(/^\/\/.*\n/gm, ''))
+  for (const { fileName, code } of chunks) writeFileSync(join(dist, fileName), withLeadingComments(code.replace(/^\/\/.*\n/gm, '')))
   for (const face of FACES)
     if (face.runner?.isModuleOnly) copyFileSync(join(dist, `${nameOf(face)}.d.cts`), join(dist, `${nameOf(face)}.d.mts`))
+}
+
+/** In an object type, the plugin puts a doc comment at the end of the line before its field, where editors do not find it. */
+function withLeadingComments(declarations: string): string {
+  return declarations.replace(/^( *)(.*;) (\/\*\*.*)$/gm, '$1$2\n$1$3')
 }
 
 function sources(dist: string, ending: string): Record<string, string> {

@@ -72,3 +72,11 @@ describe('in the source', () => {
     expect(checking.sort()).toEqual(methods.sort())
   })
 })
+
+test('in the types of the package, the doc comment of each field begins its line, so that editors show it', () => {
+  const dist = join(import.meta.dirname, '../../dist')
+  const files = readdirSync(dist).filter(name => name.endsWith('.d.cts'))
+  const lines = files.flatMap(name => readFileSync(join(dist, name), 'utf8').split('\n'))
+  expect(lines.filter(line => line.includes('Default: ')).length).toBeGreaterThan(40)
+  expect(lines.filter(line => /; *\/\*\* /.test(line))).toEqual([])
+})

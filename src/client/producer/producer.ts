@@ -151,8 +151,7 @@ export class Producer {
 
   /**
    * Sends the buffered records and closes the connections. Can be called more than once. Waits for the running transaction, which is
-   * aborted if it sends more records.
-   * Records that are still unacknowledged after `timeoutMs` fail with REQUEST_TIMED_OUT.
+   * aborted if it sends more records. Records that are still unacknowledged after `timeoutMs` fail with REQUEST_TIMED_OUT.
    */
   close(options?: CloseOptions): Promise<void> {
     return this.#checks.before('close', { options }, given => this.#sender.close(given.options.timeoutMs))
