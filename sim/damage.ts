@@ -4,7 +4,8 @@
 
 import { DirectoryNode, type FileNode } from '../src/env/memory/tree.ts'
 import type { SeededRandom } from '../src/env/sim/random.ts'
-import type { SimStorage, StoreHistory } from '../src/env/sim/storage.ts'
+import type { SimStorage } from '../src/env/sim/storage.ts'
+import type { StoreHistory } from '../src/env/sim/store-history.ts'
 import { headerFault } from '../src/log/batches/walk.ts'
 import * as batch from '../src/protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../src/protocol/batch.ts'

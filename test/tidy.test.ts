@@ -47,18 +47,20 @@ function codeOf(path: string): string {
 interface Import {
   readonly target: string
   readonly typeOnly: boolean
+  /** True for `import()`. */
+  readonly isLazy: boolean
 }
 
 function importsOf(path: string): Import[] {
   const source = text.get(path)!
   const found: Import[] = []
   for (const match of source.matchAll(/^\s*(?:import|export)\s+(type\s+)?(?:[^'";]*?\sfrom\s+)?['"]([^'"]+)['"]/gm)) {
-    found.push({ target: match[2]!, typeOnly: match[1] !== undefined })
+    found.push({ target: match[2]!, typeOnly: match[1] !== undefined, isLazy: false })
   }
-  for (const match of source.matchAll(/\bimport\(\s*['"]([^'"]+)['"]/g)) found.push({ target: match[1]!, typeOnly: false })
-  return found.map(({ target, typeOnly }) => ({
+  for (const match of source.matchAll(/\bimport\(\s*['"]([^'"]+)['"]/g)) found.push({ target: match[1]!, typeOnly: false, isLazy: true })
+  return found.map(({ target, ...kind }) => ({
     target: target.startsWith('.') ? relative(root, join(root, dirname(path), target)) : target,
-    typeOnly,
+    ...kind,
   }))
 }
 
@@ -162,6 +164,19 @@ describe('imports', () => {
       .flatMap(path => importsOf(path).map(({ target }) => ({ path, target })))
       .filter(({ target }) => target.startsWith('src/client/') && !entrances.test(target))
     expect(wrong).toEqual([])
+  })
+
+  test('no circle of files imports values', () => {
+    const circles: string[] = []
+    const seen = new Set<string>()
+    const visit = (path: string, way: readonly string[]): void => {
+      if (way.includes(path)) circles.push([...way.slice(way.indexOf(path)), path].join(' → '))
+      if (seen.has(path) || !text.has(path)) return
+      seen.add(path)
+      for (const { target, typeOnly, isLazy } of importsOf(path)) if (!typeOnly && !isLazy) visit(target, [...way, path])
+    }
+    for (const path of sources) visit(path, [])
+    expect(circles).toEqual([])
   })
 
   test('a room of the log imports only what stands below it', () => {
@@ -341,12 +356,32 @@ describe('state of the process', () => {
   })
 })
 
+/** The files that are longer than 500 lines. A file with two jobs is split instead. */
+const LONG_BECAUSE: Readonly<Record<string, string>> = {
+  'bin/commands/main.ts': 'it is the table of all commands and flags; their work is loaded from other files',
+  'src/log/log-store.ts': 'opening, deleting and closing the logs of a node wait for each other',
+  'src/log/recovery/recovery.ts': 'the order of its steps is what keeps records safe, and is read from top to bottom',
+  'src/net/kafka/server-connection.ts': 'it joins the socket, the handlers and the budgets; the rules are in flow.ts',
+  'src/protocol/records.ts': 'reading and writing of one format must change together',
+  'src/raft/driver.ts': 'it performs every effect of the core of the quorum, in their order',
+  'src/replication/follower/follower.ts': 'it is one event machine, with its state, events and effects',
+  'src/replication/leader/follower-session.ts': 'it is one event machine, with its state, events and effects',
+  'src/replication/local-replica.ts': 'log, role and waiting requests of a partition change in the same step',
+  'src/replication/replicas.ts': 'it performs every effect of lifecycle.ts',
+  'test/broker/authorization.test.ts': 'it has a case for each API',
+  'test/compat/differential/requests/coordinators/rebalances.ts': 'it is a list of requests',
+  'test/compat/ottla-client.ts': 'it is a list of checks',
+  'test/metadata/conversation.ts': 'it has a word for each operation of the controller',
+  'test/mutation/mutants.ts': 'it is a table',
+  'test/registry/formats/protobuf.test.ts': 'it is a list of schemas with their verdicts',
+}
+
 describe('files', () => {
-  test('no file grows beyond 600 lines', () => {
+  test('a file is longer than 500 lines only for a reason', () => {
     // The program of a release uses its whole API.
     const ours = everything.filter(path => !path.startsWith('test/golden/releases/'))
-    const long = ours.map(path => [path, text.get(path)!.split('\n').length] as const).filter(([, lines]) => lines > 600)
-    expect(long).toEqual([])
+    const long = ours.filter(path => text.get(path)!.trimEnd().split('\n').length > 500)
+    expect(long.sort()).toEqual(Object.keys(LONG_BECAUSE).sort())
   })
 
   test('a folder holds at most 15 files, but for tables of APIs and conversations', () => {

@@ -3,9 +3,10 @@
 import { assert } from '../../util/assert.ts'
 import { type DirectoryEntry, type Disk, type DiskFile, EnvError } from '../env.ts'
 import type { FileNode } from '../memory/tree.ts'
+import type { FileHistory } from './file-history.ts'
 import type { SimProcess } from './host.ts'
 import type { SeededRandom } from './random.ts'
-import type { FaultyOperation, FileHistory, SimStorage } from './storage.ts'
+import type { FaultyOperation, SimStorage } from './storage.ts'
 
 const TOTAL_BYTES = 2 ** 36
 /** Writes of up to this size may be carried out within the call, as on the real disk. */

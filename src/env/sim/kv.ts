@@ -5,7 +5,8 @@ import { EnvError, type Kv, type KvOpenOptions, type KvOperation, type KvRange, 
 import { type LevelDb, type LevelIterator, LevelKv } from '../level-kv.ts'
 import type { SimProcess } from './host.ts'
 import type { SeededRandom } from './random.ts'
-import type { SimStorage, StoreHistory } from './storage.ts'
+import type { SimStorage } from './storage.ts'
+import type { StoreHistory } from './store-history.ts'
 
 /** Share of failed synced writes that fail in the sync, after the append. */
 const FAILED_SYNC_CHANCE = 0.3

@@ -1,5 +1,6 @@
 // The machine of an embedded node in memory: the disk and the stores of src/env/memory, on contents that know what a power loss would
 // remove. The simulation keeps the same histories (src/env/sim/storage.ts).
+
 import type { Clock, Disk, KvStore } from '../../env/env.ts'
 import type { PagedBytes } from '../../env/memory/bytes.ts'
 import { MemoryDisk } from '../../env/memory/disk.ts'
@@ -9,7 +10,8 @@ import type { OrderedMap } from '../../env/memory/ordered-map.ts'
 import type { MemoryStorage, MemoryStore } from '../../env/memory/storage.ts'
 import type { DirectoryNode, FileNode, FileTree } from '../../env/memory/tree.ts'
 import { SeededRandom } from '../../env/sim/random.ts'
-import { SimStorage, StoreHistory } from '../../env/sim/storage.ts'
+import { SimStorage } from '../../env/sim/storage.ts'
+import { StoreHistory } from '../../env/sim/store-history.ts'
 import type { DiskImage } from '../snapshot/disk-image.ts'
 
 /** After this many batches without a sync, all of them become durable, as when LevelDB writes a table. This bounds the memory for them. */
