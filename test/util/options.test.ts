@@ -67,7 +67,9 @@ describe('in the source', () => {
     const all = sources.join('\n')
     const methods = [...all.matchAll(/^ {2}(\w+): (?:lenient|strict)\(/gm)].map(([, method]) => method!)
     const bodies = [...all.matchAll(/^ {2}(?:async )?(\w+)(?:<[^(]*>)?\((?:(?!\n {2}\}\n).)*/gms)]
-    const checking = bodies.filter(([body, method]) => body.includes(`('${method}', `)).map(([, method]) => method!)
+    const checking = bodies
+      .filter(([body, method]) => new RegExp(`(read|before|#checked)\\(\\s*'${method}',`).test(body))
+      .map(([, method]) => method!)
     expect(methods.length).toBeGreaterThan(80)
     expect(checking.sort()).toEqual(methods.sort())
   })

@@ -2,25 +2,25 @@
 
 import { Writable } from 'node:stream'
 import { type Calls, Checks, lenient } from '../../util/input/calls.ts'
-import { anything, callback, listOf } from '../../util/input/shape.ts'
+import { anything, callback, listOf, readInput } from '../../util/input/shape.ts'
 import type { DeliveredRecord, Transaction } from '../api.ts'
 import { type Cluster, RecordSender, type RecordSenderOptions } from '../engine.ts'
 import { CLOSING, type CloseOptions } from '../input.ts'
 import type { ProducerRecord } from '../record-input.ts'
 import { unlessAborted, WAITING, type WaitOptions } from '../signal.ts'
 
+/** Programs call these once for each record, so they take a shorter way: `#unlessAborted`. */
+type PerRecord = 'send' | 'ready' | 'flush'
+
 /** The fields of a record are checked by ../record-input.ts. */
 const CALLS = {
-  send: lenient({ options: WAITING }),
   sendBatch: lenient({
     records: listOf(anything, "a list of records, such as [{ topic: 'orders', value: '3 apples' }]"),
     options: WAITING,
   }),
   transaction: lenient({ work: callback, options: WAITING }),
-  ready: lenient({ options: WAITING }),
-  flush: lenient({ options: WAITING }),
   close: lenient({ options: CLOSING }),
-} satisfies Calls<Omit<Producer, 'forget'>>
+} satisfies Calls<Omit<Producer, PerRecord | 'forget'>>
 
 /**
  * Writes records. Created by `kafka.producer()`; safe to share between all parts of a program.
@@ -60,9 +60,10 @@ export class Producer {
     return options === undefined ? this.#sender.send(record) : this.#unlessAborted('send', options, () => this.#sender.send(record))
   }
 
-  /** For the methods that programs call once for each record: they check their options only if there are some. */
-  async #unlessAborted<T>(method: 'send' | 'ready' | 'flush', options: WaitOptions, operation: () => Promise<T>): Promise<T> {
-    return unlessAborted(this.#checks.read(method, { options }).options.signal, operation)
+  /** Checks the options of a method that has got some. */
+  async #unlessAborted<T>(method: PerRecord, options: WaitOptions, operation: () => Promise<T>): Promise<T> {
+    const { signal } = readInput({ call: `producer.${method}`, name: 'options' }, WAITING, options, this.#options.tellUnknown)
+    return unlessAborted(signal, operation)
   }
 
   /**

@@ -59,12 +59,13 @@ function rowOf<T>(shape: Shape<T | undefined>, byDefault: T | undefined): Option
 
 /** Checks an object against a table. The result is a new object with only the options of the table. */
 export function optionsOf<Rows extends Table>(table: Rows, facts: ObjectFacts = {}): Shape<Settled<Rows>> {
-  const rows = new Map(Object.entries(table))
+  const known = new Map(Object.entries(table))
+  const rows = [...known].map(([key, row]) => ({ key, ...row }))
   return (value, unknown) => {
     if (!isObject(value)) return new Mistake(value, facts.expected ?? 'an object')
-    noteUnknown(value, rows, facts, unknown)
+    noteUnknown(value, known, facts, unknown)
     const settled: Record<string, unknown> = {}
-    for (const [key, { presence, shape, byDefault }] of rows) {
+    for (const { key, presence, shape, byDefault } of rows) {
       const given = value[key]
       const read = (given === undefined && presence !== 'required' ? undefined : shape(given, unknown)) ?? byDefault
       if (read instanceof Mistake) return read.inside(`.${key}`)
