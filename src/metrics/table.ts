@@ -2,7 +2,8 @@
 //
 // Names and labels are those by which Kafka's metrics reach Prometheus, so dashboards and alerts for Kafka work:
 // - kafka_server_…, kafka_network_…, kafka_controller_…, kafka_cluster_…, kafka_log_…, kafka_coordinator_…: Kafka's own MBeans, by the
-//   usual rules of the JMX exporter. As with Kafka, a series without the label `topic` is the sum over all topics
+//   usual rules of the JMX exporter; …_raftmetrics_… and …_percent by those of Strimzi. As with Kafka, a series without the label `topic`
+//   is the sum over all topics
 // - kafka_topic_…, kafka_consumergroup_…: kafka_exporter. Each partition is reported by its leader, and each group by its coordinator
 // - nodejs_…, process_…: prom-client
 
@@ -31,6 +32,8 @@ export const METRICS = {
   kafka_network_requestmetrics_errors_total: counter('Answers by their first error; NONE: no error', 'request', 'error'),
   kafka_network_requestmetrics_totaltimems: summary('Time from a request to its answer in milliseconds, in the last one to two minutes. Fetch requests wait for records', 'request'),
   kafka_server_socket_server_metrics_connection_count: gauge('Open connections of clients'),
+  kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent: gauge('Share of the time in which the event loop waited for work, from 0 to 1, since a request for metrics at least 10 s ago'),
+  kafka_network_socketserver_networkprocessoravgidle_percent: gauge('The same share, because the event loop also serves the network'),
 
   kafka_server_kafkaserver_brokerstate: gauge('3: the broker serves clients; 2: it starts, or is out of service; 6: it hands over and stops'),
   kafka_server_replicamanager_partitioncount: gauge('Partitions with a replica on this broker'),
@@ -62,10 +65,16 @@ export const METRICS = {
   kafka_controller_kafkacontroller_lastappliedrecordoffset: gauge('Last offset of the metadata log that this node has applied'),
   kafka_controller_kafkacontroller_lastcommittedrecordoffset: gauge('Last committed offset of the metadata log that this node knows'),
   kafka_controller_controllerstats_uncleanleaderelections_total: counter('Elections of a leader that may lack records'),
+  kafka_server_raftmetrics_current_state: gauge('Always 1; the label has the role in the metadata quorum: leader, follower, observer, candidate, prospective or unattached. The last two end in -voted after a vote', 'current_state'),
+  kafka_server_raftmetrics_current_vote: gauge('Node for which this node has voted in the current epoch; -1: none'),
   kafka_server_raftmetrics_current_leader: gauge('Node that leads the metadata log; -1: none is known'),
   kafka_server_raftmetrics_current_epoch: gauge('Epoch of the metadata quorum'),
   kafka_server_raftmetrics_high_watermark: gauge('Next offset of the metadata log after the committed ones'),
   kafka_server_raftmetrics_log_end_offset: gauge('Next offset of the metadata log on this node'),
+  kafka_server_raftmetrics_commit_latency_avg: gauge('Average time from an append to the metadata log to its commit in milliseconds, on the leader, in the last 30 to 60 s. NaN: nothing was committed'),
+  kafka_server_raftmetrics_commit_latency_max: gauge('Longest of these times in milliseconds'),
+  kafka_server_raftmetrics_append_records_rate: gauge('Metadata records per second that this node has appended as the leader, in the last 30 to 60 s'),
+  kafka_server_raftmetrics_fetch_records_rate: gauge('Metadata records per second that this node has fetched from the leader, in the last 30 to 60 s'),
 
   kafka_coordinator_group_groupmetadatamanager_numgroups: gauge('Groups that this broker coordinates'),
   kafka_brokers: gauge('Brokers in service'),
@@ -99,6 +108,8 @@ export const METRICS = {
   ottla_build_info: gauge('Always 1; the label has the release and the build of this node', 'version'),
   process_cpu_seconds_total: counter('Processor time that this process has used'),
   process_resident_memory_bytes: gauge('Memory of this process'),
+  process_open_fds: gauge('Files and sockets that this process has open; on Linux only'),
+  process_max_fds: gauge('Limit of open files and sockets; on Linux only'),
   process_start_time_seconds: gauge('Start of this process in seconds since 1970'),
   nodejs_eventloop_lag_p99_seconds: gauge('Delay of the event loop that 99 % of the samples did not exceed, since the previous request for metrics'),
   nodejs_eventloop_lag_max_seconds: gauge('Longest delay of the event loop since the previous request for metrics'),

@@ -24,7 +24,7 @@ import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
 import { type EntryBatch, type LoadedLog, QuorumStore, type SnapshotParts } from './store.ts'
-import type { RaftEffect, RaftEvent, Voter } from './types.ts'
+import type { RaftEffect, RaftEvent, Role, Voter } from './types.ts'
 import { encodeVoters, isQuorumsOwn, readVoters } from './voter-entry.ts'
 import { isOnlyVoter, isVoter, votersAt } from './voters.ts'
 import { LogWriter, type Written } from './writer.ts'
@@ -94,6 +94,7 @@ export class RaftDriver implements Quorum {
   #hasLoggedOldCopy = false
   #loadedSnapshot: QuorumSnapshot | undefined
   #listener: QuorumListener | undefined
+  #watcher: ((effect: RaftEffect) => void) | undefined
   #phase: 'new' | 'running' | 'stopped' = 'new'
   #isBroken = false
   /** The voters that `votersChanged` announced last. */
@@ -167,6 +168,13 @@ export class RaftDriver implements Quorum {
   }
   get leaderId(): number {
     return this.#leadership.leaderId
+  }
+  get role(): Role {
+    return this.#state.role
+  }
+  /** The node that got this node's vote in the current epoch; -1 if none did. */
+  get votedFor(): number {
+    return this.#state.votedFor
   }
   /** Whether this node leads, and a majority of the voters has shown lately that it follows. */
   get isFollowed(): boolean {
@@ -282,6 +290,11 @@ export class RaftDriver implements Quorum {
     return this.logEndOffset
   }
 
+  /** For metrics: shows each effect of the core to `watcher` before it is performed. The watcher may only read. */
+  watch(watcher: (effect: RaftEffect) => void): void {
+    this.#watcher = watcher
+  }
+
   describe(): QuorumDescription {
     return describeQuorum(this.#state, this.#env.clock)
   }
@@ -330,6 +343,7 @@ export class RaftDriver implements Quorum {
   }
 
   #perform(effect: RaftEffect): void {
+    this.#watcher?.(effect)
     switch (effect.type) {
       case 'saveVote':
         this.#writer.vote(effect)

@@ -25,8 +25,15 @@ export function putCluster(page: MetricsPage, { brokers, topics, offset }: Metad
 }
 
 export function putQuorum(page: MetricsPage, quorum: RaftDriver): void {
+  page.put('kafka_server_raftmetrics_current_state', 1, { current_state: stateOf(quorum) })
+  page.put('kafka_server_raftmetrics_current_vote', quorum.votedFor)
   page.put('kafka_server_raftmetrics_current_leader', quorum.leaderId)
   page.put('kafka_server_raftmetrics_current_epoch', quorum.epoch)
   page.put('kafka_server_raftmetrics_high_watermark', quorum.committedOffset)
   page.put('kafka_server_raftmetrics_log_end_offset', quorum.logEndOffset)
+}
+
+/** Kafka's word for the role. */
+function stateOf({ role, votedFor }: RaftDriver): string {
+  return votedFor !== -1 && (role === 'unattached' || role === 'prospective') ? `${role}-voted` : role
 }

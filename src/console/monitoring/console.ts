@@ -7,11 +7,12 @@ import { CONTENT_TYPE } from '../../metrics/page.ts'
 import type { Node } from '../../node/node.ts'
 import { plainText } from '../../util/quote.ts'
 import { IsrCounters } from './isr-counters.ts'
-import { metricsOf, type ProcessReading, serviceOf } from './node-metrics.ts'
+import { type Measured, metricsOf, serviceOf } from './node-metrics.ts'
+import { QuorumActivity } from './quorum-activity.ts'
 import { RequestCounters } from './request-counters.ts'
 
 interface ConsoleOptions {
-  readonly readProcess: () => ProcessReading
+  readonly readProcess: Measured['readProcess']
   /** Public names by which the node may be called. Undefined: it has a public address, and serves every request. */
   readonly hosts: readonly string[] | undefined
 }
@@ -23,7 +24,7 @@ export class Console {
   readonly requests: RequestCounters
   readonly #clock: Clock
   readonly #o: ConsoleOptions
-  #node: { readonly node: Node; readonly isr: IsrCounters } | undefined
+  #node: Pick<Measured, 'node' | 'isr' | 'activity'> | undefined
   #hasFailed = false
   /** Monitors that ask at the same time get the same page. */
   #page: Promise<string> | undefined
@@ -40,7 +41,9 @@ export class Console {
     node.subscribe(isr)
     if (node.brokerEpoch !== -1)
       node.broker.deadLetters.onWritten((topic, batch) => this.requests.writtenByBroker(topic, batch, node.image))
-    this.#node = { node, isr }
+    const activity = new QuorumActivity(this.#clock)
+    node.quorum.watch(effect => activity.note(effect, node.quorum.role))
+    this.#node = { node, isr, activity }
     node.failed.then(() => void (this.#hasFailed = true))
   }
 

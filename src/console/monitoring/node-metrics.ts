@@ -10,6 +10,7 @@ import { putCluster, putQuorum } from './cluster-metrics.ts'
 import { putGroups } from './group-metrics.ts'
 import type { IsrCounters } from './isr-counters.ts'
 import { putPartitions } from './partition-metrics.ts'
+import type { QuorumActivity } from './quorum-activity.ts'
 import type { RequestCounters } from './request-counters.ts'
 
 /** Usage of this process, as its operating system and Node report it. */
@@ -20,20 +21,25 @@ export interface ProcessReading {
   readonly startedAt: number
   /** Delays of the event loop since the previous reading. */
   readonly loopDelay: { readonly p99Ms: number; readonly maxMs: number }
+  /** Share of the recent time in which the event loop waited for work, from 0 to 1. */
+  readonly idleShare: number
+  /** Open files and sockets, and their limit; undefined where the system does not tell. */
+  readonly files: { readonly open: number; readonly max: number } | undefined
 }
 
 export interface Measured {
   readonly node: Node
   readonly requests: RequestCounters
   readonly isr: IsrCounters
-  readonly readProcess: () => ProcessReading
+  readonly activity: QuorumActivity
+  readonly readProcess: () => Promise<ProcessReading>
 }
 
 /** Other work has its turn after this time. */
 const SLICE_MS = 2
 
 /** Settles with the text for Prometheus. */
-export async function metricsOf(clock: Clock, { node, requests, isr, readProcess }: Measured): Promise<string> {
+export async function metricsOf(clock: Clock, { node, requests, isr, activity, readProcess }: Measured): Promise<string> {
   const page = new MetricsPage()
   const pause = pausing(clock)
   if (node.brokerEpoch !== -1) {
@@ -60,9 +66,10 @@ export async function metricsOf(clock: Clock, { node, requests, isr, readProcess
     isr.putCluster(page)
   }
   putQuorum(page, node.quorum)
+  activity.putInto(page)
   putFlushes(page, node.flushes, clock.now())
   page.put('ottla_build_info', 1, { version: VERSION })
-  putProcess(page, readProcess())
+  putProcess(page, await readProcess())
   return page.toString()
 }
 
@@ -104,12 +111,18 @@ function putFlushes(page: MetricsPage, { durations, slowMs }: FlushTimes, now: n
   page.put('ottla_disk_slow', Number(slowMs > 0))
 }
 
-function putProcess(page: MetricsPage, { cpuMs, residentBytes, startedAt, loopDelay }: ProcessReading): void {
+function putProcess(page: MetricsPage, { cpuMs, residentBytes, startedAt, loopDelay, idleShare, files }: ProcessReading): void {
   page.put('process_cpu_seconds_total', cpuMs / 1000)
   page.put('process_resident_memory_bytes', residentBytes)
   page.put('process_start_time_seconds', startedAt / 1000)
   page.put('nodejs_eventloop_lag_p99_seconds', loopDelay.p99Ms / 1000)
   page.put('nodejs_eventloop_lag_max_seconds', loopDelay.maxMs / 1000)
+  // One event loop does the work of both of Kafka's thread pools.
+  page.put('kafka_network_socketserver_networkprocessoravgidle_percent', idleShare)
+  page.put('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', idleShare)
+  if (files === undefined) return
+  page.put('process_open_fds', files.open)
+  page.put('process_max_fds', files.max)
 }
 
 /** Returns a function to call before each element of a long list. It settles at once until the slice is over. */

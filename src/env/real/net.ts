@@ -185,7 +185,7 @@ let maxFiles: number | undefined
 const LIMITS_BYTES = 4096
 
 /** Reads the limit from /proc, so it is known only on Linux. `readFileSync` would take a millisecond when it is first used. */
-function openFileLimit(): number | undefined {
+export function openFileLimit(): number | undefined {
   let file: number | undefined
   try {
     file = openSync('/proc/self/limits', 'r')

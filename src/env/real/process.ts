@@ -6,25 +6,6 @@ export function processUsage(): { readonly cpuMs: number; readonly residentBytes
   return { cpuMs: (user + system) / 1000, residentBytes: process.memoryUsage.rss() }
 }
 
-const LOOP_SAMPLE_MS = 20
-
-/** Measures this process and its event loop from now on. */
-export function processReadings() {
-  const startedAt = Date.now() - process.uptime() * 1000
-  const delays = process.getBuiltinModule('node:perf_hooks').monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS })
-  delays.enable()
-  // Node counts the time between two samples.
-  const delayMs = (nanoseconds: number) => Math.max(0, nanoseconds / 1e6 - LOOP_SAMPLE_MS)
-  return {
-    take() {
-      const loopDelay = { p99Ms: delayMs(delays.percentile(99)), maxMs: delayMs(delays.max) }
-      delays.reset()
-      return { ...processUsage(), startedAt, loopDelay }
-    },
-    end: () => void delays.disable(),
-  }
-}
-
 let heapLimit: number | undefined
 
 /** Largest size of the JavaScript heap in bytes. Node takes half a millisecond to tell it. */

@@ -2,8 +2,8 @@
 import { Console } from '../../console/monitoring/console.ts'
 import type { Clock } from '../../env/env.ts'
 import { hostsOf } from '../../env/http.ts'
+import { processReadings } from '../../env/real/http/process-readings.ts'
 import { type HttpServer, serveHttp } from '../../env/real/http/server.ts'
-import { processReadings } from '../../env/real/process.ts'
 import { parseServiceAddress } from '../../util/address.ts'
 
 export interface ServedConsole {

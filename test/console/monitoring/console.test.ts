@@ -63,8 +63,9 @@ test('records, requests and the lag of a group are counted', async () => {
   }
   expect(Object.fromEntries(Object.keys(series).map(name => [name, found.get(name)]))).toEqual(series)
   expect(found.get('kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}')).toBeGreaterThan(0)
-  // This node has no disk budget.
-  for (const name of Object.keys(METRICS).filter(each => !each.startsWith('ottla_disk_budget_')))
+  // This node has no disk budget, and only Linux tells the open files.
+  const absent = process.platform === 'linux' ? /^ottla_disk_budget_/ : /^ottla_disk_budget_|_fds$/
+  for (const name of Object.keys(METRICS).filter(each => !absent.test(each)))
     expect(
       [...found.keys()].some(each => each.startsWith(name)),
       name,
@@ -103,7 +104,22 @@ test('refused records are counted as failures, and a deleted topic leaves only i
   expect(after.get('kafka_server_brokertopicmetrics_failedproducerequests_total')).toBe(1)
 })
 
-test('a node that is only a broker reports nothing about the cluster', async () => {
+test('the leader of the quorum reports its vote and the time of its commits', async () => {
+  await kafka.admin().createTopics([{ name: 'committed' }])
+  const found = await metrics()
+  expect(found.get('kafka_server_raftmetrics_current_vote')).toBe(1)
+  expect(found.get('kafka_server_raftmetrics_commit_latency_avg')).toBeGreaterThanOrEqual(0)
+  expect(found.get('kafka_server_raftmetrics_append_records_rate')).toBeGreaterThan(0)
+  expect(found.get('kafka_server_raftmetrics_fetch_records_rate')).toBe(0)
+})
+
+test('the idle time of the event loop is a share from 0 to 1, as in Kafka', async () => {
+  const share = (await metrics()).get('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent')
+  expect(share).toBeGreaterThanOrEqual(0)
+  expect(share).toBeLessThanOrEqual(1)
+})
+
+test('a node that is only a broker is an observer, and reports nothing about the cluster', async () => {
   const { server } = await openConsole(new RealClock(), '127.0.0.1:0')
   await server.close()
   const shared = { 'controller.quorum.voters': `1@127.0.0.1:${server.port}`, 'cluster.secret': 'of this test', 'http.listener': '0' }
@@ -112,6 +128,7 @@ test('a node that is only a broker reports nothing about the cluster', async () 
   await using broker = await start({ 'node.id': '2', 'process.roles': 'broker' })
   const pages = await Promise.all([voter, broker].map(async ({ http }) => (await fetch(`${http}/metrics`)).text()))
   expect(pages.map(page => /^kafka_controller_/m.test(page))).toEqual([true, false])
+  expect(pages.map(page => /current_state="(.*)"/.exec(page)?.[1])).toEqual(['leader', 'observer'])
 })
 
 test.each([
@@ -127,10 +144,24 @@ test.each([
   expect(/^kafka_consumergroup_lag_sum\{.*\} (.*)$/m.exec(page.toString())?.[1]).toBe(lag?.toString())
 })
 
+/** The recorded names lack these: attributes of Kafka's MBean raft-metrics, and its two idle shares, as Strimzi's rules name them. */
+const BY_STRIMZI = [
+  'kafka_server_raftmetrics_current_state{current_state}',
+  'kafka_server_raftmetrics_current_vote',
+  'kafka_server_raftmetrics_commit_latency_avg',
+  'kafka_server_raftmetrics_commit_latency_max',
+  'kafka_server_raftmetrics_append_records_rate',
+  'kafka_server_raftmetrics_fetch_records_rate',
+  'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent',
+  'kafka_network_socketserver_networkprocessoravgidle_percent',
+]
+
 test("metrics of Kafka's own have its names and labels", () => {
-  const kafkas = new Set(readFileSync(new URL('kafka-4.4-metrics.txt', import.meta.url), 'utf8').split('\n'))
+  const kafkas = new Set([...readFileSync(new URL('kafka-4.4-metrics.txt', import.meta.url), 'utf8').split('\n'), ...BY_STRIMZI])
   // Kafka counts connections for each listener, and we count all together.
-  const own = Object.entries(METRICS).filter(([name]) => /^kafka_(cluster|controller|coordinator|log|network|server)_(?!socket)/.test(name))
+  const own = Object.entries(METRICS).filter(([name]) =>
+    /^kafka_(cluster|controller|coordinator|log|network|server)_(?!socket_)/.test(name),
+  )
   const missing = own.filter(([name, { labels, type }]) => {
     const all = [...labels, ...(type === 'summary' ? ['quantile'] : [])].sort()
     return !kafkas.has(all.length === 0 ? name : `${name}{${all.join()}}`)
