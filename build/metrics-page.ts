@@ -20,7 +20,7 @@ serves metrics for Prometheus at \`http://localhost:9644/metrics\`. With \`-n 3\
 - A port alone serves programs on the same machine. \`--http 0.0.0.0:9644\` serves all, without a login. A name with
   a dot may have to be allowed: [Names and proxies](command-line.md#names-and-proxies).
 - The names are those under which Kafka's metrics reach Prometheus, by the JMX exporter with its usual rules and by
-  kafka_exporter. So dashboards and alerts for Kafka find them.
+  kafka_exporter; those of the quorum and of idle time follow Strimzi's rules. So dashboards and alerts for Kafka find them.
 - As with Kafka, series without the label \`topic\` are the sums over all topics. Exclude them from a sum:
   \`sum(rate(kafka_server_brokertopicmetrics_messagesin_total{topic!=""}[5m]))\`.
 - The leader of a partition and the coordinator of a group report them, so read the metrics of all nodes.
@@ -35,6 +35,13 @@ scrape_configs:
       - targets: [localhost:9644, localhost:9645, localhost:9646]
 \`\`\`
 
+## A dashboard for Grafana
+In Grafana, choose Dashboards, New, Import, and upload [grafana-dashboard.json](grafana-dashboard.json). At its top, choose your
+Prometheus and the job that reads the nodes. Give each cluster a job of its own.
+
+The first row says whether the cluster needs somebody: nodes that are down, the controller, partitions that are offline or lack
+replicas, the largest lag and the fullest disk. Below are traffic, latency, groups, disks and their budgets, the quorum and the processes.
+
 ## Alerts that most clusters need
 | condition | meaning |
 |---|---|
@@ -44,6 +51,7 @@ scrape_configs:
 | \`sum(kafka_controller_kafkacontroller_activecontrollercount) != 1\` | the cluster has no controller |
 | \`kafka_consumergroup_lag_sum > 10000\` | a group does not keep up |
 | \`ottla_disk_free_bytes < 1e9\` | the disk is nearly full |
+| \`process_open_fds / process_max_fds > 0.8\` | a node will soon be unable to open files or accept connections |
 | \`ottla_disk_slow == 1\` | a slow disk delays the partitions that have a replica on it |
 | \`ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400\` | a certificate ends within two weeks |
 
