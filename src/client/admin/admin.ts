@@ -8,17 +8,13 @@ import { alterClientQuotas, type ClientQuota, describeClientQuotas, type QuotaCh
 import { addUser, listUsers, type NewUser, type RemoveUserOptions, removeUser, type UserDescription } from './access/users.ts'
 import { ADMIN_CALLS } from './arguments.ts'
 import { type AdminContext, type AdminOptions, type ChangeOptions, type CheckedCall, checkedCalls } from './call.ts'
+import type { ClusterDescription, DescribeClusterOptions, LogDirDescription, QuorumDescription, RaftVoter } from './cluster.ts'
 import {
   addRaftVoter,
-  type ClusterDescription,
-  type DescribeClusterOptions,
   describeCluster,
   describeLogDirs,
   describeMetadataQuorum,
   describeNode,
-  type LogDirDescription,
-  type QuorumDescription,
-  type RaftVoter,
   removeRaftVoter,
   unregisterBroker,
 } from './cluster.ts'
@@ -26,59 +22,17 @@ import { type ConfigDescription, type ConfigResource, type ConfigUpdate, describ
 import { type Election, type ElectionType, electLeaders } from './elections.ts'
 import { describeFeatures, type FeatureDescription, upgradeFeatures } from './features.ts'
 import { AclAdmin, QuotaAdmin, TransactionAdmin, UserAdmin } from './former-names.ts'
-import {
-  alterGroupOffsets,
-  deleteGroupOffsets,
-  deleteGroups,
-  describeGroups,
-  type GroupDescription,
-  type GroupFilter,
-  type GroupListing,
-  type ListGroupOffsetsOptions,
-  listGroupOffsets,
-  listGroups,
-} from './groups/groups.ts'
+import type { GroupDescription, GroupFilter, GroupListing, ListGroupOffsetsOptions } from './groups/groups.ts'
+import { alterGroupOffsets, deleteGroupOffsets, deleteGroups, describeGroups, listGroupOffsets, listGroups } from './groups/groups.ts'
 import { ProgressAdmin } from './groups/progress.ts'
-import {
-  alterPartitionReassignments,
-  listPartitionReassignments,
-  type OngoingReassignment,
-  type Reassignment,
-  type ReassignmentResult,
-} from './reassignments.ts'
-import {
-  type DeletedRecords,
-  deleteRecords,
-  type ListOffsetsOptions,
-  listOffsets,
-  type OffsetQuery,
-  type RecordsToDelete,
-} from './records.ts'
-import {
-  type CreatedTopic,
-  createPartitions,
-  createTopics,
-  deleteTopics,
-  describeTopics,
-  type ListTopicsOptions,
-  listTopics,
-  type NewPartitions,
-  type NewTopic,
-  type TopicDescription,
-  type TopicListing,
-} from './topics.ts'
-import {
-  abortHangingTransaction,
-  abortTransactions,
-  describeTransactions,
-  type HangingTransaction,
-  listOpenTransactions,
-  listTransactions,
-  type OpenTransaction,
-  type TransactionDescription,
-  type TransactionFilter,
-  type TransactionListing,
-} from './transactions.ts'
+import type { OngoingReassignment, Reassignment, ReassignmentResult } from './reassignments.ts'
+import { alterPartitionReassignments, listPartitionReassignments } from './reassignments.ts'
+import type { DeletedRecords, ListOffsetsOptions, OffsetQuery, RecordsToDelete } from './records.ts'
+import { deleteRecords, listOffsets } from './records.ts'
+import type { CreatedTopic, ListTopicsOptions, NewPartitions, NewTopic, TopicDescription, TopicListing } from './topics.ts'
+import { createPartitions, createTopics, deleteTopics, describeTopics, listTopics } from './topics.ts'
+import type { HangingTransaction, OpenTransaction, TransactionDescription, TransactionFilter, TransactionListing } from './transactions.ts'
+import { abortHangingTransaction, abortTransactions, describeTransactions, listOpenTransactions, listTransactions } from './transactions.ts'
 
 /**
  * Manages topics, configurations, groups, transactions, access and the cluster. Created by `kafka.admin()`.
