@@ -2,13 +2,15 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { type Plugin, rolldown } from 'rolldown'
+import { type OutputChunk, type Plugin, rolldown } from 'rolldown'
 import type { BrowserFiles } from '../src/console/browser-files.ts'
 
-const FOLDER = 'src/console/browser'
+export const FOLDER = 'src/console/browser'
 const MAX_COMPRESSED_BYTES = 150_000
 /** The first releases that have all features of the style, such as nesting and `light-dark()`. */
-const BROWSERS = ['chrome123', 'firefox124', 'safari17.5']
+export const BROWSERS = ['chrome123', 'firefox124', 'safari17.5']
+
+export type OnWarn = (warning: { readonly message: string }) => void
 
 /**
  * @param root  the folder of the project
@@ -16,19 +18,10 @@ const BROWSERS = ['chrome123', 'firefox124', 'safari17.5']
  */
 export async function bundleBrowserProgram(
   root: string,
-  onwarn: (warning: { readonly message: string }) => void,
+  onwarn: OnWarn,
 ): Promise<{ readonly code: string; readonly modules: readonly string[] }> {
   const read = (path: string) => readFileSync(join(root, path), 'utf8')
-  const build = await rolldown({
-    cwd: root,
-    input: `${FOLDER}/main.tsx`,
-    platform: 'browser',
-    tsconfig: join(root, FOLDER, 'tsconfig.json'),
-    transform: { target: BROWSERS },
-    onwarn,
-  })
-  const [script] = (await build.generate({ format: 'esm', minify: true, comments: false, codeSplitting: false })).output
-  await build.close()
+  const script = await bundleScript(root, { entry: 'main.tsx', format: 'esm' }, onwarn)
   const styles = readdirSync(join(root, FOLDER, 'styles')).map(name => `${FOLDER}/styles/${name}`)
   const files: BrowserFiles = {
     page: read(`${FOLDER}/page.html`),
@@ -43,6 +36,25 @@ export async function bundleBrowserProgram(
   if (sizeBytes > MAX_COMPRESSED_BYTES)
     throw new Error(`The browser program has ${sizeBytes} bytes compressed; at most ${MAX_COMPRESSED_BYTES} are allowed.`)
   return { code, modules: script.moduleIds }
+}
+
+/** @param o.entry  relative to the browser program */
+export async function bundleScript(
+  root: string,
+  o: { readonly entry: string; readonly format: 'esm' | 'iife' },
+  onwarn: OnWarn,
+): Promise<OutputChunk> {
+  const build = await rolldown({
+    cwd: root,
+    input: `${FOLDER}/${o.entry}`,
+    platform: 'browser',
+    tsconfig: join(root, FOLDER, 'tsconfig.json'),
+    transform: { target: BROWSERS },
+    onwarn,
+  })
+  const [script] = (await build.generate({ format: o.format, minify: true, comments: false, codeSplitting: false })).output
+  await build.close()
+  return script
 }
 
 /** Makes the program's bundle take the browser program from the file beside it. */

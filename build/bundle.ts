@@ -6,6 +6,7 @@
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
+// - dist/bundle/drawing.cjs: the other pages that draw a cluster (drawing-pages.ts).
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each public face (faces.ts).
 // - packages/kafkajs/dist (kafkajs-package.ts).
@@ -16,6 +17,7 @@ import { type Plugin, rolldown } from 'rolldown'
 import { browserProgramBeside, bundleBrowserProgram } from './browser-program.ts'
 import { bundleClient, type ClientLibrary, withLateLoading } from './client-library.ts'
 import { codecsSource } from './codecs.ts'
+import { bundleDrawingPages, drawingPagesBeside } from './drawing-pages.ts'
 import { writeEntries } from './entries.ts'
 import { FACES, type Face } from './faces.ts'
 import { writeKafkajsPackage } from './kafkajs-package.ts'
@@ -121,7 +123,7 @@ async function bundleProgram({ sharedBy }: ClientLibrary): Promise<string[]> {
     input: ENTRY,
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [entry, lateScripts, browserProgramBeside(ROOT), sharedBy('./client.cjs')],
+    plugins: [entry, lateScripts, browserProgramBeside(ROOT), drawingPagesBeside(ROOT), sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
@@ -155,7 +157,9 @@ async function bundleLateScript({ source, file }: (typeof LATE_SCRIPTS)[number],
 async function bundleBrowser(): Promise<readonly string[]> {
   const { code, modules } = await bundleBrowserProgram(ROOT, refuse)
   writeFileSync(join(BUNDLE, 'browser.cjs'), ascii(code))
-  return modules
+  const pages = await bundleDrawingPages(ROOT, refuse)
+  writeFileSync(join(BUNDLE, 'drawing.cjs'), ascii(pages.code))
+  return [...modules, ...pages.modules]
 }
 
 function refuse(warning: { readonly message: string }): never {
