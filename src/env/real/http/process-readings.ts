@@ -1,6 +1,6 @@
 // Measures this process for the page of metrics. Only a node that serves metrics loads this file.
 import { readdir } from 'node:fs/promises'
-import { monitorEventLoopDelay, performance } from 'node:perf_hooks'
+import type { Performance } from 'node:perf_hooks'
 import { openFileLimit } from '../net.ts'
 import { processUsage } from '../process.ts'
 
@@ -11,11 +11,13 @@ const IDLE_WINDOW_MS = 10_000
 /** Measures this process and its event loop from now on. */
 export function processReadings() {
   const startedAt = Date.now() - process.uptime() * 1000
+  // An import would move to the top of the bundle, where every start pays for it.
+  const { monitorEventLoopDelay, performance } = process.getBuiltinModule('node:perf_hooks')
   const delays = monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS })
   delays.enable()
   // Node counts the time between two samples.
   const delayMs = (nanoseconds: number) => Math.max(0, nanoseconds / 1e6 - LOOP_SAMPLE_MS)
-  const idleShare = idleShares()
+  const idleShare = idleShares(performance)
   const maxFiles = openFileLimit()
   return {
     async take() {
@@ -29,7 +31,7 @@ export function processReadings() {
 }
 
 /** Returns a function that tells the idle share of the event loop, since one of its earlier calls. */
-function idleShares(): () => number {
+function idleShares(performance: Performance): () => number {
   let older = performance.eventLoopUtilization()
   let newer = older
   return () => {
