@@ -19,6 +19,13 @@ async function filled(partitions: number): Promise<string> {
   return topic
 }
 
+test('group lag says which records a group has lost', async () => {
+  const [topic, group] = [await filled(1), newName('group')]
+  await done(['consume', topic, '-g', group, '--from-beginning', '-n', '3'])
+  await done(['topic', 'delete-records', topic, '--before', '7', '--execute'])
+  expect(await done(['group', 'lag', group])).toContain(`has lost records: ${topic}-0 stands at 3, but records before 7 were deleted.`)
+})
+
 describe('consume -g', () => {
   test('continues at the committed offsets, which --no-commit leaves unchanged', async () => {
     const [topic, group] = [await filled(1), newName('group')]

@@ -56,14 +56,15 @@ describe.each(RELEASES)('release %s', release => {
     ['one-node', 'that was stopped'],
     ['one-node-killed', 'that was killed'],
   ])(
-    'the directory of a node opens whole (%s, %s)',
+    'the directory of a node opens whole, also with a disk budget (%s, %s)',
     async name => {
       await withCopy(release, name, async (dataDirectory, facts) => {
         const complaints: string[] = []
         const logger: Logger = { log: (level, event) => void (/warn|error/.test(level) && complaints.push(event)) }
         const inFront = onTheDay(facts)
         for (const time of ['first', 'second']) {
-          const node = await startNodeBehind(inFront, { dataDirectory, port: 0, config: { ...KEEP, ...WITH_ACLS }, logger })
+          const budget = time === 'second' ? { 'disk.budget': '100MB' } : {}
+          const node = await startNodeBehind(inFront, { dataDirectory, port: 0, config: { ...KEEP, ...WITH_ACLS, ...budget }, logger })
           try {
             expect(await readContents(node.bootstrapServers), `the ${time} time`).toEqual(facts.contents)
             if (time === 'first') continue

@@ -15,7 +15,7 @@ import { keyOf } from '../../replication/replication-world.ts'
 import type { Broker } from '../broker.ts'
 import { isDeletable, type Order } from './orders.ts'
 import { measureOtherFiles, type OtherFiles } from './other-files.ts'
-import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, type Plan, type Usage } from './plan.ts'
+import { type BudgetLog, type BudgetState, type Deletion, decide, type FullCause, isShort, type Plan, type Usage } from './plan.ts'
 import { askPositions, type Positions, readLogOf } from './positions.ts'
 import { reportOf } from './report.ts'
 import type { BudgetSettings } from './settings.ts'
@@ -48,8 +48,8 @@ export class DiskBudget {
   #plan: Plan<LocalLog> | undefined
   /** Bytes that this node has appended since the plan was made. */
   #appendedBytes = 0
-  /** Whether the log says that writes wait. */
-  #isWarned = false
+  /** The cause for which the log says that writes are refused. */
+  #warnedOf: FullCause | undefined
   #timer: Timer | undefined
   /** When the next round begins, or the last one did. */
   #dueMs = Number.POSITIVE_INFINITY
@@ -216,11 +216,11 @@ export class DiskBudget {
   #logChange({ full }: Plan<LocalLog>, needsSpace: boolean): void {
     const { logger } = this.#broker.env
     const { budgetBytes } = this.#state.settings
-    if (full !== undefined && !this.#isWarned) {
-      this.#isWarned = true
+    if (full !== undefined && full !== this.#warnedOf) {
+      this.#warnedOf = full
       logger.log('warn', 'refused produce: the disk budget is used up', { budgetBytes, ...FULL_CAUSES[full], see: 'ottla cluster status' })
-    } else if (!needsSpace && this.#isWarned) {
-      this.#isWarned = false
+    } else if (!needsSpace && this.#warnedOf !== undefined) {
+      this.#warnedOf = undefined
       logger.log('info', 'accepted produce again: the disk budget has space', { budgetBytes })
     }
   }

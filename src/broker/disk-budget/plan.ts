@@ -97,7 +97,7 @@ export function decide<L extends BudgetLog>(
     // The last segment of a log stands for those before it.
     deletions: [...new Map([...read.taken, ...unread.taken].map(deletion => [deletion.log, deletion])).values()],
     grantBytes,
-    full: isFull ? causeOf(logs, hasDoubt) : undefined,
+    full: isFull ? causeOf(logs, hasDoubt || unread.taken.length > 0) : undefined,
     copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
     segmentBytes: segmentBytesOf(settings, usage),
     pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || hasDoubt ? PAUSE_MS.full : PAUSE_MS.calm,
@@ -144,23 +144,28 @@ function freeBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, us
   return budgetBytes - marginBytes - usedBytesOf(usage) - Math.max(0, baseBytes - usage.ownBytes)
 }
 
-/** Takes segments until they free enough. The leader of a stuck log is asked again, but other segments must make up for it. */
+/**
+ * Takes segments until they free enough. The leader of a stuck log is asked again, for no more than if it were not stuck, and other
+ * segments make up for it.
+ */
 function take<L extends BudgetLog>(
   candidates: readonly Candidate<L>[],
   wantedBytes: number,
 ): { readonly taken: readonly Candidate<L>[]; readonly freedBytes: number } {
-  let count = 0
-  let freedBytes = 0
-  for (const { log, sizeBytes } of candidates) {
+  const taken: Candidate<L>[] = []
+  let [freedBytes, stuckBytes] = [0, 0]
+  for (const candidate of candidates) {
     if (freedBytes >= wantedBytes) break
-    count++
-    if (!log.isStuck) freedBytes += sizeBytes
+    if (!candidate.log.isStuck) freedBytes += candidate.sizeBytes
+    else if (freedBytes + stuckBytes < wantedBytes) stuckBytes += candidate.sizeBytes
+    else continue
+    taken.push(candidate)
   }
-  return { taken: candidates.slice(0, count), freedBytes }
+  return { taken, freedBytes }
 }
 
-function causeOf(logs: readonly BudgetLog[], hasDoubt: boolean): FullCause {
-  if (hasDoubt) return 'unknown'
+function causeOf(logs: readonly BudgetLog[], lacksAnswers: boolean): FullCause {
+  if (lacksAnswers) return 'unknown'
   return logs.some(({ segments }) => segments[0]!.sizeBytes > 0) ? 'unread' : 'kept'
 }
 

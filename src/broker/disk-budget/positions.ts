@@ -1,7 +1,7 @@
 // The positions of all groups in some partitions. They are spread over the partitions of __consumer_offsets and __share_group_state, so the
 // leaders of all of these are asked. The result is complete and at most TIME.groupPositions old, or there is none: a broker that is
 // loading, may have lost its leadership, is slow, or does not know the message leaves all positions unknown.
-// Only durable offsets count, and those of a transaction only after its commit.
+// A committed offset counts when it is durable, and that of a transaction only after its marker.
 
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import type { Shard } from '../../coordinators/group/shard.ts'
@@ -17,7 +17,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
-import type { GroupPosition, ReadLog } from './unread.ts'
+import { type GroupPosition, type ReadLog, slowestOf } from './unread.ts'
 
 const QUESTION = schema('question about the positions of groups', '0', {
   flex: 0,
@@ -71,15 +71,15 @@ export async function askPositions(broker: Broker, replicas: readonly LocalRepli
 export function readLogOf(replica: LocalReplica, all: Positions | undefined): ReadLog {
   const { logStartOffset, logEndOffset, segments, config } = replica.log
   const positions = all && (all.get(keyOf(replica)) ?? [])
+  const log = { logStartOffset, lastStableOffset: replica.lastStableOffset, segments, keepUnreadMs: config.keepUnreadMs, positions }
+  if (replica.leader === undefined) {
+    // After a start a follower knows an old high watermark. Records that a group has read are below the leader's.
+    const readOffset = Math.min(slowestOf(positions)?.offset ?? 0, replica.log.firstUnstableOffset ?? logEndOffset)
+    return { ...log, lastStableOffset: Math.max(log.lastStableOffset, readOffset) }
+  }
   // A position beyond the leader's end is one in other records, such as those before an unclean election. The group may start again.
   const checked = (position: GroupPosition) => (position.offset > logEndOffset ? { ...position, offset: logStartOffset } : position)
-  return {
-    logStartOffset,
-    lastStableOffset: replica.lastStableOffset,
-    segments,
-    keepUnreadMs: config.keepUnreadMs,
-    positions: replica.leader === undefined ? positions : positions?.map(checked),
-  }
+  return { ...log, positions: positions?.map(checked) }
 }
 
 function joined(answers: readonly Answer[]): Positions {

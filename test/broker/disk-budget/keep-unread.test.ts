@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { checkTopicValues } from '../../../src/metadata/decide/configs.ts'
+import { THIS_RELEASE } from '../../../src/metadata/image/release.ts'
 import { inLab } from './lab.ts'
 
 const BOUND_MS = 90_000
@@ -66,6 +68,15 @@ test('offsets do not expire before the bound', () =>
     await lab.commit('g', 'plain', 0)
     await lab.pass(BOUND_MS - 5000)
     expect((await lab.admin.listGroupOffsets('g')).map(({ topic }) => topic)).toEqual(['orders'])
+  }))
+
+test('the setting is refused while a broker runs a release that would ignore it', () =>
+  inLab([{}], async lab => {
+    const { image } = lab.cluster.node(1)
+    const older = { ...image.brokers.get(1)!, brokerId: 2, features: THIS_RELEASE.features }
+    const check = (value: string) =>
+      checkTopicValues({ ...image, brokers: new Map([[2, older]]) }, new Map([['retention.keep.unread', value]]))
+    expect([check('true'), check('false')]).toEqual([expect.stringContaining('broker 2 runs an earlier release'), undefined])
   }))
 
 test('the settings are listed only for topics that have them', () =>

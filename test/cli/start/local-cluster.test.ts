@@ -249,6 +249,7 @@ describe('options of a local cluster', () => {
   test.each<[string[], RegExp]>([
     [['-n', '10'], /-n is '10': expected a whole number from 1 to 9/],
     [['-n', '3', '--memory'], /--memory is for a single node/],
+    [['-n', '3', '--max-disk', '80%'], /they share one disk: give at most 33%/],
     [['-n', '3', '-X', 'node.id=2'], /start -n sets node\.id of each node itself/],
     [['-n', '3', '-X', '7:broker.rack=a'], /expected a node from 1 to 3 before the colon/],
     [['-n', '3', '-X', 'log.retention.mss=1'], /log\.retention\.mss.*log\.retention\.ms/s],

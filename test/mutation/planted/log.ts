@@ -1,4 +1,4 @@
-// Bugs in the logs and their recovery.
+// Bugs in the logs, their recovery, and the disk budgets that shorten them.
 import type { Mutant } from '../mutants.ts'
 
 export const LOG_MUTANTS: readonly Mutant[] = [
@@ -36,5 +36,34 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     text: 'if (!isFullDisk(error)) passIfUnreadable(error)',
     replacement: 'passIfUnreadable(error)',
     caughtBy: 'test/log/recovery/stale-index.test.ts',
+  },
+  {
+    name: 'a disk budget takes the fastest group for the slowest',
+    file: 'src/broker/disk-budget/unread.ts',
+    text: 'position.offset < slowest.offset',
+    replacement: 'position.offset > slowest.offset',
+    caughtBy: 'test/sim/budget.test.ts',
+  },
+  {
+    name: 'a disk budget goes by the coordinators that have answered',
+    file: 'src/broker/disk-budget/positions.ts',
+    text: 'answers.length === leaderIds.size && ',
+    replacement: '',
+    also: [{ file: 'src/broker/disk-budget/positions.ts', text: 'if (leaderIds.has(-1)) return undefined', replacement: '' }],
+    caughtBy: 'test/broker/disk-budget/replicas.test.ts',
+  },
+  {
+    name: 'a leader carries out the order of a disk budget unchecked',
+    file: 'src/broker/disk-budget/orders.ts',
+    text: 'endOffset > deletableEndOffset(read, { takesUnread, wallTime: clock.wallTime() })',
+    replacement: 'endOffset > read.lastStableOffset',
+    caughtBy: 'test/broker/disk-budget/replicas.test.ts',
+  },
+  {
+    name: 'a leader ignores the disk budget of its followers',
+    file: 'src/broker/disk-budget/grants.ts',
+    text: ' || leader?.followers.has(nodeId) === true',
+    replacement: '',
+    caughtBy: 'test/sim/budget.test.ts',
   },
 ]
