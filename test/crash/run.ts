@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { cacheDirectory } from '../compat/install.ts'
 import { AIMS, type AimName } from './aims.ts'
+import { runDiskBudget } from './disk-budget.ts'
 import { runGroupCrashRounds } from './groups.ts'
 import { measureRestarts } from './restart.ts'
 import { runCrashRounds, type WriterName } from './rounds.ts'
@@ -20,6 +21,8 @@ const HELP = `npm run crash [-- options]
   --nodes 1|3      with --disk: how many (default 3)
   --seed N         with --disk (default 1)
   --harm-index     with --disk: before each start the index is deleted, damaged or an older one
+  --budget         instead: three nodes with disk budgets on one disk of 256 MB, under load and kills (disk-budget.ts; needs root on Linux)
+  --minutes N      with --budget (default 1)
   -X key=value     a setting of the broker; repeatable
 librdkafka's Node binding comes with: npm run compat -- --install
 `
@@ -32,6 +35,8 @@ const { values } = parseArgs({
     data: { type: 'string' },
     groups: { type: 'boolean', default: false },
     disk: { type: 'boolean', default: false },
+    budget: { type: 'boolean', default: false },
+    minutes: { type: 'string', default: '1' },
     nodes: { type: 'string', default: '3' },
     seed: { type: 'string', default: '1' },
     'harm-index': { type: 'boolean', default: false },
@@ -62,7 +67,11 @@ if (values.data !== undefined) {
 }
 
 if (values.groups) process.exit(await crashUnderGroups())
-if (values.disk) process.exit(await crashOnSmallDisks())
+if (values.disk || values.budget) {
+  const reason = whyNoSmallDisk()
+  if (reason !== undefined) process.stdout.write(`not run: ${reason}\n`)
+  process.exit(reason !== undefined ? 2 : await (values.budget ? crashUnderBudgets() : crashOnSmallDisks()))
+}
 
 const aims = values.aims.split(',').map(name => {
   const aim = AIMS.find(known => known === name)
@@ -117,11 +126,6 @@ process.stdout.write(`${rounds} passed, ${failures.length} failed\n`)
 process.exit(failures.length === 0 ? 0 : 1)
 
 async function crashOnSmallDisks(): Promise<number> {
-  const reason = whyNoSmallDisk()
-  if (reason !== undefined) {
-    process.stdout.write(`not run: ${reason}\n`)
-    return 2
-  }
   let rounds = 0
   const failures = await runSmallDiskRounds({
     rounds: Number(values.rounds),
@@ -136,6 +140,22 @@ async function crashOnSmallDisks(): Promise<number> {
   for (const failure of failures) process.stdout.write(`${failure}\n`)
   process.stdout.write(`${rounds} passed, ${failures.length === 0 ? 0 : 1} failed\n`)
   return failures.length === 0 ? 0 : 1
+}
+
+async function crashUnderBudgets(): Promise<number> {
+  try {
+    const { writtenBytes, killCount, fullest } = await runDiskBudget(Number(values.minutes), line => process.stdout.write(`${line}\n`))
+    const facts = [
+      `${Math.round(writtenBytes / 1e6)} MB written to each node`,
+      `${killCount} kills`,
+      `at most ${Math.round(100 * fullest)} % of a budget used`,
+    ]
+    process.stdout.write(`${facts.join(', ')}\n1 passed, 0 failed\n`)
+    return 0
+  } catch (error) {
+    process.stdout.write(`${(error as Error).message}\n0 passed, 1 failed\n`)
+    return 1
+  }
 }
 
 async function crashUnderGroups(): Promise<number> {

@@ -64,6 +64,13 @@ export function whyNoSmallDisk(): string | undefined {
   return status === 0 ? undefined : `no tmpfs can be mounted: ${stderr?.trim()}`
 }
 
+/** @returns the function that unmounts it */
+export function mountSmallDisk(folder: string, sizeBytes: number): () => void {
+  const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', folder], { encoding: 'utf8' })
+  if (status !== 0) throw new Error(`no tmpfs could be mounted at ${folder}: ${stderr}`)
+  return () => void spawnSync('umount', ['-l', folder])
+}
+
 /** @returns descriptions of everything that was lost; empty if nothing was */
 export async function runSmallDiskRounds(o: SmallDiskOptions): Promise<readonly string[]> {
   const trial = new Trial(o)
@@ -88,6 +95,7 @@ class Trial {
   readonly #random: SeededRandom
   readonly #folder = mkdtempSync(join(tmpdir(), 'ottla-small-disk-'))
   readonly #ids: readonly number[]
+  readonly #unmounts: (() => void)[] = []
   #ports: readonly number[] = []
   #brokers: Broker[] = []
   /** Number of the newest acknowledged value, by key. */
@@ -108,10 +116,7 @@ class Trial {
     writeFileSync(join(this.#folder, 'secret'), 'a secret for nodes on small disks, 0123456789')
     for (const id of this.#ids) {
       mkdirSync(this.#disk(id))
-      const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MB}m`, 'tmpfs', this.#disk(id)], {
-        encoding: 'utf8',
-      })
-      if (status !== 0) throw new Error(`no tmpfs could be mounted at ${this.#disk(id)}: ${stderr}`)
+      this.#unmounts.push(mountSmallDisk(this.#disk(id), DISK_MB * 2 ** 20))
     }
     this.#ports = await freePorts(2 * this.#ids.length)
     await this.#start()
@@ -163,7 +168,7 @@ class Trial {
   async close(): Promise<void> {
     this.#writing = false
     await Promise.all(this.#brokers.map(broker => broker.kill()))
-    for (const id of this.#ids) spawnSync('umount', ['-l', this.#disk(id)])
+    for (const unmount of this.#unmounts) unmount()
     rmSync(this.#folder, { recursive: true, force: true })
   }
 
@@ -339,7 +344,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-async function until(holds: () => boolean, otherwise: string): Promise<void> {
+export async function until(holds: () => boolean, otherwise: string): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS
   while (!holds()) {
     if (performance.now() > deadline) throw new Error(`${otherwise}, after ${DEADLINE_MS} ms`)
