@@ -11,7 +11,7 @@ import type { Posts, Session } from './contract.ts'
 import { ConsoleError, failureOf, statusOf } from './failure.ts'
 import { Pages } from './pages/pages.ts'
 import { FAILURE } from './routes/answers.ts'
-import { type Budget, checkRequest, needsOf, READ_ONLY, type Route } from './routes/route.ts'
+import { type Budget, checkRequest, needsOf, READ_ONLY, type Route, refuseWithPermission } from './routes/route.ts'
 import { DESCRIPTION_PATH, ROUTES } from './routes/routes.ts'
 import { Clients } from './users/clients.ts'
 import { type BrowserSession, basicCredentials, cookieOf, Sessions } from './users/sessions.ts'
@@ -158,7 +158,7 @@ export class ConsoleApi {
       return answer
     } catch (error) {
       end.abort()
-      throw await withMissingPermission(error, context, route, asked)
+      return refuseWithPermission(error, context, route, asked)
     }
   }
 
@@ -186,17 +186,23 @@ export class ConsoleApi {
 
   #sweepLater(): void {
     this.#sweeping = this.#env.clock.setTimer(SWEEP_MS, async () => {
-      const closed = await this.#clients.sweep(new Set([...this.#calls].map(({ client }) => client)))
-      this.#endCalls(({ client, session }) => closed.includes(client) || (session !== undefined && !this.#sessions.isValid(session)))
+      const closed = await this.#clients
+        .sweep(new Set([...this.#calls].map(({ client }) => client)))
+        .catch(error => void this.#report(error))
+      this.#endCalls(({ client, session }) => closed?.includes(client) || (session !== undefined && !this.#sessions.isValid(session)))
       if (this.#sweeping !== undefined) this.#sweepLater()
     })
   }
 
   #failed(error: unknown): HttpAnswer {
     const failure = failureOf(error)
-    if (failure.kind === 'internal')
-      this.#env.logger.log('warn', 'failed to answer a request of the console', { reason: (error as Error).stack })
+    if (failure.kind === 'internal') this.#report(error)
     return jsonAnswer(statusOf(error), failure, error instanceof Refusal ? error.headers : {})
+  }
+
+  /** The console may run inside a broker, which a bug here must not stop. */
+  #report(error: unknown): void {
+    this.#env.logger.log('warn', 'the console has met an error', { reason: (error as Error).stack })
   }
 
   #description(): object {
@@ -219,15 +225,6 @@ async function run(context: Context, route: Route, asked: Request, origin: strin
   const { execute, ...change } = asked
   const request = curl(`${origin}${route.path}`, change, { hasLogin: client.user !== null, caFile: setup.connectionOptions['--tls-ca'] })
   return jsonAnswer(200, await answerTo(await route.run(context, change), { execute: execute === true, request }))
-}
-
-/** Brokers say that a permission is missing, but not which. */
-async function withMissingPermission(error: unknown, context: Context, route: Route, asked: Request): Promise<unknown> {
-  if (error instanceof ConsoleError || failureOf(error).kind !== 'denied') return error
-  const { rights } = context.client
-  const needs = needsOf(context, route, asked)
-  const [lacking = needs.find(({ operation }) => operation === 'CREATE')] = await rights.lacking(needs).catch(() => [])
-  return lacking === undefined ? error : new ConsoleError('denied', rights.sentenceOn(lacking), { cause: error })
 }
 
 async function* endingWith(stream: NonNullable<HttpAnswer['stream']>, end: AbortController): AsyncGenerator<string | Uint8Array> {

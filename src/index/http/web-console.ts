@@ -39,7 +39,10 @@ const CONNECT_TIMEOUT_MS = 5000
 
 export async function openWebConsole(options: WebConsoleOptions): Promise<ConnectionServer> {
   const { connection, isReadOnly, servedBy, localCluster, ownBroker, registry } = options
-  const { ConsoleApi } = await import('../../console/http/console-api.ts')
+  const { ConsoleApi } = await import('../../console/http/console-api.ts').catch((error: Error) => {
+    options.logger.log('warn', 'the console cannot be loaded', { reason: error.message })
+    throw error
+  })
   const real = realNetworkEnv({ logger: options.logger })
   const env: NetworkEnv = ownBroker === undefined ? real : { ...real, net: reaching(real.net, ownBroker) }
   const bootstrapServers = [connection.bootstrapServers].flat().join()

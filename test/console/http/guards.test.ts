@@ -52,8 +52,8 @@ async function logIn(
 
 describe('a user who may only read one topic', () => {
   test('sees that topic alone, whoever else is logged in', async () => {
-    expect((await root.get('/api/topic/list', {})).total).toBe(2)
-    expect((await bob.get('/api/topic/list', {})).rows).toMatchObject([{ name: 'orders' }])
+    await expect.poll(() => root.get('/api/topic/list', {})).toMatchObject({ total: 2 })
+    await expect.poll(() => bob.get('/api/topic/list', {})).toMatchObject({ rows: [{ name: 'orders' }] })
     expect((await bob.get('/api/record/list', { topic: 'orders' })).records).toMatchObject([{ value: { text: 'orders' } }])
     const others = await Promise.all([
       bob.get('/api/cluster/status', {}),
@@ -85,6 +85,8 @@ describe('a user who may only read one topic', () => {
     ['POST /api/topic/create', { topic: 'mine' }, 'create on topic mine'],
     ['POST /api/topic/delete', { topic: 'orders', execute: true }, 'delete on topic orders'],
     ['POST /api/record/resend', { topic: 'orders', partition: 0, offset: 0, toTopic: 'salaries' }, 'write on topic salaries'],
+    ['POST /api/transaction/abort', { transactionalId: 'shop' }, 'write on transactional-id shop'],
+    ['POST /api/redrive', { topic: 'orders' }, 'read on group ottla-redrive.orders'],
     ['POST /api/node/stop', { node: 1, execute: true }, 'alter on the cluster'],
   ])('is refused %s', async (line, body, permission) => {
     await expect(bob.json(line, body && { body })).rejects.toMatchObject({ status: 403, message: expect.stringContaining(permission) })

@@ -12,7 +12,7 @@ let producer: Producer
 let api: TestConsole
 
 beforeAll(async () => {
-  cluster = await startCluster({ logger })
+  cluster = await startCluster({ nodes: 1, logger })
   kafka = new Kafka({ bootstrapServers: cluster.bootstrapServers, logger })
   producer = kafka.producer()
   api = openConsole(cluster.bootstrapServers)
@@ -121,6 +121,18 @@ test('a follower looks at each record once, also if it comes back', async () => 
   expect(seen).toMatchObject({ keys: ['first', 'second'], scanned: 6 })
 })
 
+test('a follower shows the end of a flood, and counts the records that it leaves out', async () => {
+  await producer.send({ topic: 'flood', value: 'x' })
+  const { follow: cursor } = await api.get('/api/record/list', { topic: 'flood' })
+  await producer.sendBatch(Array.from({ length: 5000 }, (_, i) => ({ topic: 'flood', key: String(i + 1), value: 'x' })))
+  let accountedFor = 0
+  for await (const { data } of await api.events<FollowEvents['records']>(urlOf('/api/record/follow', { topic: 'flood', cursor }))) {
+    accountedFor += data.records.length + data.omitted
+    if (keysOf(data.records).includes('5000')) break
+  }
+  expect(accountedFor).toBe(5000)
+})
+
 test('a record is written, as a tombstone too, and sent again with the same bytes', async () => {
   await kafka.admin().createTopics([{ name: 'notes' }])
   const record = { topic: 'notes', key: 'a', value: { base64: 'AP8=' }, headers: [{ name: 'h', value: null }] }
@@ -197,7 +209,7 @@ test('a schema is checked against its subject before it is added', async () => {
 })
 
 test('schemas come from another registry if one is named, and bytes without one say why they are hex', async () => {
-  await using other = await startCluster({ logger })
+  await using other = await startCluster({ nodes: 1, logger })
   const registry = await startSchemaRegistry({ bootstrapServers: other.bootstrapServers, port: 0, logger })
   await using named = openConsole(cluster.bootstrapServers, { registry: httpClient(new URL(registry.url)) })
   await named.execute('/api/schema/add', {

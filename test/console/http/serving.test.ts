@@ -1,4 +1,5 @@
 // The console as the command line serves it, and its commands as a shell runs them.
+import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -71,6 +72,16 @@ test('the commands of changes work in a shell, whatever the names contain', { ti
     expect((await read(url, '/api/record/list', { topic })).records).toEqual([])
     await paste(url, '/api/topic/delete', { topic })
     await expect.poll(async () => (await read(url, '/api/topic/list', {})).total).toBe(0)
+  })
+})
+
+const hasCurl = spawnSync('curl', ['--fail-with-body', '--version']).status === 0
+
+test.skipIf(!hasCurl)('a change that ottla has no command for is shown as a request (needs curl 7.76)', async () => {
+  await whileServing<Ready>([...START, '--memory', '--user', USER], async ({ console: url }) => {
+    const subject = "it's $(odd)"
+    await paste(url, '/api/schema/add', { subject, type: 'PROTOBUF', schema: 'syntax = "proto3";\n// %s \\n\nmessage A {}' })
+    expect((await read(url, '/api/schema/list', {})).rows).toMatchObject([{ subject }])
   })
 })
 

@@ -1,21 +1,23 @@
 // Changes of topics: create, add partitions, empty, delete, and settings.
+import { sleep } from '../../../env/env.ts'
 import { plainText } from '../../../util/quote.ts'
 import { counted, listed, verb } from '../../state/words.ts'
 import { plainValue } from '../../written-quantity.ts'
 import type { Context } from '../context.ts'
 import type { AddPartitions, CreateTopic, DeleteTopic, EmptyTopic, SetSettings } from '../contract.ts'
-import { ConsoleError, unless } from '../failure.ts'
+import { ConsoleError, failureOf, unless } from '../failure.ts'
 import { describeSettings, inWords } from '../reads/settings.ts'
 import { SCHEMAS_TOPIC } from '../schemas/sources.ts'
 import { CHANGING, ottla, type Plan, withPartitions } from './change.ts'
 
+const SPREADING = { attempts: 40, pauseMs: 50 }
 const FOR_GOOD = 'This cannot be undone.'
 const LIMITS_OF_RETENTION: ReadonlySet<string> = new Set(['retention.ms', 'retention.bytes'])
 
 const assignments = (settings: SetSettings['settings']): string[] =>
   Object.entries(settings).map(([name, value]) => `${name}=${value ?? ''}`)
 
-export async function createTopic({ client, setup }: Context, request: CreateTopic): Promise<Plan> {
+export async function createTopic({ client, setup, env }: Context, request: CreateTopic): Promise<Plan> {
   const { topic: name, partitions, replicationFactor, settings = {} } = request
   const configs = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, plainValue(key, value)]))
   const topic = { name, configs, ...(partitions && { numPartitions: partitions }), ...(replicationFactor && { replicationFactor }) }
@@ -28,7 +30,16 @@ export async function createTopic({ client, setup }: Context, request: CreateTop
     text: `Topic ${name} is created${shape}.`,
     details: Object.entries(configs).map(([key, value]) => `${key}: ${plainText(inWords(key, value))}`),
     command: ottla(setup, 'topic create', { names: [name], options }),
-    execute: () => client.admin.createTopics([topic], CHANGING),
+    async execute() {
+      await client.admin.createTopics([topic], CHANGING)
+      // The broker that answers the next request may learn of the topic a moment after its leaders.
+      const isUnknown = () =>
+        client.partitionsOf(name).then(
+          () => false,
+          (error: unknown) => failureOf(error).kind === 'not-found',
+        )
+      for (let attempt = 0; attempt < SPREADING.attempts && (await isUnknown()); attempt++) await sleep(env.clock, SPREADING.pauseMs)
+    },
   }
 }
 

@@ -1,7 +1,7 @@
 // The pages of release 0.2.0 needed no script, and programs may still fetch them or post to their form. They get the same facts as text.
 import type { HttpAnswer, HttpRequest } from '../../../env/http.ts'
 import { plainText } from '../../../util/quote.ts'
-import type { Reads, ShownBytes, ShownRecord } from '../contract.ts'
+import type { Reads, RecordListRequest, ShownBytes, ShownRecord } from '../contract.ts'
 import { ConsoleError, unless } from '../failure.ts'
 
 export interface Address {
@@ -17,6 +17,8 @@ type Cell = string | number | null
 
 const MOST_ROWS = 1000
 const MOST_RECORDS = 50
+/** Each call searches for about a second. */
+const MOST_CALLS = 5
 
 /** Returns '' for a page that release 0.2.0 did not have. */
 export async function textOfPage({ path, parameters }: Address, ask: Ask): Promise<string> {
@@ -69,14 +71,14 @@ async function topic(read: Read, name: string, parameters: URLSearchParams): Pro
   const selection = { ...(partition && { partition: [Number(partition)] }), ...(from && { from }), ...(filter && { filter }) }
   const [details, found, config] = await Promise.all([
     read('/api/topic/describe', { topic: name, limit: MOST_ROWS }),
-    read('/api/record/list', { topic: name, limit: MOST_RECORDS, ...selection }),
+    findRecords(read, { topic: name, ...selection }),
     read('/api/config/describe', { topic: name }).catch(unless('denied')),
   ])
   const changed = (config?.settings ?? []).filter(({ isChanged }) => isChanged)
   const partitions = details.partitions.rows.map(row => [row.partition, row.logStartOffset, row.highWatermark, row.leaderId])
   return [
     name,
-    found.records.length > 0 ? records(found.records) : Object.keys(selection).length > 0 ? 'No record fits.' : 'There is no record.',
+    found.length > 0 ? records(found) : Object.keys(selection).length > 0 ? 'No record fits.' : 'There is no record.',
     `Partitions (${details.topic.partitionCount})\n${table('Partition Start End Leader', partitions, '')}`,
     table(
       'Group Lag',
@@ -89,6 +91,17 @@ async function topic(read: Read, name: string, parameters: URLSearchParams): Pro
       'No setting was changed.',
     ),
   ].join('\n\n')
+}
+
+async function findRecords(read: Read, request: RecordListRequest): Promise<readonly ShownRecord[]> {
+  const found: ShownRecord[] = []
+  for (let calls = 0, cursor = ''; calls < MOST_CALLS && found.length < MOST_RECORDS; calls++) {
+    const { records, next } = await read('/api/record/list', { ...request, limit: MOST_RECORDS - found.length, ...(cursor && { cursor }) })
+    found.push(...records)
+    if (next === null) break
+    cursor = next
+  }
+  return found
 }
 
 function records(shown: readonly ShownRecord[]): string {

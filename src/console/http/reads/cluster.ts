@@ -44,8 +44,11 @@ export async function clusterStatus(
   }
 }
 
-const ORDERS: Readonly<Record<NonNullable<contract.TopicListRequest['sort']>, (topic: TopicState) => number | null>> = {
-  name: () => 0,
+type Rank = (topic: TopicState) => number | null
+
+/** The state has the topics by name. */
+const ORDERS: Readonly<Record<NonNullable<contract.TopicListRequest['sort']>, Rank | undefined>> = {
+  name: undefined,
   rate: topic => topic.recordsPerSecond,
   size: topic => topic.sizeBytes,
   records: topic => topic.recordCount,
@@ -57,10 +60,9 @@ export async function listTopics({ client }: Context, request: contract.TopicLis
   const state = await client.states.latest()
   const found = matching(state.topics, request, ({ name }) => name)
   const rank = ORDERS[request.sort ?? 'name']
-  const sorted = found
-    .filter(({ isInternal }) => request.internal === true || !isInternal)
-    .sort((a, b) => (rank(b) ?? -1) - (rank(a) ?? -1))
-  const { rows, total } = cut(sorted, request)
+  const topics = found.filter(({ isInternal }) => request.internal === true || !isInternal)
+  if (rank !== undefined) topics.sort((a, b) => (rank(b) ?? -1) - (rank(a) ?? -1))
+  const { rows, total } = cut(topics, request)
   client.states.show({ topics: rows.map(({ name }) => name) })
   return { ...drawn(state), rows: rows.map(topicRow), total, internalCount: found.filter(({ isInternal }) => isInternal).length }
 }

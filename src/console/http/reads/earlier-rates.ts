@@ -3,10 +3,11 @@
 // It goes by the timestamps of the records, so it is wrong for producers that set old ones.
 import type { Admin, TopicPartition } from '../../../client/api.ts'
 import type { ClusterState, RateSeries } from '../../state/cluster-state.ts'
+import { failureOf } from '../failure.ts'
 
 const SPAN_MS = 15 * 60_000
-const MOST_STEPS = 180
-/** The budget for the steps. With many busy partitions they become longer. */
+const STEPS = { least: 15, most: 180 }
+/** The budget. With many busy partitions the steps become longer, and with too many there are none. */
 const MOST_LOOKUPS = 5000
 /** Gaps in the watcher's count are looked up at most so often. */
 const AGAIN_MS = 60_000
@@ -34,10 +35,10 @@ export class EarlierRates {
     if (countedFrom > knownUntil + AGAIN_MS && state.parts.offsets.problem === null) {
       const lookup: Lookup = { until: builtAt, series: undefined }
       this.#lookup = lookup
-      // Without an answer, the chart begins where the watcher did.
       this.#lookUp(state).then(
         series => (lookup.series = series),
-        () => {},
+        // Only a cluster that was away is asked again. Otherwise the chart begins where the watcher did.
+        (error: unknown) => failureOf(error).kind === 'unreachable' && (this.#lookup = undefined),
       )
     }
     return this.#lookup?.series === undefined ? rates : joined(this.#lookup.series, rates, builtAt)
@@ -50,10 +51,11 @@ export class EarlierRates {
       .flatMap(({ name: topic, partitions }) =>
         partitions.flatMap(({ partition, leaderId, highWatermark: end }) => (leaderId !== null && end ? [{ topic, partition, end }] : [])),
       )
+    if (filled.length > MOST_LOOKUPS) return undefined
     const first = await this.#offsetsAt(filled, startAt)
     const busy = filled.filter(({ end }, i) => first[i]! < end)
-    const stepCount = Math.min(MOST_STEPS, Math.floor(MOST_LOOKUPS / busy.length))
-    if (busy.length === 0 || stepCount === 0) return undefined
+    const stepCount = Math.min(STEPS.most, Math.floor(MOST_LOOKUPS / busy.length))
+    if (busy.length === 0 || stepCount < STEPS.least) return undefined
     const stepMs = Math.ceil(SPAN_MS / stepCount)
     const totals: number[] = []
     for (let step = 0; step <= stepCount; step++)

@@ -15,7 +15,11 @@ export interface View extends Required<Pick<Decoding, 'keyFormat' | 'valueFormat
 }
 
 /** `text` is empty for hex, which is written only as far as it is shown. */
-type Part = Pick<ShownBytes, 'format' | 'text' | 'schema' | 'problem'> & { readonly bytes: Buffer | null }
+type Part = Pick<ShownBytes, 'format' | 'text' | 'schema' | 'problem'> & {
+  readonly bytes: Buffer | null
+  /** The parsed text, once it is known. */
+  document?: unknown
+}
 
 /** The magic byte 0 and the id, as Confluent's serializers write them. */
 export const SCHEMA_PREFIX_BYTES = 5
@@ -40,7 +44,6 @@ export class DecodedRecord implements Filtered {
   readonly #record: ConsumedRecord
   readonly #view: View
   readonly #parts: { key?: Part; value?: Part } = {}
-  readonly #documents: { key?: unknown; value?: unknown } = {}
 
   constructor(record: ConsumedRecord, view: View) {
     this.#record = record
@@ -48,12 +51,13 @@ export class DecodedRecord implements Filtered {
   }
 
   texts(): readonly string[] {
-    const ofPart = ({ format, text, bytes }: Part) => (format === 'hex' ? bytes!.toString() : text)
-    return [
-      ofPart(this.#part('key')),
-      ofPart(this.#part('value')),
-      ...this.#record.headers.map(({ value }) => bufferOf(value)?.toString() ?? ''),
-    ]
+    const ofPart = (name: 'key' | 'value') => {
+      const bytes = this.#record[name]
+      // Most records are searched and not shown, so their JSON is not parsed.
+      const isPlain = this.#view[`${name}Format`] === 'auto' && schemaIdOf(bytes) === undefined
+      return isPlain || this.#part(name).format === 'hex' ? (bytes?.toString() ?? '') : this.#part(name).text
+    }
+    return [ofPart('key'), ofPart('value'), ...this.#record.headers.map(({ value }) => bufferOf(value)?.toString() ?? '')]
   }
 
   valuesOf({ part: name, steps }: Field): readonly unknown[] {
@@ -61,8 +65,9 @@ export class DecodedRecord implements Filtered {
     if (name === 'header')
       return record.headers.filter(({ key }) => key === steps[0]).map(({ value }) => bufferOf(value)?.toString() ?? null)
     if (name !== 'key' && name !== 'value') return [record[name]]
-    const { format, text, bytes } = this.#part(name)
-    if (JSON_FORMATS.has(format)) return valuesAt((this.#documents[name] ??= parseExactly(text)), steps)
+    const part = this.#part(name)
+    const { format, text, bytes } = part
+    if (JSON_FORMATS.has(format)) return valuesAt((part.document ??= parseExactly(text)), steps)
     return steps.length > 0 || bytes === null ? [] : [format === 'hex' ? bytes.toString('hex') : text]
   }
 
@@ -135,14 +140,10 @@ function plain(bytes: Buffer | null): Part {
   if (bytes === null) return { format: 'null', text: '', bytes }
   const text = isUtf8(bytes) ? bytes.toString() : undefined
   if (text === undefined || CONTROL.test(text)) return { format: 'hex', text: '', bytes }
-  return { format: isDocument(text) ? 'json' : 'text', text, bytes }
-}
-
-function isDocument(text: string): boolean {
   try {
-    return /^\s*[[{]/.test(text) && JSON.parse(text) !== undefined
+    return /^\s*[[{]/.test(text) ? { format: 'json', text, bytes, document: parseExactly(text) } : { format: 'text', text, bytes }
   } catch {
-    return false
+    return { format: 'text', text, bytes }
   }
 }
 
@@ -162,7 +163,7 @@ function hide(part: Part, hidden: readonly Field['steps'][]): Part {
   return { format: 'text', text: HIDDEN, bytes: part.bytes }
 }
 
-function shownBytes({ bytes, text, ...part }: Part, mostCharacters: number): ShownBytes {
+function shownBytes({ bytes, text, document: _, ...part }: Part, mostCharacters: number): ShownBytes {
   const sizeBytes = bytes?.length ?? 0
   if (part.format !== 'hex') return { ...part, text: cut(text, mostCharacters), sizeBytes, isCut: text.length > mostCharacters }
   const count = Math.floor(mostCharacters / 3)

@@ -28,9 +28,13 @@ export function parseField(text: string): Field {
   return { part: part === 'key' ? 'key' : 'value', steps: found.map(([, name, index, odd]) => name ?? odd ?? Number(index)) }
 }
 
-/** Parses valid JSON. Whole numbers that would be rounded become texts. */
+/**
+ * Parses JSON. Whole numbers that would be rounded become texts.
+ * @throws SyntaxError
+ */
 export function parseExactly(json: string): unknown {
-  return JSON.parse(/\d{16}/.test(json) ? json.replace(JSON_TOKEN, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)) : json)
+  const document: unknown = JSON.parse(json)
+  return /\d{16}/.test(json) ? JSON.parse(json.replace(JSON_TOKEN, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))) : document
 }
 
 /** Returns the values at the end of the steps. A list for which no step has an index stands for each of its items. */

@@ -4,7 +4,7 @@ import { plainText } from '../../../util/quote.ts'
 import { listed, verb } from '../../state/words.ts'
 import { type Position, positionOf } from '../../written-time.ts'
 import type { Context, Streamed } from '../context.ts'
-import type { ExportRequest, RecordDetails, RecordList, RecordListRequest, RecordRequest, ShownRecord } from '../contract.ts'
+import type { ExportRequest, RecordDetails, RecordList, RecordListRequest, RecordRequest, Selection, ShownRecord } from '../contract.ts'
 import { ConsoleError } from '../failure.ts'
 import { CHARACTERS_IN_LIST, DecodedRecord, type View, viewOf } from './decoded.ts'
 import { type Filter, parseFilter } from './filter.ts'
@@ -19,15 +19,19 @@ const MOST_WINDOW_LENGTH = 1_000_000
 const CHARACTERS_OF_RECORD = 1_000_000
 const MOST_GROUPS = 100
 
-interface Search {
+export interface Search {
   readonly view: View
   readonly filter: Filter | undefined
+}
+
+export function searchOf(request: Selection): Search {
+  return { view: viewOf(request), filter: parseFilter(request.filter) }
 }
 
 export async function listRecords(context: Context, request: RecordListRequest): Promise<RecordList> {
   const { clock } = context.env
   const { topic, limit = 100 } = request
-  const search = { view: viewOf(request), filter: parseFilter(request.filter) }
+  const search = searchOf(request)
   const { cursor, problem } =
     request.cursor === undefined ? await firstCursor(context, request, 'end') : { cursor: decodeCursor(request.cursor) }
   const listing = beginListing<ShownRecord>(cursor, limit)
@@ -111,7 +115,7 @@ export async function firstRecord(context: Context, place: Place, end = Number.P
 
 /** The lines of each partition are in its order. */
 export async function exportRecords(context: Context, request: ExportRequest): Promise<Streamed> {
-  const search = { view: viewOf(request), filter: parseFilter(request.filter) }
+  const search = searchOf(request)
   const { cursor, problem } = await firstCursor(context, request, 'beginning')
   if (cursor.isBackwards) throw new ConsoleError('invalid', 'An export goes forwards, so it cannot begin at the end.')
   if (problem !== undefined) throw new ConsoleError('unreachable', `${problem} Name the other partitions to export them alone.`)

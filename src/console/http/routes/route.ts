@@ -2,19 +2,31 @@
 import type { DescribedRoute } from '../../../http/openapi.ts'
 import { type Fields, flag, object, optional, type Schema, text, type Value, whyUnfit, whyUnknown } from '../../../http/schema.ts'
 import type { AclOperation } from '../../../security/authorizer.ts'
+import { redriveGroupOf } from '../../redrive/position.ts'
 import type { Plan } from '../changes/change.ts'
 import type { Context, Streamed } from '../context.ts'
 import type { Changes, Permissions, PermissionsRequest, Posts, Reads } from '../contract.ts'
-import { ConsoleError } from '../failure.ts'
+import { ConsoleError, failureOf, unless } from '../failure.ts'
 import { SCHEMAS_TOPIC } from '../schemas/sources.ts'
-import type { Need } from '../users/rights.ts'
+import { type Need, wordOf } from '../users/rights.ts'
 import { CHANGE } from './answers.ts'
 
 /** The kinds of requests of which only some may be under way at a time. */
 export type Budget = 'searches' | 'follows' | 'watches'
 
 /** A permission that a route needs. `target` is the topic that is written to, and `schemas` the topic of the registry. */
-type Needed = readonly [operation: AclOperation, on: 'cluster' | 'topic' | 'target' | 'group' | 'schemas']
+type Needed = readonly [operation: AclOperation, on: keyof typeof RESOURCES]
+
+const RESOURCES = {
+  cluster: 'cluster',
+  topic: 'topic',
+  target: 'topic',
+  schemas: 'topic',
+  group: 'group',
+  'group of redrive': 'group',
+  'transactional id': 'transactional-id',
+  'id of redrive': 'transactional-id',
+} as const
 
 interface Facts<Request> {
   readonly summary: string
@@ -83,23 +95,49 @@ export function checkRequest({ query, body }: Route, request: Request): Request 
   return request
 }
 
-/** Returns the permissions that a route needs for the topic and the group of a request. */
-export function needsOf({ setup, client }: Context, { needs = [], kind }: Route, { topic, toTopic = topic, group }: Request): Need[] {
+/** Returns the permissions that a route needs for the things that a request names. */
+export function needsOf({ setup, client }: Context, { needs = [], kind }: Route, request: Request): Need[] {
+  const { topic, toTopic: target = topic, group, transactionalId } = request
   // Another registry has rules of its own. But a change must not be open to everybody who can log in.
-  const isOurs = setup.registry === undefined || (kind === 'change' && client.user !== null)
-  const names = { cluster: '', topic, target: toTopic, group, schemas: isOurs ? SCHEMAS_TOPIC : undefined }
+  const schemas = setup.registry === undefined || (kind === 'change' && client.user !== null) ? SCHEMAS_TOPIC : undefined
+  const ofRedrive = typeof topic === 'string' ? redriveGroupOf(topic) : undefined
+  const names = {
+    cluster: '',
+    topic,
+    target,
+    schemas,
+    group,
+    'group of redrive': ofRedrive,
+    'transactional id': transactionalId,
+    'id of redrive': ofRedrive,
+  }
   return needs.flatMap(([operation, on]) => {
-    const name = names[on]
-    return typeof name === 'string' ? [{ operation, resource: on === 'cluster' || on === 'group' ? on : 'topic', name }] : []
+    const [name, resource] = [names[on], RESOURCES[on]]
+    // Brokers say nothing on transactional ids, nor on a topic that a user may create but not describe.
+    // To ask for the group of a redrive would make a new cluster create its topic for groups, at the first page of any topic.
+    const canBeAsked = resource !== 'transactional-id' && operation !== 'CREATE' && on !== 'group of redrive'
+    return typeof name === 'string' ? [{ operation, resource, name, canBeAsked }] : []
   })
 }
 
+/** Throws the error again. Brokers say that a permission is missing, but not which, so this names it if it can. */
+export async function refuseWithPermission(error: unknown, context: Context, route: Route, request: Request): Promise<never> {
+  const { kind, code } = failureOf(error)
+  if (kind !== 'denied' || code === undefined) throw error
+  const { rights } = context.client
+  const needs = needsOf(context, route, request)
+  const unasked = needs.find(({ canBeAsked, resource }) => !canBeAsked && wordOf(code) === `${resource}-authorization-failed`)
+  const [lacking = unasked] = (await rights.lacking(needs).catch(unless('unreachable'))) ?? []
+  throw lacking === undefined ? error : new ConsoleError('denied', rights.sentenceOn(lacking), { cause: error })
+}
+
+/** While the cluster cannot be asked, nothing counts as denied: a change then fails with the real cause. */
 export async function permissionsAmong(routes: readonly Route[], context: Context, request: PermissionsRequest): Promise<Permissions> {
   const { rights } = context.client
   const needs = routes.map(route => needsOf(context, route, { ...request }))
-  const lacking = await rights.lacking(needs.flat())
+  const lacking = await rights.lacking(needs.flat()).catch(unless('unreachable'))
   const reasons = routes.flatMap(({ path, kind }, i) => {
-    const need = needs[i]!.find(each => lacking.has(each))
+    const need = needs[i]!.find(each => lacking?.has(each))
     if (kind === 'change' && context.setup.isReadOnly) return [[path, READ_ONLY]]
     return need === undefined ? [] : [[path, rights.sentenceOn(need)]]
   })

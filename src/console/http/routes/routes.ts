@@ -21,7 +21,7 @@ import { followRecords } from '../records/follow.ts'
 import { describeRecord, exportRecords, listRecords } from '../records/records.ts'
 import { addSchema, checkSchema, describeSubject, listSubjects } from '../schemas/subjects.ts'
 import * as answers from './answers.ts'
-import { change, checkRequest, permissionsAmong, type Route, read, session, stream } from './route.ts'
+import { change, checkRequest, permissionsAmong, type Route, read, refuseWithPermission, session, stream } from './route.ts'
 
 export const DESCRIPTION_PATH = '/api/openapi.json'
 
@@ -188,18 +188,14 @@ export const ROUTES: readonly Route[] = [
     needs: [['READ', 'topic']],
     budget: 'searches',
   }),
-  stream<contract.FollowRequest>(
-    '/api/record/follow',
-    async (context, request) => eventStream(context, await followRecords(context, request)),
-    {
-      summary: 'Get new records as they arrive',
-      request: { ...SELECTION, cursor: optional(text('`follow` of a list, or `cursor` of the last event. Default: the end')) },
-      answerType: 'text/event-stream',
-      answer: 'The event `records` with { records, scanned, omitted, cursor }. The event `failure` ends the stream',
-      needs: [['READ', 'topic']],
-      budget: 'follows',
-    },
-  ),
+  stream<contract.FollowRequest>('/api/record/follow', followRecords, {
+    summary: 'Get new records as they arrive',
+    request: { ...SELECTION, cursor: optional(text('`follow` of a list, or `cursor` of the last event. Default: the end')) },
+    answerType: 'text/event-stream',
+    answer: 'The event `records` with { records, scanned, omitted, cursor }. The event `failure` ends the stream',
+    needs: [['READ', 'topic']],
+    budget: 'follows',
+  }),
   stream<contract.ExportRequest>('/api/record/export', exportRecords, {
     summary: 'Download records as a file',
     request: { ...SELECTION, from: optional(position('Default: beginning')), limit: optional(whole('Default: all', 1)) },
@@ -262,7 +258,10 @@ export const ROUTES: readonly Route[] = [
     summary: 'The dead letters that wait in a topic, by error and origin',
     request: { topic },
     answer: answers.DEAD_LETTERS,
-    needs: [['READ', 'topic']],
+    needs: [
+      ['READ', 'topic'],
+      ['DESCRIBE', 'group of redrive'],
+    ],
     budget: 'searches',
   }),
   change('/api/redrive', sendBack, {
@@ -275,7 +274,11 @@ export const ROUTES: readonly Route[] = [
       max: optional(whole('At most so many', 1)),
       rate: optional(whole('Records per second', 1)),
     },
-    needs: [['READ', 'topic']],
+    needs: [
+      ['READ', 'topic'],
+      ['READ', 'group of redrive'],
+      ['WRITE', 'id of redrive'],
+    ],
     budget: 'searches',
   }),
 
@@ -292,6 +295,7 @@ export const ROUTES: readonly Route[] = [
       partition: optional(partition),
       startOffset: optional(offset),
     },
+    needs: [['WRITE', 'transactional id']],
   }),
 
   read('GET', '/api/schema/list', listSubjects, {
@@ -367,7 +371,7 @@ async function watchReads(context: Context, request: contract.Streams['/api/even
     const { route } = routeOf(ROUTES, { method: 'GET', path, description: DESCRIPTION_PATH })
     if (route.kind !== 'read' || route.budget !== undefined) throw new ConsoleError('invalid', `${plainText(path)} cannot be watched.`)
     const asked = checkRequest(route, typedQuery(new URLSearchParams(query), route.query!))
-    return () => route.run(context, asked)
+    return () => route.run(context, asked).catch(error => refuseWithPermission(error, context, route, asked))
   })
   return eventStream(context, watch(context, reads))
 }

@@ -46,7 +46,9 @@ export async function checkSchema(context: Context, request: AddSchema): Promise
       body: bodyOf(request),
     })
     .catch(unless('not-found'))
-  return { isCompatible: answer?.is_compatible ?? true, reasons: answer?.messages ?? [] }
+  // The page shows the old schema and the level elsewhere.
+  const reasons = (answer?.messages ?? []).filter(message => !/^\{(oldSchema|oldSchemaVersion|compatibility|validateFields):/.test(message))
+  return { isCompatible: answer?.is_compatible ?? true, reasons }
 }
 
 export async function addSchema(context: Context, request: AddSchema): Promise<Plan> {

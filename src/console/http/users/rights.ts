@@ -9,15 +9,19 @@ import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../../protocol/errors.ts'
 import { type AclOperation, OPERATION_CODES } from '../../../security/authorizer.ts'
 import { plainText } from '../../../util/quote.ts'
 import { failureOf } from '../failure.ts'
+import { ANSWER_TIMEOUT_MS as TIMEOUT_MS } from '../records/range-reader.ts'
 
 export interface Need {
   readonly operation: AclOperation
-  readonly resource: 'topic' | 'group' | 'cluster'
+  readonly resource: 'topic' | 'group' | 'cluster' | 'transactional-id'
   /** '' for the cluster. */
   readonly name: string
+  /** False: only a refusal shows that the user lacks it. */
+  readonly canBeAsked: boolean
 }
 
-const TIMEOUT_MS = 2000
+/** The time for an answer on the cluster, if the last one can stand in for it. */
+const SHORT_TIMEOUT_MS = 1000
 const ALL = -1
 /** Later versions answer for classic groups alone. */
 const GROUPS_VERSION = 5
@@ -42,8 +46,7 @@ export class Rights {
   async lacking(needs: readonly Need[]): Promise<ReadonlySet<Need>> {
     const asked = new Map<string, Promise<number>>()
     const lacks = async (need: Need) => {
-      // A user may create a topic without the right to describe it, and the brokers then tell nothing.
-      if (need.operation === 'CREATE') return []
+      if (!need.canBeAsked) return []
       const key = `${need.resource} ${need.name}`
       if (!asked.has(key)) asked.set(key, this.#operationsOn(need))
       return ((await asked.get(key)!) & (1 << OPERATION_CODES[need.operation])) === 0 ? [need] : []
@@ -63,7 +66,8 @@ export class Rights {
   /** Returns a bit for each allowed operation. */
   async #operationsOn({ resource, name }: Need): Promise<number> {
     const cluster = this.#cluster
-    const deadline = new Deadline(cluster.env.clock, TIMEOUT_MS)
+    const last = resource === 'cluster' ? this.#onCluster : undefined
+    const deadline = new Deadline(cluster.env.clock, last === undefined ? TIMEOUT_MS : SHORT_TIMEOUT_MS)
     const ask = async () => {
       if (resource === 'group') return onGroup(await new GroupCoordinator(cluster, name).connection(), name)
       const connection = await cluster.connectedInTime(deadline, cluster.anyConnection())
@@ -78,7 +82,7 @@ export class Rights {
     } catch (error) {
       const { kind } = failureOf(error)
       if (kind === 'denied') return 0
-      if (kind === 'unreachable' && resource === 'cluster' && this.#onCluster !== undefined) return this.#onCluster
+      if (kind === 'unreachable' && last !== undefined) return last
       throw error
     }
   }

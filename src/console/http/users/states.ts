@@ -7,7 +7,7 @@ const SHOWN_MS = 3000
 /** The cluster is watched for so long after the last request, because rates and causes need several looks. */
 const WATCHED_MS = 120_000
 /** If a fresh state takes longer, the last one is used. Its `parts` say how old it is. */
-const FRESH_STATE_MS = 1000
+const FRESH_STATE_MS = 200
 
 export class States {
   readonly #clock: Clock
@@ -28,7 +28,7 @@ export class States {
     return this.#latest ?? this.#keep(await this.#watcher.state())
   }
 
-  /** Returns a state in which these topics and groups are fresh. */
+  /** Returns a state in which these topics and groups are fresh, if that is quick. They are then fresh for the next request. */
   async describing({ topics = [], groups = [] }: Partial<Focus>): Promise<ClusterState> {
     const areShown = topics.every(name => this.#shown.topics.has(name)) && groups.every(name => this.#shown.groups.has(name))
     this.show({ topics, groups })

@@ -11,6 +11,8 @@ const MOST_BODY_BYTES = 1024 * 1024
  * with that end and gets no answer.
  */
 const KEEP_ALIVE_MS = 130_000
+/** A client that takes nothing of a stream for so long is cut off. */
+const STALLED_MS = 60_000
 
 export interface HttpServer {
   /** `http://HOST:PORT` with the bound address. */
@@ -79,7 +81,11 @@ async function answer(handler: HttpHandler, request: IncomingMessage, response: 
 
 async function send(stream: NonNullable<HttpAnswer['stream']>, response: ServerResponse, signal: AbortSignal): Promise<void> {
   try {
-    for await (const piece of stream) if (!response.write(piece)) await once(response, 'drain', { signal })
+    for await (const piece of stream) {
+      if (response.write(piece)) continue
+      await once(response.setTimeout(STALLED_MS), 'drain', { signal })
+      response.setTimeout(0)
+    }
     response.end()
   } catch {
     // The client has left, or the stream has failed. Only a missing end can tell the client that the answer is not whole.
