@@ -6,7 +6,7 @@ import type { ClusterState, RateSeries } from '../../state/cluster-state.ts'
 import { failureOf } from '../failure.ts'
 
 const SPAN_MS = 15 * 60_000
-const STEPS = { least: 15, most: 180 }
+const STEPS = { least: 15, most: 60 }
 /** The budget. With many busy partitions the steps become longer, and with too many there are none. */
 const MOST_LOOKUPS = 5000
 /** Gaps in the watcher's count are looked up at most so often. */
@@ -57,9 +57,8 @@ export class EarlierRates {
     const stepCount = Math.min(STEPS.most, Math.floor(MOST_LOOKUPS / busy.length))
     if (busy.length === 0 || stepCount < STEPS.least) return undefined
     const stepMs = Math.ceil(SPAN_MS / stepCount)
-    const totals: number[] = []
-    for (let step = 0; step <= stepCount; step++)
-      totals.push((await this.#offsetsAt(busy, startAt + step * stepMs)).reduce((a, b) => a + b))
+    const totalAt = async (step: number) => (await this.#offsetsAt(busy, startAt + step * stepMs)).reduce((a, b) => a + b)
+    const totals = await Promise.all(Array.from({ length: stepCount + 1 }, (_, step) => totalAt(step)))
     const rates = totals.slice(1).map((total, i) => (Math.max(0, total - totals[i]!) * 1000) / stepMs)
     // The time before the first record is left out: the brokers may not have run.
     const idleCount = rates.findIndex(rate => rate > 0)
