@@ -87,7 +87,7 @@ export const METRICS = {
   kafka_topic_partition_in_sync_replica: gauge('Replicas in sync', 'topic', 'partition'),
   kafka_topic_partition_under_replicated_partition: gauge('1: a replica is not in sync', 'topic', 'partition'),
   kafka_consumergroup_members: gauge('Members of a group', 'consumergroup'),
-  kafka_consumergroup_current_offset: gauge('Committed offset of a group', 'consumergroup', 'topic', 'partition'),
+  kafka_consumergroup_current_offset: gauge('Committed offset of a group; in a share group, the first offset that is not finished', 'consumergroup', 'topic', 'partition'),
   kafka_consumergroup_current_offset_sum: gauge('Sum of the committed offsets of a group in a topic', 'consumergroup', 'topic'),
   kafka_consumergroup_lag: gauge('Records between the committed offset and the end of the partition, without aborted ones and markers of transactions', 'consumergroup', 'topic', 'partition'),
   kafka_consumergroup_lag_sum: gauge('Sum of the lag of a group in a topic, while the lag of each partition is known', 'consumergroup', 'topic'),

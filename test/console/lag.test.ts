@@ -41,3 +41,17 @@ test('markers and aborted records are no lag', async ({ kafka }) => {
     await expect.poll(metrics).toContain(`kafka_consumergroup_lag_sum{consumergroup="billing",topic="orders"} ${3 * lag}\n`)
   }
 })
+
+test('the metrics have the offset and the lag of a share group', async ({ kafka }) => {
+  const topic = await kafka.createTopic({ name: 'jobs' })
+  for (const job of ['a', 'b', 'c']) await kafka.send(topic, job)
+  await using client = new Kafka({ bootstrapServers: kafka.brokers })
+  await client.admin().progress.alterOffsets({ groupId: 'workers', protocolType: 'share' }, [{ topic, partition: 0, offset: 1 }])
+  const metrics = async () => {
+    const page = new MetricsPage()
+    await putGroups(page, kafka.view.coordinatorOf('workers')!, async () => {})
+    return String(page)
+  }
+  await expect.poll(metrics).toContain('kafka_consumergroup_current_offset{consumergroup="workers",topic="jobs",partition="0"} 1\n')
+  await expect.poll(metrics).toContain('kafka_consumergroup_lag_sum{consumergroup="workers",topic="jobs"} 2\n')
+})

@@ -7,8 +7,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { latestOffsets } from '../share-delivery/latest-offsets.ts'
-import { startedTopics } from '../share-delivery/offsets.ts'
+import { shareOffsets, startedTopics } from '../share-delivery/offsets.ts'
 
 type Question = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
 type GroupAnswer = ResponseOf<typeof DescribeShareGroupOffsets>['groups'][number]
@@ -51,19 +50,14 @@ async function describeTopic(broker: Broker, groupId: string, topic: Wanted): Pr
   const { topicName, partitions } = topic
   const topicId = broker.image.topics.get(topicName)?.topicId
   if (topicId === undefined) return unknown(topic, NONE)
-  const states = await broker.shares!.states.ask(
-    partitions.map(partition => ({ key: { groupId, topicId, partition }, what: { type: 'look' } })),
-  )
-  const ends = await latestOffsets(broker, { topicId, partitions })
+  const offsets = await shareOffsets(broker, groupId, { topicId, partitions })
   return {
     topicName,
     topicId,
-    partitions: partitions.map((partitionIndex, i) => {
-      const { errorCode, state } = states[i]!
-      const { startOffset, leaderEpoch, doneCount } = state ?? { startOffset: -1, leaderEpoch: 0, doneCount: -1 }
-      const isKnown = startOffset >= 0 && doneCount >= 0 && ends[i]! >= 0
-      const lag = isKnown ? Math.max(0, ends[i]! - startOffset - doneCount) : -1
-      return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage: errorCode === NONE ? null : errorMessage(errorCode) }
-    }),
+    partitions: offsets.map((offset, i) => ({
+      partitionIndex: partitions[i]!,
+      ...offset,
+      errorMessage: offset.errorCode === NONE ? null : errorMessage(offset.errorCode),
+    })),
   }
 }

@@ -4,12 +4,37 @@ import type { StartedTopic } from '../../coordinators/group/share-group/group.ts
 import { errorMessage, NONE } from '../../protocol/errors.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
+import { latestOffsets, type PartitionsOfTopic } from './latest-offsets.ts'
 
 /** @returns the topics that the group has read, by id; or the error code of the coordinator */
 export function startedTopics({ groups }: Broker, groupId: string): ReadonlyMap<Uuid, StartedTopic> | number {
   return groups.read<ReadonlyMap<Uuid, StartedTopic> | number>(groupId, {
     read: shard => shard.assigned.shares.held.get(groupId)?.started ?? new Map<Uuid, StartedTopic>(),
     refused: errorCode => errorCode,
+  })
+}
+
+/** Where a share group stands in a partition. */
+export interface ShareOffset {
+  readonly errorCode: number
+  /** -1 if the group has not begun to read the partition. */
+  readonly startOffset: number
+  readonly leaderEpoch: number
+  /** The offsets from there on that are not done; -1 if not known. */
+  readonly lag: number
+}
+
+/** In the order of the partitions. */
+export async function shareOffsets(broker: Broker, groupId: string, topic: PartitionsOfTopic): Promise<ShareOffset[]> {
+  const { topicId, partitions } = topic
+  const states = await broker.shares!.states.ask(
+    partitions.map(partition => ({ key: { groupId, topicId, partition }, what: { type: 'look' } })),
+  )
+  const ends = await latestOffsets(broker, topic)
+  return states.map(({ errorCode, state }, i) => {
+    const { startOffset, leaderEpoch, doneCount } = state ?? { startOffset: -1, leaderEpoch: 0, doneCount: -1 }
+    const isKnown = startOffset >= 0 && doneCount >= 0 && ends[i]! >= 0
+    return { errorCode, startOffset, leaderEpoch, lag: isKnown ? Math.max(0, ends[i]! - startOffset - doneCount) : -1 }
   })
 }
 
