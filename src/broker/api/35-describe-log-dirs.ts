@@ -31,9 +31,10 @@ export const describeLogDirs = handler(DescribeLogDirs, {
 /** @param asked  null: all */
 function sizesOf(broker: Broker, asked: RequestOf<typeof DescribeLogDirs>['topics']) {
   const wanted = asked && new Set(asked.flatMap(({ topic, partitions }) => partitions.map(partition => `${topic}/${partition}`)))
+  const names = new Set(asked?.map(({ topic }) => topic))
   const topics = new Map<string, { partitionIndex: number; partitionSize: number; offsetLag: number; isFutureKey: boolean }[]>()
   for (const { topic, partition, log } of broker.replicas.all()) {
-    if (wanted !== null && !wanted.has(`${topic}/${partition}`)) continue
+    if (wanted !== null && !(names.has(topic) && wanted.has(`${topic}/${partition}`))) continue
     let partitions = topics.get(topic)
     if (partitions === undefined) topics.set(topic, (partitions = []))
     partitions.push({ partitionIndex: partition, partitionSize: log.sizeBytes, offsetLag: 0, isFutureKey: false })

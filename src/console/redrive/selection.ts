@@ -22,7 +22,12 @@ export const NO_COPY = 'the dead letter has no copy of the record, and the origi
 /** An original is older than its dead letter, but the clock of its producer may be ahead. */
 const CLOCK_SKEW_MS = 1000
 
-export function choose(position: Position, selection: Selection, record: ConsumedRecord, letter: DeadLetter | undefined): Choice {
+export function choose(
+  position: Position,
+  selection: Selection,
+  record: Pick<ConsumedRecord, 'partition' | 'offset'>,
+  letter: DeadLetter | undefined,
+): Choice {
   if (wasSent(position, record.offset, letter)) return 'sent-before'
   const isNamed = selection.records?.some(({ partition, offset }) => partition === record.partition && offset === record.offset) ?? true
   return isNamed && passes(selection, letter) ? 'chosen' : 'other'

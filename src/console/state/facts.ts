@@ -1,6 +1,7 @@
 // Everything that the watcher has heard from a cluster. The functions in `ask/` write it, and those in `build/` make the state of it.
 // Times are in milliseconds since 1970. A time of 0 means never.
 import type { BrokerDescription, QuorumDescription, TopicPartition } from '../../client/api.ts'
+import type { DiskBudgetReport } from '../../metrics/node-report.ts'
 import { type GroupHistory, nextOffsetTimes, type OffsetTimes } from '../why/history.ts'
 import type { GroupState, MemberState, PartName, PartStatus, Problem } from './cluster-state.ts'
 
@@ -11,6 +12,9 @@ export interface Facts {
   quorum: QuorumDescription | null
   readonly topics: Map<string, TopicFacts>
   readonly groups: Map<string, GroupFacts>
+  /** The names of the topics with open transactions, and of those with dead letters. */
+  readonly heldTopics: Set<string>
+  readonly deadLetterTopics: Set<string>
   /** The open transactions as their coordinators describe them. */
   transactions: readonly TransactionFacts[]
   /** By partition of __consumer_offsets. */
@@ -20,6 +24,10 @@ export interface Facts {
   listedAt: number
   /** True if a change was seen that may concern topics or groups that were not asked for. */
   isListStale: boolean
+  /** The part of all topics and groups, from 0 to 1, at which the next slice begins. */
+  sliceStart: number
+  /** The part of them that has not been asked for since the last pause. */
+  unseenShare: number
   /** Bytes of records that may still be read. It is negative after a large batch, and grows with time. */
   readableBytes: number
 }
@@ -28,6 +36,8 @@ export interface BrokerFacts extends BrokerDescription {
   /** True if the cluster lists the broker, but it does not answer this client. */
   isSilent: boolean
   disks: readonly DiskFacts[]
+  /** Only Ottla has disk budgets. `askedAt` is the time of the last request for it. */
+  budget: { readonly askedAt: number; readonly report: DiskBudgetReport | null }
 }
 
 export interface DiskFacts {
@@ -152,11 +162,15 @@ export function noFacts(): Facts {
     quorum: null,
     topics: new Map(),
     groups: new Map(),
+    heldTopics: new Set(),
+    deadLetterTopics: new Set(),
     transactions: [],
     groupLogs: new Map(),
     parts: { nodes: none, quorum: none, topics: none, offsets: none, disks: none, groups: none, transactions: none },
     listedAt: 0,
     isListStale: false,
+    sliceStart: 0,
+    unseenShare: 0,
     readableBytes: 0,
   }
 }
@@ -167,6 +181,11 @@ export function withoutOffset({ topic, partition }: TopicPartition, at: number):
 
 export function partitionOf(facts: Facts, { topic, partition }: TopicPartition): PartitionFacts | undefined {
   return facts.topics.get(topic)?.partitions[partition]
+}
+
+/** The entries with these names, each once. */
+export function named<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): T[] {
+  return [...new Set(names)].flatMap(name => all.get(name) ?? [])
 }
 
 /** The brokers that are in service. */

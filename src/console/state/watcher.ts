@@ -6,6 +6,7 @@ import { STANDSTILL_MS } from '../why/causes.ts'
 import { Brokers } from './ask/brokers.ts'
 import type { ReadLimits } from './ask/records.ts'
 import { lookAt } from './ask/round.ts'
+import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
 import type { ClusterState, ClusterWatcher, Focus, Viewer } from './cluster-state.ts'
 import { noFacts } from './facts.ts'
@@ -27,7 +28,9 @@ interface View {
 }
 
 /** From the beginning of one look to that of the next. With the time of a look, a screen is at most 1 s old. */
-const LOOK_EVERY_MS = 700
+const LOOK_EVERY_MS = 750
+/** The slices of this time cover all topics and groups. */
+const CYCLE_MS = 24_000
 /** A new focus is looked at sooner, but not with each key of a search. */
 const LEAST_PAUSE_MS = 50
 /** After a longer pause all facts are too old to be shown. */
@@ -39,7 +42,7 @@ const NO_FOCUS: Focus = { topics: [], groups: [] }
 const TOPIC_NAME = /^[\w.-]{1,249}$/
 
 const MIB = 1024 * 1024
-const REPEATED_READS: ReadLimits = { bytes: MIB, backlogs: 64, groupLogs: 8, historyRecords: 5000, lastRecords: 16 }
+const REPEATED_READS: ReadLimits = { bytes: MIB, backlogs: 64, groupLogs: 8, historyRecords: 5000, lastRecords: 8 }
 const DEEP_READS: ReadLimits = { bytes: 32 * MIB, backlogs: 1000, groupLogs: 50, historyRecords: 100_000, lastRecords: 0 }
 
 /** Opens no connection before the first viewer comes. */
@@ -53,6 +56,7 @@ class Watcher implements ClusterWatcher {
   readonly #options: WatchOptions
   readonly #views = new Set<View>()
   #facts = noFacts()
+  #index = noRows()
   #brokers: Brokers | undefined
   /** The last state, with the focus and the start of its look by the monotonic clock. */
   #last: { readonly state: ClusterState; readonly focus: Focus; readonly startedMs: number } | undefined
@@ -149,7 +153,9 @@ class Watcher implements ClusterWatcher {
       this.#env.logger.log('error', 'failed to build the state of the cluster', { reason: (error as Error).stack ?? String(error) })
       for (const { onError } of [...this.#views]) onError?.(error as Error)
       this.#brokers?.close()
-      ;[this.#facts, this.#brokers, this.#last] = [noFacts(), undefined, undefined]
+      this.#brokers = this.#last = undefined
+      this.#facts = noFacts()
+      this.#index = noRows()
       await sleep(this.#env.clock, LOOK_EVERY_MS)
     }
     if (this.#phase === 'looking') this.#phase = 'resting'
@@ -161,15 +167,17 @@ class Watcher implements ClusterWatcher {
     const { isFocusOnly = false, standstillMs = STANDSTILL_MS } = this.#options
     const [focus, startedMs] = [this.#focus(), clock.now()]
     const before = this.#last?.state
-    const isStale = before === undefined || Math.abs(clock.wallTime() - before.builtAt) > STALE_MS || before.parts.nodes.problem !== null
+    const isAfterPause =
+      before === undefined || Math.abs(clock.wallTime() - before.builtAt) > STALE_MS || before.parts.nodes.problem !== null
     this.#brokers ??= new Brokers(clock, this.#kafka.openCluster({}), this.#facts.brokers)
     const changed = await lookAt(this.#brokers, this.#facts, {
       at: clock.wallTime(),
       focus,
-      scope: isFocusOnly ? 'focus' : isStale ? 'all' : 'slice',
+      share: isFocusOnly ? 0 : Math.min(1, this.#sinceLastMs() / CYCLE_MS),
+      isAfterPause,
       limits: isFocusOnly ? DEEP_READS : REPEATED_READS,
     })
-    const state = nextState(before, this.#facts, { ...changed, now: clock.wallTime(), standstillMs })
+    const state = nextState(before, this.#facts, this.#index, { ...changed, now: clock.wallTime(), standstillMs })
     this.#last = { state, focus, startedMs }
     return state
   }

@@ -1,8 +1,8 @@
 // Numbers, times and lists as they appear in the sentences about a cluster.
+import { sizeText } from '../../limits/sizes.ts'
 import { plainText } from '../../util/quote.ts'
 
 const MOST_NAMES = 3
-const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
 
 /** "1 record", "3,204 records" */
 export function counted(count: number, noun: string): string {
@@ -29,13 +29,17 @@ export function duration(ms: number): string {
   return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`
 }
 
-/** "1.2 GB" */
+/** "1.2 GB", "10 GB" */
 export function size(bytes: number): string {
-  const unit = Math.min(SIZE_UNITS.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3))
-  return `${Number((bytes / 1000 ** unit).toFixed(1))} ${SIZE_UNITS[unit]}`
+  return sizeText(bytes).replace('.0 ', ' ')
 }
 
 /** Makes a sentence of a clause. */
 export function sentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${clause.endsWith('.') ? '' : '.'}`
+}
+
+/** By code units, so that the order is the same on each machine. */
+export function compareNames(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0
 }

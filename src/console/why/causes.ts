@@ -13,6 +13,8 @@ const SETTLE_MS = 3000
 const RESTART_MS = 600_000
 /** The number of members in a row that must end at the same offset. */
 const FAILED_ATTEMPTS = 3
+/** A member that began at the end of a partition never commits there. Without an offset, only members that end so soon count. */
+const EARLY_END_MS = 60_000
 /** A consumer that assigns its own partitions is no member. It counts as running while two of its commits are younger than this. */
 const OUTSIDE_COMMITS_MS = 30_000
 
@@ -84,6 +86,8 @@ function standingSince(group: GroupEvidence, partition: PartitionEvidence, holde
 
 function findingOf(of: Case): Finding | undefined {
   if (!of.partition.hasLeader) return { kind: 'no-leader' }
+  // A share group has no offset until it has finished a record, and it usually begins at the end.
+  if (of.group.kind === 'share' && of.partition.offset === null) return undefined
   const outside = outsideTheLog(of)
   if (outside !== undefined || (of.partition.waiting ?? 0) === 0) return outside
   for (const rule of RULES) {
@@ -135,13 +139,15 @@ function slowPoll(of: Case): Finding | undefined {
 
 /** Members that stop one after another also hand a partition on. So only those count that joined after the first one had left. */
 function failingAtEachStart(of: Case): Finding | undefined {
-  const [first, ...later] = attemptsOf(of)
+  const hasEndedEarly = ({ assignedAt, activeAt, leftAt }: Departure) => activeAt === assignedAt && leftAt - assignedAt < EARLY_END_MS
+  const [first, ...later] = attemptsOf(of).filter(attempt => of.partition.offset !== null || hasEndedEarly(attempt))
   if (first === undefined) return undefined
   const departures = [first, ...later.filter(({ joinedAt }) => joinedAt >= first.leftAt)]
   return departures.length < FAILED_ATTEMPTS ? undefined : { kind: 'failing-record', sign: 'restarts', departures }
 }
 
-function otherProgram({ group, partition, holder, standingMs, standstillMs }: Case): Finding | undefined {
+function otherProgram(of: Case): Finding | undefined {
+  const { group, partition, holder, standingMs, standstillMs } = of
   const { members } = group
   if (group.kind === 'other' && members.length > 0) return { kind: 'other-program', sign: 'protocol', others: members }
   if (group.state !== 'Stable') return undefined
@@ -151,7 +157,7 @@ function otherProgram({ group, partition, holder, standingMs, standstillMs }: Ca
     const others = members.filter(({ topics }) => topics.length > 0 && !topics.includes(partition.topic))
     if (others.length > 0 && (holder === undefined || others.includes(holder))) return { kind: 'other-program', sign: 'topics', others }
   }
-  if (holder === undefined || group.kind === 'share' || standingMs < standstillMs) return undefined
+  if (holder === undefined || group.kind === 'share' || standingMs < standstillMs || mayBeAtEnd(of)) return undefined
   // Client ids alone prove little. But here one program has never moved an offset, while the other one does its work.
   const others = members.filter(({ clientId }) => programOf(clientId) === programOf(holder.clientId))
   const isTheirs = ({ memberIds }: PartitionEvidence) => others.some(({ memberId }) => memberIds.includes(memberId))
@@ -177,6 +183,7 @@ function readersOfOtherTopics({ members, state, kind }: GroupEvidence): MemberEv
 
 function noMember({ group, partition, holder }: Case): Finding | undefined {
   if (holder !== undefined || (group.members.length > 0 && group.state !== 'Stable')) return undefined
+  if (group.members.length === 0 && partition.offset === null && hasOffsets(group)) return undefined
   return isReadFromOutside(group, partition) ? undefined : { kind: 'no-member' }
 }
 
@@ -188,7 +195,7 @@ function isReadFromOutside({ members, departures, unchangedSince, now }: GroupEv
 /** The member polls, and still does not get past one record. */
 function failingInPlace(of: Case): Finding | undefined {
   const { group, partition, holder: member, standingMs, standstillMs } = of
-  if (member === undefined || group.kind === 'share' || standingMs < standstillMs) return undefined
+  if (member === undefined || group.kind === 'share' || standingMs < standstillMs || mayBeAtEnd(of)) return undefined
   // A member that works off a backlog takes one partition after the other. So the others must be at their end.
   const since = group.now - standingMs
   const keepsUp = ({ movedAt: [last = 0, before = 0], waiting, waitingSince }: PartitionEvidence) =>
@@ -203,6 +210,17 @@ function outlastsItsPollInterval({ holder, standingMs, standstillMs }: Case): bo
   return holder?.maxPollIntervalMs != null && standingMs > holder.maxPollIntervalMs + standstillMs
 }
 
-function notCommitting({ group, holder: member, standingMs, standstillMs }: Case): Finding | undefined {
-  return group.members.length > 0 && standingMs >= standstillMs ? { kind: 'not-committing', member } : undefined
+function notCommitting(of: Case): Finding | undefined {
+  const { group, holder: member, standingMs, standstillMs } = of
+  if (group.members.length === 0 || standingMs < standstillMs || (mayBeAtEnd(of) && hasOffsets(group))) return undefined
+  return { kind: 'not-committing', member }
+}
+
+/** Many clients commit nothing for a partition until they read a record of it. If they began at its end, the older ones do not wait. */
+function mayBeAtEnd({ group, partition, holder }: Case): boolean {
+  return partition.offset === null && (partition.waitingSince ?? 0) < (holder?.assignedAt ?? group.unchangedSince)
+}
+
+function hasOffsets({ partitions }: GroupEvidence): boolean {
+  return partitions.some(({ offset }) => offset !== null)
 }

@@ -197,11 +197,18 @@ function notCommitting(group: GroupEvidence, { finding: { member }, partitions, 
       repairs: [advice('Look for a member that hangs. This lists the members.', describe(group))],
     }
   }
+  if (partitions.every(({ offset }) => offset === null)) {
+    return {
+      sentence: `has no offset in ${names(partitions)}: ${memberName(member)} has committed nothing there for ${duration(standingMs)}`,
+      evidence: ['It may have begun at the end (auto.offset.reset=latest), not commit at all, or be stuck on its first records.'],
+      repairs: [advice(`Read the log of ${memberName(member)}.`), look(first)],
+    }
+  }
   const evidence = [`${waitingIn(partitions)}.`]
-  if (group.kind !== 'share') evidence.push('A poll that takes long, a record that is retried and a paused partition all look like this.')
+  if (group.kind !== 'share')
+    evidence.push('From outside, a poll that takes too long, a record that fails again and again, and a paused partition look alike.')
   if (member.maxPollIntervalMs !== null)
     evidence.push(`If it does not poll, it leaves the group after its max.poll.interval.ms of ${duration(member.maxPollIntervalMs)}.`)
-  if (first.offset === null) evidence.push('It has no offset there. If it began at the end of the partition, nothing waits for it.')
   if (group.departures === null && (group.kind === 'classic' || group.kind === 'consumer'))
     evidence.push('The permission to read the topic __consumer_offsets would show whether members come and go.')
   const done = group.kind === 'share' ? 'finished no record' : 'committed nothing'

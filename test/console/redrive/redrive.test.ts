@@ -1,4 +1,4 @@
-// Dead letters are sent back at a live cluster. test/cli/repair/redrive.test.ts kills the command meanwhile.
+// Dead letters are sent back at a live cluster. test/cli/repair/repair.test.ts kills the command meanwhile.
 import { expect } from 'vitest'
 import { planRedrive, type RedriveOptions, redrive } from '../../../src/console/redrive/redrive.ts'
 import { kafkaTest, type TestKafka } from '../../../src/index/runners/vitest.ts'

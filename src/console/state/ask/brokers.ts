@@ -9,8 +9,8 @@ import type { Address } from '../../../util/address.ts'
 
 export type Request<T> = (connection: Connection, options: { readonly timeoutMs: number }) => Promise<T>
 
-/** A broker answers in order. Requests that may wait for a disk or for the quorum have connections of their own. */
-export type Lane = 'main' | 'fetch' | 'join'
+/** A broker answers in order. Requests that may wait for a disk, for coordinators or for the quorum have connections of their own. */
+export type Lane = 'main' | 'fetch' | 'group' | 'join'
 
 interface Link {
   /** The duration of its slowest recent answer. A busy broker is given more time. */

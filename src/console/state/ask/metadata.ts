@@ -48,12 +48,16 @@ function takeBrokers(
   const absent = fenced ?? [...facts.brokers.values()].map(broker => ({ ...broker, isFenced: true }))
   const known = new Map([...absent, ...brokers.map(broker => ({ ...broker, isFenced: false }))].map(broker => [broker.nodeId, broker]))
   for (const nodeId of facts.brokers.keys()) if (!known.has(nodeId)) facts.brokers.delete(nodeId)
-  for (const [nodeId, broker] of known) facts.brokers.set(nodeId, { isSilent: false, disks: [], ...facts.brokers.get(nodeId), ...broker })
+  const unknown = { isSilent: false, disks: [], budget: { askedAt: 0, report: null } }
+  for (const [nodeId, broker] of known) facts.brokers.set(nodeId, { ...unknown, ...facts.brokers.get(nodeId), ...broker })
   facts.clusterId = clusterId
 }
 
 function takeTopics(look: Look, { topics }: MetadataAnswer, { isAll }: { readonly isAll: boolean }): void {
-  const remove = (name: string) => look.facts.topics.delete(name) && look.changed.topics.add(name)
+  const remove = (name: string) => {
+    for (const names of [look.facts.heldTopics, look.facts.deadLetterTopics]) names.delete(name)
+    if (look.facts.topics.delete(name)) look.changed.topics.add(name)
+  }
   for (const { errorCode, topic } of topics) {
     if (errorCode === TOPIC_AUTHORIZATION_FAILED)
       failed(look, 'topics', denied({ operation: 'describe', resourceType: 'topic', name: topic.name }))

@@ -1,13 +1,14 @@
 // Asks for the offsets of partitions, and for the size and the end of each copy.
 // Facts: a follower answers ListOffsets with its own log end offset if the request has the replica id -2, which is meant for debugging.
 // A copy that is in sync has all records below the high watermark, so only the others are asked.
+import type { DiskBudgetReport } from '../../../metrics/node-report.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { byTopic } from '../../../protocol/assignment/topic-partition.ts'
 import { errorName, NONE } from '../../../protocol/errors.ts'
 import { liveBrokerIds, type PartitionFacts, partitionOf, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
 import type { Request } from './brokers.ts'
-import { answered, ask, check, type Look, mayAsk, perBroker } from './look.ts'
+import { answered, ask, check, isOver, type Look, mayAsk, perBroker } from './look.ts'
 
 interface Question {
   readonly replicaId: number
@@ -22,6 +23,7 @@ const END_OF_COPY: Question = { ...END, replicaId: -2 }
 
 const END_SAMPLES = { stepMs: 1000, spanMs: 60_000 }
 const MOST_END_SAMPLES = 5
+const BUDGET_MS = 5000
 const DISK_SAMPLES = { stepMs: 15_000, spanMs: 300_000 }
 
 export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Promise<void> {
@@ -108,6 +110,27 @@ export async function askDisks(look: Look, topics: readonly TopicFacts[]): Promi
       }
     }),
   )
+}
+
+/**
+ * A node asks all coordinators before it reports its budget, which may take seconds. So a look waits only for the first report, and
+ * later ones count from the next look on.
+ */
+export async function askBudgets(look: Look): Promise<void> {
+  const { facts, brokers, at: askedAt } = look
+  if (facts.parts.disks.problem?.kind === 'denied') return
+  const request: Request<DiskBudgetReport | null> = async (connection, options) =>
+    (await connection.request(DescribeLogDirs, { topics: [], wantsReport: true }, options)).reports[0]?.diskBudgets[0] ?? null
+  const firsts = [...facts.brokers.values()].flatMap(broker => {
+    const { nodeId, isFenced, budget } = broker
+    if (isFenced || !isOver(look, budget.askedAt, BUDGET_MS)) return []
+    broker.budget = { ...budget, askedAt }
+    const take = (report: DiskBudgetReport | null) => Object.assign(facts.brokers.get(nodeId) ?? {}, { budget: { askedAt, report } })
+    // A broker that fails here fails in `askDisks` too, which reports it.
+    const asked = brokers.ask(nodeId, request, 'group').then(take, () => undefined)
+    return budget.askedAt === 0 ? [asked] : []
+  })
+  await Promise.all(firsts)
 }
 
 function copyOf({ copies }: PartitionFacts, nodeId: number) {

@@ -28,7 +28,7 @@ export interface ReadLimits {
   /** The number of partitions of __consumer_offsets, and the number of their last records that make up the history. */
   readonly groupLogs: number
   readonly historyRecords: number
-  /** The number of topics whose last record is read. */
+  /** The number of topics whose last record is read, beside those that are likely to hold dead letters. 0: none at all. */
   readonly lastRecords: number
 }
 
@@ -38,6 +38,7 @@ const HISTORY_BYTES = 256 * 1024
 const RECOUNT_MS = 2000
 /** The last record may be followed by markers of transactions. */
 const TAIL_OFFSETS = 4
+const MOST_LIKELY_TOPICS = 50
 const DEAD_LETTER_NAME = /dlq|dlt|dead|fail|error/i
 
 export async function readBacklogs(look: Look, reads: readonly ReadPartition[], limits: ReadLimits): Promise<void> {
@@ -117,7 +118,7 @@ async function readGroupLog(look: Look, partition: PartitionFacts, { historyReco
 }
 
 /** Each topic is looked at once, those with a telling name first. A dead letter topic is looked at again when it has grown. */
-export async function readLastRecords(look: Look, limits: ReadLimits): Promise<void> {
+export async function readLastRecords(look: Look, topics: readonly TopicFacts[], limits: ReadLimits): Promise<void> {
   const endSumOf = ({ ends }: TopicFacts) => ends.at(-1)?.value ?? 0
   const isDue = (topic: TopicFacts) => {
     const { lastRecord, isInternal, name, partitions } = topic
@@ -127,8 +128,9 @@ export async function readLastRecords(look: Look, limits: ReadLimits): Promise<v
     return mayHaveChanged && partitions.some(partition => hasRecords(partition) && mayRead(look, partition))
   }
   const rank = ({ name, lastRecord }: TopicFacts) => (lastRecord?.isDeadLetter || DEAD_LETTER_NAME.test(name) ? 0 : 1)
-  const due = [...look.facts.topics.values()].filter(isDue).sort((a, b) => rank(a) - rank(b))
-  await inTurns(due.slice(0, limits.lastRecords), async topic => {
+  const due = topics.filter(isDue).sort((a, b) => rank(a) - rank(b))
+  const count = Math.min(MOST_LIKELY_TOPICS, due.filter(topic => rank(topic) === 0).length) + limits.lastRecords
+  await inTurns(limits.lastRecords === 0 ? [] : due.slice(0, count), async topic => {
     const filled = topic.partitions.filter(hasRecords)
     const records = []
     for (const partition of filled) {
@@ -139,6 +141,7 @@ export async function readLastRecords(look: Look, limits: ReadLimits): Promise<v
       if (records.length > 0 && !records.some(record => deadLetterOf(record) !== undefined)) break
     }
     const isDeadLetter = topic.lastRecord?.isDeadLetter === true || records.some(record => deadLetterOf(record) !== undefined)
+    if (isDeadLetter) look.facts.deadLetterTopics.add(topic.name)
     if (isDeadLetter) topic.unread = topic.partitions.map((each, i) => topic.unread[i] ?? withoutOffset(each, look.at))
     const timestamp = records.reduce((newest, record) => Math.max(newest, record.timestamp), 0)
     topic.lastRecord = { isDeadLetter, timestamp, readAt: look.at, endSum: sumOfAll(topic.partitions.map(each => each.highWatermark)) ?? 0 }

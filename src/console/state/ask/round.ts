@@ -1,29 +1,31 @@
 // The order of the requests of one look, and the choice of its topics and groups.
-// Each look asks for the focus and for a slice of the rest, those that have waited longest. So the cost of a look is bounded, and a
+// Each look asks for the focus and for the next slice of the rest. So the cost of a look is bounded, and a
 // small cluster is seen whole each time.
 import { OFFSETS_TOPIC } from '../../../coordinators/group/records.ts'
 import type { Focus } from '../cluster-state.ts'
-import { type Facts, type GroupFacts, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
+import { type Facts, type GroupFacts, named, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
 import { waitingIn } from '../lag.ts'
 import type { Brokers } from './brokers.ts'
 import { addPartitionsOfHistory, askGroups, listGroups } from './groups.ts'
 import { isOver, type Look } from './look.ts'
 import { askMinIsr, askQuorum, askTopics } from './metadata.ts'
-import { askDisks, askOffsets } from './partitions.ts'
+import { askBudgets, askDisks, askOffsets } from './partitions.ts'
 import { type ReadLimits, readBacklogs, readHistories, readLastRecords } from './records.ts'
 import { askTransactions } from './transactions.ts'
 
 export interface RoundOptions {
   readonly at: number
   readonly focus: Focus
-  /** `all`: after a pause, when all facts are old. `focus`: only the names of the other topics and groups are asked for. */
-  readonly scope: 'all' | 'slice' | 'focus'
+  /** The part of all other topics and groups that is asked for, from 0 to 1. With 0, only their names are. */
+  readonly share: number
+  /** True if all facts are old. The next slices are larger then. */
+  readonly isAfterPause: boolean
   readonly limits: ReadLimits
 }
 
-/** The slices of so many looks cover the cluster. */
-const LOOKS_PER_CYCLE = 35
 const LEAST_SLICE = 50
+/** After a pause a slice has so many entries, and ten slices cover any cluster. One look at all would keep the first page waiting. */
+const CATCH_UP = { count: 500, share: 0.1 }
 /** The lists of all topics and groups are asked for after 3 ms for each entry, and at least every 20 s. */
 const LIST_MS = { perEntry: 3, most: 20_000 }
 const GROUP_SAMPLES = { stepMs: 5000, spanMs: 75_000 }
@@ -32,7 +34,10 @@ const GROUP_SAMPLES = { stepMs: 5000, spanMs: 75_000 }
 export async function lookAt(brokers: Brokers, facts: Facts, options: RoundOptions): Promise<Look['changed']> {
   const look: Look = { brokers, facts, at: options.at, outcomes: new Map(), changed: { topics: new Set(), groups: new Set() } }
   facts.readableBytes = Math.min(0, facts.readableBytes) + options.limits.bytes
-  if (await askNames(look, options)) await Promise.all([askQuorum(look), askDetails(look, options)])
+  if (options.isAfterPause) Object.assign(facts, { listedAt: 0, unseenShare: options.share === 0 ? 0 : 1 })
+  let taken: Slice | undefined
+  const slice: Slice = all => (taken ??= nextSlice(facts, options.share))(all)
+  if (await askNames(look, options, slice)) await Promise.all([askQuorum(look), askBudgets(look), askDetails(look, options, slice)])
   for (const broker of facts.brokers.values()) broker.isSilent = !broker.isFenced && brokers.isSilent(broker.nodeId)
   for (const [part, { isAnswered, problem }] of look.outcomes)
     facts.parts[part] = { updatedAt: isAnswered ? look.at : facts.parts[part].updatedAt, problem, triedAt: look.at }
@@ -40,13 +45,13 @@ export async function lookAt(brokers: Brokers, facts: Facts, options: RoundOptio
 }
 
 /** Returns false if no broker answers. */
-async function askNames(look: Look, { focus, scope }: RoundOptions): Promise<boolean> {
+async function askNames(look: Look, { focus }: RoundOptions, slice: Slice): Promise<boolean> {
   const { facts } = look
   const periodMs = Math.min(LIST_MS.most, LIST_MS.perEntry * (facts.topics.size + facts.groups.size))
   // After a change the lists are asked for sooner, but not with each look at a large cluster.
-  const isDue = () => scope === 'all' || isOver(look, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
+  const isDue = () => isOver(look, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
   if (!isDue()) {
-    const names = new Set([...focus.topics, ...sliceOf(facts.topics, scope).map(({ name }) => name)])
+    const names = new Set([...focus.topics, ...slice(facts.topics)])
     if (!(await askTopics(look, [...names]))) return false
   }
   const isListed = isDue()
@@ -58,56 +63,63 @@ async function askNames(look: Look, { focus, scope }: RoundOptions): Promise<boo
   return true
 }
 
-async function askDetails(look: Look, { focus, scope, limits }: RoundOptions): Promise<void> {
+async function askDetails(look: Look, { focus, share, limits }: RoundOptions, slice: Slice): Promise<void> {
   const { facts, changed } = look
-  const groups = chosen(facts.groups, [...focus.groups, ...sliceOf(facts.groups, scope).map(({ groupId }) => groupId)])
+  // So far only those have changed that are new, or have new leaders.
+  const some = (names: Iterable<string>) => (share === 0 ? [] : [...names].slice(0, LEAST_SLICE))
+  const groups = named(facts.groups, [...focus.groups, ...some(changed.groups), ...slice(facts.groups)])
   // The offsets of groups are asked for before the ends of partitions, so that none is after the end.
   await askGroups(look, groups)
   const topicsOf = (some: readonly GroupFacts[]) => some.flatMap(({ partitions }) => [...partitions.values()].map(({ topic }) => topic))
-  const topics = chosen(facts.topics, [
+  const topics = named(facts.topics, [
     ...focus.topics,
-    ...sliceOf(facts.topics, scope).map(({ name }) => name),
+    ...some(changed.topics),
+    ...slice(facts.topics),
     ...topicsOf(groups),
     ...facts.transactions.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)),
-    ...[...facts.topics.values()]
-      .filter(({ lastRecord }) => lastRecord?.isDeadLetter)
-      .slice(0, LEAST_SLICE)
-      .map(({ name }) => name),
+    ...some(facts.heldTopics),
+    ...some(facts.deadLetterTopics),
     OFFSETS_TOPIC,
   ])
   for (const topic of topics) touch(look, topic)
-  await Promise.all([askOffsets(look, topics), askDisks(look, topics), askMinIsr(look, chosen(facts.topics, changed.topics))])
-  const readGroups = async () => {
-    const suspects = await readHistories(look, groups, limits)
-    for (const group of suspects) addPartitionsOfHistory(look, group)
-    const added = chosen(facts.topics, topicsOf(suspects)).filter(({ askedAt }) => askedAt !== look.at)
-    for (const topic of added) touch(look, topic)
-    if (added.length > 0) await askOffsets(look, added)
-    await readBacklogs(
-      look,
-      groups.flatMap(({ partitions }) => [...partitions.values()]),
-      limits,
-    )
-    await readLastRecords(look, limits)
+  await Promise.all([askOffsets(look, topics), askDisks(look, topics), askMinIsr(look, named(facts.topics, changed.topics))])
+  const readDeadLetters = async () => {
+    await readLastRecords(look, topics, limits)
     await readBacklogs(
       look,
       topics.flatMap(({ unread }) => unread),
       limits,
     )
   }
+  const readGroups = async () => {
+    const suspects = await readHistories(look, groups, limits)
+    for (const group of suspects) addPartitionsOfHistory(look, group)
+    const added = named(facts.topics, topicsOf(suspects)).filter(({ askedAt }) => askedAt !== look.at)
+    for (const topic of added) touch(look, topic)
+    if (added.length > 0) await askOffsets(look, added)
+    // At the same time, so that neither uses up the budget each time.
+    const reads = groups.flatMap(({ partitions }) => [...partitions.values()])
+    await Promise.all([readBacklogs(look, reads, limits), readDeadLetters()])
+  }
   await Promise.all([askTransactions(look, topics), readGroups()])
   for (const group of groups) sample(look, group)
 }
 
-/** The entries that were asked for longest ago. New ones come first. */
-function sliceOf<T extends { readonly askedAt: number }>(all: ReadonlyMap<string, T>, scope: RoundOptions['scope']): T[] {
-  if (scope !== 'slice') return scope === 'all' ? [...all.values()] : []
-  const count = Math.max(LEAST_SLICE, Math.ceil(all.size / LOOKS_PER_CYCLE))
-  return [...all.values()].sort((a, b) => a.askedAt - b.askedAt).slice(0, count)
-}
+/** Returns the names of one slice of the topics or groups. */
+type Slice = (all: ReadonlyMap<string, unknown>) => string[]
 
-function chosen<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): T[] {
-  return [...new Set(names)].flatMap(name => all.get(name) ?? [])
+function nextSlice(facts: Facts, usualShare: number): Slice {
+  const largest = Math.max(facts.topics.size, facts.groups.size)
+  const share = facts.unseenShare > 0 ? Math.min(1, Math.max(CATCH_UP.share, CATCH_UP.count / largest)) : usualShare
+  const start = facts.sliceStart
+  facts.unseenShare = Math.max(0, facts.unseenShare - share)
+  facts.sliceStart = (start + share) % 1
+  return all => {
+    const names = share === 0 ? [] : [...all.keys()]
+    const first = Math.floor(start * names.length)
+    const count = Math.min(names.length, Math.max(LEAST_SLICE, Math.ceil(share * names.length) + 1))
+    return Array.from({ length: count }, (_, i) => names[(first + i) % names.length]!)
+  }
 }
 
 function touch({ changed, at }: Look, topic: TopicFacts): void {

@@ -23,7 +23,8 @@ export async function askTransactions(look: Look, topics: readonly TopicFacts[])
 
 async function askProducers(look: Look, topics: readonly TopicFacts[]): Promise<void> {
   const { facts } = look
-  const held = topics.flatMap(({ partitions, deniedAt }) => {
+  const held = topics.flatMap(({ name, partitions, deniedAt }) => {
+    facts.heldTopics.delete(name)
     for (const partition of partitions) partition.openProducers = []
     return mayAskAgain(look, deniedAt) ? partitions.filter(each => (each.lastStableOffset ?? 0) < (each.highWatermark ?? 0)) : []
   })
@@ -40,6 +41,7 @@ async function askProducers(look: Look, topics: readonly TopicFacts[]): Promise<
           const partition = partitionOf(facts, { topic, partition: partitionIndex })
           if (partition === undefined) continue
           if (errorCode === TOPIC_AUTHORIZATION_FAILED) facts.topics.get(topic)!.deniedAt = look.at
+          facts.heldTopics.add(topic)
           partition.openProducers = activeProducers
             .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
             .map(({ producerId, currentTxnStartOffset: startOffset, lastTimestamp }) => ({ producerId, startOffset, lastTimestamp }))

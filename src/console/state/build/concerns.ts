@@ -1,10 +1,14 @@
 // The one sentence on the state of a cluster, and the list of things that need somebody. Pure.
+import { FULL_CAUSES, holderText } from '../../../limits/disk-budget-text.ts'
+import { sizeText } from '../../../limits/sizes.ts'
+import type { DiskBudgetReport } from '../../../metrics/node-report.ts'
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import { plainText } from '../../../util/quote.ts'
 import { STANDSTILL_MS } from '../../why/causes.ts'
 import { transactionName } from '../../why/sentences.ts'
 import type { ClusterState, Concern, DiskState, Health, NodeState, Summary } from '../cluster-state.ts'
-import { counted, duration, listed, sentence, size, verb } from '../words.ts'
+import type { Facts } from '../facts.ts'
+import { counted, duration, listed, sentence, verb } from '../words.ts'
 
 export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'events' | 'rates'>
 
@@ -12,6 +16,7 @@ export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'events' | 'rates
 interface Unhealthy {
   readonly topic: string
   readonly partition: number
+  readonly isInternal: boolean
   readonly health: Health
   /** "2 of 3" */
   readonly copies: string
@@ -20,18 +25,22 @@ interface Unhealthy {
 const MOST_CONCERNS = 100
 /** A disk needs somebody below both of these, or if it is full within the time. */
 const LITTLE_SPACE = { share: 0.1, bytes: 10e9, seconds: 1800 }
+const LITTLE_BUDGET_SHARE = 0.2
 const NO_SPACE_BYTES = 64 * 1024 * 1024
 const STATUS = { sentence: 'This shows the nodes and their copies.', command: ['cluster', 'status'], action: null }
 
-export function judge(rows: Rows): Pick<ClusterState, 'summary' | 'concerns'> {
+export function judge(
+  rows: Rows,
+  { brokers, unseenShare }: Pick<Facts, 'brokers' | 'unseenShare'>,
+): Pick<ClusterState, 'summary' | 'concerns'> {
   const { problem } = rows.parts.nodes
   if (problem !== null) return { summary: { severity: 'critical', sentence: problem.sentence }, concerns: [] }
   const unhealthy = unhealthyOf(rows)
   const groups = rows.groups.filter(({ severity }) => severity !== 'ok')
   const all = [
     ...quorumConcerns(rows),
+    ...rows.nodes.flatMap(node => nodeConcerns(node, brokers.get(node.nodeId)?.budget.report ?? null, rows.builtAt)),
     ...partitionConcerns(unhealthy),
-    ...rows.nodes.flatMap(node => nodeConcerns(node, rows.builtAt)),
     ...transactionConcerns(rows),
     ...deadLetterConcerns(rows),
     ...groups.slice(0, MOST_CONCERNS).map(
@@ -46,25 +55,33 @@ export function judge(rows: Rows): Pick<ClusterState, 'summary' | 'concerns'> {
     ),
   ]
   const concerns = all.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
-  return { summary: summaryOf(rows, unhealthy, concerns, groups.length), concerns: concerns.slice(0, MOST_CONCERNS) }
+  return {
+    summary: summaryOf(rows, unhealthy, concerns, { groupCount: groups.length, isComplete: unseenShare === 0 }),
+    concerns: concerns.slice(0, MOST_CONCERNS),
+  }
 }
 
 /** Without a quorum, a broker that is down stays the leader of its partitions. */
 function unhealthyOf({ topics, nodes }: Rows): Unhealthy[] {
   const down = new Set(nodes.filter(({ status }) => status === 'down').map(({ nodeId }) => nodeId))
   const found: Unhealthy[] = []
-  for (const { name: topic, health: worst, partitions } of topics) {
+  for (const { name: topic, isInternal, health: worst, partitions } of topics) {
     if (worst === 'healthy' && down.size === 0) continue
     for (const { partition, health: own, leaderId, replicas } of partitions) {
       const inSync = replicas.filter(({ isInSync, nodeId }) => isInSync && !down.has(nodeId)).length
       const health = down.has(leaderId ?? -1) ? 'offline' : own === 'healthy' && inSync < replicas.length ? 'under-replicated' : own
-      if (health !== 'healthy') found.push({ topic, partition, health, copies: `${inSync} of ${replicas.length}` })
+      if (health !== 'healthy') found.push({ topic, partition, isInternal, health, copies: `${inSync} of ${replicas.length}` })
     }
   }
   return found
 }
 
-function summaryOf(rows: Rows, unhealthy: readonly Unhealthy[], concerns: readonly Concern[], groupCount: number): Summary {
+function summaryOf(
+  rows: Rows,
+  unhealthy: readonly Unhealthy[],
+  concerns: readonly Concern[],
+  { groupCount, isComplete }: { readonly groupCount: number; readonly isComplete: boolean },
+): Summary {
   const brokers = rows.nodes.filter(({ isBroker }) => isBroker)
   const down = brokers.filter(({ status }) => status === 'down').length
   const controllersDown = rows.nodes.filter(({ isBroker, status }) => !isBroker && status === 'down').length
@@ -78,7 +95,7 @@ function summaryOf(rows: Rows, unhealthy: readonly Unhealthy[], concerns: readon
     ...some(controllersDown, 'controller', 'is down', 'are down'),
     ...(count('no-quorum') > 0 ? ['there is no active controller'] : []),
     // Each partition still has a leader, and a leader has all records that were acknowledged by all copies in sync.
-    ...(down > 0 && hasLeaders ? ['nothing is lost'] : []),
+    ...(down > 0 && hasLeaders && count('no-quorum') === 0 ? ['nothing is lost'] : []),
     ...[...clausesOf(unhealthy).values()].map(({ clause }) => clause),
     ...some(count('disk'), 'disk', 'needs attention', 'need attention'),
     ...some(groupCount, 'group', 'needs attention', 'need attention'),
@@ -86,22 +103,23 @@ function summaryOf(rows: Rows, unhealthy: readonly Unhealthy[], concerns: readon
     ...some(count('dead-letters'), 'topic', 'has dead letters', 'have dead letters'),
   ]
   const isWhole = Object.values(rows.parts).every(({ problem }) => problem === null)
-  if (concerns.length === 0) clauses.push(isWhole ? 'nothing needs attention' : 'nothing that can be seen needs attention')
+  if (!isComplete) clauses.push('not all topics and groups have been looked at yet')
+  else if (concerns.length === 0) clauses.push(isWhole ? 'nothing needs attention' : 'nothing that can be seen needs attention')
   return { severity: concerns[0]?.severity ?? 'ok', sentence: sentence(clauses.join('; ')) }
 }
 
 /** By health, the worst first. */
 function clausesOf(unhealthy: readonly Unhealthy[]): Map<Health, { readonly clause: string; readonly partitions: Unhealthy[] }> {
   const states = (['offline', 'under-min-isr', 'under-replicated'] as const).flatMap(health => {
-    const partitions = unhealthy.filter(each => each.health === health)
+    const all = unhealthy.filter(each => each.health === health)
+    // Users count their own partitions. The hundred internal ones are named only if no other has this trouble.
+    const own = all.filter(({ isInternal }) => !isInternal)
+    const [partitions, noun] = own.length > 0 ? [own, 'partition'] : [all, 'internal partition']
     if (partitions.length === 0) return []
     const copies = partitions.every(each => each.copies === partitions[0]!.copies) ? partitions[0]!.copies : 'not all their'
     const lack = { offline: 'no leader', 'under-min-isr': 'too few copies to take writes', 'under-replicated': `${copies} copies` }[health]
     return [
-      [
-        health,
-        { clause: `${counted(partitions.length, 'partition')} ${verb(partitions.length, 'has', 'have')} ${lack}`, partitions },
-      ] as const,
+      [health, { clause: `${counted(partitions.length, noun)} ${verb(partitions.length, 'has', 'have')} ${lack}`, partitions }] as const,
     ]
   })
   return new Map(states)
@@ -109,14 +127,12 @@ function clausesOf(unhealthy: readonly Unhealthy[]): Map<Health, { readonly clau
 
 function partitionConcerns(unhealthy: readonly Unhealthy[]): Concern[] {
   return [...clausesOf(unhealthy)].map(([health, { clause, partitions }]) => {
-    // Users know their own topics better than the internal ones.
-    const named = partitions.toSorted((a, b) => Number(a.topic.startsWith('_')) - Number(b.topic.startsWith('_')))
     return {
       id: `partitions ${health}`,
       kind: 'partitions',
       severity: health === 'under-replicated' ? 'warning' : 'critical',
-      subject: { type: 'topic', topic: named[0]!.topic },
-      sentence: `${clause}: ${listed(named.map(keyOf))}.`,
+      subject: { type: 'topic', topic: partitions[0]!.topic },
+      sentence: `${clause}: ${listed(partitions.map(keyOf))}.`,
       repairs: [STATUS],
     }
   })
@@ -137,42 +153,54 @@ function quorumConcerns({ quorum, parts: { quorum: part }, nodes, builtAt }: Row
   return [{ id: 'no-quorum', kind: 'no-quorum', severity: 'critical', subject: { type: 'cluster' }, sentence: text, repairs: [STATUS] }]
 }
 
-function nodeConcerns({ nodeId, status, changedAt, disks }: NodeState, now: number): Concern[] {
+function nodeConcerns({ nodeId, status, changedAt, disks }: NodeState, budget: DiskBudgetReport | null, now: number): Concern[] {
   const subject = { type: 'node', nodeId } as const
   if (status === 'down') {
     const text = `Node ${nodeId} ${changedAt === null ? 'is down' : `has been down for ${duration(Math.max(1000, now - changedAt))}`}.`
     const start = {
-      sentence: 'Start it. If `ottla start -n` runs it, this does.',
+      sentence: `Start node ${nodeId}.`,
       command: ['node', 'start', String(nodeId)],
       action: null,
     }
     return [{ id: `node ${nodeId}`, kind: 'node-down', severity: 'warning', subject, sentence: text, repairs: [start] }]
   }
   return disks.flatMap((disk): Concern[] => {
-    const trouble = troubleOf(disk)
+    const trouble = disk.totalBytes === budget?.budgetBytes ? budgetTrouble(disk, budget) : diskTrouble(disk)
     if (trouble === undefined) return []
-    const isCritical = disk.error !== null || disk.freeBytes! < NO_SPACE_BYTES
-    const advice = disk.error === null ? 'Free space there, or lower the retention of the largest topics.' : 'Read the log of the node.'
-    return [
-      {
-        id: `disk ${nodeId} ${disk.path}`,
-        kind: 'disk',
-        severity: isCritical ? 'critical' : 'warning',
-        subject,
-        sentence: `The disk of node ${nodeId} ${trouble}.`,
-        repairs: [{ sentence: advice, command: null, action: null }],
-      },
-    ]
+    const { severity, clause, advice } = trouble
+    const repairs = [{ sentence: advice, command: null, action: null }]
+    return [{ id: `disk ${nodeId} ${disk.path}`, kind: 'disk', severity, subject, sentence: `Node ${nodeId} ${clause}.`, repairs }]
   })
 }
 
-function troubleOf({ path, error, totalBytes, freeBytes, fullInSeconds }: DiskState): string | undefined {
-  if (error !== null) return `with ${plainText(path)} cannot be used: ${error}`
+interface Trouble {
+  readonly severity: Concern['severity']
+  /** Goes on after "Node 3". */
+  readonly clause: string
+  readonly advice: string
+}
+
+function diskTrouble({ path, error, totalBytes, freeBytes, fullInSeconds }: DiskState): Trouble | undefined {
+  if (error !== null)
+    return { severity: 'critical', clause: `cannot use ${plainText(path)}: ${error}`, advice: 'Read the log of the node.' }
   if (totalBytes === null || freeBytes === null) return undefined
-  const free = `${size(freeBytes)} of ${size(totalBytes)} free`
-  if (fullInSeconds !== null && fullInSeconds < LITTLE_SPACE.seconds)
-    return `has ${free}, and is full in ${duration(fullInSeconds * 1000)} at this pace`
-  return freeBytes < Math.min(LITTLE_SPACE.bytes, totalBytes * LITTLE_SPACE.share) ? `has only ${free}` : undefined
+  const fillsSoon = fullInSeconds !== null && fullInSeconds < LITTLE_SPACE.seconds
+  if (!fillsSoon && freeBytes >= Math.min(LITTLE_SPACE.bytes, totalBytes * LITTLE_SPACE.share)) return undefined
+  const pace = fillsSoon ? `, and at this pace it is full in ${duration(fullInSeconds * 1000)}` : ''
+  return {
+    severity: freeBytes < Math.min(NO_SPACE_BYTES, totalBytes / 100) ? 'critical' : 'warning',
+    clause: `has ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free on its disk${pace}`,
+    advice: 'Free space there, or lower the retention of the largest topics.',
+  }
+}
+
+function budgetTrouble({ freeBytes }: DiskState, { budgetBytes, full, holders: [holder] }: DiskBudgetReport): Trouble | undefined {
+  const budget = `its disk budget of ${sizeText(budgetBytes)}`
+  const unread = holder === undefined ? '' : `; most unread: ${plainText(holderText(holder))}`
+  const { cause, advice } = FULL_CAUSES[full ?? 'unread'] ?? { cause: full, advice: 'Raise --max-disk.' }
+  if (full !== null) return { severity: 'critical', clause: `refuses writes, because ${budget} is full: ${cause}${unread}`, advice }
+  if (freeBytes! >= budgetBytes * LITTLE_BUDGET_SHARE) return undefined
+  return { severity: 'warning', clause: `has only ${sizeText(freeBytes)} of ${budget} left${unread}`, advice }
 }
 
 function transactionConcerns({ transactions, builtAt }: Rows): Concern[] {

@@ -1,9 +1,10 @@
 // Compares two states of a cluster, and says what has happened between them. Changes that belong together are one event. Pure.
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import { plainText } from '../../../util/quote.ts'
-import type { ClusterEvent, GroupState, PartitionState } from '../cluster-state.ts'
+import type { ClusterEvent, GroupState, PartitionState, TopicState } from '../cluster-state.ts'
 import { counted, listed, verb } from '../words.ts'
 import type { Rows } from './concerns.ts'
+import type { Change } from './row-index.ts'
 
 export type Happening = Omit<ClusterEvent, 'id' | 'happenedAt'>
 
@@ -18,31 +19,34 @@ const CLUSTER = { type: 'cluster' } as const
 /** The most events of one kind that a look reports. A deployment may restart a thousand groups at once. */
 const MOST_AT_ONCE = 5
 
-export function eventsBetween(before: Rows, after: Rows): Happening[] {
+export interface ChangedRows {
+  readonly topics: readonly Change<TopicState>[]
+  readonly groups: readonly Change<GroupState>[]
+}
+
+export function eventsBetween(before: Rows, after: Rows, { topics, groups }: ChangedRows): Happening[] {
   const [was, is] = [before.parts.nodes.problem, after.parts.nodes.problem]
   if (is !== null) return was === null ? [{ kind: 'cluster', severity: 'critical', subject: CLUSTER, sentence: is.sentence }] : []
   if (was !== null) return [{ kind: 'cluster', severity: 'ok', subject: CLUSTER, sentence: 'The cluster answers again.' }]
-  const pairs = changedPartitions(before, after)
+  const pairs = changedPartitions(topics)
   return [
     ...nodeEvents(before, after, pairs),
     ...controllerEvents(before, after),
     ...copyEvents(after, pairs),
-    ...topicEvents(before, after),
-    ...groupEvents(before, after),
+    ...topicEvents(topics),
+    ...groupEvents(groups),
     ...deadLetterEvents(before, after),
   ]
 }
 
-/** Rows that have not changed are the same objects. */
-function changedPartitions(before: Rows, after: Rows): Pair[] {
-  const same = new Set(before.topics)
-  const changed = new Map(after.topics.filter(topic => !same.has(topic)).map(topic => [topic.name, topic]))
-  return before.topics.flatMap(({ name: topic, partitions }) => {
-    const now = changed.get(topic)?.partitions
-    return (now ?? []).flatMap(is =>
-      partitions[is.partition] ? [{ name: keyOf({ topic, partition: is.partition }), was: partitions[is.partition]!, is }] : [],
-    )
-  })
+function changedPartitions(topics: ChangedRows['topics']): Pair[] {
+  return topics.flatMap(({ was: before, is: after }) =>
+    (after?.partitions ?? []).flatMap(is => {
+      const was = before?.partitions[is.partition]
+      const isQuiet = was?.leaderId === is.leaderId && was.health === 'healthy' && is.health === 'healthy'
+      return was === undefined || isQuiet ? [] : [{ name: keyOf({ topic: after!.name, partition: is.partition }), was, is }]
+    }),
+  )
 }
 
 function nodeEvents(before: Rows, after: Rows, pairs: readonly Pair[]): Happening[] {
@@ -99,13 +103,10 @@ function copyEvents({ nodes }: Rows, pairs: readonly Pair[]): Happening[] {
   })
 }
 
-function topicEvents(before: Rows, after: Rows): Happening[] {
-  const missingIn = (rows: Rows, other: Rows) => {
-    const names = new Set(rows.topics.map(({ name }) => name))
-    return other.topics.filter(({ name, isInternal }) => !isInternal && !names.has(name)).map(({ name }) => name)
-  }
-  if (before.topics.length === after.topics.length && before.topics.every(({ name }, i) => name === after.topics[i]!.name)) return []
-  const changes = [['created', missingIn(before, after)] as const, ['deleted', missingIn(after, before)] as const]
+function topicEvents(topics: ChangedRows['topics']): Happening[] {
+  const only = (side: 'was' | 'is', other: 'was' | 'is') =>
+    topics.flatMap(change => (change[other] === undefined && change[side]?.isInternal === false ? [change[side].name] : []))
+  const changes = [['created', only('is', 'was')] as const, ['deleted', only('was', 'is')] as const]
   return changes.flatMap(([done, names]): Happening[] => {
     if (names.length === 0) return []
     const subject = done === 'created' && names.length === 1 ? ({ type: 'topic', topic: names[0]! } as const) : CLUSTER
@@ -114,12 +115,9 @@ function topicEvents(before: Rows, after: Rows): Happening[] {
   })
 }
 
-function groupEvents(before: Rows, after: Rows): Happening[] {
-  const same = new Set(before.groups)
-  const changed = new Map(after.groups.filter(group => !same.has(group)).map(group => [group.groupId, group]))
-  const events = before.groups.flatMap(was => {
-    const is = changed.get(was.groupId)
-    const sentence = is === undefined || was.updatedAt === 0 ? undefined : groupChange(was, is)
+function groupEvents(groups: ChangedRows['groups']): Happening[] {
+  const events = groups.flatMap(({ was, is }) => {
+    const sentence = is === undefined || was === undefined || was.updatedAt === 0 ? undefined : groupChange(was, is)
     if (is === undefined || sentence === undefined) return []
     return [{ kind: 'group', severity: is.severity, subject: { type: 'group', groupId: is.groupId }, sentence } as const]
   })

@@ -9,7 +9,7 @@ import { causeOf } from '../../why/sentences.ts'
 import type { GroupPartitionState, GroupState, TransactionState } from '../cluster-state.ts'
 import { changePerSecond, type Facts, type GroupFacts, partitionOf, type ReadPartition, type Sample } from '../facts.ts'
 import { backlogOf, historyOf, startOf, waitingIn } from '../lag.ts'
-import { counted, duration, verb } from '../words.ts'
+import { compareNames, counted, duration, verb } from '../words.ts'
 import { rounded } from './topics.ts'
 
 export interface GroupContext {
@@ -22,6 +22,8 @@ export interface GroupContext {
 
 /** Kafka Streams commits every 30 s by default. A member that rests for less needs nobody. */
 const SLOW_COMMITS_MS = 35_000
+/** So few offsets may all be markers of transactions. They cause no standstill until they have been read. */
+const MARKER_OFFSETS = 2
 const TREND_MS = 10_000
 
 export function groupRow(context: GroupContext, group: GroupFacts): GroupState {
@@ -63,7 +65,7 @@ export function compareGroups(a: GroupState, b: GroupState): number {
   if (a.severity !== b.severity) return a.severity === 'ok' ? 1 : -1
   const gravity = ({ causes: [cause] }: GroupState) => gravityOf(cause?.kind ?? 'slow-poll')
   const byHarm = a.severity === 'ok' ? 0 : gravity(a) - gravity(b) || (b.lag ?? 0) - (a.lag ?? 0)
-  return byHarm || (a.groupId < b.groupId ? -1 : 1)
+  return byHarm || compareNames(a.groupId, b.groupId)
 }
 
 function needsSomebody({ now }: GroupContext, { finding, partitions, standingMs }: Standstill): boolean {
@@ -109,6 +111,8 @@ function partitionEvidence(
   const backlog = backlogOf(read, partition)
   const start = startOf(read, partition)
   const isAtStableEnd = start === lastStableOffset || (start < (lastStableOffset ?? 0) && backlog?.stableCount === 0)
+  const waiting = waitingIn(facts, read)
+  const mayBeMarkers = backlog === null && waiting !== 0 && (waiting ?? 0) <= MARKER_OFFSETS && facts.topics.get(read.topic)!.deniedAt === 0
   // A producer may give its records any timestamp.
   const firstRecordAt = backlog?.firstRecordAt != null && backlog.firstRecordAt <= now ? backlog.firstRecordAt : 0
   return [
@@ -119,7 +123,7 @@ function partitionEvidence(
       hasLeader: leaderId >= 0,
       logStartOffset,
       endOffset: highWatermark,
-      waiting: waitingIn(facts, read),
+      waiting: mayBeMarkers ? null : waiting,
       waitingSince: Math.max(firstRecordAt, read.caughtUpAt) || null,
       memberIds,
       heldBy: (isAtStableEnd && transactions.get(`${keyOf(read)}:${lastStableOffset}`)) || null,
@@ -128,15 +132,16 @@ function partitionEvidence(
 }
 
 function partitionRow(
-  { now }: GroupContext,
+  { facts, now }: GroupContext,
   group: GroupFacts,
   evidence: PartitionEvidence,
   causeIndex: number | null,
 ): GroupPartitionState {
-  const { topic, partition, offset, endOffset, waiting, memberIds } = evidence
-  const lag = offset === null ? null : waiting
+  const { topic, partition, offset, endOffset, memberIds } = evidence
+  const read = group.partitions.get(keyOf(evidence))!
+  const lag = offset === null ? null : waitingIn(facts, read)
   // Until the records at a new offset are read, the age of those at the one before is shown.
-  const { firstRecordAt = null, readAt = now, startOffset = 0 } = group.partitions.get(keyOf(evidence))?.backlog ?? {}
+  const { firstRecordAt = null, readAt = now, startOffset = 0 } = read.backlog ?? {}
   const ageMs = firstRecordAt === null ? null : (startOffset < (offset ?? 0) ? readAt : now) - firstRecordAt
   const lagSeconds = lag === null || lag === 0 ? lag : ageMs && Math.max(0, Math.round(ageMs / 1000))
   return { topic, partition, offset, endOffset, lag, lagSeconds, memberIds, causeIndex }

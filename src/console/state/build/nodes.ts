@@ -1,24 +1,18 @@
 // Makes the rows of nodes and of the metadata quorum from the facts. Pure.
 
+import type { DiskBudgetReport } from '../../../metrics/node-report.ts'
 import { formatAddress } from '../../../util/address.ts'
 import type { DiskState, NodeState, QuorumState } from '../cluster-state.ts'
 import { changePerSecond, type DiskFacts, type Facts } from '../facts.ts'
+import type { Load } from './row-index.ts'
 
 /** A node that is only a controller fetches the metadata log twice a second. */
 const CONTROLLER_SILENCE_MS = 5000
 /** Free space must have been watched for so long before its end is foretold. */
 const DISK_TREND_MS = 60_000
 
-interface Load {
-  leaderCount: number
-  replicaCount: number
-  /** By directory. */
-  readonly logBytes: Map<string | undefined, number>
-}
-
-export function nodeRows(facts: Facts, before: readonly NodeState[], now: number): NodeState[] {
+export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before: readonly NodeState[], now: number): NodeState[] {
   const { brokers, quorum, parts } = facts
-  const loads = loadsOf(facts)
   const voters = new Map(quorum?.voters.map(voter => [voter.nodeId, voter]))
   const leaderId = quorumRow(facts)?.leaderId
   const leaderTime = voters.get(quorum?.leaderId ?? -1)?.lastFetchTimestamp ?? 0
@@ -47,7 +41,7 @@ export function nodeRows(facts: Facts, before: readonly NodeState[], now: number
         rack: broker?.rack ?? null,
         leaderCount,
         replicaCount,
-        disks: broker?.disks.map(disk => diskRow(disk, logBytes?.get(disk.path) ?? 0)) ?? [],
+        disks: broker?.disks.map(disk => withBudget(diskRow(disk, logBytes?.get(disk.path) ?? 0), broker.budget.report)) ?? [],
       }
     })
 }
@@ -65,23 +59,6 @@ export function quorumRow({ quorum, parts }: Facts): QuorumState | null {
   return { leaderId: hasLeader ? leaderId : null, epoch, highWatermark, members: members.sort((a, b) => a.nodeId - b.nodeId) }
 }
 
-function loadsOf({ topics }: Facts): Map<number, Load> {
-  const loads = new Map<number, Load>()
-  for (const { partitions } of topics.values()) {
-    for (const { leaderId, replicas, copies } of partitions) {
-      for (const nodeId of replicas) {
-        if (!loads.has(nodeId)) loads.set(nodeId, { leaderCount: 0, replicaCount: 0, logBytes: new Map() })
-        const load = loads.get(nodeId)!
-        const copy = copies.get(nodeId)
-        load.replicaCount++
-        if (nodeId === leaderId) load.leaderCount++
-        load.logBytes.set(copy?.path, (load.logBytes.get(copy?.path) ?? 0) + (copy?.sizeBytes ?? 0))
-      }
-    }
-  }
-  return loads
-}
-
 function diskRow({ path, totalBytes, free, error }: DiskFacts, logBytes: number): DiskState {
   const last = free.at(-1)
   const isWatched = last !== undefined && last.at - free[0]!.at >= DISK_TREND_MS
@@ -95,4 +72,12 @@ function diskRow({ path, totalBytes, free, error }: DiskFacts, logBytes: number)
     fullInSeconds: pace < 0 ? Math.round(last!.value / -pace) : null,
     error,
   }
+}
+
+/** A node deletes records that all groups have read when it needs their space, so they count as free. */
+function withBudget(disk: DiskState, budget: DiskBudgetReport | null): DiskState {
+  if (budget === null) return disk
+  const deletableBytes = budget.readBytes + (budget.policy === 'delete' ? budget.unreadBytes : 0)
+  const freeBytes = budget.full !== null ? 0 : Math.max(0, budget.budgetBytes - budget.usedBytes + deletableBytes)
+  return freeBytes < (disk.freeBytes ?? 0) ? { ...disk, totalBytes: budget.budgetBytes, freeBytes, fullInSeconds: null } : disk
 }

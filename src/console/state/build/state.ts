@@ -1,11 +1,13 @@
-// Makes the next state of a cluster from the facts. Pure. Only the rows whose facts have changed are made anew.
+// Makes the next state of a cluster from the facts. Does no I/O. Only the rows whose facts have changed are made anew.
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
-import type { ClusterState, GroupState, RateSeries, TopicState, TransactionState } from '../cluster-state.ts'
+import type { ClusterState, GroupState, RateSeries, TransactionState } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
+import { compareNames } from '../words.ts'
 import { judge, type Rows } from './concerns.ts'
 import { eventsBetween } from './events.ts'
 import { compareGroups, groupRow } from './groups.ts'
 import { nodeRows, quorumRow } from './nodes.ts'
+import { putGroup, putTopic, type RowIndex, withChanges } from './row-index.ts'
 import { deadLetterRows, rounded, topicRow } from './topics.ts'
 import { transactionRows } from './transactions.ts'
 
@@ -22,25 +24,37 @@ const MOST_EVENTS = 200
 const RATE_STEPS = 900
 const RATE_STEP_MS = 1000
 
-export function nextState(before: ClusterState | undefined, facts: Facts, changes: Changes): ClusterState {
+/** @param index  belongs to `before`, and is brought up to date */
+export function nextState(before: ClusterState | undefined, facts: Facts, index: RowIndex, changes: Changes): ClusterState {
   const { now, standstillMs } = changes
   const open = transactionRows(facts, now)
   const starts = open.flatMap(each => each.partitions.map(held => [`${keyOf(held)}:${held.startOffset}`, each] as const))
   const context = { facts, now, standstillMs, transactions: new Map(starts) }
-  const groups = [
-    ...(before?.groups.filter(({ groupId }) => !changes.groups.has(groupId)) ?? []),
-    ...[...changes.groups].flatMap(groupId => facts.groups.get(groupId) ?? []).map(group => groupRow(context, group)),
-  ].sort(compareGroups)
-  const readers = readersOf(groups, changes.topics)
-  const topics = [
-    ...(before?.topics.filter(({ name }) => !changes.topics.has(name)) ?? []),
-    ...[...changes.topics].flatMap(name => facts.topics.get(name) ?? []).map(topic => topicRow(topic, readers.get(topic.name) ?? [])),
-  ].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const changedGroups = [...changes.groups].map(groupId => {
+    const group = facts.groups.get(groupId)
+    return putGroup(index, groupId, group && groupRow(context, group))
+  })
+  const changedTopics = [...changes.topics].map(name => {
+    const topic = facts.topics.get(name)
+    const readers = [...(index.readers.get(name) ?? [])].map(([groupId, lag]) => ({ groupId, lag }))
+    return putTopic(
+      index,
+      name,
+      topic,
+      topic &&
+        topicRow(
+          topic,
+          readers.sort((a, b) => compareNames(a.groupId, b.groupId)),
+        ),
+    )
+  })
+  const groups = withChanges(before?.groups ?? [], changedGroups, compareGroups)
+  const topics = withChanges(before?.topics ?? [], changedTopics, (a, b) => compareNames(a.name, b.name))
   const parts = Object.entries(facts.parts).map(([part, { updatedAt, problem }]) => [part, { updatedAt, problem }])
   const rows: Rows = {
     builtAt: now,
     clusterId: facts.clusterId,
-    nodes: nodeRows(facts, before?.nodes ?? [], now),
+    nodes: nodeRows(facts, index.loads, before?.nodes ?? [], now),
     quorum: quorumRow(facts),
     topics,
     groups,
@@ -49,27 +63,15 @@ export function nextState(before: ClusterState | undefined, facts: Facts, change
     parts: Object.fromEntries(parts),
   }
   const lastId = before?.events[0]?.id ?? 0
-  const happened = (before === undefined ? [] : eventsBetween(before, rows)).map((event, i) => ({
-    id: lastId + i + 1,
-    happenedAt: now,
-    ...event,
-  }))
+  const happened = (before === undefined ? [] : eventsBetween(before, rows, { topics: changedTopics, groups: changedGroups })).map(
+    (event, i) => ({
+      id: lastId + i + 1,
+      happenedAt: now,
+      ...event,
+    }),
+  )
   const events = happened.length === 0 ? (before?.events ?? []) : [...happened.reverse(), ...before!.events].slice(0, MOST_EVENTS)
-  return { ...rows, ...judge(rows), events, rates: withRate(before?.rates, now, rateOf(rows)) }
-}
-
-function readersOf(groups: readonly GroupState[], topics: ReadonlySet<string>): Map<string, TopicState['groups'][number][]> {
-  const readers = new Map<string, { groupId: string; lag: number | null }[]>()
-  for (const { groupId, partitions } of groups) {
-    for (const { topic, lag } of partitions) {
-      if (!topics.has(topic)) continue
-      if (!readers.has(topic)) readers.set(topic, [])
-      const own = readers.get(topic)!
-      if (own.at(-1)?.groupId !== groupId) own.push({ groupId, lag })
-      else if (lag !== null) own.at(-1)!.lag = (own.at(-1)!.lag ?? 0) + lag
-    }
-  }
-  return readers
+  return { ...rows, ...judge(rows, facts), events, rates: withRate(before?.rates, now, rateOf(rows)) }
 }
 
 function withHeldGroups(transactions: readonly TransactionState[], groups: readonly GroupState[]): TransactionState[] {
@@ -91,9 +93,14 @@ function withHeldGroups(transactions: readonly TransactionState[], groups: reado
 
 /** Null before the second look, and while the cluster does not answer. */
 function rateOf({ topics, parts }: Rows): number | null {
-  const own = topics.filter(({ isInternal }) => !isInternal)
-  if (parts.nodes.problem !== null || (own.length > 0 && own.every(({ recordsPerSecond }) => recordsPerSecond === null))) return null
-  return rounded(own.reduce((sum, { recordsPerSecond }) => sum + (recordsPerSecond ?? 0), 0))
+  let [sum, isKnown, isEmpty] = [0, false, true]
+  for (const { isInternal, recordsPerSecond } of topics) {
+    if (isInternal) continue
+    sum += recordsPerSecond ?? 0
+    isKnown ||= recordsPerSecond !== null
+    isEmpty = false
+  }
+  return parts.nodes.problem === null && (isKnown || isEmpty) ? rounded(sum) : null
 }
 
 /** Sets the rate of the present second. Seconds without a look stay null, but for a single one that a slow look has skipped. */

@@ -1,7 +1,7 @@
 // Makes the rows of topics and dead letter topics from the facts. Pure.
 import { decodePosition, redriveGroupOf } from '../../redrive/position.ts'
 import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
-import { changePerSecond, type Facts, type PartitionFacts, sumOfAll, type TopicFacts } from '../facts.ts'
+import { changePerSecond, type Facts, named, type PartitionFacts, sumOfAll, type TopicFacts } from '../facts.ts'
 import { waitingIn } from '../lag.ts'
 
 /** The worst first. */
@@ -59,7 +59,7 @@ function sizeOf({ leaderId, replicas }: PartitionState): number | null {
 }
 
 export function deadLetterRows(facts: Facts): DeadLetterTopic[] {
-  const topics = [...facts.topics.values()].filter(({ lastRecord }) => lastRecord?.isDeadLetter)
+  const topics = named(facts.topics, facts.deadLetterTopics).filter(({ lastRecord }) => lastRecord?.isDeadLetter)
   return topics
     .map(({ name: topic, unread, lastRecord }) => {
       const positions = [...(facts.groups.get(redriveGroupOf(topic))?.partitions.values() ?? [])]

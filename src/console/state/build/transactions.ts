@@ -1,7 +1,7 @@
 // Makes the rows of open transactions from the answers of coordinators and of the leaders of partitions. Pure.
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import type { HeldPartition, Repair, TransactionState } from '../cluster-state.ts'
-import { type Facts, type PartitionFacts, partitionOf } from '../facts.ts'
+import { type Facts, named, type PartitionFacts, partitionOf } from '../facts.ts'
 
 /**
  * The default of transaction.max.timeout.ms. A younger transaction that no coordinator lists may have just ended, or have an id that the
@@ -23,7 +23,7 @@ export function transactionRows(facts: Facts, now: number): TransactionState[] {
     repairs: [abort(transaction.transactionalId)],
   }))
   const listed = new Set(rows.map(({ producerId }) => producerId))
-  for (const { partitions } of facts.topics.values()) {
+  for (const { partitions } of named(facts.topics, facts.heldTopics)) {
     for (const partition of partitions) {
       for (const { producerId, startOffset, lastTimestamp } of partition.openProducers) {
         if (listed.has(producerId)) continue
