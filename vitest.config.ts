@@ -12,6 +12,7 @@ const EXAMS = [
   'test/cli/records/everyday.test.ts',
   'test/cli/records/pipes.test.ts',
   'test/cli/records/set-aside.test.ts',
+  'test/cli/repair/repair.test.ts',
   'test/cli/schema-registry.test.ts',
   'test/cli/service/one-machine.test.ts',
   'test/cli/start/kafka-sets.test.ts',
