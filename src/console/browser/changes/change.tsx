@@ -1,6 +1,6 @@
 // The one way to change the cluster. A dialog shows what a change would do, as text and as a command. Only then it offers to make it.
 import { type ComponentChildren, createContext, type VNode } from 'preact'
-import { useContext, useEffect, useState } from 'preact/hooks'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import type { ChangeAnswer, Changes, Permissions, PermissionsRequest } from '../../http/contract.ts'
 import { type CallFailure, isPassing, type Outcome, post, type Request } from '../data/api.ts'
 import { LiveContext, repeat, useRead } from '../data/live.ts'
@@ -69,7 +69,10 @@ export function Change<Route extends keyof Changes>(props: ChangeProps<Route>): 
   const [phase, setPhase] = useState<Phase>({ name: 'editing' })
   const preview = usePreview(route, typeof request === 'string' || phase.name === 'done' ? undefined : request)
   const isReady = phase.name !== 'executing' && preview.isCurrent && preview.outcome?.answer !== undefined
+  // The dialog may be closed while the change is under way. A failure then opens another one.
+  const isClosed = useRef(false)
   const close = (): void => {
+    isClosed.current = true
     show(null)
     if (phase.name === 'done') afterwards?.()
   }
@@ -79,8 +82,19 @@ export function Change<Route extends keyof Changes>(props: ChangeProps<Route>): 
     const { answer, failure } = await post<ChangeAnswer>(route, { ...request, execute: true })
     setPhase(failure === undefined ? { name: 'done', answer } : { name: 'failed', failure })
     onChanged()
+    if (failure !== undefined && isClosed.current)
+      show(
+        <Result title={title} onClose={() => show(null)}>
+          <NotDone failure={failure} />
+        </Result>,
+      )
   }
-  if (phase.name === 'done') return <Done key="done" title={title} answer={phase.answer} onClose={close} />
+  if (phase.name === 'done')
+    return (
+      <Result title={title} onClose={close}>
+        <Done answer={phase.answer} />
+      </Result>
+    )
   return (
     <Modal label={title} look="form" onClose={close}>
       <form class="stack" onSubmit={submitting(execute)}>
@@ -178,19 +192,27 @@ function NotDone({ failure }: { readonly failure: CallFailure }): VNode {
   )
 }
 
-function Done({ title, answer, onClose }: { readonly title: string; readonly answer: ChangeAnswer; onClose(): void }): VNode {
+function Done({ answer }: { readonly answer: ChangeAnswer }): VNode {
+  return (
+    <>
+      <div role="alert">
+        <Notice severity="ok">
+          <p>
+            <strong>Done.</strong> {answer.text}
+          </p>
+        </Notice>
+      </div>
+      <Details lines={answer.details} />
+    </>
+  )
+}
+
+function Result({ title, children, onClose }: { readonly title: string; readonly children: ComponentChildren; onClose(): void }): VNode {
   return (
     <Modal label={title} look="form" onClose={onClose}>
       <div class="stack">
         <h2>{title}</h2>
-        <div role="alert">
-          <Notice severity="ok">
-            <p>
-              <strong>Done.</strong> {answer.text}
-            </p>
-          </Notice>
-        </div>
-        <Details lines={answer.details} />
+        {children}
         <footer class="row">
           <button type="button" class="button primary" data-first onClick={onClose}>
             Close

@@ -2,20 +2,53 @@
 import type { VNode } from 'preact'
 import type { AbortTransaction, ClusterStatus } from '../../http/contract.ts'
 import type { Repair, RepairAction } from '../../state/cluster-state.ts'
+import { recordHref } from '../data/places.ts'
 import { Command } from '../parts/button.tsx'
 import { shellLine } from '../text/typed.ts'
 import { Change, ChangeButton, Permitted } from './change.tsx'
+import { DeleteGroup } from './groups.tsx'
 import { SendBack } from './records.tsx'
 
+interface RepairProps {
+  readonly repair: Repair
+  readonly bootstrapServers: string
+  /** With it, a node of this machine gets a button. */
+  readonly status?: ClusterStatus
+}
+
 /** A button if the console can make the repair, else its command. */
-export function RepairControl({ repair, bootstrapServers }: { readonly repair: Repair; readonly bootstrapServers: string }): VNode | null {
+export function RepairControl({ repair, ...context }: RepairProps): VNode | null {
   const { action, command } = repair
-  if (action === null) return command === null ? null : <Command command={shellLine(['ottla', ...command, '-b', bootstrapServers])} />
+  if (action === null) return command === null ? null : controlOf(command, context)
   return (
     <Permitted topic={'topic' in action ? action.topic : undefined} group={'groupId' in action ? action.groupId : undefined}>
       {buttonOf(action, repair.sentence)}
     </Permitted>
   )
+}
+
+/** Some commands have a page or a dialog that does the same. */
+function controlOf(command: readonly string[], { bootstrapServers, status }: Omit<RepairProps, 'repair'>): VNode {
+  const [noun, second = '', third = ''] = command
+  const option = (name: string): number => Number(command[command.lastIndexOf(name) + 1])
+  if (noun === 'consume' && command.includes('--partition') && command.includes('--offset'))
+    return (
+      <a class="button" href={recordHref(second, { partition: option('--partition'), offset: option('--offset') })}>
+        Open the record
+      </a>
+    )
+  if (noun === 'group' && second === 'delete')
+    return (
+      <Permitted group={third}>
+        <ChangeButton route="/api/group/delete" dialog={<DeleteGroup group={third} />}>
+          Delete group…
+        </ChangeButton>
+      </Permitted>
+    )
+  if (noun === 'node' && status?.localNodes.some(({ nodeId }) => nodeId === Number(third)))
+    return <NodeControls nodeId={Number(third)} status={status} />
+  // `ottla node` finds its cluster by the data directory.
+  return <Command command={shellLine(['ottla', ...command, ...(noun === 'node' ? [] : ['-b', bootstrapServers])])} />
 }
 
 function buttonOf(action: RepairAction, sentence: string): VNode {

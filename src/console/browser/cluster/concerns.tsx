@@ -12,34 +12,48 @@ const LINK_WORDS: Readonly<Partial<Record<Subject['type'], string>>> = {
   transaction: 'See the transaction',
 }
 
-export function Headline({ summary }: { readonly summary: Summary }): VNode {
+/** The first two clauses are large, so that they are read first. The others follow as a smaller sentence. */
+export function Headline({ summary: { severity, sentence } }: { readonly summary: Summary }): VNode {
+  const clauses = sentence.split('; ')
+  const rest = clauses.slice(2).join('; ')
   return (
     <div class="headline">
-      <SeverityMark severity={summary.severity} />
-      <h1>{summary.sentence}</h1>
+      <SeverityMark severity={severity} />
+      <h1>
+        {rest === '' ? sentence : `${clauses[0]}; ${clauses[1]}. `}
+        {rest !== '' && <span>{rest}</span>}
+      </h1>
     </div>
   )
 }
 
 export function Concerns({ concerns }: { readonly concerns: readonly Concern[] }): VNode {
-  const { hrefOf, nodeControls } = useContext(SurroundingsContext)
   return (
     <ul class="card divided">
-      {concerns.map(({ id, kind, severity, subject, sentence, repairs }) => (
-        <li key={id} class="concern">
-          <SeverityMark severity={severity} />
-          <div class="stack">
-            <div class="beside">
-              <p class="sentence">
-                {sentence} {hrefOf?.(subject) !== undefined && <SubjectLink subject={subject}>{LINK_WORDS[subject.type]}</SubjectLink>}
-              </p>
-              {kind === 'node-down' && subject.type === 'node' && nodeControls?.(subject.nodeId)}
-            </div>
-            <Repairs repairs={repairs.slice(0, 1)} />
-          </div>
-        </li>
+      {concerns.map(concern => (
+        <ConcernRow key={concern.id} concern={concern} />
       ))}
     </ul>
+  )
+}
+
+function ConcernRow({ concern: { severity, subject, sentence, repairs } }: { readonly concern: Concern }): VNode {
+  const { hrefOf, repairControl } = useContext(SurroundingsContext)
+  // `ottla cluster status` would only show what stands on the same page.
+  const repair = repairs.find(({ command }) => command?.[0] !== 'cluster')
+  return (
+    <li class="concern">
+      <SeverityMark severity={severity} />
+      <div class="beside">
+        <div>
+          <p class="sentence">{sentence}</p>
+          <p class="quiet">
+            {repair?.sentence} {hrefOf?.(subject) !== undefined && <SubjectLink subject={subject}>{LINK_WORDS[subject.type]}</SubjectLink>}
+          </p>
+        </div>
+        {repair !== undefined && repairControl?.(repair)}
+      </div>
+    </li>
   )
 }
 

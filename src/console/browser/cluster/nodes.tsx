@@ -16,7 +16,7 @@ export function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }): VNod
 }
 
 function NodeCard({ node }: { readonly node: NodeState }): VNode {
-  const { nodeId, status, changedAt, isBroker, quorumRole, address, rack, leaderCount, replicaCount, disks } = node
+  const { nodeId, status, changedAt, isBroker, quorumRole, address, rack, disks } = node
   const { nodeControls } = useContext(SurroundingsContext)
   return (
     <li class="card node" data-node={nodeId} data-state={status}>
@@ -32,7 +32,7 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
         <span class="push">{status === 'up' ? <Badge severity="ok">up</Badge> : <Badge severity="critical">down</Badge>}</span>
       </div>
       <p class="quiet small">{[address ?? 'No address for clients', ...(rack === null ? [] : [`rack ${rack}`])].join(' · ')}</p>
-      <p>{isBroker ? `Leads ${count(leaderCount)} of its ${counted(replicaCount, 'partition')}` : 'Keeps only metadata'}</p>
+      <p>{workOf(node)}</p>
       {status === 'up' && disks.map(disk => <Disk key={disk.path} disk={disk} />)}
       {status === 'down' && changedAt !== null && (
         <p class="small">
@@ -42,6 +42,12 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
       <div class="row controls">{nodeControls?.(nodeId)}</div>
     </li>
   )
+}
+
+function workOf({ isBroker, leaderCount, replicaCount }: NodeState): string {
+  if (!isBroker) return 'Keeps only metadata'
+  if (replicaCount === 0) return 'Keeps no partition'
+  return `Keeps ${counted(replicaCount, 'partition')}, leads ${leaderCount === 0 ? 'none' : count(leaderCount)}`
 }
 
 function Disk({ disk: { path, logBytes, totalBytes, freeBytes, fullInSeconds, error } }: { readonly disk: DiskState }): VNode {

@@ -2,6 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext } from 'preact/hooks'
 import type {
+  Cause,
   CauseKind,
   GroupPartitionState,
   GroupState,
@@ -84,37 +85,41 @@ function copyWords({ nodeId, isInSync, endOffset }: ReplicaState, { leaderId, hi
   if (isInSync) return 'in sync'
   return endOffset === null || highWatermark === null || endOffset >= highWatermark
     ? 'not in sync'
-    : `${count(highWatermark - endOffset)} behind`
+    : `is ${count(highWatermark - endOffset)} behind`
 }
 
 /** The position of a group in each of its partitions. */
 export function Positions({ group }: { readonly group: Pick<GroupState, 'partitions' | 'members' | 'causes' | 'severity'> }): VNode {
   const { recordHrefOf, positionControls } = useContext(SurroundingsContext)
   const clients = new Map(group.members.map(({ memberId, clientId, instanceId }) => [memberId, instanceId ?? clientId]))
-  const offsetCell = ({ topic, partition, offset, lag }: GroupPartitionState): ComponentChildren =>
-    offset === null || !lag || recordHrefOf === undefined ? (
+  const offsetCell = ({ topic, partition, offset, causeIndex }: GroupPartitionState): ComponentChildren =>
+    offset === null || !isAtRecord(group.causes[causeIndex ?? -1]) || recordHrefOf === undefined ? (
       count(offset)
     ) : (
       <a href={recordHrefOf(topic, { partition, offset })} title="Open the record that the group reads next">
         {count(offset)}
       </a>
     )
-  const stateCell = ({ causeIndex, lag }: GroupPartitionState): ComponentChildren => {
+  const stateCell = ({ causeIndex, lag, memberIds }: GroupPartitionState): ComponentChildren => {
     const cause = group.causes[causeIndex ?? -1]
     if (cause !== undefined) return <Badge severity={group.severity === 'ok' ? 'warning' : group.severity}>{CAUSES[cause.kind]}</Badge>
-    return <span class="quiet">{lag === 0 ? 'up to date' : UNKNOWN}</span>
+    return <span class="quiet">{lag === 0 ? 'up to date' : lag !== null && memberIds.length > 0 ? 'reading' : UNKNOWN}</span>
   }
   const columns: Column<GroupPartitionState>[] = [
     { title: 'Topic', cell: ({ topic }) => <SubjectLink subject={{ type: 'topic', topic }}>{topic}</SubjectLink> },
-    { title: 'Partition', width: 5.5, isFigure: true, cell: ({ partition }) => partition },
-    { title: 'Position', width: 7, isFigure: true, hint: 'The committed offset: the record that the group reads next', cell: offsetCell },
-    { title: 'Lag', width: 6.5, isFigure: true, hint: LAG_HINT, cell: ({ lag }) => count(lag) },
-    { title: 'Behind by', width: 6.5, isFigure: true, hint: AGE_HINT, cell: ({ lag, lagSeconds }) => duration(lag ? lagSeconds : null) },
+    { title: 'Partition', width: 5, isFigure: true, cell: ({ partition }) => partition },
+    { title: 'Position', width: 6.5, isFigure: true, hint: 'The committed offset: the record that the group reads next', cell: offsetCell },
+    { title: 'Lag', width: 6, isFigure: true, hint: LAG_HINT, cell: ({ lag }) => count(lag) },
+    { title: 'Behind by', width: 6, isFigure: true, hint: AGE_HINT, cell: ({ lag, lagSeconds }) => duration(lag ? lagSeconds : null) },
     { title: 'Member', cell: ({ memberIds }) => memberIds.map(id => clients.get(id) || id).join(', ') || <span class="quiet">none</span> },
-    { title: 'State', width: 13, cell: stateCell },
-    ...controlsColumn(positionControls, 9.5),
+    { title: 'State', width: 12.25, cell: stateCell },
+    ...controlsColumn(positionControls, 10),
   ]
   return <Table label="Positions" columns={columns} rows={group.partitions} keyOf={({ topic, partition }) => `${topic} ${partition}`} />
+}
+
+function isAtRecord(cause: Cause | undefined): boolean {
+  return cause !== undefined && !['no-leader', 'open-transaction', 'before-first-record', 'after-last-record'].includes(cause.kind)
 }
 
 function controlsColumn<Row>(cell: ((row: Row) => ComponentChildren) | undefined, width: number): Column<Row>[] {

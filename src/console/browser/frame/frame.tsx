@@ -44,6 +44,7 @@ interface FrameProps {
 
 export function Frame({ page, pageKey, preferences, children }: FrameProps): VNode {
   const { user, isReadOnly, version, bootstrapServers } = useSession()
+  const [firstServer, ...otherServers] = bootstrapServers.split(',')
   const main = useRef<HTMLElement>(null)
   const shownKey = useRef(pageKey)
   useEffect(() => {
@@ -75,10 +76,11 @@ export function Frame({ page, pageKey, preferences, children }: FrameProps): VNo
           </div>
         )}
         {preferences}
-        <p class="quiet small">
-          {bootstrapServers.replaceAll(',', ', ')}
+        <p class="quiet small" title={`${bootstrapServers}, Ottla ${version}`}>
+          {firstServer}
+          {otherServers.length > 0 && ` and ${otherServers.length} more`}
           <br />
-          Ottla {version}
+          Ottla {version.split('+')[0]}
           {isReadOnly && ' · read-only'}
         </p>
       </footer>

@@ -1,15 +1,16 @@
 import { type ComponentChildren, createContext, type VNode } from 'preact'
-import { useContext, useState } from 'preact/hooks'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import type { Posts, Session } from '../../http/contract.ts'
 import { DialogContext } from '../changes/change.tsx'
 import { type CallFailure, LOGIN_NEEDED, post } from '../data/api.ts'
-import { LiveContext, useEvent, useRead } from '../data/live.ts'
+import { useEvent, useRead } from '../data/live.ts'
 import { store } from '../data/preferences.ts'
 import { submitting } from '../parts/fields.tsx'
 import { Part, useTitle } from '../parts/page.tsx'
 import { Notice } from '../parts/status.tsx'
 
 const SESSION_MS = 30_000
+const REPORT_MS = 2000
 
 const SessionContext = createContext<Session | undefined>(undefined)
 
@@ -19,15 +20,18 @@ export function useSession(): Session {
 
 /** Draws its children once the user may see them. The address stays during a login, so a link leads to its page. */
 export function WithSession({ children }: { readonly children: ComponentChildren }): VNode {
-  const { onChanged } = useContext(DialogContext)
-  const { setPaused } = useContext(LiveContext)
+  const { show, onChanged } = useContext(DialogContext)
   const read = useRead('/api/session', {}, SESSION_MS)
   const session = read.answer
+  // Every part of a page reports an ended session, and each report makes all of them ask again.
+  const reportedAt = useRef(0)
   useEvent(window, LOGIN_NEEDED, () => {
-    if (session?.needsLogin !== false) return
-    setPaused(false)
+    if (session?.needsLogin !== false || Date.now() - reportedAt.current < REPORT_MS) return
+    reportedAt.current = Date.now()
     onChanged()
   })
+  // A dialog may hold data that the next user must not see.
+  useEffect(() => show(null), [session?.user])
   if (session?.needsLogin === false)
     return (
       <SessionContext.Provider key={session.user} value={session}>
@@ -43,11 +47,12 @@ export function WithSession({ children }: { readonly children: ComponentChildren
 
 function Login({ bootstrapServers, onDone }: { readonly bootstrapServers: string; onDone(): void }): VNode {
   const [result, setResult] = useState<CallFailure | 'waiting'>()
+  const form = useRef<HTMLFormElement>(null)
   useTitle('Log in')
   const logIn = async (): Promise<void> => {
     if (result === 'waiting') return
     // A password manager may fill the fields without an event, so they are read here.
-    const fields = new FormData(document.forms[0])
+    const fields = new FormData(form.current!)
     setResult('waiting')
     const { answer, failure } = await post<Posts['/api/login']['answer']>('/api/login', Object.fromEntries(fields))
     setResult(failure)
@@ -56,7 +61,7 @@ function Login({ bootstrapServers, onDone }: { readonly bootstrapServers: string
     onDone()
   }
   return (
-    <form class="card stack" method="post" onSubmit={submitting(logIn)}>
+    <form ref={form} class="card stack" method="post" onSubmit={submitting(logIn)}>
       <img src="/favicon.svg" alt="" width="36" height="36" />
       <h1>Log in to Ottla</h1>
       <p class="quiet">The cluster at {bootstrapServers} has users. You will have the same rights here as with a Kafka client.</p>

@@ -114,19 +114,16 @@ function Answer({ access }: { readonly access: Access }): VNode {
       {({ isAllowed, sentence, rule }) => (
         <Notice severity={isAllowed ? 'ok' : 'critical'}>
           <div class="beside">
-            <p class="sentence large">{sentence}</p>
+            <p class="sentence large">
+              {rule === null ? sentence : `${isAllowed ? 'Yes' : 'No'}. The rule that decides: ${rule.sentence}`}
+            </p>
+            {rule !== null && <RevokeButton {...rule} />}
             {rule === null && !isAllowed && (
               <ChangeButton route="/api/acl/add" dialog={<Grant access={access} />}>
                 Grant it…
               </ChangeButton>
             )}
           </div>
-          {rule !== null && (
-            <div class="beside">
-              <p>The rule that decides: {rule.sentence}</p>
-              <RevokeButton {...rule} />
-            </div>
-          )}
         </Notice>
       )}
     </Part>

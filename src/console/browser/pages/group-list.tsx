@@ -24,7 +24,7 @@ const COLUMNS: readonly Column<GroupRow>[] = [
   { title: 'Lag', width: 8, isFigure: true, hint: LAG_HINT, cell: ({ lag }) => count(lag) },
   {
     title: 'Trend',
-    width: 6.5,
+    width: 7,
     cell: ({ trend, lag }) => <span class={trend === 'growing' ? undefined : 'quiet'}>{lag ? trend : null}</span>,
   },
   { title: 'Behind by', width: 7, isFigure: true, hint: AGE_HINT, cell: ({ lag, lagSeconds }) => duration(lag ? lagSeconds : null) },

@@ -53,9 +53,9 @@ function topicsOf({ group, partitions }: GroupDetails): string[] {
 function Group({ details: { group, causes, members, partitions } }: { readonly details: GroupDetails }): VNode {
   const { groupId, severity, sentence, lag, lagSeconds, trend, problem } = group
   const facts = {
-    'Records that wait (lag)': `${count(lag)}${lag && trend !== null ? `, ${trend}` : ''}`,
+    'Lag, in records': `${count(lag)}${lag && trend !== null && trend !== 'steady' ? `, ${trend}` : ''}`,
     'Behind by': duration(lag ? lagSeconds : null),
-    'Read per second': rate(group.recordsPerSecond),
+    'Per second': rate(group.recordsPerSecond),
     Members: count(group.memberCount),
     State: group.state,
     Kind: GROUP_KINDS[group.kind],
@@ -95,11 +95,11 @@ function Group({ details: { group, causes, members, partitions } }: { readonly d
 }
 
 function PositionControls({ group, position }: { readonly group: string; readonly position: GroupPartitionState }): VNode {
-  const { topic, partition, offset, lag } = position
+  const { topic, partition, offset, lag, memberIds } = position
   const where = `in partition ${partition} of ${topic}`
   return (
     <>
-      {offset !== null && Boolean(lag) && (
+      {offset !== null && Boolean(lag) && (memberIds.length === 0 || position.causeIndex !== null) && (
         <ChangeButton
           route="/api/group/skip"
           look="plain"

@@ -1,41 +1,49 @@
 // The first page: one sentence, then only what needs somebody.
 import type { VNode } from 'preact'
 import type { ClusterStatus } from '../../http/contract.ts'
+import type { Summary } from '../../state/cluster-state.ts'
 import { ChangeButton } from '../changes/change.tsx'
-import { NodeControls } from '../changes/repairs.tsx'
+import { NodeControls, RepairControl } from '../changes/repairs.tsx'
 import { CreateTopic } from '../changes/topics.tsx'
 import { Concerns, Events, Headline } from '../cluster/concerns.tsx'
 import { Nodes } from '../cluster/nodes.tsx'
 import { RateChart } from '../cluster/rate-chart.tsx'
-import { Surrounded } from '../cluster/surroundings.tsx'
+import { Surrounded, type Surroundings } from '../cluster/surroundings.tsx'
 import { useParameter, withParameters } from '../data/address.ts'
 import { OFTEN_MS, useRead } from '../data/live.ts'
 import { useSession } from '../frame/login.tsx'
 import { Command } from '../parts/button.tsx'
 import { Panel, Part, useTitle } from '../parts/page.tsx'
 import { Empty } from '../parts/status.tsx'
-import { count, counted } from '../text/amounts.ts'
+import { count } from '../text/amounts.ts'
 import { shellLine } from '../text/typed.ts'
 
 /** Rows of a list before the link that shows all. */
 const FIRST_ROWS = 6
+const NOT_KNOWN: Summary = { severity: 'critical', sentence: 'It is not known how the cluster is doing. This page shows an earlier state.' }
 
 export function NowPage(): VNode {
   const read = useRead('/api/cluster/status', {}, OFTEN_MS)
   useTitle('Now')
+  const { bootstrapServers } = useSession()
+  const surroundingsOf = (status: ClusterStatus): Surroundings => ({
+    nodeControls: nodeId => <NodeControls nodeId={nodeId} status={status} />,
+    repairControl: repair => <RepairControl repair={repair} bootstrapServers={bootstrapServers} status={status} />,
+  })
   return (
     <Part read={read}>
       {status => (
-        <Surrounded by={{ nodeControls: nodeId => <NodeControls nodeId={nodeId} status={status} /> }}>
-          <Now status={status} />
+        <Surrounded by={surroundingsOf(status)}>
+          <Now status={status} isDisconnected={read.failure !== undefined} />
         </Surrounded>
       )}
     </Part>
   )
 }
 
-function Now({ status }: { readonly status: ClusterStatus }): VNode {
+function Now({ status, isDisconnected }: { readonly status: ClusterStatus; readonly isDisconnected: boolean }): VNode {
   const { summary, concerns, nodes, events, rates, counts, parts } = status
+  const isOutdated = isDisconnected || parts.nodes.problem?.kind === 'unreachable'
   const all = useParameter('all')
   const first = <Row,>(name: string, rows: readonly Row[]): readonly Row[] => (all === name ? rows : rows.slice(0, FIRST_ROWS))
   const toggle = (name: string, total: number): VNode | false =>
@@ -45,25 +53,20 @@ function Now({ status }: { readonly status: ClusterStatus }): VNode {
   const problems = Object.values(parts).flatMap(({ problem }) =>
     problem === null || problem.kind === 'unreachable' ? [] : problem.sentence,
   )
-  const isKnown = parts.topics.updatedAt !== null
   return (
     <>
-      <div>
-        <Headline summary={summary} />
-        <p class="quiet under-headline">
-          {isKnown &&
-            [counted(counts.topics, 'topic'), counted(counts.partitions, 'partition'), counted(counts.groups, 'group')].join(' · ')}
-        </p>
-      </div>
+      <Headline summary={isDisconnected ? NOT_KNOWN : summary} />
       {concerns.length > 0 && (
         <Panel title="Needs attention" actions={toggle('concerns', concerns.length)}>
           <Concerns concerns={first('concerns', concerns)} />
         </Panel>
       )}
-      {isKnown && counts.topics === 0 && <FirstSteps />}
+      {parts.topics.updatedAt !== null && counts.topics === 0 && <FirstSteps />}
       {nodes.length > 0 && (
-        <Panel title="Brokers" actions={parts.nodes.problem?.kind === 'unreachable' && <span class="quiet">as they were last seen</span>}>
-          <Nodes nodes={nodes} />
+        <Panel title="Brokers" actions={isOutdated && <span class="quiet">as they were last seen</span>}>
+          <div class={isOutdated ? 'outdated' : undefined}>
+            <Nodes nodes={nodes} />
+          </div>
         </Panel>
       )}
       <div class="halves">

@@ -4,6 +4,8 @@ import { Icon, type IconName } from './icon.tsx'
 
 const EDGE_PX = 8
 const COPIED_MS = 2000
+/** A command may hold a whole record or schema. */
+const COMMAND_CHARACTERS = 1000
 
 export interface ButtonProps {
   readonly look?: 'primary' | 'danger' | 'plain'
@@ -82,9 +84,10 @@ export function CopyButton({ text, what }: { readonly text: string; readonly wha
 }
 
 export function Command({ command }: { readonly command: string }): VNode {
+  const shown = command.length > COMMAND_CHARACTERS ? `${command.slice(0, COMMAND_CHARACTERS)}… (Copy takes all of it)` : command
   return (
     <div class="command">
-      <code>{command}</code>
+      <code>{shown.split(/( +)/).map((word, index) => (index % 2 === 0 ? <span key={index}>{word}</span> : word))}</code>
       <CopyButton text={command} what="the command" />
     </div>
   )

@@ -1,15 +1,19 @@
 // Fields of forms, each with its label. Their values are texts, as they were typed.
 import type { ComponentChildren, VNode } from 'preact'
-import { useId, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useState } from 'preact/hooks'
 
 export interface Bound<Value> {
   readonly value: Value
   onChange(value: Value): void
 }
 
-/** Keeps the values of a form. `bind(name)` gives a field its value and its way to change it. */
+/**
+ * Keeps the values of a form. `bind(name)` gives a field its value and its way to change it.
+ * The form begins anew when `initial` has other values, as when the back button changes the address under it.
+ */
 export function useForm<Values extends object>(initial: Values): [Values, <Name extends keyof Values>(name: Name) => Bound<Values[Name]>] {
   const [values, setValues] = useState(initial)
+  useLayoutEffect(() => setValues(initial), [JSON.stringify(initial)])
   return [values, name => ({ value: values[name], onChange: value => setValues(before => ({ ...before, [name]: value })) })]
 }
 

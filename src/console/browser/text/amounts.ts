@@ -24,8 +24,8 @@ export function rate(perSecond: number | null | undefined): string {
 
 export function size(bytes: number | null | undefined): string {
   if (bytes === null || bytes === undefined) return UNKNOWN
-  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), SIZE_UNITS.length - 1)
-  const value = bytes / 1024 ** power
+  let [value, power] = [bytes, 0]
+  for (; Math.round(value) >= 1024 && power < SIZE_UNITS.length - 1; power++) value /= 1024
   return `${value < 10 ? Number(value.toFixed(1)) : count(value)} ${SIZE_UNITS[power]}`
 }
 

@@ -34,6 +34,8 @@ function Listing({ selection, from, isCovered, onRestart }: RowsProps & { onRest
   const { isPaused, setPaused } = useContext(LiveContext)
   const [bar, rows] = [useRef<HTMLDivElement>(null), useRef<HTMLOListElement>(null)]
   const { list, failure, dispatch } = useRecords(selection, from, () => isCovered || isBeingRead(rows.current, bar.current))
+  // The first rows decide, so that later ones move no column.
+  const keyWidth = useMemo(() => keyWidthOf(list.rows), [list.rows.length === 0])
   const showWaiting = (): void => {
     dispatch({ type: 'show-waiting' })
     scrollTo(0, 0)
@@ -49,9 +51,13 @@ function Listing({ selection, from, isCovered, onRestart }: RowsProps & { onRest
           <p>{list.problem}</p>
         </Notice>
       )}
-      <div class="card records">
+      <div class="card records" style={{ '--key': `${keyWidth}rem` }}>
         <div ref={bar} class="records-bar">
-          <p class="quiet small">{progressOf(list, { isFiltered, isForwards: from !== undefined })}</p>
+          <p class="quiet small">
+            {failure?.kind === 'disconnected'
+              ? 'No records arrive at the moment. Trying again…'
+              : progressOf(list, { isFiltered, isForwards: from !== undefined })}
+          </p>
           {list.waiting.length > 0 && (
             <Button look="plain" icon="up" onClick={showWaiting}>
               {count(list.waiting.length)} new
@@ -101,6 +107,12 @@ function Listing({ selection, from, isCovered, onRestart }: RowsProps & { onRest
       </div>
     </>
   )
+}
+
+/** In rem: enough for the longest key, but at most for a UUID. */
+function keyWidthOf(records: readonly ShownRecord[]): number {
+  const characters = Math.max(10, ...records.map(({ key }) => key.text.length + (key.format === 'hex' ? 6 : 0)))
+  return 1 + Math.min(characters, 36) / 2
 }
 
 /** True if the reader has scrolled into the list, points at it, has the focus in it, or has selected text. */

@@ -1,6 +1,6 @@
 // The tab of a topic's records: the choice of records, as parameters of the address, and the list.
 import type { VNode } from 'preact'
-import { useContext, useEffect } from 'preact/hooks'
+import { useContext } from 'preact/hooks'
 import type { Format, Selection } from '../../../http/contract.ts'
 import { useRefusal } from '../../changes/change.tsx'
 import { AddressContext, navigate, withParameters } from '../../data/address.ts'
@@ -83,10 +83,6 @@ function ChoiceForm({
   const zone = useContext(ZoneContext)
   const refusal = useRefusal('/api/record/list')
   const [form, bind] = useForm(choice)
-  // The back button changes the address under the form.
-  useEffect(() => {
-    for (const name of Object.keys(choice) as (keyof Choice)[]) bind(name).onChange(choice[name])
-  }, [JSON.stringify(choice)])
   const apply = (change: Partial<Choice> = {}): void =>
     navigate(withParameters({ ...form, filter: form.filter.trim(), from: withZone(form.from.trim(), zone), text: '', ...change }))
   const partitions = Array.from({ length: partitionCount }, (_, partition) => [String(partition), String(partition)] as const)
