@@ -22,6 +22,8 @@ const EXAMS = [
   'test/cli/status/cluster.test.ts',
   'test/cli/status/troubles.test.ts',
   'test/client/group/simulated/failover.test.ts',
+  'test/console/browser/access.test.ts',
+  'test/console/browser/pages.test.ts',
   'test/console/http/serving.test.ts',
   'test/coordinators/group/durability.test.ts',
   'test/crash/crash.test.ts',
