@@ -36,6 +36,7 @@ test.each([
   ['\\x61\\x{61}b', 'aab'],
   ['(?P<name>x)9', 'x9'],
   ['x{', ''],
+  ['a{01}', ''],
   ['', "''"],
   ['ö*', "''"],
   ['.*é?.*', "orders orders-eu Orders.v2 users_1 a aa aab x9 ''"],
@@ -81,6 +82,9 @@ describe('an expression is refused', () => {
     ['(?<=a)', 'invalid or unsupported Perl syntax'],
     ['a{2}?+', 'invalid nested repetition operator: `+`'],
     ['(a{100}){11}', 'invalid repeat count: `{11}`'],
+    ['(?P<n>a)(?P<n>b)', 'duplicate capture group name: `n`'],
+    ['\\p{Letter}', 'invalid character class range: `\\p{Letter}`'],
+    ['\\é', 'invalid escape sequence: `\\é`'],
   ])('%s: %s', (expression, problem) => {
     expect(() => compilePattern(expression)).toThrow(new PatternError(problem))
   })

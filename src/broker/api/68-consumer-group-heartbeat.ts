@@ -82,31 +82,47 @@ function problemOf(request: HeartbeatRequest, version: number): string | undefin
 type Resolved = ReadonlyMap<string, ResolvedExpression>
 
 /** Looks up the topics of regular expressions, in slices: a cluster may have many topics. */
-async function resolve({ groups, env }: Broker, request: HeartbeatRequest, context: RequestContext): Promise<Resolved | Refusal> {
+async function resolve(broker: Broker, request: HeartbeatRequest, context: RequestContext): Promise<Resolved | Refusal> {
+  const { groups, env } = broker
   const timestampMs = env.clock.wallTime()
   const expressions = groups.read<readonly string[]>(request.groupId, {
     read: shard => shard.assigned.consumers.expressionsToResolve(request, timestampMs),
     refused: () => [],
   })
   const resolved = new Map<string, ResolvedExpression>()
-  const { slices } = context
   for (const expression of expressions) {
-    const { version, byName } = groups.topics
-    const topicNames: string[] = []
-    try {
-      const pattern = compilePattern(expression)
-      for (const name of byName.keys()) {
-        if (slices.isOver(1 + (pattern.size >>> 4))) await slices.next()
-        if (pattern.matches(name) && context.maySilently('DESCRIBE', 'TOPIC', name)) topicNames.push(name)
-      }
-    } catch (error) {
-      if (!(error instanceof PatternError)) throw error
-      // The expression is in the log, where an earlier release has accepted it. It keeps its topics.
-      if (expression !== request.subscribedTopicRegex) continue
-      const problem = `SubscribedTopicRegex \`${expression}\` is not a valid regular expression: ${error.message}.`
-      return { errorCode: INVALID_REGULAR_EXPRESSION, errorMessage: problem }
-    }
-    resolved.set(expression, { topicNames: topicNames.sort(), version, timestampMs })
+    const { version } = groups.topics
+    const topicNames = await topicsMatching(broker, { groupId: request.groupId, expression }, context)
+    if (!('errorCode' in topicNames)) resolved.set(expression, { topicNames, version, timestampMs })
+    else if (expression === request.subscribedTopicRegex) return topicNames
   }
   return resolved
+}
+
+/** An expression that an earlier release has accepted for the group, and that is refused now, keeps its topics and finds no new ones. */
+async function topicsMatching(
+  { groups, env }: Broker,
+  { groupId, expression }: { readonly groupId: string; readonly expression: string },
+  context: RequestContext,
+): Promise<readonly string[] | Refusal> {
+  const { slices } = context
+  try {
+    const pattern = compilePattern(expression)
+    const topicNames: string[] = []
+    for (const name of groups.topics.byName.keys()) {
+      if (slices.isOver(1 + (pattern.size >>> 4))) await slices.next()
+      if (pattern.matches(name) && context.maySilently('DESCRIBE', 'TOPIC', name)) topicNames.push(name)
+    }
+    return topicNames.sort()
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error
+    const stored = groups.read(groupId, {
+      read: shard => shard.assigned.consumers.topicsOfExpression(groupId, expression),
+      refused: () => undefined,
+    })
+    const problem = `SubscribedTopicRegex \`${expression}\` is not a valid regular expression: ${error.message}.`
+    if (stored === undefined) return { errorCode: INVALID_REGULAR_EXPRESSION, errorMessage: problem }
+    env.logger.log('warn', 'found no new topics for a group: its members need another regular expression', { groupId, problem })
+    return stored
+  }
 }

@@ -87,6 +87,11 @@ export class ConsumerGroups {
     return isNew ? [wanted, ...old] : old
   }
 
+  /** The topics that were found last for a regular expression. Undefined: no member of the group has this expression. */
+  topicsOfExpression(groupId: string, expression: string): readonly string[] | undefined {
+    return this.held.get(groupId)?.expressions.get(expression)?.topicNames
+  }
+
   /** The records that give a classic group with members the consumer protocol. Undefined: it stays as it is. */
   convert(group: ClassicGroup): readonly ConsumerRecord[] | undefined {
     const { mayUpgrade, maxSize } = this.#world.settingsOf(group.groupId)

@@ -1,5 +1,6 @@
 // Groups with the consumer protocol, over the requests of clients to a real node.
 import { expect, test } from 'vitest'
+import type { HeartbeatRequest } from '../../../../src/coordinators/group/consumer/types.ts'
 import { OffsetFetch } from '../../../../src/protocol/api/09-offset-fetch.ts'
 import { DescribeGroups } from '../../../../src/protocol/api/15-describe-groups.ts'
 import { ListGroups } from '../../../../src/protocol/api/16-list-groups.ts'
@@ -103,6 +104,25 @@ test('a subscription to a regular expression gets new topics, and a wrong one is
       errorCode: INVALID_REGULAR_EXPRESSION,
       errorMessage: 'SubscribedTopicRegex `(` is not a valid regular expression: missing closing ).',
     })
+  }))
+
+test('an expression that an earlier release has stored keeps its topics and its members, although it is refused now', () =>
+  withOrders(async (client, scene) => {
+    const expression = 'ord\\p{Letter}+'
+    const matching = { ...joining, subscribedTopicNames: null, subscribedTopicRegex: expression }
+    expect(await beat(client, 'a', matching)).toMatchObject({ errorCode: INVALID_REGULAR_EXPRESSION })
+
+    const { groups } = scene.node.broker
+    const body = { groupId: 'g', memberId: 'a', instanceId: null, rackId: null, serverAssignor: null, ...matching } as HeartbeatRequest
+    const resolved = new Map([[expression, { topicNames: ['orders'], version: groups.topics.version, timestampMs: 0 }]])
+    const heartbeat = { kind: 'consumer', body, clientId: 'test', clientHost: '/client', resolved } as const
+    await groups.ask('g', { decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at), refused: () => undefined })
+    await createTopic(client, 'ordinals')
+
+    // After a change of its coordinator, a member sends all its fields again.
+    const kept = { errorCode: NONE, memberEpoch: 2, assignment: { topicPartitions: [{ partitions: [0, 1] }] } }
+    expect(await beat(client, 'a', { ...matching, memberEpoch: 2 })).toMatchObject(kept)
+    expect(await beat(client, 'b', matching)).toMatchObject({ errorCode: NONE, memberEpoch: 3 })
   }))
 
 test('before version 1 the broker makes the member id', () =>
