@@ -46,7 +46,18 @@ for (const name of ['RE2Set', 'RE2JSSyntaxException'])
   Object.defineProperty(exports, name, { enumerable: true, get: () => require('re2js')[name] })`
 
 /** Modules of Node that take much time to load, and that the start of a node in memory does not use. */
-const LATE = ['assert', 'child_process', 'fs/promises', 'http', 'readline', 'readline/promises', 'timers/promises', 'tls', 'worker_threads']
+const LATE = [
+  'assert',
+  'child_process',
+  'events',
+  'fs/promises',
+  'http',
+  'readline',
+  'readline/promises',
+  'timers/promises',
+  'tls',
+  'worker_threads',
+]
 
 /**
  * Entry of the bundle. Each part is evaluated when it is first used. `preload` evaluates the modules of a node in memory,

@@ -33,6 +33,11 @@ test.each(FACES.filter(({ isClient }) => isClient))('$path loads the client libr
   expect(loaded.trim().split(',')).toEqual(files.map(built))
 })
 
+test('the program loads only those modules of Node at its start that every node needs', () => {
+  const atStart = readFileSync(built('bundle/ottla.cjs'), 'utf8').matchAll(/^let \w+ = require\("node:(.*)"\)/gm)
+  expect([...atStart].map(([, name]) => name).sort()).toEqual(['buffer', 'crypto', 'fs', 'net', 'os', 'path', 'util'])
+})
+
 test('all faces share one client library, so an error is an instance of the `KafkaError` of each', async () => {
   const [ottla, client] = await Promise.all([import(built('index.cjs')), import(built('client.cjs'))])
   expect({ ...ottla }).toMatchObject({ ...client, default: expect.anything() })
