@@ -1,7 +1,7 @@
 // Defines all commands and options. The code of a command is loaded when it runs, so `--help` and usage errors answer at once.
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
-import { VERSION } from '../../src/index/command-line/version.ts'
+import { VERSION } from '../../src/index/command-line/printing.ts'
 import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addSchemaRegistry } from './http/definitions.ts'

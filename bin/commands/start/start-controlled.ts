@@ -1,7 +1,7 @@
 // `ottla start --control`: runs a cluster for tests in this process, with its data in memory, and serves the control API over HTTP.
 
 import { type Cluster, ControlApi, type HttpServer, Snapshot, serveHttp, startCluster } from '../../../src/index/chaos.ts'
-import { VERSION } from '../../../src/index/command-line/version.ts'
+import { VERSION } from '../../../src/index/command-line/printing.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
 import type { ClearableSchemaRegistry } from '../../../src/index/registry/schema-registry.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
