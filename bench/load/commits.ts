@@ -80,7 +80,7 @@ async function coordinatorFound(connection: RawConnection, groupId: string): Pro
   const deadline = performance.now() + 60_000
   for (;;) {
     const { coordinators } = await connection.request(FindCoordinator, FIND_VERSION, { keyType: 0, coordinatorKeys: [groupId] })
-    const isThere = coordinators[0]?.errorCode === 0 && (await told(connection, groupId)) !== undefined
+    const isThere = coordinators[0]?.errorCode === 0 && (await committedOffset(connection, groupId)) !== undefined
     if (isThere) return
     if (performance.now() > deadline) throw new Error(`no coordinator of ${groupId} after 60 s`)
     await pause(20)
@@ -88,7 +88,7 @@ async function coordinatorFound(connection: RawConnection, groupId: string): Pro
 }
 
 /** Returns the committed offset of the first partition; undefined if the coordinator has not loaded it yet. */
-async function told(connection: RawConnection, groupId: string): Promise<number | undefined> {
+async function committedOffset(connection: RawConnection, groupId: string): Promise<number | undefined> {
   const body = { groups: [{ groupId, topics: [{ name: TOPIC, partitionIndexes: [0] }] }], requireStable: true }
   const { groups } = await connection.request(OffsetFetch, FETCH_VERSION, body)
   const { errorCode, topics } = groups[0]!
@@ -99,7 +99,7 @@ async function allLoaded(peer: Peer): Promise<void> {
   const connection = await RawConnection.open(peer.bootstrap)
   for (let i = 0; i < CONNECTIONS; i++) {
     await coordinatorFound(connection, groupOf(i))
-    if (((await told(connection, groupOf(i))) ?? -1) < 0) throw new Error(`${peer.name} lost the commits of ${groupOf(i)}`)
+    if (((await committedOffset(connection, groupOf(i))) ?? -1) < 0) throw new Error(`${peer.name} lost the commits of ${groupOf(i)}`)
   }
   connection.close()
 }

@@ -32,8 +32,8 @@ export async function benchScale(bench: Bench): Promise<void> {
     const many = await measure(work, count * TIMES)
     bench.results.add(`scale.${work.name}.cpu`, 'ottla', many.seconds / few.seconds)
     bench.results.add(`scale.${work.name}.rss`, 'ottla', many.megabytes / few.megabytes)
-    const told = ({ seconds, megabytes }: Cost) => `${seconds.toFixed(2)} CPU-s and ${megabytes.toFixed(0)} MB`
-    bench.say(`${count} ${work.name}: ${told(few)}; ${count * TIMES}: ${told(many)}`)
+    const costText = ({ seconds, megabytes }: Cost) => `${seconds.toFixed(2)} CPU-s and ${megabytes.toFixed(0)} MB`
+    bench.say(`${count} ${work.name}: ${costText(few)}; ${count * TIMES}: ${costText(many)}`)
   }
 }
 

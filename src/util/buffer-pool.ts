@@ -16,7 +16,7 @@ for (let bytes = SMALLEST_CLASS_BYTES; bytes <= LARGEST_CLASS_BYTES; bytes *= 2)
 /** Debugging: released memory is filled with this byte. It is not a valid length, magic or checksum. */
 const POISON = 0xdb
 
-/** Something that must be told when its holder no longer uses it. */
+/** Memory that its holder must release when it no longer uses it. */
 export interface Held {
   release(): void
 }

@@ -13,8 +13,8 @@ import { DescribeConfigs } from '../../src/protocol/api/32-describe-configs.ts'
 import { DescribeTopicPartitions } from '../../src/protocol/api/75-describe-topic-partitions.ts'
 import { CODEC_GZIP, CODEC_LZ4, CODEC_NONE, CODEC_SNAPPY, CODEC_ZSTD, type Codec } from '../../src/protocol/compression.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'
+import { BEFORE_LOGIN } from './before-login.ts'
 import { MIB, type Plan, request } from './plan.ts'
-import { STRANGERS } from './strangers.ts'
 
 export const TOPIC = 'good'
 
@@ -298,7 +298,7 @@ export const ATTACKS: Record<string, () => Plan> = {
     const partitionData = times(1_000_000, i => ({ index: i, records: null }))
     return { connections: 4, repeat: request(Produce, 9, { acks: 1, timeoutMs: 1000, topicData: [{ name: TOPIC, partitionData }] }) }
   },
-  ...STRANGERS,
+  ...BEFORE_LOGIN,
   ...Object.fromEntries(
     Object.entries(NAMES).flatMap(([name, make]) => [
       [`${name}, 100,000 names`, () => ({ connections: 4, repeat: make(100_000) })],

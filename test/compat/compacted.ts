@@ -7,7 +7,7 @@ import { storedBatches } from './probe.ts'
 const KEYS = 20
 const PRODUCERS = 6
 /** Long, because the broker checks its logs only every 15 s. */
-const PATIENCE_MS = 60_000
+const MAX_WAIT_MS = 60_000
 
 export class CompactedTopic {
   readonly #world: World
@@ -57,7 +57,7 @@ export class CompactedTopic {
         count = batches.reduce((sum, { recordCount }) => sum + recordCount, 0)
         return count === KEYS + 1 && batches.some(({ recordCount }) => recordCount === 0)
       },
-      PATIENCE_MS,
+      MAX_WAIT_MS,
     )
     expectTrue(count === KEYS + 1, `${count} records are left of ${KEYS} keys`)
     return { topic, count }

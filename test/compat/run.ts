@@ -161,9 +161,9 @@ async function runSuite({ client, checks }: Suite, tally: Tally): Promise<void> 
     const started = performance.now()
     const seconds = () => `${((performance.now() - started) / 1000).toFixed(1)} s`
     try {
-      const told = await check.run()
+      const remark = await check.run()
       tally.passed++
-      report(client, check.name, `passed   ${seconds()}${typeof told === 'string' ? `  ${told}` : ''}`)
+      report(client, check.name, `passed   ${seconds()}${typeof remark === 'string' ? `  ${remark}` : ''}`)
     } catch (error) {
       tally.failed++
       report(client, check.name, `FAILED   ${seconds()}  ${(error as Error).message.replaceAll('\n', ' | ')}`)

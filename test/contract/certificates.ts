@@ -12,7 +12,7 @@ export interface Certificates {
   readonly server: KeyPair
   readonly client: KeyPair
   /** Another authority, and a client's certificate that it signed. */
-  readonly strangers: { readonly ca: string; readonly client: KeyPair }
+  readonly untrusted: { readonly ca: string; readonly client: KeyPair }
 }
 
 const validity = () => ({ now: Date.now(), days: 1 })
@@ -24,7 +24,7 @@ export function realCertificates(): Certificates {
     ca: ours!.cert,
     server: certify(ours!, { name: 'server', names: ['127.0.0.1', 'localhost'], ...validity() }),
     client: certify(ours!, { name: 'alice', names: [], ...validity() }),
-    strangers: { ca: theirs!.cert, client: certify(theirs!, { name: 'mallory', names: [], ...validity() }) },
+    untrusted: { ca: theirs!.cert, client: certify(theirs!, { name: 'mallory', names: [], ...validity() }) },
   }
 }
 
@@ -34,6 +34,6 @@ export function simCertificates(): Certificates {
     ca: authority('CN=ours'),
     server: simCertificate({ subject: 'CN=server', names: ['127.0.0.1', 'localhost'], issuer: 'CN=ours' }),
     client: simCertificate({ subject: 'CN=alice', issuer: 'CN=ours' }),
-    strangers: { ca: authority('CN=theirs'), client: simCertificate({ subject: 'CN=mallory', issuer: 'CN=theirs' }) },
+    untrusted: { ca: authority('CN=theirs'), client: simCertificate({ subject: 'CN=mallory', issuer: 'CN=theirs' }) },
   }
 }

@@ -8,7 +8,7 @@ export interface GossipSubject {
   run(body: (env: Env, open: OpenGossipNetwork) => Promise<void>): Promise<void>
 }
 
-const PATIENCE_MS = 60_000
+const MAX_WAIT_MS = 60_000
 export const TEST_TIMEOUT_MS = 120_000
 /** Milliseconds to wait before a test concludes that a message does not arrive. */
 const A_WHILE_MS = 1500
@@ -62,11 +62,11 @@ export class GossipMesh implements AsyncDisposable {
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
-    const deadline = this.env.clock.now() + PATIENCE_MS
+    const deadline = this.env.clock.now() + MAX_WAIT_MS
     while (!condition()) {
       if (this.env.clock.now() > deadline) {
         const state = this.#members.map(({ nodeId, network, heard }) => `${nodeId}: ${network.peerCount} peers, heard ${heard}`)
-        throw new Error(`not within ${PATIENCE_MS} ms: ${what}\n${state.join('\n')}`)
+        throw new Error(`not within ${MAX_WAIT_MS} ms: ${what}\n${state.join('\n')}`)
       }
       await sleep(this.env.clock, 5)
     }
@@ -133,10 +133,10 @@ export function gossipContract({ name, run }: GossipSubject): void {
     test.each([
       ['another secret', { secret: Buffer.from('something else') }],
       ['another cluster', { clusterId: 'another cluster' }],
-    ])('a node with %s receives nothing, and its messages are not received', async (_, stranger) => {
+    ])('a node with %s receives nothing, and its messages are not received', async (_, difference) => {
       await run(async (env, open) => {
         await using mesh = new GossipMesh(env, open)
-        const [one, two, other] = [await mesh.join(1), await mesh.join(2), await mesh.join(3, stranger)]
+        const [one, two, other] = [await mesh.join(1), await mesh.join(2), await mesh.join(3, difference)]
         for (const member of [one, two]) {
           member.network.know(other.address)
           other.network.know(member.address)

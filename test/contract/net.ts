@@ -104,7 +104,7 @@ async function stop({ listener, near, far }: Pair): Promise<void> {
 }
 
 export function netContract(subject: Subject, certificates: () => Certificates = realCertificates): void {
-  const { ca, server, client, strangers } = certificates()
+  const { ca, server, client, untrusted } = certificates()
   socketContract(subject)
   socketContract(subject, { server, client: { ca } })
   describe(`TLS: ${subject.name}`, () => {
@@ -172,9 +172,9 @@ export function netContract(subject: Subject, certificates: () => Certificates =
     test('a server of another authority, or with another name, is refused', () =>
       subject.run(async env => {
         const { listener } = await listen(env, server)
-        expect(await codeOf(connect(env, listener.port, { ca: strangers.ca }))).toBe('EACCES')
+        expect(await codeOf(connect(env, listener.port, { ca: untrusted.ca }))).toBe('EACCES')
         expect(await codeOf(connect(env, listener.port, { ca, servername: 'elsewhere' }))).toBe('EACCES')
-        expect(await codeOf(connect(env, listener.port, { ca: strangers.ca, verifyHostname: false }))).toBe('EACCES')
+        expect(await codeOf(connect(env, listener.port, { ca: untrusted.ca, verifyHostname: false }))).toBe('EACCES')
         for (const accepts of [{ rejectUnauthorized: false }, { ca, servername: 'elsewhere', verifyHostname: false }]) {
           const trusting = new Side(await connect(env, listener.port, accepts))
           trusting.socket.destroy()
@@ -187,7 +187,7 @@ export function netContract(subject: Subject, certificates: () => Certificates =
       subject.run(async env => {
         const { listener, subjects, refusals } = await listen(env, { ...server, ca, clientCertificate: how })
         // With TLS 1.3, the client learns of the refusal only after its own part of the handshake.
-        const socket = await connect(env, listener.port, { ca, ...strangers.client }).catch(() => undefined)
+        const socket = await connect(env, listener.port, { ca, ...untrusted.client }).catch(() => undefined)
         if (socket !== undefined) {
           const near = new Side(socket)
           await near.until(() => near.closed)
@@ -232,7 +232,7 @@ export function netContract(subject: Subject, certificates: () => Certificates =
       subject.run(async env => {
         const both = await open(env, { tls: { server, client: { ca } } })
         const { listener, near, far } = both
-        listener.changeKeys!({ ...strangers.client })
+        listener.changeKeys!({ ...untrusted.client })
         expect(await codeOf(connect(env, listener.port, { ca }))).toBe('EACCES')
         near.socket.write([Buffer.from('still here')])
         await far.until(() => far.length === 10)

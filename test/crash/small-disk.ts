@@ -151,7 +151,7 @@ class Trial {
         for (const id of full) rmSync(this.#filler(id), { force: true })
         const now = this.acked
         // Records that are acknowledged after the disk was full have the same guarantees as before.
-        await until(() => this.acked > now + 50, 'no record is acknowledged after the disks have room again')
+        await until(() => this.acked > now + 50, 'no record is acknowledged after the disks have space again')
         await pause(random.between(0, 500))
       }
       await Promise.all(this.#brokers.map(broker => broker.kill()))

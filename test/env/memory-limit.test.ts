@@ -12,8 +12,8 @@ describe('the memory limit of a process', () => {
     ['no limit, which Node reports as 0', 0, undefined],
     ['no limit, which control groups report as more than the machine has', 2 ** 64, undefined],
     ['a limit as large as the machine', 8192 * MIB, undefined],
-  ])('%s', (_, told, expected) => {
-    expect(memoryLimitBytes(told, 8192 * MIB)).toBe(expected)
+  ])('%s', (_, reported, expected) => {
+    expect(memoryLimitBytes(reported, 8192 * MIB)).toBe(expected)
   })
 })
 

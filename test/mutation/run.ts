@@ -108,7 +108,7 @@ function tryOut(copy: Copy, mutant: Mutant): Outcome {
   })
 }
 
-function told(outcome: Outcome): string {
+function outcomeText(outcome: Outcome): string {
   const { mutant, test, seed } = outcome
   const bySeed =
     { undefined: '', 0: `no seed up to ${values.seeds}`, late: 'no seed within the time limit' }[String(seed)] ?? `seed ${seed}`
@@ -127,7 +127,7 @@ try {
   for (const mutant of chosen) {
     const outcome = tryOut(copy, mutant)
     if (!isCaught(outcome)) missed++
-    process.stdout.write(`${told(outcome)}\n`)
+    process.stdout.write(`${outcomeText(outcome)}\n`)
   }
 } finally {
   copy.remove()

@@ -66,7 +66,7 @@ test('nobody between two nodes can make them talk without encryption', async () 
   )
 })
 
-test('the reason for a wrong secret is told', async () => {
+test('the reason for a wrong secret is named', async () => {
   const env = twoMachines(() => {})
   const other = { secret: Buffer.from('guessed') }
   await ask(env, ELSEWHERE, answer => expect(answer).rejects.toThrow('does not know the cluster secret'), other)

@@ -25,7 +25,7 @@ test.each([
   ['newer', NEWER, 'older', OLDER],
   ['newer', NEWER, 'newer', NEWER],
   ['upgraded', UPGRADED, 'blank', { ...NEWER, level: 0 }],
-] as const)('a node of the %s release reaches one of the %s, and a wrong secret is told', async (_one, formats, _two, others) => {
+] as const)('a node of the %s release reaches one of the %s, and a wrong secret is named', async (_one, formats, _two, others) => {
   expect(await ask({ nodeId: 1, formats }, { nodeId: 2, formats: others })).toBe('hello')
   const guessing = ask({ nodeId: 1, formats, secret: Buffer.from('guessed') }, { nodeId: 2, formats: others })
   await expect(guessing).rejects.toThrow('does not know the cluster secret')

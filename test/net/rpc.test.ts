@@ -153,7 +153,7 @@ test.each([
     /node 1 is at ottla.version 1, and node 2 supports it from 2 on: start node 2 with an older release/,
   ],
   ['the same node id', { nodeId: 1, incarnationId: 'twin' }, /same node id as this node, 1/],
-] as const)('%s is refused with a reason, told once on each side', (_name, other, reason) =>
+] as const)('%s is refused with a reason, logged once on each side', (_name, other, reason) =>
   withNodes([{ nodeId: 1 }, other], async ([one], _env, lines) => {
     for (let i = 0; i < 3; i++) {
       await expect(one!.peers.request(other.nodeId, 'control', ECHO, [], OPTIONS)).rejects.toMatchObject({
@@ -162,8 +162,8 @@ test.each([
       })
     }
     await until(() => lines.filter(({ level }) => level === 'error').length >= 2)
-    const told = lines.filter(({ level }) => level === 'error').map(({ event }) => event)
-    expect(told.sort()).toEqual(['could not join another node', 'refused a node on the internal listener'])
+    const events = lines.filter(({ level }) => level === 'error').map(({ event }) => event)
+    expect(events.sort()).toEqual(['could not join another node', 'refused a node on the internal listener'])
   }),
 )
 

@@ -121,12 +121,12 @@ describe('a node with certificates from files', () => {
       await producer.send({ topic: 'orders', value: 'before' })
       expect(await refusal({ bootstrapServers, tls: { ca: authority.cert } })).not.toBe('')
 
-      const strangers = makeAuthority({ name: 'other', ...validity() })
-      await replace(certify(strangers, { name: 'node', names: ['127.0.0.1'], ...validity() }))
+      const untrusted = makeAuthority({ name: 'other', ...validity() })
+      await replace(certify(untrusted, { name: 'node', names: ['127.0.0.1'], ...validity() }))
       await expect.poll(() => events, { timeout: 20_000 }).toContain('changed certificates')
       await producer.send({ topic: 'orders', value: 'after' })
       expect(await refusal({ bootstrapServers, tls })).toMatch(/is not trusted/)
-      await writes({ bootstrapServers, tls: { ...tls, ca: strangers.cert } })
+      await writes({ bootstrapServers, tls: { ...tls, ca: untrusted.cert } })
     } finally {
       await rm(directory, { recursive: true, force: true })
     }
@@ -134,13 +134,13 @@ describe('a node with certificates from files', () => {
 
   test('wants a certificate and a login if both are asked for', async () => {
     const tls = { ...certificate(), ca: authority.cert, clientAuth: 'required' } as const
-    const told: unknown[] = []
-    const logger = { log: (...[, , fields]: Parameters<Logger['log']>) => void told.push(fields?.['advice']) }
+    const advice: unknown[] = []
+    const logger = { log: (...[, , fields]: Parameters<Logger['log']>) => void advice.push(fields?.['advice']) }
     await using node = await startNode({ memory: true, tls, users: { alice: 'secret' }, logger })
     const { bootstrapServers } = node
     const sasl = { mechanism: 'plain', username: 'alice', password: 'secret' } as const
     expect(await refusal({ bootstrapServers, sasl, tls: { ca: authority.cert } })).not.toBe('')
-    await expect.poll(() => told.join(), { timeout: 10_000 }).toContain('this listener wants a certificate of each client')
+    await expect.poll(() => advice.join(), { timeout: 10_000 }).toContain('this listener wants a certificate of each client')
     const client = certify(authority, { name: 'client', names: [], ...validity() })
     await writes({ bootstrapServers, sasl, tls: { ca: authority.cert, ...client } })
   })

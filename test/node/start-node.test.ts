@@ -90,14 +90,14 @@ describe('startNode', () => {
 
   test('refuses or reports a key without effect', async () => {
     await expect(startNode({ memory: true, logger, config: { 'num.partition': '3' } })).rejects.toThrow(ConfigError)
-    const told: string[] = []
+    const unknownKeys: string[] = []
     await using node = await startNode({
       memory: true,
       logger,
       config: { 'num.network.threads': '3' },
-      onUnknownKey: key => told.push(key),
+      onUnknownKey: key => unknownKeys.push(key),
     })
-    expect(told).toEqual(['num.network.threads'])
+    expect(unknownKeys).toEqual(['num.network.threads'])
     expect(node.nodeId).toBe(1)
   })
 })

@@ -54,7 +54,7 @@ export class Cluster implements Surroundings {
   #voters: Voter[] = []
   #noticing = false
   #printed: RegExp | undefined
-  #told: string[] = []
+  #transcript: string[] = []
   readonly #queue = new EventQueue()
   readonly #disks = new Map<number, SimulatedDisk>()
   readonly #nodes = new Map<number, SimulatedNode>()
@@ -65,7 +65,7 @@ export class Cluster implements Surroundings {
 
   say(line: string): string[] {
     const [verb = '', ...words] = line.split(/\s+/)
-    this.#told = []
+    this.#transcript = []
     const id = Number(words[0])
     switch (verb) {
       case 'cluster':
@@ -121,13 +121,14 @@ export class Cluster implements Surroundings {
         this.#printed = words[0] === 'on' ? /vote|quorum|snapshot/i : undefined
         break
       case 'show':
-        for (const nodeId of words.length > 0 ? words.map(Number) : [...this.#nodes.keys()].sort()) this.#told.push(this.#show(nodeId))
+        for (const nodeId of words.length > 0 ? words.map(Number) : [...this.#nodes.keys()].sort())
+          this.#transcript.push(this.#show(nodeId))
         break
       default:
         throw new Error(`no such event: ${line}`)
     }
     this.#look()
-    return this.#told
+    return this.#transcript
   }
 
   // ------------------------------------------------------------------------------------------------------- what nodes ask for
@@ -147,7 +148,7 @@ export class Cluster implements Surroundings {
       const node = this.#nodes.get(message.to)
       if (node === undefined || this.#cut.has(`${message.from}>${message.to}`)) return
       this.#whenAwake(node, () => {
-        if (this.#printed?.test(message.type)) this.#told.push(`${Math.round(this.now)}: ${messageText(message)}`)
+        if (this.#printed?.test(message.type)) this.#transcript.push(`${Math.round(this.now)}: ${messageText(message)}`)
         node.run({ type: 'received', message })
       })
     })
@@ -219,23 +220,23 @@ export class Cluster implements Surroundings {
       const voters = state.voters.map(({ nodeId }) => nodeId).join(',')
       this.#seen.set(id, { role, text, voters, highWatermark, generation })
       const at = `${Math.round(this.now)}: ${id}`
-      if (seen?.text !== text) this.#told.push(`${at} ${text}`)
-      if (seen !== undefined && seen.voters !== voters) this.#told.push(`${at} knows the voters ${voters}`)
+      if (seen?.text !== text) this.#transcript.push(`${at} ${text}`)
+      if (seen !== undefined && seen.voters !== voters) this.#transcript.push(`${at} knows the voters ${voters}`)
       if (seen !== undefined && seen.generation !== generation) {
-        this.#told.push(
+        this.#transcript.push(
           state.log.startOffset === endOffset && endOffset > 0
             ? `${at} takes a snapshot over, up to ${endOffset}`
             : `${at} cuts its log at ${endOffset}`,
         )
       }
-      if (role === 'leader' && highWatermark > (seen?.highWatermark ?? 0)) this.#told.push(`${at} commits ${highWatermark}`)
+      if (role === 'leader' && highWatermark > (seen?.highWatermark ?? 0)) this.#transcript.push(`${at} commits ${highWatermark}`)
     }
   }
 
   #changeVoters(leader: SimulatedNode, change: VoterChange): void {
     const refusal = refusalOf(leader.state, change, this.now)
     if (refusal === undefined) leader.run({ type: 'votersChanged', change })
-    else this.#told.push(`refused: ${JSON.stringify(refusal)}`)
+    else this.#transcript.push(`refused: ${JSON.stringify(refusal)}`)
   }
 
   #node(id: number): SimulatedNode {

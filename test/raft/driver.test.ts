@@ -217,17 +217,17 @@ test.each(SEEDS)('an observer receives all entries, even from another leader, an
   await quorum.commit()
   await quorum.settle()
   await quorum.world.runFor(1000)
-  const told = quorum.leader!.driver.describe()
-  expect(told.leaderId).toBe(quorum.leader!.nodeId)
-  expect(told.highWatermark).toBe(quorum.agreed.length)
-  expect(told.observers).toMatchObject([{ nodeId: 7, directoryId: 'directory-7', logEndOffset: quorum.agreed.length }])
+  const described = quorum.leader!.driver.describe()
+  expect(described.leaderId).toBe(quorum.leader!.nodeId)
+  expect(described.highWatermark).toBe(quorum.agreed.length)
+  expect(described.observers).toMatchObject([{ nodeId: 7, directoryId: 'directory-7', logEndOffset: quorum.agreed.length }])
   const wall = quorum.world.env('n7').clock.wallTime()
-  for (const { lastFetchMs, lastCaughtUpMs } of told.observers) {
+  for (const { lastFetchMs, lastCaughtUpMs } of described.observers) {
     expect(wall - lastFetchMs).toBeLessThan(1000)
     expect(wall - lastCaughtUpMs).toBeLessThan(1000)
   }
   expect(quorum.members[7]!.driver.describe()).toMatchObject({
-    leaderId: told.leaderId,
+    leaderId: described.leaderId,
     voters: [{ nodeId: 1 }, { nodeId: 2 }, { nodeId: 3 }],
   })
   quorum.done()

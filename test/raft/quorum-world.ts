@@ -88,7 +88,7 @@ export class QuorumWorld {
     const startedAt = this.world.now
     await this.world.runFor(0)
     while (!condition()) {
-      if (this.world.now > startedAt + maxMs) throw new Error(`not so after ${maxMs} ms: ${condition}\n${this.#told()}`)
+      if (this.world.now > startedAt + maxMs) throw new Error(`not so after ${maxMs} ms: ${condition}\n${this.#stateText()}`)
       if (!(await this.world.step())) throw new Error(`nothing is left to happen, and not so: ${condition}`)
     }
     return this.world.now - startedAt
@@ -206,7 +206,7 @@ export class QuorumWorld {
     }
   }
 
-  #told(): string {
+  #stateText(): string {
     const lines = this.up.map(({ nodeId, driver, recorder }) => {
       const { epoch, leaderId, isLeader, committedOffset, logEndOffset } = driver
       return JSON.stringify({ nodeId, epoch, leaderId, isLeader, committedOffset, logEndOffset, given: recorder.log.length })

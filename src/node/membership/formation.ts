@@ -116,7 +116,7 @@ export function decodeFacts(bytes: Uint8Array): NodeFacts {
     Array.isArray(configured) &&
     configured.every(isNodeId)
   if (!isWhole || voters === undefined || addresses === undefined)
-    throw new ProtocolError('a node told other things of itself than ours do')
+    throw new ProtocolError('a node described itself in a form that Ottla does not use')
   return { nodeId: nodeId as number, directoryId, clusterId, voters, configured, addresses }
 }
 

@@ -10,7 +10,7 @@ import { JavaTools } from './java.ts'
 const RECORD: CompatRecord = { key: null, value: 'AAAA', headers: [] }
 const LARGE: CompatRecord = { ...RECORD, value: 'A'.repeat(800_000) }
 /** Long, because each check of the condition starts a JVM. */
-const PATIENCE_MS = 90_000
+const MAX_WAIT_MS = 90_000
 
 interface Described {
   readonly leader: string
@@ -90,7 +90,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
           await nodes.start(3)
         }
         const healed = async () => (await described(third, topic, '--under-replicated-partitions')).length === 0
-        await eventually('all replicas are in sync again', healed, PATIENCE_MS)
+        await eventually('all replicas are in sync again', healed, MAX_WAIT_MS)
       },
     },
     {
@@ -100,13 +100,13 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
         await nodes.stop(3)
         await nodes.start(3)
         const inSync = async () => (await described(first, topic))[0]!.isr === '1,2,3'
-        await eventually('all replicas are in sync again', inSync, PATIENCE_MS)
+        await eventually('all replicas are in sync again', inSync, MAX_WAIT_MS)
         const before = (await described(second, topic))[0]!.leader
         const said = await elect(second, 'preferred', topic)
         const expected = before === '3' ? 'already elected' : 'Successfully completed leader election (PREFERRED)'
         expectTrue(said.includes(expected) && said.includes(`${topic}-0`), `led by ${before}, it said ${said}`)
         const led = async () => (await described(first, topic))[0]!.leader === '3'
-        await eventually('the first replica leads', led, PATIENCE_MS)
+        await eventually('the first replica leads', led, MAX_WAIT_MS)
       },
     },
     {
@@ -122,7 +122,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
             ;[last] = await described(first, topic)
             return last!.leader === 'none'
           }
-          await eventually('nobody leads', leaderless, PATIENCE_MS).catch((error: Error) => {
+          await eventually('nobody leads', leaderless, MAX_WAIT_MS).catch((error: Error) => {
             throw new Error(`${error.message}: ${JSON.stringify(last)}`, { cause: error })
           })
           const refused = await elect(second, 'preferred', topic).catch((error: Error) => error.message)
@@ -134,7 +134,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
           await nodes.start(3)
         }
         const back = async () => (await described(third, topic))[0]!.isr === '1,3'
-        await eventually('the old leader follows', back, PATIENCE_MS)
+        await eventually('the old leader follows', back, MAX_WAIT_MS)
       },
     },
     {
@@ -151,7 +151,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
         expectTrue((await throttles()).includes('leader.replication.throttled.replicas=0:1,0:2,'), 'the leaders are not throttled')
         const verify = () => reassign(third, '--verify', '--reassignment-json-file', plan)
         const isOver = async () => (await verify()).match(/is completed\./g)?.length === 3
-        await eventually('all three have moved', isOver, PATIENCE_MS)
+        await eventually('all three have moved', isOver, MAX_WAIT_MS)
         expectTrue((await reassign(first, '--list')).includes('No partition reassignments found.'), 'some are still listed')
         expectTrue(!(await throttles()).includes('throttled.replicas='), 'the topic is still throttled')
         expectEqual([...new Set((await described(second, topic)).map(({ isr }) => isr))], ['2,3'], 'in sync')
@@ -302,7 +302,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
             await eventually(
               `${entity.join(' ')} has it`,
               async () => (await java.configs(...entity, '--describe')).includes(`${name}=123456789`),
-              PATIENCE_MS,
+              MAX_WAIT_MS,
             )
           await second.configs(...entity, '--alter', '--delete-config', name)
           expectTrue(!(await third.configs(...entity, '--describe')).includes(`${name}=123456789 `), `${entity.join(' ')} still has it`)

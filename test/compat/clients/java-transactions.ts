@@ -14,7 +14,7 @@ import { javaArguments } from './java.ts'
 
 const PARTITIONS = 3
 const KEYS = 10
-const PATIENCE_MS = 300_000
+const MAX_WAIT_MS = 300_000
 
 interface Work {
   readonly records: number
@@ -152,7 +152,7 @@ class Scene {
   /** Waits for this number of records of the output. */
   async #reaches(reading: Promise<void>, count: number): Promise<void> {
     const wrong = reading.then(() => Promise.reject(new Error('the reader has ended')))
-    const enough = eventually(`${Math.floor(count)} records in the output`, async () => this.#read >= count, PATIENCE_MS)
+    const enough = eventually(`${Math.floor(count)} records in the output`, async () => this.#read >= count, MAX_WAIT_MS)
     try {
       await Promise.race([enough, wrong])
     } catch (error) {

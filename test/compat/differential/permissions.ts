@@ -21,15 +21,15 @@ export const WITH_ACLS = [
 ]
 
 /** Address of the client with few permissions. The broker and the administrator have 127.0.0.1. */
-const STRANGER = '127.0.0.3'
+const OTHER_HOST = '127.0.0.3'
 
 /** @returns whether the committed answers are Kafka's. With UPDATE=1 they are written anew */
 export async function comparePermissions(port: number): Promise<boolean> {
-  const [administrator, client] = await Promise.all([Client.open(port, '127.0.0.1'), Client.open(port, STRANGER)])
+  const [administrator, client] = await Promise.all([Client.open(port, '127.0.0.1'), Client.open(port, OTHER_HOST)])
   try {
     await administrator.ask(CreateAcls, 3, allowOnly('127.0.0.1'))
     const pause = () => new Promise<void>(resolve => setTimeout(resolve, 20))
-    const answers = `${(await answersTo(QUESTIONS, { administrator, client, host: STRANGER, pause })).join('\n')}\n`
+    const answers = `${(await answersTo(QUESTIONS, { administrator, client, host: OTHER_HOST, pause })).join('\n')}\n`
     if (process.env['UPDATE'] === '1') writeFileSync(FILE, answers)
     const committed = readFileSync(FILE, 'utf8').split('\n')
     const changed = answers.split('\n').filter(line => !committed.includes(line))

@@ -17,7 +17,7 @@ export const FAILOVER_CHECK = 'failover: the leader is killed, comes back; all r
 
 const PARTITIONS = 3
 /** Long, because these checks are not about speed. */
-const PATIENCE_MS = 120_000
+const MAX_WAIT_MS = 120_000
 
 export function failoverChecks(client: GroupClient, nodes: Nodes, topicName: (stem: string) => string): Check[] {
   return [
@@ -91,7 +91,7 @@ class FailoverScene {
     }
     await this.#goesOn('after all restarted', Date.now())
 
-    await producer.stop(PATIENCE_MS)
+    await producer.stop(MAX_WAIT_MS)
     const ends = await this.#ends()
     await this.#until('the groups have seen everything', () => this.#groups.every(group => this.#seen(group, ends) >= sum(ends)))
     const log = judgeLog(producer.acks, await this.#stored(ends))
@@ -127,7 +127,7 @@ class FailoverScene {
         const topics = await this.#kafka.admin().describeTopics([this.#topic, '__consumer_offsets'])
         return topics.every(({ partitions }) => partitions.every(({ isr, replicas }) => isr.length === replicas.length))
       },
-      PATIENCE_MS,
+      MAX_WAIT_MS,
     )
   }
 
@@ -147,7 +147,7 @@ class FailoverScene {
           for (const member of everyone()) if (member.ended) throw new Error(`it ended: ${member}`)
           return holds()
         },
-        PATIENCE_MS,
+        MAX_WAIT_MS,
       )
     } catch (error) {
       throw new Error(`${(error as Error).message}; ${this.#producer}; ${everyone().join('; ')}`, { cause: error })
@@ -182,7 +182,7 @@ class FailoverScene {
         }
         return found.length >= sum(ends)
       },
-      PATIENCE_MS,
+      MAX_WAIT_MS,
     )
     await consumer.close()
     return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)

@@ -8,7 +8,7 @@ import { RecordStream } from './stream.ts'
 import { judgeGroup } from './verdict.ts'
 
 /** Long, because a rebalance waits for heartbeats every 3 s and for the 6 s session of a dead member, and the machine may be busy. */
-const PATIENCE_MS = 60_000
+const MAX_WAIT_MS = 60_000
 /** Time between two records of a partition, in milliseconds. */
 const FLOW_MS = 20
 
@@ -107,7 +107,7 @@ class Scene {
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     try {
-      await eventually(what, async () => await holds(), PATIENCE_MS)
+      await eventually(what, async () => await holds(), MAX_WAIT_MS)
     } catch (error) {
       const broken = this.#judge(this.stream.ends).violations.map(({ sentence }) => sentence)
       throw new Error(`${(error as Error).message}; ${this.members.join('; ')}; ${broken.slice(0, 5).join('; ')}`, { cause: error })
@@ -220,13 +220,13 @@ async function administration(scene: Scene, client: GroupClient): Promise<void> 
   const { group, topic } = scene
   const ask = (op: Parameters<NonNullable<GroupClient['tool']>>[0], offsets: Record<string, number> = {}) =>
     client.tool!(op, { group, topic, offsets })
-  const told = (op: Parameters<typeof ask>[0], offsets: Record<string, number> = {}) =>
+  const outcomeOf = (op: Parameters<typeof ask>[0], offsets: Record<string, number> = {}) =>
     ask(op, offsets).then(
       () => 'nothing: it succeeded',
       (error: Error) => error.message,
     )
   /** Operations that the client does not have are skipped. */
-  const has = async (op: Parameters<typeof ask>[0]) => !(await told(op)).includes('has no operation')
+  const has = async (op: Parameters<typeof ask>[0]) => !(await outcomeOf(op)).includes('has no operation')
 
   await scene.stream.send(20)
   const member = scene.join('member')
@@ -235,13 +235,13 @@ async function administration(scene: Scene, client: GroupClient): Promise<void> 
   const { state, members } = (await ask('describe')) as { state: string; members: number }
   expectEqual([state, members], ['Stable', 1], 'described')
   expectEqual(await ask('committed'), { 0: 20, 1: 20, 2: 20 }, 'committed')
-  const refused = await told('delete')
+  const refused = await outcomeOf('delete')
   expectTrue(/non.?empty|not empty|NotEmpty|has members/i.test(refused), `the group with a member was to be deleted: it said ${refused}`)
   await member.leave()
   await scene.until('the group is empty', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
   await scene.stream.send(5)
   if (await has('lag')) expectEqual(await ask('lag'), { 0: 5, 1: 5, 2: 5 }, 'lag')
-  if ((await told('alter', { 0: 20, 1: 10, 2: 0 })) === 'nothing: it succeeded') {
+  if ((await outcomeOf('alter', { 0: 20, 1: 10, 2: 0 })) === 'nothing: it succeeded') {
     expectEqual([...(await scene.committed()).values()], [20, 10, 0], 'committed after the change')
     const again = scene.join('again')
     await scene.until('the records after the reset', () => records(again) === 5 + 15 + 25)
@@ -249,16 +249,16 @@ async function administration(scene: Scene, client: GroupClient): Promise<void> 
     await scene.until('the group is empty again', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
   } else {
     expectTrue(
-      (await told('alter')).includes('has no operation'),
-      `offsets changed: it said ${await told('alter', { 0: 20, 1: 10, 2: 0 })}`,
+      (await outcomeOf('alter')).includes('has no operation'),
+      `offsets changed: it said ${await outcomeOf('alter', { 0: 20, 1: 10, 2: 0 })}`,
     )
   }
-  const deletedOffsets = await told('deleteOffsets')
+  const deletedOffsets = await outcomeOf('deleteOffsets')
   if (!deletedOffsets.includes('has no operation')) {
     expectEqual(deletedOffsets, 'nothing: it succeeded', 'offsets deleted')
     expectEqual((await scene.committed()).size, 0, 'offsets left')
   }
-  expectEqual(await told('delete'), 'nothing: it succeeded', 'group deleted')
+  expectEqual(await outcomeOf('delete'), 'nothing: it succeeded', 'group deleted')
   expectTrue(!((await ask('groups')) as string[]).includes(group), 'the deleted group is still listed')
 }
 

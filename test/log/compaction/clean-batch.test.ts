@@ -22,7 +22,7 @@ function batchOf(text: string, o: Partial<BatchInput> = {}): Buffer {
   return encodeBatch({ records, codec: 0, ...o })
 }
 
-function told(b: Buffer): string[] {
+function recordTexts(b: Buffer): string[] {
   return decodeBatch(b, 0, { maxBytes: 1 << 20 }).map(({ offset, key, value, timestamp }) => {
     return `${offset}@${timestamp} ${key}${value === null ? '' : `=${value}`}`
   })
@@ -39,7 +39,7 @@ describe('cleaning a batch', () => {
   test.each([0, 1, 2, 3, 4] as Codec[])('keeps the newest record of each key, at its offset (codec %i)', codec => {
     const first = batchOf('a=1 b=2 a=3 c=4', { baseOffset: 100, codec, producerId: 9, producerEpoch: 2, baseSequence: 30, leaderEpoch: 6 })
     const left = cleaned([first, batchOf('c=5', { baseOffset: 104 })]) as Buffer
-    expect(told(left)).toEqual(['101@5001 b=2', '102@5002 a=3'])
+    expect(recordTexts(left)).toEqual(['101@5001 b=2', '102@5002 a=3'])
     expect(batch.crcIsValid(left, 0)).toBe(true)
     expect([batch.codecOf(left, 0), batch.lastOffset(left, 0), batch.leaderEpoch(left, 0)]).toEqual([codec, 103, 6])
     expect([batch.producerId(left, 0), batch.producerEpoch(left, 0), batch.baseSequence(left, 0)]).toEqual([9, 2, 30])
@@ -57,7 +57,7 @@ describe('cleaning a batch', () => {
   test('keeps the header alone when its offsets or its producer are still needed', () => {
     const first = batchOf('a=1 a=2', { baseOffset: 10, codec: 1, producerId: 9, producerEpoch: 2, baseSequence: 30 })
     const left = cleaned([first, batchOf('a=3', { baseOffset: 12 })], { mayBeEmpty: true }) as Buffer
-    expect([left.length, told(left), batch.crcIsValid(left, 0)]).toEqual([batch.BATCH_HEADER_BYTES, [], true])
+    expect([left.length, recordTexts(left), batch.crcIsValid(left, 0)]).toEqual([batch.BATCH_HEADER_BYTES, [], true])
     expect([batch.baseOffset(left, 0), batch.lastOffset(left, 0), batch.lastSequence(left, 0)]).toEqual([10, 11, 31])
     expect([batch.maxTimestamp(left, 0), batch.codecOf(left, 0)]).toEqual([5001, 0])
     expect(cleaned([left], { mayBeEmpty: true })).toBeUndefined()
@@ -65,7 +65,7 @@ describe('cleaning a batch', () => {
   })
 
   test('removes records without a key', () => {
-    expect(told(cleaned([batchOf('-=1 a=2')]) as Buffer)).toEqual(['1@5001 a=2'])
+    expect(recordTexts(cleaned([batchOf('-=1 a=2')]) as Buffer)).toEqual(['1@5001 a=2'])
   })
 
   test('keeps records behind the last offset of the map, whatever their keys', () => {
@@ -76,7 +76,7 @@ describe('cleaning a batch', () => {
 
   test('keeps the log append time', () => {
     const left = cleaned([batchOf('a=1 b=2', { logAppendTime: 7777 }), batchOf('b=3', { baseOffset: 2 })]) as Buffer
-    expect(told(left)).toEqual(['0@7777 a=1'])
+    expect(recordTexts(left)).toEqual(['0@7777 a=1'])
   })
 
   test('does not change control batches', () => {
@@ -90,7 +90,7 @@ describe('a tombstone', () => {
 
   test('gets a delete horizon in its first cleaning, and the timestamps do not change', () => {
     const left = cleaned([first]) as Buffer
-    expect(told(left)).toEqual(['50@5000 a=1', '51@5001 b', '52@5002 c=3'])
+    expect(recordTexts(left)).toEqual(['50@5000 a=1', '51@5001 b', '52@5002 c=3'])
     expect(batch.attributes(left, 0) & batch.DELETE_HORIZON_BIT).not.toBe(0)
     expect(batch.baseTimestamp(left, 0)).toBe(NOW + DAY)
     expect(batch.crcIsValid(left, 0)).toBe(true)
@@ -100,14 +100,14 @@ describe('a tombstone', () => {
     const marked = cleaned([first]) as Buffer
     expect(cleaned([marked], { now: NOW + DAY - 1 })).toBeUndefined()
     const left = cleaned([marked], { now: NOW + DAY }) as Buffer
-    expect(told(left)).toEqual(['50@5000 a=1', '52@5002 c=3'])
+    expect(recordTexts(left)).toEqual(['50@5000 a=1', '52@5002 c=3'])
     expect(batch.baseTimestamp(left, 0)).toBe(NOW + DAY)
   })
 
   test('keeps its delete horizon when the batch is cleaned again', () => {
     const marked = cleaned([first]) as Buffer
     const left = cleaned([marked, batchOf('a=9', { baseOffset: 60 })], { now: NOW + 5 }) as Buffer
-    expect(told(left)).toEqual(['51@5001 b', '52@5002 c=3'])
+    expect(recordTexts(left)).toEqual(['51@5001 b', '52@5002 c=3'])
     expect(batch.baseTimestamp(left, 0)).toBe(NOW + DAY)
   })
 })

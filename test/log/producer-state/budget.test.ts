@@ -59,7 +59,7 @@ describe('remembered producers', () => {
     expect(log.state.producers.size).toBe(600)
   })
 
-  test('of a closed log make room for others', () => {
+  test('of a closed log free memory for others', () => {
     const budget = new ProducerBudget({ nodeLimit: 2000 })
     const [first, second] = [new Log(budget), new Log(budget)]
     for (let id = 0; id < 1500; id++) first.produce(id)

@@ -82,7 +82,7 @@ test('chunks that a tail dropped early do not count in the budget', () => {
   }
   expect(slow.tail.holds(0)).toBe(true)
   expect(quick.tail.holds(4999)).toBe(true)
-  // The budget has room for eight chunks of 12 KiB, so only the oldest one is dropped now.
+  // The budget has space for eight chunks of 12 KiB, so only the oldest one is dropped now.
   for (let i = 0; i < 7; i++) slow.write()
   expect([slow.tail.holds(0), quick.tail.holds(4999), slow.tail.holds(7)]).toEqual([false, true, true])
   expect(budget.bytes).toBeLessThanOrEqual(100_000)

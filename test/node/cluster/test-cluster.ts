@@ -13,7 +13,7 @@ import { Node } from '../../../src/node/node.ts'
 export const CLIENT_PORT = 9092
 export const INTERNAL_PORT = 9192
 const SECRET = 'the same for all of them'
-const PATIENCE_MS = 30_000
+const MAX_WAIT_MS = 30_000
 
 export const hostOf = (id: number): string => `node-${id}`
 
@@ -66,9 +66,9 @@ export class TestCluster {
 
   /** Leader of the metadata log, if the running nodes agree on a running one. */
   get controllerId(): number | undefined {
-    const told = new Set(this.nodes.map(node => node.quorum.leaderId))
-    const [id] = told
-    return told.size === 1 && this.#nodes.get(id!)?.quorum.isLeader === true ? id : undefined
+    const leaderIds = new Set(this.nodes.map(node => node.quorum.leaderId))
+    const [id] = leaderIds
+    return leaderIds.size === 1 && this.#nodes.get(id!)?.quorum.isLeader === true ? id : undefined
   }
 
   propertiesOf(id: number): Record<string, string> {
@@ -153,7 +153,7 @@ export class TestCluster {
   }
 
   /** Waits until `body` returns true. After the deadline, the error contains the description and the state of the cluster. */
-  async until(what: string, condition: () => boolean | undefined, timeoutMs = PATIENCE_MS): Promise<void> {
+  async until(what: string, condition: () => boolean | undefined, timeoutMs = MAX_WAIT_MS): Promise<void> {
     const deadline = this.world.now + timeoutMs
     while (condition() !== true) {
       if (this.world.now > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}\n${this.#state()}`)
@@ -172,11 +172,11 @@ export class TestCluster {
       const leads = `raft leader ${quorum.leaderId} epoch ${quorum.epoch} committed ${quorum.committedOffset}`
       return [`node ${nodeId}: ${leads}; applied ${image.offset}; brokers ${brokers.join(', ')}`, ...partitions].join('\n  ')
     })
-    const told = [1, 2, 3, 4].flatMap(id => {
+    const logged = [1, 2, 3, 4].flatMap(id => {
       const { lines: own } = this.world.findHost(hostOf(id)) ?? { lines: [] }
       return own.slice(-30).map(line => `${hostOf(id)} ${line.trimEnd()}`)
     })
-    return [...lines, ...told].join('\n')
+    return [...lines, ...logged].join('\n')
   }
 }
 

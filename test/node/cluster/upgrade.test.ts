@@ -127,7 +127,7 @@ test('formats are raised only if every voter can read them, also one that is not
   )
 })
 
-test('after an upgrade no node proves itself to strangers, not even while it starts', async () => {
+test('after an upgrade no node proves itself to peers without the secret, not even while it starts', async () => {
   await withCluster(
     async cluster => {
       const proofs = () => knock(cluster.clientEnv, { host: hostOf(1), port: INTERNAL_PORT }, OLDER)

@@ -103,7 +103,7 @@ test('a node can be closed while its disk accepts no writes, and its directory i
   })
 })
 
-test('a disk that was full after a write has room again 1 s later', async () => {
+test('a disk that was full after a write has space again 1 s later', async () => {
   const world = new SimWorld(1)
   const env = world.env('broker')
   await world.run(async () => {

@@ -31,8 +31,8 @@ const start = (config: Record<string, string> = {}) => startNode({ dataDirectory
 const connect = (node: RunningNode) => Connection.open(env, { host: '127.0.0.1', port: node.port, clientId: 'test', timeoutMs: 5000 })
 
 async function topic(connection: Connection, name: string): Promise<number> {
-  const wish = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [{ name: 'segment.bytes', value: `${4 * MIB}` }] }
-  return (await connection.request(CreateTopics, { topics: [wish], timeoutMs: 5000 }, { timeoutMs: 10_000 })).topics[0]!.errorCode
+  const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [{ name: 'segment.bytes', value: `${4 * MIB}` }] }
+  return (await connection.request(CreateTopics, { topics: [topic], timeoutMs: 5000 }, { timeoutMs: 10_000 })).topics[0]!.errorCode
 }
 
 async function produce(connection: Connection, name: string): Promise<number> {

@@ -17,7 +17,7 @@ const levelError = new EnvError('EIO', 'IO error: /data/meta/LOCK')
 test.each([
   ['EROFS', 'read-only file system'],
   ['EACCES', 'cannot be written to by this user'],
-])('a directory that cannot be written to (%s) is told as such', async (code, text) => {
+])('a directory that cannot be written to (%s) is reported as such', async (code, text) => {
   const why = (await whyUnusable(failing(code, ['open']), '/data', levelError)) as EnvError
   expect(why.code).toBe(code)
   expect(why.message).toContain(`/data`)

@@ -99,22 +99,22 @@ export class OneCore {
 
   #wait(ms: number): string[] {
     const until = this.#now + ms
-    const told: string[] = []
+    const lines: string[] = []
     for (;;) {
       const at = Math.max(nextDeadline(this.#state), this.#now)
       if (at > until) break
       this.#now = at
-      told.push(...this.#step({ type: 'tick' }).map(text => `${Math.round(at)}: ${text}`))
+      lines.push(...this.#step({ type: 'tick' }).map(text => `${Math.round(at)}: ${text}`))
     }
     this.#now = until
-    return told
+    return lines
   }
 
   #step(event: RaftEvent): string[] {
-    return step(this.#state, event, this.#now, MIDDLE).map(effect => this.#told(effect))
+    return step(this.#state, event, this.#now, MIDDLE).map(effect => this.#effectText(effect))
   }
 
-  #told(effect: RaftEffect): string {
+  #effectText(effect: RaftEffect): string {
     switch (effect.type) {
       case 'send':
         return messageText(effect.message)

@@ -69,12 +69,12 @@ describe('a signed token', () => {
   })
 
   test('must have no audience if none is expected', async () => {
-    const told: string[] = []
-    const onAudienceUnexpected = (audience: string) => void told.push(audience)
+    const audiences: string[] = []
+    const onAudienceUnexpected = (audience: string) => void audiences.push(audience)
     const check = signedTokenCheck({ ...rules, audiences: [], keysUrl }, { onKeysMissing: unexpected, onAudienceUnexpected })
     expect(await check(await sign({ sub: 'carol' }))).toMatchObject({ user: 'carol' })
     for (const aud of ['billing-api', ['billing-api', 'kafka']]) expect(await check(await sign({ sub: 'carol', aud }))).toBeUndefined()
-    expect(told).toEqual(['billing-api', 'billing-api,kafka'])
+    expect(audiences).toEqual(['billing-api', 'billing-api,kafka'])
   })
 
   test('is checked with the keys of a file', async () => {

@@ -85,15 +85,15 @@ const values = scenario('topic config values', async peer => {
     'not local': { 'remote.log.copy.disable': 'true', 'local.retention.ms': '5' },
   }
   for (const [what, configs] of Object.entries(together)) {
-    const wish = Object.entries(configs).map(([name, value]) => ({ name, value }))
+    const entries = Object.entries(configs).map(([name, value]) => ({ name, value }))
     const created = await peer.quietly(CreateTopics, 7, {
-      topics: [{ name: 'together', numPartitions: 1, replicationFactor: 1, assignments: [], configs: wish }],
+      topics: [{ name: 'together', numPartitions: 1, replicationFactor: 1, assignments: [], configs: entries }],
       timeoutMs: 10_000,
       validateOnly: true,
     })
     peer.record(`${what}, created`, created!.topics[0]!.errorCode)
     const changed = await peer.quietly(IncrementalAlterConfigs, 1, {
-      resources: [{ resourceType: 2, resourceName: 'valued', configs: wish.map(config => ({ ...config, configOperation: 0 })) }],
+      resources: [{ resourceType: 2, resourceName: 'valued', configs: entries.map(config => ({ ...config, configOperation: 0 })) }],
       validateOnly: true,
     })
     peer.record(`${what}, changed`, changed!.responses[0]!.errorCode)

@@ -9,15 +9,15 @@ import { batchOf } from '../batches.ts'
 import type { Peer } from '../peer.ts'
 import { type Scenario, scenario } from '../scenario.ts'
 
-type Wish = Partial<RequestIn<typeof Fetch>['topics'][number]['partitions'][number]>
+type Wanted = Partial<RequestIn<typeof Fetch>['topics'][number]['partitions'][number]>
 type Rest = Partial<Omit<RequestIn<typeof Fetch>, 'topics'>>
 interface Topic {
   readonly name: string
   readonly id: string
 }
 
-function request(topic: Topic, wishes: readonly Wish[], rest: Rest = {}): RequestIn<typeof Fetch> {
-  const partitions = wishes.map(wish => ({ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000, ...wish }))
+function request(topic: Topic, wanted: readonly Wanted[], rest: Rest = {}): RequestIn<typeof Fetch> {
+  const partitions = wanted.map(fields => ({ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000, ...fields }))
   return { ...BOUNDS, ...rest, topics: partitions.length === 0 ? [] : [{ topic: topic.name, topicId: topic.id, partitions }] }
 }
 
@@ -46,7 +46,7 @@ async function filled(peer: Peer, name: string): Promise<Topic> {
   return topic
 }
 
-const WISHES: Readonly<Record<string, readonly Wish[]>> = {
+const CASES: Readonly<Record<string, readonly Wanted[]>> = {
   'from the start': [{}],
   'in the middle of a batch': [{ fetchOffset: 4 }],
   'the last record': [{ fetchOffset: 29 }],
@@ -97,7 +97,7 @@ const LIMITS: Readonly<Record<string, Rest>> = {
 const reading = scenario('fetch, every version', async peer => {
   const topic = await filled(peer, 'fetched')
   for (const version of peer.versions(Fetch)) {
-    for (const [what, wishes] of Object.entries(WISHES)) await peer.ask(what, Fetch, version, request(topic, wishes))
+    for (const [what, wanted] of Object.entries(CASES)) await peer.ask(what, Fetch, version, request(topic, wanted))
     for (const [what, rest] of Object.entries(LIMITS)) await peer.ask(what, Fetch, version, request(topic, [{}, { partition: 1 }], rest))
     await peer.ask('no such topic', Fetch, version, request(MISSING, [{}]))
     await peer.ask('no topic id', Fetch, version, request({ name: '', id: ZERO_UUID }, [{}]))
@@ -113,9 +113,9 @@ const reading = scenario('fetch, every version', async peer => {
 
 const waiting = scenario('fetch, waiting', async peer => {
   const topic = await filled(peer, 'awaited')
-  const step = async (what: string, version: number, wishes: readonly Wish[], rest: Rest, meanwhile?: () => Promise<void>) => {
+  const step = async (what: string, version: number, wanted: readonly Wanted[], rest: Rest, meanwhile?: () => Promise<void>) => {
     const waited = await peer.timed(async () => {
-      const answer = peer.ask(what, Fetch, version, request(topic, wishes, rest))
+      const answer = peer.ask(what, Fetch, version, request(topic, wanted, rest))
       await meanwhile?.()
       await answer
     })
@@ -141,7 +141,7 @@ const sessions = scenario('fetch, sessions', async peer => {
   const topic = await filled(peer, 'sessions')
   const other = { name: 'sessions-other', id: await peer.topic('sessions-other') }
   for (const version of peer.versions(Fetch).filter(each => each >= 7)) {
-    const ask = async (step: string, wishes: readonly Wish[], rest: Rest) => peer.ask(step, Fetch, version, request(topic, wishes, rest))
+    const ask = async (step: string, wanted: readonly Wanted[], rest: Rest) => peer.ask(step, Fetch, version, request(topic, wanted, rest))
     await ask('sessionless', [{ fetchOffset: 29 }], { sessionId: 0, sessionEpoch: -1 })
     await ask('sessionless with an unknown id', [{ fetchOffset: 29 }], { sessionId: 77, sessionEpoch: -1 })
     await ask('an unknown session', [{ fetchOffset: 29 }], { sessionId: 77, sessionEpoch: 1 })
@@ -149,10 +149,10 @@ const sessions = scenario('fetch, sessions', async peer => {
     await ask('epoch -2', [{ fetchOffset: 29 }], { sessionId: 0, sessionEpoch: -2 })
     await ask('a new session with an unknown id', [{ fetchOffset: 29 }], { sessionId: 77, sessionEpoch: 0 })
     await ask('a new session without partitions', [], { sessionId: 0, sessionEpoch: 0 })
-    const wishes = [{ fetchOffset: 29 }, { partition: 1, fetchOffset: 30 }, { partition: 9 }]
-    const opened = await ask('a new session', wishes, { sessionId: 0, sessionEpoch: 0 })
+    const wanted = [{ fetchOffset: 29 }, { partition: 1, fetchOffset: 30 }, { partition: 9 }]
+    const opened = await ask('a new session', wanted, { sessionId: 0, sessionEpoch: 0 })
     const sessionId = opened!.sessionId
-    const go = (step: string, epoch: number, more: readonly Wish[], rest: Rest = {}) =>
+    const go = (step: string, epoch: number, more: readonly Wanted[], rest: Rest = {}) =>
       ask(step, more, { sessionId, sessionEpoch: epoch, ...rest })
     await go('the session goes on', 1, [])
     await go('one has new data', 2, [{ partition: 1, fetchOffset: 29 }])
@@ -196,9 +196,9 @@ const waking = scenario('fetch, woken', async peer => {
   const other = peer.beside()
   let end = 30
   for (const version of [4, 12, 17]) {
-    const parked = async (what: string, wishes: readonly Wish[], rest: Rest, meanwhile: () => Promise<unknown>) => {
+    const parked = async (what: string, wanted: readonly Wanted[], rest: Rest, meanwhile: () => Promise<unknown>) => {
       const waited = await peer.timed(async () => {
-        const answer = peer.ask(what, Fetch, version, request(topic, wishes, rest))
+        const answer = peer.ask(what, Fetch, version, request(topic, wanted, rest))
         await other.pause(150)
         await meanwhile()
         await answer
@@ -236,8 +236,8 @@ const deleted = scenario('fetch, of a topic that goes', async peer => {
     await append(peer, topic, 0, batchOf(peer.baseTimeMs, ['a', 'b']))
     const opened = await peer.ask('there', Fetch, version, request(topic, [{}], { sessionId: 0, sessionEpoch: 0 }))
     const { sessionId } = opened!
-    const go = (step: string, epoch: number, wishes: readonly Wish[] = [], of = topic) =>
-      peer.ask(step, Fetch, version, request(of, wishes, { sessionId, sessionEpoch: epoch }))
+    const go = (step: string, epoch: number, wanted: readonly Wanted[] = [], of = topic) =>
+      peer.ask(step, Fetch, version, request(of, wanted, { sessionId, sessionEpoch: epoch }))
     await go('read', 1, [{ fetchOffset: 2 }])
     await peer.quietly(DeleteTopics, 6, { topics: [{ name, topicId: ZERO_UUID }], timeoutMs: 10_000 })
     await peer.eventually('it is gone', async () => {

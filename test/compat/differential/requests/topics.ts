@@ -21,7 +21,7 @@ const configured = (...configs: readonly (readonly [string, string | null])[]) =
   configs: configs.map(([name, value]) => ({ name, value })),
 })
 
-const WISHES: Readonly<Record<string, Omit<NewTopic, 'name'>>> = {
+const CASES: Readonly<Record<string, Omit<NewTopic, 'name'>>> = {
   'one partition': plain,
   'three partitions': counted(3, 1),
   defaults: counted(-1, -1),
@@ -92,10 +92,10 @@ const creation = scenario('create topics', async peer => {
       }))
       peer.record(`${step} v${version}`, { ...answer, topics: byKey })
     }
-    for (const [what, wish] of Object.entries(WISHES)) {
+    for (const [what, fields] of Object.entries(CASES)) {
       const name = `${what.replaceAll(/[^a-z0-9]/g, '-')}-${version}`
-      await create(`${what}, validated`, [{ ...wish, name }], { validateOnly: true })
-      await create(what, [{ ...wish, name }])
+      await create(`${what}, validated`, [{ ...fields, name }], { validateOnly: true })
+      await create(what, [{ ...fields, name }])
     }
     for (const [what, name] of Object.entries(NAMES)) await create(`name: ${what}`, [{ ...plain, name }])
     await create('name: 249 characters', [{ ...plain, name: 'y'.repeat(248) + version }])

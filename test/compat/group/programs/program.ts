@@ -87,7 +87,7 @@ export function produceInTurn(send: (record: NumberedRecord) => Promise<unknown>
         await send(numbered(sequence))
         say({ event: 'acked', sequence })
       } catch (error) {
-        say({ event: 'refused', sequence, reason: told(error) })
+        say({ event: 'refused', sequence, reason: errorText(error) })
       }
     }
   })()
@@ -115,7 +115,7 @@ export function produceAtOnce(send: (record: NumberedRecord) => Promise<{ partit
         const sent = send(record)
           .then(
             ({ partition, offset }) => say({ event: 'acked', sequence: record.sequence, partition, offset }),
-            error => say({ event: 'refused', sequence: record.sequence, reason: told(error) }),
+            error => say({ event: 'refused', sequence: record.sequence, reason: errorText(error) }),
           )
           .finally(() => underWay.delete(sent))
         underWay.add(sent)
@@ -154,7 +154,7 @@ export async function serve(
 }
 
 /** Formats an error with its causes on one line. Not every client throws instances of Error. */
-function told(error: unknown): string {
+function errorText(error: unknown): string {
   const causes: string[] = []
   for (let e: unknown = error, depth = 0; typeof e === 'object' && e !== null && depth < 5; depth++) {
     const { message, cause, errors, groups } = e as {
@@ -170,5 +170,5 @@ function told(error: unknown): string {
 }
 
 export function fail(error: unknown): void {
-  process.stdout.write(`${JSON.stringify({ error: told(error) })}\n`, () => process.exit(1))
+  process.stdout.write(`${JSON.stringify({ error: errorText(error) })}\n`, () => process.exit(1))
 }

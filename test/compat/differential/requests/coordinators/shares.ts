@@ -24,7 +24,7 @@ const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4]
 type Fetching = Partial<RequestIn<typeof ShareFetch>>
 
 /** A member with a connection of its own. */
-class Sharer {
+class ShareMember {
   readonly peer: Peer
   readonly groupId: string
   readonly memberId: string
@@ -136,7 +136,10 @@ const shares = scenario('share groups', async peer => {
       validateOnly: false,
     })
     await look(peer, groupId, 'before')
-    const [a, b] = ['a', 'b'].map(memberId => new Sharer(peer.beside(), { groupId, memberId, topicId, version })) as [Sharer, Sharer]
+    const [a, b] = ['a', 'b'].map(memberId => new ShareMember(peer.beside(), { groupId, memberId, topicId, version })) as [
+      ShareMember,
+      ShareMember,
+    ]
     await a.beat('beats too early', 3)
     await a.beat('leaves too early', -1)
     await a.acknowledge('acknowledges without a session', [[0, 0, ACCEPT]], { shareSessionEpoch: 1 })
@@ -219,7 +222,7 @@ const shares = scenario('share groups', async peer => {
       },
     }
     for (const [step, o] of Object.entries(odd))
-      await new Sharer(peer.beside(), { groupId: `odd-${version}`, memberId: 'm', topicId, version }).fetch(`odd: ${step}`, o)
+      await new ShareMember(peer.beside(), { groupId: `odd-${version}`, memberId: 'm', topicId, version }).fetch(`odd: ${step}`, o)
   }
   const odd: Readonly<Record<string, Partial<RequestIn<typeof ShareGroupHeartbeat>>>> = {
     'no group': { groupId: '' },
@@ -230,7 +233,7 @@ const shares = scenario('share groups', async peer => {
     'an epoch of -2': { memberEpoch: -2 },
   }
   for (const [step, o] of Object.entries(odd))
-    await new Sharer(peer, { groupId: 'odd', memberId: 'm', topicId, version: 1 }).beat(`odd: ${step}`, 0, {
+    await new ShareMember(peer, { groupId: 'odd', memberId: 'm', topicId, version: 1 }).beat(`odd: ${step}`, 0, {
       subscribedTopicNames: ['stock'],
       ...o,
     })

@@ -183,8 +183,8 @@ const streams = scenario('streams groups', async peer => {
   await peer.ask('one: a classic member joins', JoinGroup, 9, { ...join, protocols })
   await peer.ask('one: a classic member beats', Heartbeat, 4, { groupId: 'one', generationId: 3, memberId: 'a' })
   await peer.ask('one: a consumer joins', ConsumerGroupHeartbeat, 1, { groupId: 'one', ...CONSUMER })
-  const sharer = { groupId: 'one', memberId: 's', memberEpoch: 0, subscribedTopicNames: ['lines'] }
-  await peer.ask('one: a share consumer joins', ShareGroupHeartbeat, 1, sharer)
+  const shareMember = { groupId: 'one', memberId: 's', memberEpoch: 0, subscribedTopicNames: ['lines'] }
+  await peer.ask('one: a share consumer joins', ShareGroupHeartbeat, 1, shareMember)
   const forgotten = { groupId: 'one', topics: [{ name: 'lines', partitions: [{ partitionIndex: 0 }] }] }
   await peer.ask('one: its offsets are deleted', OffsetDelete, 0, forgotten)
   await peer.ask('one: it is deleted while in use', DeleteGroups, 2, { groupsNames: ['one'] })

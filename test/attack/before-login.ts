@@ -26,7 +26,7 @@ const clientHello: Buffer = await new Promise(resolve => {
 const atLogin = (plan: Omit<Plan, 'at'>) => (): Plan => ({ at: 'login', ...plan })
 const atTls = (plan: Omit<Plan, 'at'>) => (): Plan => ({ at: 'tls', mayTakeMib: MAX_RSS_MIB + MEMORY.handshakes.size / MIB, ...plan })
 
-export const STRANGERS: Readonly<Record<string, () => Plan>> = {
+export const BEFORE_LOGIN: Readonly<Record<string, () => Plan>> = {
   'login: 5,000 idle connections': atLogin({ connections: 5000 }),
   'login: 16 KiB, never complete': atLogin({ connections: 2000, send: () => begun(16_384, 16_000), drip: 1 }),
   'login: 512 KiB announced': atLogin({ connections: 500, send: () => begun(512 * 1024, 16_000), resetAfterMs: 500 }),
