@@ -43,10 +43,15 @@ export async function sendBack(topic: string, options: RedriveOptions): Promise<
         remarkInPlace(`${count} of ${plan.selected}`)
       }
       // A signal lets the open transaction end, so that no reader has to wait for it.
-      void signalled().then(() => stop.abort(new Error(`stopped after ${counted(sent, 'record')}. The same command continues`)))
-      const isIdle = plan.selected === 0 && plan.unsendable.length === 0
-      if (!isIdle)
-        await redrive(env, kafka, { topic, select, perSecond, onProgress, signal: stop.signal }).finally(() => sent > 0 && remark('\n'))
+      void signalled().then(() => stop.abort())
+      try {
+        if (plan.selected > 0 || plan.unsendable.length > 0)
+          await redrive(env, kafka, { topic, select, perSecond, onProgress, signal: stop.signal })
+      } catch (error) {
+        throw stop.signal.aborted ? new Error(`stopped after ${counted(sent, 'record')}. The same command continues`) : error
+      } finally {
+        if (sent > 0) remark('\n')
+      }
       await (options.json ? printJson({ ...plan, sent, executed: true }) : print(`Sent ${counted(sent, 'record')} back.\n`))
     }),
   )
