@@ -25,6 +25,7 @@ const EXAMS = [
   'test/console/browser/access.test.ts',
   'test/console/browser/pages.test.ts',
   'test/console/http/serving.test.ts',
+  'test/console/state/watcher.test.ts',
   'test/coordinators/group/durability.test.ts',
   'test/crash/crash.test.ts',
   'test/crash/disk-budget.test.ts',

@@ -306,7 +306,10 @@ export interface RateSeries {
   readonly recordsPerSecond: readonly (number | null)[]
 }
 
-/** The topics and groups that a screen shows. They are asked for at least once a second, all others within 30 seconds. */
+/**
+ * The topics and groups that a screen shows. They are asked for at least once a second, all others within 30 seconds.
+ * After a pause, a cluster with more than 500 topics or groups takes up to ten looks until all rows are fresh.
+ */
 export interface Focus {
   readonly topics: readonly string[]
   readonly groups: readonly string[]

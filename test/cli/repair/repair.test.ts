@@ -39,7 +39,8 @@ test('10,000 dead letters are each back exactly once, although redrive is killed
   expect(await written()).toBe(0)
   for (const selection of [['--error', 'TypeError'], [], []]) {
     const before = await written()
-    const running = new Running(at('redrive', topic, '--execute', '--rate', '2500', ...selection))
+    // With --max, records are left for the next run even if the kill comes late.
+    const running = new Running(at('redrive', topic, '--execute', '--rate', '2500', '--max', '3000', ...selection))
     await expect.poll(written, { timeout: 60_000, interval: 1 }).toBeGreaterThan(before + 700)
     running.child.kill('SIGKILL')
     await running.exit

@@ -42,6 +42,25 @@ test('a dead broker stays in the state, with the true controller, events and the
   await seen.sees(sentences).toContain(`Node ${dead} is up again.`)
 })
 
+test('a copy that is not in sync shows its own end, which its broker is asked for', SLOW, async () => {
+  await using cluster = await startCluster({
+    nodes: 3,
+    config: { ...config, 'replica.lag.time.max.ms': 1000 },
+    logger: { log: () => undefined },
+  })
+  const { bootstrapServers } = cluster
+  await using client = new Kafka({ bootstrapServers })
+  await client.admin().createTopics([{ name: 'orders', numPartitions: 1, replicationFactor: 3 }])
+  const producer = client.producer()
+  await producer.send({ topic: 'orders', value: 'a' })
+  const follower = [1, 2, 3].find(id => id !== cluster.leaderOf('orders') && id !== cluster.controller())!
+  await cluster.fullDisk(follower)
+  await producer.send({ topic: 'orders', value: 'b'.repeat(500_000) })
+  await using seen = watched({ bootstrapServers })
+  const copy = (state: ClusterState) => topicIn('orders')(state)?.partitions[0]?.replicas.find(({ nodeId }) => nodeId === follower)
+  await seen.sees(copy).toMatchObject({ isInSync: false, endOffset: expect.any(Number) })
+})
+
 test('the state says that a cluster is away, and follows it when it is back', SLOW, async () => {
   await using cluster = await startCluster({ nodes: 1, config })
   await using seen = watched({ bootstrapServers: cluster.bootstrapServers })
@@ -114,21 +133,24 @@ test('nothing is asked before the first viewer and after the last one, and a loo
   await using cluster = await startCluster({ nodes: 1, config })
   await using client = innerClient({ bootstrapServers: cluster.bootstrapServers })
   await client.kafka.admin().createTopics(Array.from({ length: 20 }, (_, i) => ({ name: `t${i}` })))
-  const timers = new Set<number>()
+  const timers: number[] = []
   const { clock } = client.env
   const setTimer: typeof clock.setTimer = (delayMs, callback) => {
-    timers.add(delayMs)
+    timers.push(delayMs)
     return clock.setTimer(delayMs, callback)
   }
   const watcher = watchCluster(
     { ...client.env, clock: { setTimer, now: () => clock.now(), wallTime: () => clock.wallTime(), turn: each => clock.turn(each) } },
     client.kafka,
   )
-  expect(timers).toEqual(new Set())
-  expect((await watcher.state()).topics).toHaveLength(20)
-  expect(cluster.requests('ListOffsets')).toHaveLength(3)
+  expect(timers).toEqual([])
+  const look = async () => {
+    cluster.forgetRequests()
+    return { topics: (await watcher.state()).topics.length, requests: cluster.requests('ListOffsets').length }
+  }
+  await expect.poll(look).toEqual({ topics: 20, requests: 3 })
   // The only timer that is left closes the connections.
-  await expect.poll(() => [...timers].at(-1)).toBe(30_000)
+  await expect.poll(() => timers.at(-1)).toBe(30_000)
   await watcher.close()
   await expect(watcher.state({ topics: ['other'], groups: [] })).rejects.toThrow('the watcher is closed')
 })
