@@ -103,7 +103,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await keyboard.type('orders\n')
     await tabTo(page, page.getByLabel('Filter', { exact: true }))
     await keyboard.type('A-1234\n')
-    await sees(main(page), '1 match in 600 records')
+    await sees(main(page), '1 match · 600 records read')
     await tabTo(page, records(page))
     await keyboard.press('Enter')
     await sees(page.getByRole('dialog'), /"id": "A-1234".*source web/)
@@ -131,17 +131,17 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
 
   test('the address holds the filter, the start and the open record; back, reload and addresses of 0.2.0 restore them', async () => {
     await page.goto('/topics/orders?text=A-1234&from=&partition=')
-    await sees(main(page), '1 match in 600 records')
+    await sees(main(page), '1 match · 600 records read')
     await page.getByLabel('Filter', { exact: true }).fill('value.total > 149 and header.source = "web"')
     await page.getByLabel('From', { exact: true }).fill('beginning')
     await press(page, 'Find')
-    await sees(main(page), /[2-9] matches in 600 records/)
+    await sees(main(page), /[2-9] matches · 600 records read/)
     await records(page).first().click()
     await page.reload()
     await sees(page.getByRole('dialog'), /"total": 149\./)
     await page.goBack()
     await page.goBack()
-    await sees(main(page), '1 match in 600 records')
+    await sees(main(page), '1 match · 600 records read')
     expect(await page.getByLabel('Filter', { exact: true }).inputValue()).toBe('A-1234')
   })
 
@@ -188,7 +188,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     const write = await createTopic('forgotten', ['hit 1', 'miss'])
     await page.clock.install()
     await page.goto('/topics/forgotten?filter=hit')
-    await sees(main(page), '1 match in 2 records')
+    await sees(main(page), '1 match · 2 records read')
     await page.evaluate(`window.calls = []
       const [ask, Source] = [fetch, EventSource]
       window.fetch = (...args) => (calls.push(args[0]), ask(...args))
@@ -199,9 +199,9 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await write('hit 2')
     await page.clock.runFor(120_000)
     expect(await page.evaluate('calls')).toEqual([])
-    await sees(main(page), '1 match in 2 records')
+    await sees(main(page), '1 match · 2 records read')
     await setHidden(page, false)
-    await sees(main(page), '2 matches in 3 records')
+    await sees(main(page), '2 matches · 3 records read')
   })
 
   test('a topic is created, written to, changed, emptied and deleted, each after its preview', async () => {

@@ -47,7 +47,7 @@ try {
   await draw(page, 'group', 'before the first record')
   await page.emulateMedia({ colorScheme: 'dark' })
   await page.goto(`/topics/orders?${new URLSearchParams({ filter: 'value.total > 100' })}`)
-  await draw(page, 'records', 'matches in')
+  await draw(page, 'records', 'matches ·')
   stop.abort()
   await trading
 } finally {

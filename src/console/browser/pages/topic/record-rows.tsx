@@ -135,8 +135,9 @@ function progressOf(list: ListState, { isFiltered, isForwards }: Kind): string {
   const order = isForwards ? 'the oldest first' : 'the newest first'
   const omitted = list.omitted === 0 ? '' : ` · ${count(list.omitted)} came too fast to be shown`
   if (!isFiltered) return `${counted(list.rows.length, 'record')}, ${order}${omitted}`
-  const rest = list.rest === 'none' ? '' : ` · ${count(list.remaining)} ${isSearching(list) ? 'to go…' : 'not searched'}`
-  return `${counted(list.rows.length, 'match', 'matches')} in ${counted(list.scanned, 'record')}${rest}${omitted}`
+  const rest = `${counted(list.remaining, 'record')} ${isSearching(list) ? 'to go…' : 'not searched yet'}`
+  const progress = list.rest === 'none' ? `${counted(list.scanned, 'record')} read` : rest
+  return `${counted(list.rows.length, 'match', 'matches')} · ${progress}${omitted}`
 }
 
 function NoRecords({ isFiltered, isForwards }: Kind): VNode {
