@@ -98,7 +98,8 @@ export interface DrawnProducer {
 
 export interface WaitingRecord extends DrawnRecord {
   readonly topic: string
-  readonly partition: number
+  /** Null without a key: the producer may choose any. */
+  readonly partition: number | null
 }
 
 /** A sentence about something that happened. */

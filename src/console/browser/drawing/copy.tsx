@@ -1,10 +1,12 @@
-// One copy of a partition: its role, and its last records. All copies of a partition show the same offsets in the same columns.
+// One copy of a partition: its role, and its last records. Copies that keep up show the same offsets in the same columns.
 import type { VNode } from 'preact'
 import type { DrawnPartition, DrawnReplica, StoredRecord } from '../../drawing/moment.ts'
 import { Cell, placeOf } from './cell.tsx'
 
 /** The style shows as many of these as fit. */
 const MAX_SLOTS = 9
+/** A copy that is far behind keeps this many of its own last records in sight. */
+const LEAST_RECORDS = 3
 
 export interface CopyProps {
   readonly topic: string
@@ -48,13 +50,13 @@ function Records({ topic, partition: state, replica, committed, endOffset }: Cop
   const { nodeId, records = [] } = replica
   const isLeader = nodeId === leaderId
   const end = Math.max(...replicas.map(each => each.endOffset ?? 0))
-  const first = Math.max(0, end + 1 - MAX_SLOTS)
+  const first = Math.max(0, Math.min(end + 1 - MAX_SLOTS, endOffset - LEAST_RECORDS))
   const offsets = Array.from({ length: Math.max(0, endOffset - first) }, (_, index) => first + index)
   // A copy that is out of sync may have other records than the leader, so the high watermark says nothing about them.
   const safeEnd = replica.isInSync ? (highWatermark ?? end) : agreedEnd(state, replica)
   const marks = isLeader && highWatermark !== null ? `, high watermark ${highWatermark}` : ''
   return (
-    <div class="records" style={{ '--end': end }} role="img" aria-label={`ends at offset ${endOffset}${marks}`}>
+    <div class="strip" style={{ '--end': end, '--own-end': endOffset }} role="img" aria-label={`ends at offset ${endOffset}${marks}`}>
       {offsets.map(offset => {
         const record = records.find(each => each.offset === offset)
         const from = isLeader ? `producer ${record?.key}` : placeOf({ topic, partition, nodeId: leaderId, offset })

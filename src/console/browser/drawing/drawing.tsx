@@ -1,6 +1,6 @@
 // The drawing of a cluster at a moment. Records go from left to right: producer, brokers, groups. It takes plain values, and asks nobody.
 import type { ComponentChildren, VNode } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useMemo, useRef } from 'preact/hooks'
 import type { Condition, DrawnGroup, DrawnMember, DrawnNode, Moment } from '../../drawing/moment.ts'
 import { counted } from '../text/amounts.ts'
 import { Copy } from './copy.tsx'
@@ -69,6 +69,11 @@ export function Drawing({ moment, controls = {} }: { readonly moment: Moment; re
   )
 }
 
+/** Each moment is a new value, though most of it is as before. This keeps its child as it is while `of` has the same contents. */
+export function Unchanged({ of, children }: { readonly of: unknown; readonly children: VNode }): VNode {
+  return useMemo(() => children, [JSON.stringify(of)])
+}
+
 function Quorum({ moment: { quorum } }: { readonly moment: Moment }): VNode | null {
   if (quorum === null) return null
   const { leaderId, epoch } = quorum
@@ -90,11 +95,15 @@ function Broker({ node, moment, controls }: { readonly node: DrawnNode; readonly
         <h4>Broker {nodeId}</h4>
         <span class="condition">{fault ?? words}</span>
         <p class="vote small">
-          {quorum?.leaderId === nodeId && <span class="controller">controller</span>}
-          {epoch !== undefined && <span class="quiet">epoch {epoch}</span>}
+          {quorum?.leaderId === nodeId && <span class="controller">★ controller</span>}
+          {epoch !== undefined && (
+            <span class="quiet" title="The number of the last election of a controller that this broker knows of.">
+              epoch {epoch}
+            </span>
+          )}
         </p>
       </header>
-      <ul class="copies">
+      <ul class="held">
         {topics.flatMap(({ name: topic, partitions }) =>
           partitions.map(partition => {
             const key = `${topic} ${partition.partition}`
@@ -103,7 +112,12 @@ function Broker({ node, moment, controls }: { readonly node: DrawnNode; readonly
             const positions = groups.flatMap(group => group.partitions)
             const committed = positions.find(each => each.topic === topic && each.partition === partition.partition)?.offset ?? null
             const name = topics.length > 1 ? `${topic}-${partition.partition}` : `Partition ${partition.partition}`
-            return <Copy key={key} {...{ topic, name, partition, replica, committed }} isDown={status === 'down'} />
+            const props = { topic, name, partition, replica, committed, isDown: status === 'down' }
+            return (
+              <Unchanged key={key} of={props}>
+                <Copy {...props} />
+              </Unchanged>
+            )
           }),
         )}
       </ul>

@@ -31,9 +31,9 @@ export function useFlights(drawing: RefObject<HTMLElement | null>, moment: unkno
       const delay = Math.max(0, landed.get(source)! - now)
       const start = `translate(${from.x - to.x}px, ${from.y - to.y}px)`
       const frames = [
-        { transform: start, opacity: 0, zIndex: 2 },
+        { transform: start, opacity: 0 },
         { transform: start, opacity: 1, offset: 0.02 },
-        { transform: 'none', opacity: 1, zIndex: 2 },
+        { transform: 'none', opacity: 1 },
       ]
       square.animate(frames, { delay, duration: FLIGHT_MS, easing: 'cubic-bezier(.4, 0, .2, 1)', fill: 'backwards' })
       landed.set(square, now + delay + FLIGHT_MS)

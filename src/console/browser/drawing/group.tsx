@@ -19,10 +19,9 @@ export function Group(props: GroupProps): VNode {
   return (
     <section class="card group" data-group={groupId} aria-label={`Group ${groupId}`}>
       <header>
-        <h3>
-          {kind === 'share' ? 'Share group' : 'Consumer group'} {groupId}
-        </h3>
+        <h3>{kind === 'share' ? 'Share group' : 'Consumer group'}</h3>
         <p class="quiet small">
+          <strong>{groupId}</strong>{' '}
           {isRebalancing(group) ? 'divides the partitions anew' : members.length === 0 ? 'has no members' : 'reads records'}
         </p>
       </header>
@@ -96,8 +95,8 @@ function Member({ member, group, moment, memberControls }: GroupProps & { readon
 }
 
 function doingOf({ memberId, condition }: DrawnMember, group: DrawnGroup, moment: Moment): string {
-  if (condition === 'dead') return 'dead; the group has not noticed yet'
-  if (condition === 'joining') return 'joins the group'
+  if (condition === 'dead') return 'dead, but not noticed yet'
+  if (condition === 'joining') return 'tries to join the group'
   const own = group.partitions.filter(({ memberIds }) => memberIds.includes(memberId))
   if (own.length === 0) return isRebalancing(group) ? 'waits for its partitions' : 'has no partition'
   const isHeld = own.some(each => {

@@ -19,12 +19,12 @@ export function Legend(): VNode {
       <dt>
         <Cell record={EXAMPLE} look="unsafe" />
       </dt>
-      <dd>A record that is not on all copies in sync yet. No consumer gets it.</dd>
+      <dd>Not copied yet, so no consumer gets it.</dd>
       <dt>
         <span class="watermark" />
       </dt>
       <dd>
-        The <strong>high watermark</strong>. All copies in sync have the records before it.
+        The <strong>high watermark</strong>. Records before it are safely copied.
       </dd>
       <dt>
         <span class="bookmark">7</span>
@@ -32,6 +32,10 @@ export function Legend(): VNode {
       <dd>
         The <strong>committed offset</strong>, a group’s bookmark: the next record to read. Its distance from the end is the{' '}
         <strong>lag</strong>.
+      </dd>
+      <dt class="controller">★</dt>
+      <dd>
+        The <strong>controller</strong> chooses the leaders. The brokers elect it, and the <strong>epoch</strong> counts these elections.
       </dd>
     </dl>
   )

@@ -43,9 +43,10 @@ function awaitedBy({ topic, partition }: WaitingRecord, { nodes, topics, quorum 
   const conditionOf = (id: number | null | undefined) => nodes.find(({ nodeId }) => nodeId === id)?.condition
   const working = nodes.filter(({ condition }) => condition === 'running' || condition === 'slow')
   if (state?.health === 'under-min-isr') return 'more copies in sync'
-  if (quorum?.leaderId === null && working.length * 2 <= nodes.length) return 'a second broker'
+  if (quorum?.leaderId === null && working.length * 2 <= nodes.length) return 'a majority of the brokers'
   const leader = conditionOf(state?.leaderId)
-  if (state === undefined || (leader !== 'running' && leader !== 'slow')) return `a new leader of partition ${partition}`
+  if (state === undefined) return 'an answer'
+  if (leader !== 'running' && leader !== 'slow') return `a new leader of partition ${partition}`
   const late = state.replicas.find(({ nodeId, isInSync }) => isInSync && conditionOf(nodeId) !== 'running')
   return late === undefined ? `the answer of broker ${state.leaderId}` : `the copy on broker ${late.nodeId}`
 }
