@@ -1,11 +1,12 @@
 // `ottla chaos run`: starts a cluster of real processes, puts a load on it, causes faults one after another,
 // and checks everything that the clients did and read.
 import { writeFileSync } from 'node:fs'
-import { chaosSchedule, checkHistory, FAULTS, type Fault, type ScheduledFault } from '../../src/index/chaos.ts'
+import { chaosSchedule, checkHistory, FAULTS, type Fault, recordingPage, type ScheduledFault } from '../../src/index/chaos.ts'
 import type { Kafka } from '../../src/index.ts'
 import { ChaosCluster } from './chaos/cluster.ts'
 import { picture } from './chaos/picture.ts'
 import { leadsOf, longestGap, type RunRecord, reportLines, type Struck } from './chaos/record.ts'
+import { recordingOf } from './chaos/recording.ts'
 import { removeTraces, type Traces } from './chaos/traces.ts'
 import { TransactionWorkload } from './chaos/transactions.ts'
 import { pause, Workload } from './chaos/workload.ts'
@@ -78,7 +79,8 @@ export async function run(options: ChaosOptions): Promise<void> {
     if (options.json) await printJson({ seed, ...record, acks: undefined, leads: undefined, acked: acks.length })
     else await print(`${reportLines(record).join('\n')}\n`)
     if (record.anomalies.length > 0) process.exitCode = 1
-    if (options.report !== undefined) writeFileSync(options.report, picture(record))
+    if (options.report !== undefined)
+      writeFileSync(options.report, /\.html?$/i.test(options.report) ? recordingPage(recordingOf(record, topic)) : picture(record))
     // Reported even if no client noticed, because the other nodes took over.
     if (cluster !== undefined && cluster.deaths.length > 0) throw new Error(cluster.deaths.join('\n'))
   } finally {

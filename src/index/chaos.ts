@@ -1,4 +1,7 @@
 // The parts of the test kit that `ottla chaos` and `ottla start --control` use.
+
+export { changesBetween } from '../console/drawing/changes.ts'
+export type { Happening, Moment, Recording } from '../console/drawing/moment.ts'
 export { type HttpServer, serveHttp } from '../env/real/http/server.ts'
 export type { Anomaly } from '../testing/anomalies.ts'
 export { chaosSchedule, type ScheduledFault } from '../testing/chaos-schedule.ts'
@@ -6,6 +9,7 @@ export { checkHistory } from '../testing/check-history.ts'
 export { type Cluster, Snapshot, startCluster } from '../testing/cluster.ts'
 export { ControlApi } from '../testing/control/control-api.ts'
 export { type DoorFault, FAULTS, type Fault } from '../testing/faults.ts'
+export { recordingPage } from '../testing/moments/recording-page.ts'
 export { HistoryRecorder, type RecordedConsumer, type RecordedProducer } from '../testing/recorder.ts'
 export { Bank, type Role } from '../testing/transactions/bank.ts'
 export { Participant } from '../testing/transactions/participant.ts'

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { picture } from '../../bin/commands/chaos/picture.ts'
 import { leadsOf, type RunRecord } from '../../bin/commands/chaos/record.ts'
+import { recordingOf } from '../../bin/commands/chaos/recording.ts'
 import { FAULTS, type Fault } from '../../src/index/chaos.ts'
 
 const struck = (fault: Fault, node: number, fromMs: number, overMs: number) => ({
@@ -69,6 +70,27 @@ test.each([
 ])('a stall %s has its label', (_, own, labels) => {
   const svg = picture({ ...record, acks: own })
   expect([...svg.matchAll(/halo">([\d.]+) s</g)].map(([, seconds]) => seconds)).toEqual(labels)
+})
+
+test.each([
+  ['in the middle', acks, '2.0'],
+  ['at the beginning', acks.filter(at => at >= 4500), '4.5'],
+  ['at the end', acks.filter(at => at <= 7000), '3.0'],
+])('the headline names the longest outage, %s', (_, own, seconds) => {
+  expect(picture({ ...record, acks: own })).toContain(`no anomaly; longest outage ${seconds} s</tspan>`)
+})
+
+test('the page of a run tells its faults and leaders in their order', () => {
+  expect(recordingOf(record, 'load').happenings.map(({ atMs, sentence }) => `${atMs} ${sentence}`)).toEqual([
+    '1990 The longest outage begins: no write is acknowledged for 2010 ms.',
+    '2000 Broker 1 is dead.',
+    '2000 No broker leads partition 0.',
+    '4000 Broker 2 now leads partition 0.',
+    '5000 Broker 1 works again.',
+    '7000 Broker 3 is cut off from the other brokers.',
+    '9000 Broker 3 works again.',
+    '11000 Broker 3 now leads partition 0.',
+  ])
 })
 
 test('the legend of all kinds of faults, and the label of a fault at the end, stay within the picture', () => {

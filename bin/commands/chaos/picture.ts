@@ -1,7 +1,6 @@
 // Draws a run as SVG: acknowledged writes per time, and below them what each node led and which faults hit it.
 // The colours work on light and dark pages. Does no I/O.
-import type { Fault } from '../../../src/index/chaos.ts'
-import { byKind, type Lead, type RunRecord, type Struck, verdict } from './record.ts'
+import { byKind, FAULT_STATES, headline, type Lead, type RunRecord, type Struck } from './record.ts'
 
 const WIDTH = 980
 const LEFT = 170
@@ -22,19 +21,9 @@ const STALL_WIDTH = 22
 const LETTER_WIDTH = 6.8
 const LEGEND_ROW_HEIGHT = 20
 
-const STATES: Readonly<Record<Fault, string>> = {
-  kill: 'down',
-  pause: 'does not respond',
-  partition: 'cut off from the others',
-  'slow-disk': 'writes take longer',
-  'one-way-partition': 'unheard by the others',
-  'full-disk': 'no space for records',
-  'clock-jump': 'clock 10 minutes ahead',
-}
-
 const STYLE = `
   text { font-family: ui-sans-serif, -apple-system, 'Segoe UI', Helvetica, Arial, 'DejaVu Sans', sans-serif; font-size: 12px; fill: #1f2328 }
-  .title { font-size: 17px; font-weight: 600 } .quiet { fill: #59636e } .strong { font-weight: 600 } .small { font-size: 11px } .halo { stroke: #ffffff; stroke-width: 3; paint-order: stroke } .tiny { font-size: 9.5px }
+  .title { font-size: 15px; font-weight: 600 } .quiet { fill: #59636e } .strong { font-weight: 600 } .small { font-size: 11px } .halo { stroke: #ffffff; stroke-width: 3; paint-order: stroke } .tiny { font-size: 9.5px }
   .page { fill: #ffffff } .lane { fill: #f0f3f6 } .grid { stroke: #d1d9e0 } .writes { fill: #1a7f37 } .good { fill: #1a7f37 } .bad { fill: #cf222e }
   .metadata-lead { fill: #1f2328 } .partition-lead { fill: #54aeff } .on-metadata-lead { fill: #ffffff } .on-partition-lead { fill: #0a3069 }
   .kill { fill: #cf222e } .pause { fill: #d4a72c } .partition { fill: #8250df } .slow-disk { fill: #1b7c83 }
@@ -86,12 +75,12 @@ export function picture(record: RunRecord): string {
   ])
   const height = bottom + 56 + faultRows(faults).length * LEGEND_ROW_HEIGHT
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">
-<title>${command}: ${verdict(record)}</title>
+<title>${command}: ${headline(record)}</title>
 <style>${STYLE}
 </style>
 <rect width="100%" height="100%" rx="8" class="page"/>
 ${[
-  `<text x="24" y="34" class="title">${lanes === 0 ? '' : `${nodes} nodes, `}${seconds(durationMs)} of ${lanes === 0 ? 'load' : 'trouble'}: <tspan class="${anomalies.length === 0 ? 'good' : 'bad'}">${verdict(record)}</tspan></text>`,
+  `<text x="24" y="34" class="title">${lanes === 0 ? '' : `${nodes} nodes, `}${seconds(durationMs)} of ${lanes === 0 ? 'load' : 'trouble'}: <tspan class="${anomalies.length === 0 ? 'good' : 'bad'}">${headline(record)}</tspan></text>`,
   `<text x="24" y="55" class="quiet">${command}</text>`,
   ...faults.map(fault => band(fault, 'band', CHART_TOP, bottom - CHART_TOP)),
   ...ticks(endMs).flatMap(at => [
@@ -180,7 +169,7 @@ function legend({ faults, leads }: RunRecord, y: number): string[] {
 function faultRows(faults: readonly Struck[]): LegendEntry[][] {
   const rows: LegendEntry[][] = []
   for (const fault of new Set(faults.map(each => each.fault))) {
-    const entry = [`${fault} hit`, `${fault}: ${STATES[fault]}`] as const
+    const entry = [`${fault} hit`, `${fault}: ${FAULT_STATES[fault]}`] as const
     const row = rows.at(-1)
     if (row !== undefined && legendRow([...row, entry], 0)[1] <= WIDTH) row.push(entry)
     else rows.push([entry])

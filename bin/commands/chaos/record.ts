@@ -1,5 +1,5 @@
 // The data of a finished `ottla chaos run`. All times are milliseconds since the start of the load.
-import type { Anomaly, ScheduledFault } from '../../../src/index/chaos.ts'
+import type { Anomaly, Fault, ScheduledFault } from '../../../src/index/chaos.ts'
 
 export interface RunRecord {
   /** Command line that repeats the run. */
@@ -59,12 +59,33 @@ export function leadsOf(logged: readonly LoggedLead[], { topic, startedAt }: { t
   })
 }
 
+/** The state of a node that a fault has hit. */
+export const FAULT_STATES: Readonly<Record<Fault, string>> = {
+  kill: 'down',
+  pause: 'does not respond',
+  partition: 'cut off from the others',
+  'slow-disk': 'writes take longer',
+  'one-way-partition': 'unheard by the others',
+  'full-disk': 'no space for records',
+  'clock-jump': 'clock 10 minutes ahead',
+}
+
 /** Number of anomalies of each kind that the report describes. */
 const MOST_SHOWN = 3
 
-export function verdict({ sent, acks, anomalies }: RunRecord): string {
+function verdict({ sent, acks, anomalies }: RunRecord): string {
   const found = anomalies.length === 0 ? 'no anomaly' : anomalies.length === 1 ? '1 anomaly' : `${anomalies.length} anomalies`
   return `${acks.length} of ${sent} records acknowledged; ${found}`
+}
+
+export function headline(record: RunRecord): string {
+  return `${verdict(record)}; longest outage ${(longestOutage(record).lastsMs / 1000).toFixed(1)} s`
+}
+
+/** The longest time without an acknowledged record. It may begin with the run, or last until its end. */
+export function longestOutage({ acks, durationMs, faults }: RunRecord): { readonly fromMs: number; readonly lastsMs: number } {
+  const endMs = Math.max(durationMs, ...faults.map(({ overMs }) => overMs))
+  return longestGapIn(acks, 0, endMs)
 }
 
 export function reportLines(record: RunRecord): string[] {
@@ -89,11 +110,15 @@ export function byKind(anomalies: readonly Anomaly[]): (readonly [kind: string, 
 
 /** Returns the longest time between two acknowledgements in a period, in milliseconds. */
 export function longestGap(acks: readonly number[], from: number, to: number): number {
-  let [last, longest] = [from, 0]
-  for (const at of acks) {
-    if (at <= from || at > to) continue
-    longest = Math.max(longest, at - last)
+  return longestGapIn(acks, from, to).lastsMs
+}
+
+function longestGapIn(acks: readonly number[], from: number, to: number): { readonly fromMs: number; readonly lastsMs: number } {
+  let longest = { fromMs: from, lastsMs: 0 }
+  let last = from
+  for (const at of [...acks.filter(each => each > from && each <= to), to]) {
+    if (at - last > longest.lastsMs) longest = { fromMs: last, lastsMs: at - last }
     last = at
   }
-  return Math.max(longest, to - last)
+  return longest
 }

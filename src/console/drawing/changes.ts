@@ -32,11 +32,11 @@ export function changesBetween(before: Moment, after: Moment, atMs: number): Hap
 }
 
 function ofNodes(before: Moment, after: Moment): Change[] {
-  return after.nodes.flatMap(({ nodeId, condition }): Change[] => {
+  return after.nodes.flatMap(({ nodeId, condition, fault }): Change[] => {
     const earlier = before.nodes.find(node => node.nodeId === nodeId)?.condition
     if (condition === undefined || earlier === undefined || condition === earlier) return []
     const [severity, words] = BECAME[condition]
-    return [[severity, `Broker ${nodeId} ${words}.`]]
+    return [[severity, `Broker ${nodeId} ${words}${fault === undefined ? '' : `: ${fault}`}.`]]
   })
 }
 
