@@ -26,6 +26,19 @@ export interface HttpAnswer {
 /** Never rejects. It answers HEAD as GET, and the server leaves out the body. */
 export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>
 
+/** For all answers of a server that has pages: they load only its own files, and no other page can embed them. */
+export const PAGE_HEADERS: Readonly<Record<string, string>> = {
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; " +
+    "frame-ancestors 'none'; require-trusted-types-for 'script'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  // With 'no-referrer', browsers would not name the origin of a POST, and it would be refused.
+  'referrer-policy': 'same-origin',
+  'x-content-type-options': 'nosniff',
+  'cache-control': 'no-store',
+}
+
 interface Route {
   readonly method: string
   /** Names in braces stand for any value: `/nodes/{id}/kill`. */

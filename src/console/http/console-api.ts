@@ -2,7 +2,7 @@
 // which route, who asks, does it fit the route, may it be done, is it within the budget.
 // The build makes a script of its own of this file and all that it imports, which is loaded by the first request.
 import type { NetworkEnv, Timer } from '../../env/env.ts'
-import { type HttpAnswer, type HttpRequest, whyForeign } from '../../env/http.ts'
+import { type HttpAnswer, type HttpRequest, PAGE_HEADERS, whyForeign } from '../../env/http.ts'
 import { jsonAnswer, jsonBodyOf, Refusal, routeOf, typedQuery } from '../../http/json-call.ts'
 import { openApi } from '../../http/openapi.ts'
 import { answerTo, curl } from './changes/change.ts'
@@ -21,18 +21,6 @@ import type { UserClient } from './users/user-client.ts'
 const BUDGETS: Readonly<Record<Budget, number>> = { searches: 16, follows: 16, watches: 64 }
 /** The time between two looks for idle clients, changed passwords and sessions that have ended. */
 const SWEEP_MS = 30_000
-
-const HEADERS = {
-  'content-security-policy':
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; " +
-    "frame-ancestors 'none'; require-trusted-types-for 'script'",
-  'cross-origin-opener-policy': 'same-origin',
-  'cross-origin-resource-policy': 'same-origin',
-  // With 'no-referrer', browsers would not name the origin of a POST, and it would be refused.
-  'referrer-policy': 'same-origin',
-  'x-content-type-options': 'nosniff',
-  'cache-control': 'no-store',
-}
 
 interface Caller {
   readonly client: UserClient
@@ -68,7 +56,7 @@ export class ConsoleApi {
 
   readonly answer = async (request: HttpRequest): Promise<HttpAnswer> => {
     const answer = await this.#answer(request).catch((error: unknown) => this.#failed(error))
-    return { ...answer, headers: { ...HEADERS, ...answer.headers } }
+    return { ...answer, headers: { ...PAGE_HEADERS, ...answer.headers } }
   }
 
   /** Ends all streams, and closes the clients. Idempotent. */

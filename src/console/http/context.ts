@@ -33,8 +33,10 @@ export interface LocalCluster {
   /** Empty if the cluster is not running. */
   nodes(): Promise<readonly { readonly nodeId: number; readonly state: string }[]>
   /** @throws Error that says why it was not done */
-  act(action: 'start' | 'stop', nodeId: number): Promise<void>
+  act(action: ProcessAction, nodeId: number): Promise<void>
 }
+
+export type ProcessAction = 'start' | 'stop' | 'kill' | 'pause' | 'resume'
 
 export interface Context {
   readonly env: NetworkEnv

@@ -64,6 +64,9 @@ export interface Changes {
   '/api/acl/remove': changes.AclChange
   '/api/node/start': changes.NodeChange
   '/api/node/stop': changes.NodeChange
+  '/api/node/kill': changes.NodeChange
+  '/api/node/pause': changes.NodeChange
+  '/api/node/resume': changes.NodeChange
   '/api/node/drain': changes.NodeChange
 }
 

@@ -338,4 +338,20 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await confirm(page, `ottla node start ${victim}`)
     await node.and(page.locator('[data-state=up]')).waitFor()
   })
+
+  test('"Break it" draws a topic with its group, and its buttons kill, start, pause and resume a broker', async () => {
+    const change = async (verb: string, state: string) => {
+      await press(page, `${verb} broker 1`)
+      await confirm(page, `ottla node ${verb.toLowerCase()} 1`)
+      await page.locator(`[data-node="1"][data-state=${state}]`).waitFor()
+    }
+    await page.goto('/break?topic=payments')
+    await page.locator('[data-group=billing]').waitFor()
+    await change('Kill', 'killed')
+    await page.locator('[data-state=running] [data-partition="0"][data-role=leader]').waitFor()
+    await expectUsable()
+    await change('Start', 'running')
+    await change('Pause', 'paused')
+    await change('Resume', 'running')
+  })
 })

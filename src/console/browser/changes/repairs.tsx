@@ -86,22 +86,39 @@ function AbortButton({ request }: { readonly request: AbortTransaction }): VNode
   )
 }
 
-const NODE_VERBS = { start: 'Start', stop: 'Stop', drain: 'Drain' } as const
+const NODE_VERBS = { start: 'Start', stop: 'Stop', drain: 'Drain', kill: 'Kill', pause: 'Pause', resume: 'Resume' } as const
+
+export type NodeChange = keyof typeof NODE_VERBS
+
+export function NodeButton({
+  change,
+  nodeId,
+  noun,
+  isPlain,
+}: {
+  change: NodeChange
+  nodeId: number
+  noun: string
+  isPlain?: boolean
+}): VNode {
+  const [route, verb] = [`/api/node/${change}` as const, NODE_VERBS[change]]
+  const title = `${verb} ${noun} ${nodeId}`
+  const isDestructive = change === 'stop' || change === 'kill' || change === 'pause'
+  const dialog = <Change title={title} verb={verb} isDestructive={isDestructive} route={route} request={{ node: nodeId }} />
+  return (
+    <ChangeButton route={route} label={title} dialog={dialog} {...(isPlain && { look: 'plain' })}>
+      {verb}…
+    </ChangeButton>
+  )
+}
 
 export function NodeControls({ nodeId, status }: { readonly nodeId: number; readonly status: ClusterStatus }): VNode {
   const process = status.localNodes.find(each => each.nodeId === nodeId)?.state
   const node = status.nodes.find(each => each.nodeId === nodeId)
   const isRunning = process === 'running' || process === 'paused'
-  const button = (change: keyof typeof NODE_VERBS): VNode => {
-    const [route, verb] = [`/api/node/${change}` as const, NODE_VERBS[change]]
-    const title = `${verb} ${node?.isBroker ? 'broker' : 'node'} ${nodeId}`
-    const dialog = <Change title={title} verb={verb} isDestructive={change === 'stop'} route={route} request={{ node: nodeId }} />
-    return (
-      <ChangeButton route={route} label={title} dialog={dialog} {...(change === 'start' ? {} : { look: 'plain' })}>
-        {verb}…
-      </ChangeButton>
-    )
-  }
+  const button = (change: NodeChange): VNode => (
+    <NodeButton change={change} nodeId={nodeId} noun={node?.isBroker ? 'broker' : 'node'} isPlain={change !== 'start'} />
+  )
   return (
     <>
       {process !== undefined && button(isRunning ? 'stop' : 'start')}

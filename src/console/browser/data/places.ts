@@ -10,7 +10,7 @@ export type TopicTab = 'records' | 'partitions' | 'groups' | 'settings'
 export type Section = 'topics' | 'groups' | 'failed' | 'schemas'
 
 export type Place =
-  | { readonly page: 'now' | 'transactions' | 'access' | 'unknown' }
+  | { readonly page: 'now' | 'transactions' | 'access' | 'break' | 'unknown' }
   | { readonly page: Section; readonly name: null }
   | { readonly page: Exclude<Section, 'topics'>; readonly name: string }
   | { readonly page: 'topics'; readonly name: string; readonly tab: TopicTab; readonly record: RecordPlace | null }
@@ -21,7 +21,7 @@ export function placeOf({ pathname, searchParams, hash }: URL): Place {
   const [page, encodedName, ...rest] = pathname.split('/').filter(segment => segment !== '')
   // Release 0.2.0 had both lists on its first page.
   if (page === undefined) return hash === '#topics' || hash === '#groups' ? { page: hash.slice(1) as Section, name: null } : { page: 'now' }
-  if (page === 'transactions' || page === 'access') return encodedName === undefined ? { page } : UNKNOWN
+  if (page === 'transactions' || page === 'access' || page === 'break') return encodedName === undefined ? { page } : UNKNOWN
   if (page !== 'topics' && page !== 'groups' && page !== 'failed' && page !== 'schemas') return UNKNOWN
   const name = encodedName === undefined ? searchParams.get('name') : decoded(encodedName)
   if (name === undefined) return UNKNOWN

@@ -31,6 +31,9 @@ const DESTINATIONS: readonly Destination[] = [
   { page: 'access', title: 'Access', icon: 'lock' },
 ]
 
+/** Only for a cluster of this machine. */
+const BREAK_IT: Destination = { page: 'break', title: 'Break it', icon: 'bolt' }
+
 /** Older data is not called live. */
 const STALE_SECONDS = 5
 
@@ -116,7 +119,7 @@ function Head({ page }: { readonly page: Place['page'] }): VNode {
         <Freshness status={status} />
       </header>
       <nav aria-label="Pages">
-        {DESTINATIONS.map(({ page: to, title, icon, counted }) => (
+        {[...DESTINATIONS, ...(status.answer?.localNodes.length ? [BREAK_IT] : [])].map(({ page: to, title, icon, counted }) => (
           <a key={to} href={to === 'now' ? '/' : `/${to}`} aria-current={to === page ? 'page' : undefined}>
             <Icon name={icon} />
             {title}

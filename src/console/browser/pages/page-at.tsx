@@ -4,6 +4,7 @@ import type { Place } from '../data/places.ts'
 import { Page } from '../parts/page.tsx'
 import { Empty } from '../parts/status.tsx'
 import { AccessPage } from './access.tsx'
+import { BreakPage } from './break.tsx'
 import { DeadLettersPage, FailedPage } from './failed.tsx'
 import { GroupPage } from './group.tsx'
 import { GroupsPage } from './group-list.tsx'
@@ -30,6 +31,8 @@ export function pageAt(place: Place): VNode {
       return <TransactionsPage />
     case 'access':
       return <AccessPage />
+    case 'break':
+      return <BreakPage />
     case 'unknown':
       return (
         <Page title="No such page">

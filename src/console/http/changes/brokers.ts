@@ -2,7 +2,7 @@
 import type { Admin, TopicPartition } from '../../../client/api.ts'
 import { beginAll, nameOf, planDrain, requireBroker } from '../../moves/moves.ts'
 import { counted, listed, verb } from '../../state/words.ts'
-import type { Context, LocalCluster } from '../context.ts'
+import type { Context, LocalCluster, ProcessAction } from '../context.ts'
 import type { ElectLeaders, MoveCopies, NodeChange } from '../contract.ts'
 import { ConsoleError } from '../failure.ts'
 import { CHANGING, ottla, type Plan, withJsonInput } from './change.ts'
@@ -86,7 +86,25 @@ export async function startNode(context: Context, { node }: NodeChange): Promise
   return { text: `Node ${node} starts, and catches up with the others.`, ...processChange(cluster, 'start', node) }
 }
 
-export async function stopNode(context: Context, { node }: NodeChange): Promise<Plan> {
+export function stopNode(context: Context, { node }: NodeChange): Promise<Plan> {
+  return takeAway(context, { action: 'stop', node, text: `Node ${node} stops. Other nodes take over its partitions first.` })
+}
+
+export function killNode(context: Context, { node }: NodeChange): Promise<Plan> {
+  return takeAway(context, { action: 'kill', node, text: `Node ${node} dies without warning, as in a crash. Its data stays on its disk.` })
+}
+
+export function pauseNode(context: Context, { node }: NodeChange): Promise<Plan> {
+  return takeAway(context, { action: 'pause', node, text: `Node ${node} stands still until it is resumed. Its connections stay open.` })
+}
+
+export async function resumeNode(context: Context, { node }: NodeChange): Promise<Plan> {
+  const { cluster, state } = await localNode(context, node)
+  if (state !== 'paused') throw new ConsoleError('refused', `Node ${node} is not paused.`)
+  return { text: `Node ${node} goes on, and catches up with the others.`, ...processChange(cluster, 'resume', node) }
+}
+
+async function takeAway(context: Context, { action, node, text }: { action: ProcessAction; node: number; text: string }): Promise<Plan> {
   const { cluster, state, nodes } = await localNode(context, node)
   if (!ALIVE.has(state)) throw new ConsoleError('refused', `Node ${node} is not running.`)
   const left = nodes.filter(each => each.nodeId !== node && each.state === 'running').length
@@ -96,13 +114,13 @@ export async function stopNode(context: Context, { node }: NodeChange): Promise<
     ),
   )
   return {
-    text: `Node ${node} stops. Other nodes take over its partitions first.`,
+    text,
     warnings: [
       ...(left * 2 > nodes.length ? [] : [`That leaves ${left} of ${nodes.length} nodes. Without a majority the cluster stops working.`]),
       ...(alone.length === 0 ? [] : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other copy in sync, and go offline.`]),
       ...(context.setup.servedBy === node ? ['This console is served by that node, and stops with it.'] : []),
     ],
-    ...processChange(cluster, 'stop', node),
+    ...processChange(cluster, action, node),
   }
 }
 
@@ -121,7 +139,7 @@ async function localNode({ setup: { localCluster: cluster } }: Context, nodeId: 
   return { cluster, state, nodes }
 }
 
-function processChange(cluster: LocalCluster, action: 'start' | 'stop', node: number): Pick<Plan, 'command' | 'execute'> {
+function processChange(cluster: LocalCluster, action: ProcessAction, node: number): Pick<Plan, 'command' | 'execute'> {
   return {
     command: ottla({ connectionOptions: { '--data': cluster.directory } }, `node ${action}`, { names: [String(node)] }),
     execute: () => cluster.act(action, node),

@@ -140,7 +140,7 @@ export interface AclChange {
   readonly acl: Acl
 }
 
-/** `start` and `stop` are for the `localNodes` of the status. `drain` answers when the moves have begun. */
+/** All but `drain` are for the `localNodes` of the status. `drain` answers when the moves have begun. */
 export interface NodeChange {
   readonly node: number
 }

@@ -9,7 +9,7 @@ import { failureOf, statusOf } from '../failure.ts'
 import { type Address, type Ask, textOfPage, writeByForm } from './without-script.ts'
 
 const PAGE =
-  /^\/(?:transactions|access|(?:groups|failed|schemas)(?:\/[^/]+)?|topics(?:\/[^/]+(?:\/(?:partitions|groups|settings|\d+\/\d+))?)?)?\/?$/
+  /^\/(?:transactions|access|break|(?:groups|failed|schemas)(?:\/[^/]+)?|topics(?:\/[^/]+(?:\/(?:partitions|groups|settings|\d+\/\d+))?)?)?\/?$/
 
 export class Pages {
   readonly #load: () => BrowserFiles

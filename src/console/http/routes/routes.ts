@@ -4,7 +4,7 @@ import { routeOf, typedQuery } from '../../../http/json-call.ts'
 import { choice, either, type Fields, flag, list, mapOf, object, optional, orNull, type Schema, text, whole } from '../../../http/schema.ts'
 import { plainText } from '../../../util/quote.ts'
 import { addAcl, removeAcl } from '../changes/access.ts'
-import { drainNode, electLeaders, moveCopies, startNode, stopNode } from '../changes/brokers.ts'
+import { drainNode, electLeaders, killNode, moveCopies, pauseNode, resumeNode, startNode, stopNode } from '../changes/brokers.ts'
 import { abortTransaction, deleteGroup, resetOffsets, skipRecord } from '../changes/groups.ts'
 import { produce, resend } from '../changes/records.ts'
 import { describeDeadLetters, sendBack } from '../changes/redrives.ts'
@@ -102,6 +102,21 @@ export const ROUTES: readonly Route[] = [
   }),
   change('/api/node/stop', stopNode, {
     summary: 'Stop a node of the cluster on this machine',
+    request: { node },
+    needs: [['ALTER', 'cluster']],
+  }),
+  change('/api/node/kill', killNode, {
+    summary: 'Kill a node of the cluster on this machine, with SIGKILL',
+    request: { node },
+    needs: [['ALTER', 'cluster']],
+  }),
+  change('/api/node/pause', pauseNode, {
+    summary: 'Make a node of the cluster on this machine stand still',
+    request: { node },
+    needs: [['ALTER', 'cluster']],
+  }),
+  change('/api/node/resume', resumeNode, {
+    summary: 'Let a paused node go on',
     request: { node },
     needs: [['ALTER', 'cluster']],
   }),
