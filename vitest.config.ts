@@ -34,6 +34,8 @@ const EXAMS = [
   'test/gossip/libp2p.test.ts',
   'test/image/image.test.ts',
   'test/kafkajs/mistakes/options.test.ts',
+  'test/learn/page.test.ts',
+  'test/learn/real-ports.test.ts',
   'test/log/compaction/crash.test.ts',
   'test/log/compaction/model.test.ts',
   'test/log/model.test.ts',

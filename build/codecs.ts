@@ -47,6 +47,30 @@ export function codecsSource(script: Script): string {
     ...operations.flatMap(operation => firstAndLast(operation, BETWEEN_NODES)),
     ...API_KEYS.flatMap(messagesOfApi),
   ]
+  return tablesSource(messages, script)
+}
+
+/**
+ * The same for a page, which may compile nothing: every version of these schemas that our nodes and our client use with each other.
+ * Of a request or a response, that is one of the last three advertised versions, or an older one that our client sends.
+ */
+export function codecsOfPage(schemas: readonly Versions[]): string {
+  const apis = new Map(ADVERTISED.map(each => [apiByKey(each.apiKey)!.name, each]))
+  // Fetch names topics up to version 12, and the client uses that one until it knows their ids.
+  const older: typeof SENT_VERSIONS = { ...SENT_VERSIONS, 1: 12 }
+  const isUsed = (name: string, version: number) => {
+    const api = apis.get(name.replace(/ (request|response)$/, ''))
+    return api === undefined || version === older[api.apiKey] || (version <= api.maxVersion && version > api.maxVersion - 3)
+  }
+  const messages = schemas.flatMap(({ name, fields, flex, minVersion, maxVersion }) =>
+    Array.from({ length: maxVersion - minVersion + 1 }, (_, index) => minVersion + index)
+      .filter(version => isUsed(name, version))
+      .map(version => ({ name: `${name} v${version}`, fields, version, flexible: version >= flex, ...BETWEEN_NODES })),
+  )
+  return tablesSource(messages, 'program')
+}
+
+function tablesSource(messages: readonly Message[], script: Script): string {
   const table = (kind: 'encoder' | 'decoder', sourceOf: typeof encoderSource) =>
     messages
       .filter(message => message[kind] === script)

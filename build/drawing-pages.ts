@@ -13,12 +13,20 @@ export async function bundleDrawingPages(
   onwarn: OnWarn,
 ): Promise<{ readonly code: string; readonly modules: readonly string[] }> {
   const { modules, ...player } = await bundlePage(root, { entry: 'player/main.tsx', styles: [] }, onwarn)
-  const pages: BuiltPages = { player }
+  const { script, style } = await bundlePage(root, { entry: 'learn/main.tsx', styles: ['learn/learn.css'] }, onwarn)
+  const read = (path: string) => readFileSync(join(root, FOLDER, path), 'utf8')
+  const learn = {
+    'index.html': { type: 'text/html', body: read('learn/page.html') },
+    'learn.js': { type: 'text/javascript', body: script },
+    'learn.css': { type: 'text/css', body: style },
+    'favicon.svg': { type: 'image/svg+xml', body: read('favicon.svg') },
+  }
+  const pages: BuiltPages = { player, learn }
   return { code: `module.exports = ${JSON.stringify(pages)}\n`, modules }
 }
 
 /** Paths are relative to the browser program. */
-export async function bundlePage(
+async function bundlePage(
   root: string,
   { entry, styles }: { readonly entry: string; readonly styles: readonly string[] },
   onwarn: OnWarn,

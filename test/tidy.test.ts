@@ -69,6 +69,7 @@ const PARTS: readonly string[] = [
   'bin',
   'sim',
   'src/index',
+  'src/learn',
   'src/simulation',
   'src/kafkajs',
   'src/testing',
@@ -115,6 +116,7 @@ const USERS_OF_CLIENT: ReadonlySet<string> = new Set([
   'src/console',
   'src/kafkajs',
   'src/index',
+  'src/learn',
   'src/registry',
   'src/simulation',
   'src/testing',
@@ -123,7 +125,7 @@ const USERS_OF_CLIENT: ReadonlySet<string> = new Set([
 
 /** The interfaces, and what every version of them shares; the versions themselves are chosen by the public faces, tests and simulators. */
 const DOORS = /^src\/env\/[a-z-]+\.ts$/
-const MAY_CHOOSE_DOORS: ReadonlySet<string> = new Set(['src/index', 'src/simulation', 'src/kafkajs', 'src/testing'])
+const MAY_CHOOSE_DOORS: ReadonlySet<string> = new Set(['src/index', 'src/learn', 'src/simulation', 'src/kafkajs', 'src/testing'])
 
 function partOf(path: string): string | undefined {
   if (path === 'src/index.ts') return 'src/index'

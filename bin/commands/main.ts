@@ -4,7 +4,7 @@ import { Command, CommanderError, Option } from 'commander'
 import { VERSION } from '../../src/index/command-line/printing.ts'
 import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
-import { addConsole, addSchemaRegistry } from './http/definitions.ts'
+import { addConsole, addLearn, addSchemaRegistry } from './http/definitions.ts'
 import { finish, warn } from './output.ts'
 import { addQuorum } from './quorum/definitions.ts'
 import { addRedrive, addWhy } from './repair/definitions.ts'
@@ -51,6 +51,7 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addCluster(ottla)
   addQuorum(ottla, client)
   addConsole(ottla, client)
+  addLearn(ottla)
   addSchemaRegistry(ottla, client, logLevel())
   addSetAside(ottla)
   addChaos(ottla)
@@ -497,7 +498,7 @@ function addChaos(ottla: Command): void {
     .option('--faults <name,…>', 'kinds of faults, separated by commas', 'kill,pause,partition,slow-disk')
     .option('--transactions', 'write transactions, and consume, transform and produce, instead of single records')
     .option('--against <host:port,…>', 'use this running Kafka cluster instead; run and check the load without faults')
-    .option('--report <file.svg>', 'write a timeline of the run to this file')
+    .option('--report <file.svg>', 'write a timeline of the run to this file; a file.html gets a page that plays the run')
     .option('--json', 'print the report as JSON')
     .addHelpText('after', '\nThe exit code is 0 only if the check finds no anomaly and no node ended by itself.')
     .action(async options => (await import('./chaos.ts')).run(options))

@@ -24,8 +24,15 @@ export class Links {
   readonly #listeners = new Set<() => void>()
 
   /** Stops all traffic from each place in `from` to each place in `to`. */
-  cut({ from, to }: OneWay): void {
-    for (const a of from) for (const b of to) if (a !== b) this.#cuts.add(`${a}→${b}`)
+  cut(cut: OneWay): void {
+    this.#add(cut)
+    this.#tell()
+  }
+
+  /** Leaves only these cuts. No data passes on a link that is cut before and after. */
+  replace(cuts: readonly OneWay[]): void {
+    this.#cuts.clear()
+    for (const cut of cuts) this.#add(cut)
     this.#tell()
   }
 
@@ -49,6 +56,10 @@ export class Links {
   listen(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
+  }
+
+  #add({ from, to }: OneWay): void {
+    for (const a of from) for (const b of to) if (a !== b) this.#cuts.add(`${a}→${b}`)
   }
 
   #tell(): void {

@@ -1,4 +1,4 @@
-// Defines the commands that serve HTTP for any Kafka cluster.
+// Defines the commands that serve HTTP.
 import type { Command, Option } from 'commander'
 import { allowHost } from './allowed-hosts.ts'
 
@@ -16,6 +16,16 @@ export function addConsole(ottla: Command, client: AsClient): void {
     .option('--read-only', 'refuse all changes')
     .addOption(allowHost('the pages'))
     .action(async options => (await import('../console.ts')).webConsole(options))
+}
+
+export function addLearn(ottla: Command): void {
+  ottla
+    .command('learn')
+    .description('See Kafka work: three brokers in memory, drawn live in a browser, to watch and to break. Ctrl-C stops them.')
+    .option('-p, --port <n>', 'port of the page on 127.0.0.1; 0 takes any free one', '0')
+    .option('--no-open', 'only print the address of the page')
+    .option('--json', 'print the addresses as JSON, and open no browser')
+    .action(async options => (await import('./learn.ts')).learn(options))
 }
 
 export function addSchemaRegistry(ottla: Command, client: AsClient, logLevel: Option): void {

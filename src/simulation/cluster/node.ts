@@ -1,5 +1,6 @@
 // One node of a simulation: it can be started, killed and closed, and started again with the data on its disk.
 
+import type { Interceptor } from '../../broker/handler.ts'
 import { type Config, parseConfig } from '../../config/config.ts'
 import type { SimHost } from '../../env/sim/host.ts'
 import type { FolderCopy } from '../../env/sim/storage.ts'
@@ -35,6 +36,8 @@ export interface ClusterNodeOptions {
   readonly properties?: Readonly<Record<string, string>>
   /** Returns the release for the next start. Default: this release. */
   readonly release?: () => Release
+  /** Returns the function that receives the requests of clients, for a new process of this node. */
+  readonly intercept?: (id: number) => Interceptor
   /** Called when the node stops or cannot start for a reason that no fault explains. */
   readonly fail: (reason: string) => void
   /** Called at each power loss. */
@@ -144,7 +147,8 @@ export class ClusterNode {
     this.release = this.#o.release?.() ?? THIS_RELEASE
     // Earlier releases keep no copy of `meta`, like a node in memory.
     const ofRelease = this.release === RELEASE_BEFORE ? { ...env, isInMemory: true } : env
-    Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release }).then(
+    const intercept = this.#o.intercept?.(this.id)
+    Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release, ...(intercept && { intercept }) }).then(
       node => {
         if (this.processNumber !== processNumber || !this.host.running) return
         this.#node = node

@@ -28,6 +28,11 @@ export class MemoryMachine {
     this.kv = new MemoryKvStore(clock, storage)
   }
 
+  /** The files as they are now, whether flushed or not. */
+  get tree(): FileTree {
+    return this.#storage.tree
+  }
+
   /** Returns the contents of a folder as they are now, whether flushed or not. */
   image(directory: string): DiskImage {
     const folders: string[] = []

@@ -6,7 +6,12 @@ export interface BuiltPage {
   readonly style: string
 }
 
+/** By the name of the file. */
+export type PageFiles = Readonly<Record<string, { readonly type: string; readonly body: string }>>
+
 export interface BuiltPages {
+  /** The page "See Kafka work". */
+  readonly learn: PageFiles
   /** Plays a recording. */
   readonly player: BuiltPage
 }

@@ -1,0 +1,67 @@
+// In the tab, this module stands for all those that need Node (site.ts lists them). It has what three brokers and their clients call.
+// The other names exist only to be imported: the playground has no logins, no certificates, no streams, no patterns of topics and no compression.
+import { hmac } from '@noble/hashes/hmac'
+import { md5 } from '@noble/hashes/legacy'
+import { pbkdf2 } from '@noble/hashes/pbkdf2'
+import { sha256, sha512 } from '@noble/hashes/sha2'
+
+const HASHES = { md5, sha256, sha512 }
+
+type HashName = keyof typeof HASHES
+type Input = Uint8Array | string
+
+interface Digest<Result> {
+  update(input: Input): Digest<Result>
+  digest(): Result
+}
+
+function withBuffers(hash: Digest<Uint8Array>): Digest<Buffer> {
+  return { update: input => withBuffers(hash.update(input)), digest: () => Buffer.from(hash.digest()) }
+}
+
+export const createHash = (name: HashName): Digest<Buffer> => withBuffers(HASHES[name].create())
+export const createHmac = (name: HashName, key: Input): Digest<Buffer> => withBuffers(hmac.create(HASHES[name], key))
+export const timingSafeEqual = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0
+
+/** Each start of a node derives the same keys, which takes a tenth of a second in JavaScript. */
+const derived = new Map<string, Uint8Array>()
+
+export function pbkdf2Sync(password: Input, salt: Input, iterations: number, length: number, name: HashName): Buffer {
+  const question = JSON.stringify([password, salt, iterations, length, name])
+  if (!derived.has(question)) derived.set(question, pbkdf2(HASHES[name], password, salt, { c: iterations, dkLen: length }))
+  return Buffer.from(derived.get(question)!)
+}
+
+export function isUtf8(bytes: Uint8Array): boolean {
+  return Buffer.from(Buffer.from(bytes).toString()).equals(bytes)
+}
+
+const tasks = new MessageChannel()
+const callbacks: (() => void)[] = []
+Object.assign(tasks.port1, { onmessage: () => callbacks.shift()!() })
+
+/** A message is the cheapest task of a page, and a task begins only when no microtask is left. */
+export function afterMicrotasks(callback: () => void): void {
+  callbacks.push(callback)
+  tasks.port2.postMessage(null)
+}
+
+function unavailable(): never {
+  throw new Error('This needs Node, and is not available in a browser')
+}
+
+export {
+  unavailable as createCipheriv,
+  unavailable as default,
+  unavailable as createDecipheriv,
+  unavailable as createPrivateKey,
+  unavailable as gunzipSync,
+  unavailable as gzipSync,
+  unavailable as loadNativePackage,
+  unavailable as Readable,
+  unavailable as RE2JSSyntaxException,
+  unavailable as RE2Set,
+  unavailable as Writable,
+  unavailable as writeToStderr,
+  unavailable as wallTimeMs,
+}

@@ -1,0 +1,22 @@
+// The stories with real ports and real time, as `ottla learn` runs them: one after another on the same brokers.
+import { afterAll, describe, expect, test } from 'vitest'
+import { Playground } from '../../src/learn/playground.ts'
+import { EmbeddedStage } from '../../src/learn/stages/embedded.ts'
+import { STORIES } from '../../src/learn/stories/stories.ts'
+import { CLAIMS, Visitor } from './claims.ts'
+
+const LANES = 3
+
+// A story mostly waits, so several clusters share the time.
+describe.concurrent.each(Array.from({ length: LANES }, (_, lane) => lane))('cluster %d', async lane => {
+  const stage = await EmbeddedStage.open()
+  const playground = await Playground.open(stage, 'play')
+  afterAll(() => playground.close().then(() => stage.close()))
+
+  for (const { id, title } of STORIES.slice(1).filter((_, index) => index % LANES === lane))
+    test(`does what the story "${title}" says`, { concurrent: false, timeout: 120_000 }, async () => {
+      playground.act({ type: 'story', id })
+      await expect.poll(() => playground.view, { timeout: 60_000 }).toMatchObject({ story: { id, isBusy: false }, problem: null })
+      await CLAIMS[id]!(new Visitor(playground))
+    })
+})
