@@ -1,16 +1,17 @@
-// Writes the figures into docs/PERFORMANCE.md and some ratios into the README, between markers, and draws the picture.
+// Writes the figures into docs/PERFORMANCE.md and some of them into the README, between markers, and draws the picture.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../test/compat/root.ts'
 import { clientTable, savedClients } from './clients/table.ts'
 import { picture } from './picture.ts'
-import { type Figure, goalText, type Origin, ratioText, spread, verdictText } from './results.ts'
+import { type Figure, goalText, median, type Origin, type PeerName, ratioText, spread, verdictText } from './results.ts'
 
 const PAGE = join(ROOT, 'docs', 'PERFORMANCE.md')
 const README = join(ROOT, 'README.md')
 const PICTURE = join(ROOT, 'docs', 'screens', 'performance.svg')
 const FIGURES = ['<!-- figures: written by npm run bench -- --report -->', '<!-- end of figures -->'] as const
 const RATIOS = ['<!-- ratios: written by npm run bench -- --report -->', '<!-- end of ratios -->'] as const
+const THREE = ['<!-- three figures: written by npm run bench -- --report -->', '<!-- end of three figures -->'] as const
 const CLIENTS = ['<!-- clients: written by npm run bench -- --report -->', '<!-- end of clients -->'] as const
 
 /** @returns the paths of the written files */
@@ -19,7 +20,7 @@ export function report(figures: readonly Figure[]): string[] {
   const page = between(readFileSync(PAGE, 'utf8'), FIGURES, markdown(figures))
   const both = clients === undefined ? page : between(page, CLIENTS, `${clientTable(clients.clients)}\n\n${origins([clients])}`)
   writeFileSync(PAGE, both)
-  writeFileSync(README, between(readFileSync(README, 'utf8'), RATIOS, summary(figures)))
+  writeFileSync(README, between(between(readFileSync(README, 'utf8'), RATIOS, summary(figures)), THREE, threeFigures(figures)))
   writeFileSync(PICTURE, picture(figures))
   return [PAGE, README, PICTURE]
 }
@@ -38,6 +39,20 @@ function summary(figures: readonly Figure[]): string {
     return `| ${what} | ${ratios.join(', ')} |`
   })
   return ['| beside Apache Kafka 4.3.1, on the same machine | ratio |', '|---|--:|', ...rows].join('\n')
+}
+
+/** The table of the README's first screen, in plain units. */
+function threeFigures(figures: readonly Figure[]): string {
+  const cellsOf = (peer: PeerName) => {
+    const of = (id: string) => median(figures.find(({ row }) => row.id === id)!.values[peer]!)
+    return [`${(of('start.time') / 1000).toFixed(1)} s`, `${of('idle.rss').toFixed(0)} MB`, `${of('produce.flushed.rate').toFixed(0)} MB/s`]
+  }
+  return [
+    '| [on the same machine](docs/PERFORMANCE.md) | first record after | memory when idle | writes, flushed to disk |',
+    '|---|--:|--:|--:|',
+    `| **${['Ottla', ...cellsOf('ottla')].join('** | **')}** |`,
+    `| ${['Apache Kafka 4.3.1', ...cellsOf('kafka')].join(' | ')} |`,
+  ].join('\n')
 }
 
 /** Replaces the text between two markers. */
