@@ -43,7 +43,9 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof Refusal) return { error: message, kind: error.status === 404 ? 'not-found' : 'invalid' }
   if (error instanceof KafkaError) {
     const kind = KINDS_OF_CODES.find(([pattern]) => pattern.test(error.codeName))?.[1] ?? (error.retriable ? 'unreachable' : 'refused')
-    return { error: sentence(message.replace(`${error.codeName}: `, '')), kind, code: error.codeName }
+    // The name of the client's method and that of the error mean nothing to a person.
+    const reason = message.replace(`${error.codeName}: `, '').replace(/^(?:create|delete)[A-Z]\w+ '/, "topic '")
+    return { error: sentence(reason.replace(/^topic '([^']*)': (?=Topic '\1')/, '')), kind, code: error.codeName }
   }
   if (error instanceof EnvError || error instanceof ProtocolError)
     return { error: sentence(`the cluster cannot be reached: ${message}`), kind: 'unreachable' }

@@ -32,7 +32,8 @@ export class EarlierRates {
     const { startAt, stepMs, recordsPerSecond: counted } = rates
     const countedFrom = counted.length === 0 ? builtAt : startAt + (counted.lastIndexOf(null) + 1) * stepMs
     const knownUntil = Math.max(builtAt - SPAN_MS, this.#lookup?.until ?? 0)
-    if (countedFrom > knownUntil + AGAIN_MS && state.parts.offsets.problem === null) {
+    const { updatedAt, problem } = state.parts.offsets
+    if (countedFrom > knownUntil + AGAIN_MS && updatedAt !== null && problem === null) {
       const lookup: Lookup = { until: builtAt, series: undefined }
       this.#lookup = lookup
       this.#lookUp(state).then(
