@@ -64,6 +64,6 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     file: 'src/broker/disk-budget/grants.ts',
     text: ' || leader?.followers.has(nodeId) === true',
     replacement: '',
-    caughtBy: 'test/sim/budget.test.ts',
+    caughtBy: 'test/broker/disk-budget/replicas.test.ts',
   },
 ]
