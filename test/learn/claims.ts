@@ -182,6 +182,12 @@ export const CLAIMS: Readonly<Record<string, (you: Visitor) => Promise<void>>> =
     await you.scene.send('carol')
     await untilInSync(you.scene, 3)
     expect([1, 2, 3].map(nodeId => you.stored(0, nodeId).join())).toEqual(Array(3).fill('a1,b1,c1'))
+
+    for (const nodeId of [1, 2, 3].filter(id => id !== leaderIn(you.scene))) await you.fault(nodeId, 'kill')
+    you.act({ type: 'settings', settings: { acks: '1' } })
+    await you.scene.wait(2000)
+    await you.scene.send('dev')
+    expect(you.producer.acknowledged).toBe(4)
   },
 
   async acks(you) {

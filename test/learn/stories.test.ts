@@ -7,7 +7,7 @@ import { CLAIMS, Visitor } from './claims.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
 
-test.each(STORIES.slice(1))('the cluster does what the story "$title" says', async ({ id }) => {
+test.each(STORIES.slice(1).map(({ title, id }) => [title, id]))('the cluster does what the story "%s" says', async (_, id) => {
   const stage = await SimulatedStage.open(SEED)
   const playground = await stage.world.run(() => Playground.open(stage, id))
   await stage.world.run(() => CLAIMS[id]!(new Visitor(playground)), { maxMs: 60_000 })

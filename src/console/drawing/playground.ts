@@ -36,7 +36,7 @@ export interface StoryView {
   readonly isBusy: boolean
   /** Only after the last step. */
   readonly question: { readonly text: string; readonly answer: string } | null
-  /** Where Apache Kafka behaves otherwise. */
+  /** The small print: where Apache Kafka, or a real set-up, behaves otherwise. */
   readonly difference: string | null
 }
 

@@ -81,7 +81,7 @@ export const TWO_DIE: Story = {
     answer: 'Yes. Each broker has its copy on its disk.',
   },
   difference:
-    'With two of three brokers down there is no controller either. Ottla’s last broker then soon refuses acks=1 as well; Apache Kafka’s goes on taking such records.',
+    'With two of three brokers down there is no controller either. And min.insync.replicas guards only acks=all: with acks=1, the last broker goes on acknowledging.',
 }
 
 export const ACKS: Story = {
@@ -127,7 +127,7 @@ export const ACKS: Story = {
     answer: 'No. With acks=1 a record is lost only if its leader is replaced before the followers have copied it.',
   },
   difference:
-    'Apache Kafka takes 9 s or more to replace the leader, and acknowledges records all that time. Ottla’s old leader stops after about a second.',
+    'Apache Kafka, with its default settings, takes 9 s or more to replace a leader that is cut off, and Ottla about 2 s. With acks=1, all records of that time are at risk.',
 }
 
 async function sendToCutLeader(scene: Scene, key: string): Promise<void> {

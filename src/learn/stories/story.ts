@@ -12,7 +12,7 @@ export interface Story {
   readonly ending: string
   /** A person finds its answer by trying. */
   readonly question?: { readonly text: string; readonly answer: string }
-  /** Where Apache Kafka behaves otherwise. */
+  /** The small print: where Apache Kafka, or a real set-up, behaves otherwise. */
   readonly difference?: string
 }
 
