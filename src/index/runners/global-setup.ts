@@ -9,6 +9,6 @@ import { WorkerCluster } from '../../testing/fixtures/worker-cluster.ts'
 /** Starts the broker. It ends with the process. */
 export default async function setup(): Promise<void> {
   // With `jest -i` the tests run in this process. Their fixtures must not share this broker, as they do not in other workers.
-  const { cluster } = (await WorkerCluster.start({})).parts({})
-  setVariable('KAFKA_BROKERS', cluster.bootstrapServers)
+  const { brokers } = (await WorkerCluster.start({})).parts({})
+  setVariable('KAFKA_BROKERS', brokers.join())
 }
