@@ -5,6 +5,7 @@
 // - dist/bundle/gossip.cjs: the dependencies of gossip, which a node runs in a thread (src/index/gossip-thread.ts).
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
+// - dist/bundle/simulation.cjs: `ottla/simulation`, with a broker of its own.
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/drawing.cjs: the other pages that draw a cluster (drawing-pages.ts).
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
@@ -19,7 +20,7 @@ import { bundleClient, type ClientLibrary, withLateLoading } from './client-libr
 import { codecsSource } from './codecs.ts'
 import { bundleDrawingPages, drawingPagesBeside } from './drawing-pages.ts'
 import { writeEntries } from './entries.ts'
-import { FACES, type Face } from './faces.ts'
+import { FACES, type Face, SIMULATION } from './faces.ts'
 import { writeKafkajsPackage } from './kafkajs-package.ts'
 import { licencesOf } from './licences.ts'
 
@@ -75,7 +76,7 @@ const node = () => {
   return parts
 }
 const faces = {
-${FACES.filter(({ isClient }) => !isClient)
+${FACES.filter(face => !face.isClient && face !== SIMULATION)
   .map(faceSource)
   .join('\n')}
 }
@@ -151,13 +152,17 @@ async function bundleGossip(): Promise<string[]> {
   return output[0].moduleIds
 }
 
-async function bundleLateScript({ source, file }: (typeof LATE_SCRIPTS)[number], { sharedBy }: ClientLibrary): Promise<string[]> {
+async function bundleLateScript(
+  { source, file }: { readonly source: string; readonly file: string },
+  { sharedBy }: ClientLibrary,
+  ...plugins: Plugin[]
+): Promise<string[]> {
   const build = await rolldown({
     cwd: ROOT,
     input: join(ROOT, 'src', source),
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [lateScripts, sharedBy('./client.cjs')],
+    plugins: [...plugins, lateScripts, sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
@@ -194,6 +199,7 @@ const modules = [
   ...client.modules,
   ...(await bundleProgram(client)),
   ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),
+  ...(await bundleLateScript({ source: 'index/simulation.ts', file: 'simulation.cjs' }, client, entry, drawingPagesBeside(ROOT))),
   ...(await bundleGossip()),
   ...(await bundleBrowser()),
 ]

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import { type ClientLibrary, withoutNodeRequires } from './client-library.ts'
-import { entryFileOf, FACES, type Face, nameOf } from './faces.ts'
+import { entryFileOf, FACES, type Face, nameOf, SIMULATION } from './faces.ts'
 import { withoutInternal } from './public-types.ts'
 
 /** Matches modules of this project, and not packages. */
@@ -37,8 +37,12 @@ export const { ${names.join(', ')} } = bundled${call}, runner)
   const given = runner === undefined ? '' : `, { ...require('${runner.module}'), testGlobals: globalThis }`
   // Runners call the module itself if it is a global set-up.
   const isFunction = names.includes('default')
+  const load =
+    face === SIMULATION
+      ? `${LOAD_CLIENT}const face = require('./bundle/simulation.cjs')`
+      : `const face = require('./bin/bundled.js')${call}${given})`
   return `'use strict'
-const face = require('./bin/bundled.js')${call}${given})
+${load}
 ${isFunction ? 'module.exports = face.default\n' : ''}${names.map(name => `${isFunction ? 'module.exports' : 'exports'}.${name} = face.${name}`).join('\n')}
 `
 }

@@ -32,6 +32,9 @@ export const CLIENT: Face = { path: './client', source: 'src/index/client.ts', i
 /** The interface of kafkajs. It is also a package of its own (kafkajs-package.ts). */
 export const KAFKAJS: Face = { path: './kafkajs', source: 'src/kafkajs/index.ts', isClient: true }
 
+/** It has a script of its own, with the broker in it, so that the other faces do not grow by it. */
+export const SIMULATION: Face = { path: './simulation', source: 'src/index/simulation.ts' }
+
 export const FACES: readonly Face[] = [
   { path: '.', source: 'src/index.ts' },
   CLIENT,
@@ -40,6 +43,7 @@ export const FACES: readonly Face[] = [
   { path: './vitest', source: 'src/index/runners/vitest.ts', runner: { module: 'vitest', versions: '>=3', isModuleOnly: true } },
   { path: './jest', source: 'src/index/runners/jest.ts', runner: { module: '@jest/globals', versions: '>=29' } },
   { path: './node-test', source: 'src/index/runners/node-test.ts', runner: { module: 'node:test' } },
+  SIMULATION,
   { path: './global-setup', source: 'src/index/runners/global-setup.ts' },
 ]
 

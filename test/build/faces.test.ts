@@ -17,7 +17,8 @@ test('package.json names every face, its types and its test runner', () => {
   else expect(Object.fromEntries(Object.keys(expected).map(key => [key, found[key]]))).toEqual(expected)
 })
 
-test.each(FACES.filter(({ path, runner }) => runner === undefined && path !== './global-setup'))(
+// The other two change the process that loads them. `npm run runners` tries them.
+test.each(FACES.filter(({ path, runner }) => runner === undefined && path !== './global-setup' && path !== './simulation'))(
   'import and require of $path give the same objects',
   async (face: Face) => {
     const { default: required, ...imported } = await import(built(entryFileOf(face)))

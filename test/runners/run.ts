@@ -1,5 +1,6 @@
 // npm run runners: the packed package in a project outside of the checkout, with each test runner and each client.
 // In every test of a client, the broker that leads the topic dies in the middle. Then come the situations of situations.ts.
+// Each client also runs in a simulation, under each runner.
 // A run is green if the right number of its tests pass and its process ends by itself.
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,16 +27,16 @@ const REQUIRE_ES_MODULES = '--experimental-vm-modules'
 /** Signs that something is left open, although the process has ended. */
 const LEFT_OPEN = /did not exit|failed to exit|hanging-process|close timed out|may stay alive/
 const PACKAGES = ['jest@30', 'vitest@4', 'kafkajs@2.2.4', '@platformatic/kafka@2.15.0']
-const PARTS = ['clients', 'situations'] as const
+const PARTS = ['clients', 'simulations', 'situations'] as const
 const INSTALL_MS = 600_000
 const TEST_MS = 60_000
 
 const HELP = `npm run runners [-- options]
   --node VERSION   a release of Node, such as 24, which is installed from npm. Default: this one, ${process.versions.node}
-  --rounds N       tests of each runner with each client (default 12)
+  --rounds N       tests, and seeds of a simulation, of each runner with each client (default 12)
   --runners a,b    ${Object.keys(RUNNERS).join(', ')} (default: all)
   --clients a,b    ${CLIENTS.join(', ')} (default: all)
-  --only PART      clients or situations (default: both)
+  --only PART      clients, simulations or situations (default: all)
 `
 
 const { values } = parseArgs({
@@ -76,6 +77,11 @@ function clientRun(runner: Runner, client: string, rounds: number): TestRun {
   return { title: client, args: [...flags, ...args, file], env: { CLIENT: client, ROUNDS: String(rounds) }, passed: rounds, exitCode: 0 }
 }
 
+function simulationRun(runner: Runner, client: string, seeds: number): TestRun {
+  const { args, ...others } = clientRun(runner, client, seeds)
+  return { ...others, title: `${client} in a simulation`, args: args.with(-1, 'simulation.test.js'), passed: 1 }
+}
+
 /** @returns the number of tests that passed, and the reason if the run is not green */
 async function runTests(
   { folder, node }: { folder: string; node: string },
@@ -112,10 +118,13 @@ const rounds = Number(values.rounds)
 const project = await install(values.node)
 const version = (await run(project.node, ['-p', 'process.versions.node'])).stdout.toString().trim()
 const runs: (readonly [Runner, TestRun])[] = []
-for (const client of parts.includes('clients') ? clients : []) {
+for (const client of clients) {
   if (client === 'platformatic' && Number(version.split('.')[0]) < PLATFORMATIC_NODE)
     process.stdout.write(`platformatic: left out, because it needs Node ${PLATFORMATIC_NODE}\n`)
-  else for (const runner of runners) runs.push([runner, clientRun(runner, client, rounds)])
+  else {
+    for (const runner of parts.includes('clients') ? runners : []) runs.push([runner, clientRun(runner, client, rounds)])
+    for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, simulationRun(runner, client, rounds)])
+  }
 }
 for (const runner of parts.includes('situations') ? runners : [])
   for (const each of situationRuns(project.folder, runner, RUNNERS[runner].args)) runs.push([runner, each])

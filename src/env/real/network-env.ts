@@ -7,6 +7,7 @@ import { collector } from './collector.ts'
 import { LocalNet } from './local/net.ts'
 import { realLogger } from './logger.ts'
 import { heapLimitBytes, memoryLimitBytes } from './process.ts'
+import { SIMULATION } from './process-wide.ts'
 import { realRandom } from './random.ts'
 
 // Fact: all copies of @opentelemetry/api 1 share their providers in this global object, so that each library finds those of the program.
@@ -18,8 +19,13 @@ export const realObservers: Observers = {
   telemetry: () => Reflect.get(globalThis, PROVIDERS) as Telemetry | undefined,
 }
 
-/** The production environment without storage: Node's timers and sockets. Clients need no more, and load less. */
+/**
+ * The production environment without storage: Node's timers and sockets. Clients need no more, and load less.
+ * In a process of `ottla/simulation`, it has the clock and the network of that process.
+ */
 export function realNetworkEnv({ logger = realLogger() }: { readonly logger?: Logger } = {}): NetworkEnv {
+  const simulated = SIMULATION.current?.()?.env
+  if (simulated !== undefined) return { ...simulated, logger, observers: realObservers, poisonsMemory: false }
   collectBy(collector)
   const clock = new RealClock()
   return {

@@ -1,12 +1,19 @@
 // Values that belong to the process and not to a copy of this code. Test runners load all modules anew for each test file,
 // and give each file its own `globalThis` and `process`. Node's own modules are the only objects that all of them share.
 import events from 'node:events'
+import type { NetworkEnv } from '../env.ts'
 
 /** Returns the value with this name. The first call in the process creates it. */
 export function processWide<T>(name: string, create: () => T): T {
   const values = events as unknown as Record<symbol, T | undefined>
   return (values[Symbol.for(`ottla.${name}`)] ??= create())
 }
+
+/** While a simulation runs, `current` returns the simulated process to which the running code belongs (sandbox/sandbox.ts). */
+export const SIMULATION = processWide(
+  'simulation 1',
+  (): { current?: (() => { readonly env: NetworkEnv } | undefined) | undefined } => ({}),
+)
 
 /** The variables of this process, and the copies that test runners made of them. */
 const environments = new Set([process.env])

@@ -127,6 +127,8 @@ export class SimProcess {
   alive = true
   /** Number of events that ran in this process. */
   eventCount = 0
+  /** Runs each callback of this process, if the process needs surroundings of its own. */
+  scope: ((callback: () => void) => void) | undefined
 
   constructor(host: SimHost, monotonicStart: number) {
     this.host = host

@@ -24,6 +24,8 @@ export interface WorldOptions {
   readonly tableMs: readonly [least: number, most: number]
   /** The most milliseconds by which a timer may be late. */
   readonly timerLateMs: number
+  /** Calls back when all that the last callback has started is done. Code behind `env` can only start microtasks. */
+  readonly whenQuiet: (callback: () => void) => void
 }
 
 export const DEFAULT_WORLD: WorldOptions = {
@@ -34,6 +36,7 @@ export const DEFAULT_WORLD: WorldOptions = {
   newLogChance: 0.03,
   tableMs: [1, 100],
   timerLateMs: 1,
+  whenQuiet: afterMicrotasks,
 }
 
 interface Call {
@@ -188,6 +191,7 @@ export class SimWorld {
   #play(until: number, isOver: () => boolean): Promise<boolean> {
     if (this.#running) return Promise.reject(new Error('only one loop at a time may run the simulated world'))
     this.#running = true
+    const { whenQuiet } = this.options
     let rounds = 0
     return new Promise((resolve, reject) => {
       const end = (result: boolean) => {
@@ -211,9 +215,9 @@ export class SimWorld {
           reject(error)
           return
         }
-        afterMicrotasks(goOn)
+        whenQuiet(goOn)
       }
-      afterMicrotasks(goOn)
+      whenQuiet(goOn)
     })
   }
 
@@ -284,7 +288,8 @@ export class SimWorld {
 
   #guard(process: SimProcess | undefined, run: () => void): void {
     try {
-      run()
+      if (process?.scope === undefined) run()
+      else process.scope(run)
     } catch (error) {
       this.failures.push({ host: process?.host.name ?? 'world', error })
     }

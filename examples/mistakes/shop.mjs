@@ -1,0 +1,29 @@
+// Shared by the ten programs. Each has one mistake, and with REPAIRED=1 it does not: `node --test examples/mistakes/01-*`.
+export const isRepaired = process.env.REPAIRED === '1'
+
+/** The failures of these tests are meant, so they are not kept. */
+export const OPTIONS = { seeds: 100, keepFailures: false }
+
+/** A dead member leaves its group after 6 s. With the clients' defaults, a kill costs five times as much virtual time. */
+export const KAFKAJS_GROUP = { sessionTimeout: 6000, heartbeatInterval: 1000, rebalanceTimeout: 10_000, maxWaitTimeInMs: 500 }
+export const OTTLA_GROUP = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 1000, autoOffsetReset: 'earliest' }
+
+export const IDS = Array.from({ length: 20 }, (_, index) => index + 1)
+
+/** Sends ten orders a second. */
+export async function sendOrders({ kafka, sleep }) {
+  for (const id of IDS) {
+    await kafka.send('orders', { id }, { key: `customer-${id % 4}` })
+    await sleep(100)
+  }
+}
+
+/** Runs a consumer of kafkajs as services do: if it gives up, the process ends, and is started again. */
+export async function consumeOrders(client, groupId, handlers) {
+  const consumer = client.consumer({ groupId, ...KAFKAJS_GROUP })
+  consumer.on(consumer.events.CRASH, () => process.exit(1))
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run(handlers)
+  return () => consumer.disconnect()
+}

@@ -1,0 +1,47 @@
+// Finds the line of the user's program in a stack, for messages.
+
+import { dirname, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const FRAMES = 40
+const FRAME = /^ +at (?:async )?(?:(?<name>.*?) \()?(?<file>.+?):(?<line>\d+):\d+\)?$/gm
+
+export interface CallSite {
+  /** The function of Node that the program called, such as `readFile`. */
+  readonly call: string | undefined
+  /** Absolute path of the calling file. The user's own files go before those of packages. */
+  readonly file: string | undefined
+  /** The same as seen from the working directory, with a colon and the line. */
+  readonly place: string | undefined
+}
+
+/** Captures the stack. That is cheap as long as nothing reads it. @param above  this function and all that it has called are left out */
+export function captureStack(above?: (...args: never) => unknown): Error {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = FRAMES
+  const error = new Error()
+  if (above !== undefined) Error.captureStackTrace(error, above)
+  Error.stackTraceLimit = stackTraceLimit
+  return error
+}
+
+export function callSite(error: Error = captureStack()): CallSite {
+  const ownFolder = dirname(framesOf(captureStack())[0]?.file ?? '')
+  const frames = framesOf(error).filter(({ file }) => dirname(file) !== ownFolder)
+  const first = frames.findIndex(({ file }) => !file.startsWith('node:'))
+  const ofProgram = frames.filter(({ file }) => !file.startsWith('node:'))
+  const caller = ofProgram.find(({ file }) => !file.includes('node_modules')) ?? ofProgram[0]
+  const name = frames[first === -1 ? frames.length - 1 : first - 1]?.name
+  return {
+    call: name?.replace(/^(?:Object|Module|Function)\.| \[as .*/g, ''),
+    file: caller?.file,
+    place: caller && `${relative('.', caller.file)}:${caller.line}`,
+  }
+}
+
+function framesOf({ stack = '' }: Error): { readonly name: string | undefined; readonly file: string; readonly line: string }[] {
+  return [...stack.matchAll(FRAME)].map(({ groups }) => {
+    const { name, file = '', line = '' } = groups!
+    return { name, line, file: file.startsWith('file:') ? fileURLToPath(file) : file }
+  })
+}

@@ -1,0 +1,110 @@
+// The surroundings of a test file: its runner, files beside it, the terminal, and more processes that run the same file.
+
+import { fork } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { availableParallelism } from 'node:os'
+import { relative, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { decodeText } from '../../../util/saved-text.ts'
+
+export interface TestRunner {
+  readonly name: 'vitest' | 'jest' | 'node:test'
+  define(name: string, o: { readonly timeoutMs: number; readonly mode: 'only' | 'skip' | undefined }, body: () => Promise<void>): void
+}
+
+type DefineTest = (name: string, body: () => Promise<void>, timeoutMs: number) => void
+type TestFunction = DefineTest & Readonly<Record<'only' | 'skip', DefineTest>>
+
+/**
+ * Finds the runner that has loaded the file. Its marks on the global object tell it: variables would also reach the processes that a test
+ * starts. Vitest cannot be required, and offers its functions in such a mark.
+ */
+export function runnerOf(file: string): TestRunner {
+  const globals = globalThis as { readonly __vitest_index__?: { readonly test: TestFunction }; readonly test?: TestFunction }
+  const using = (name: TestRunner['name'], test: TestFunction): TestRunner => ({
+    name,
+    define: (title, { timeoutMs, mode }, body) => (mode === undefined ? test : test[mode])(title, body, timeoutMs),
+  })
+  if (globals.__vitest_index__ !== undefined) return using('vitest', globals.__vitest_index__.test)
+  if (Symbol.for('$$jest-matchers-object') in globalThis) return using('jest', globals.test ?? createRequire(file)('@jest/globals').test)
+  const { test } = process.getBuiltinModule('node:test')
+  return {
+    name: 'node:test',
+    define: (title, { timeoutMs, mode }, body) => void test(title, { timeout: timeoutMs, ...(mode && { [mode]: true }) }, body),
+  }
+}
+
+/** The path as the user would type it in the working directory. */
+export function shortPath(file: string): string {
+  return relative('.', file)
+}
+
+export function pathOf(location: string | URL): string {
+  return String(location).startsWith('file:') ? fileURLToPath(String(location)) : String(location)
+}
+
+/** Undefined if there is no such file. */
+export function readText(file: string): string | undefined {
+  return existsSync(file) ? decodeText(readFileSync(file)) : undefined
+}
+
+/** @returns the absolute path */
+export function writeText(file: string, text: string): string {
+  writeFileSync(file, text)
+  return resolve(file)
+}
+
+/** Writes to standard error past the runner, which would keep the text until the test is over. */
+export function printAtOnce(text: string): void {
+  try {
+    writeSync(2, text)
+  } catch {
+    // The pipe is full or closed. Progress is not worth a failed test.
+  }
+}
+
+export function hasTerminal(): boolean {
+  return process.stderr.isTTY === true
+}
+
+export function coreCount(): number {
+  return availableParallelism()
+}
+
+/** Set in a process that `startHelper` has started: the name of its test. */
+export const HELPER_VARIABLE = 'OTTLA_SIMULATION_HELPER'
+
+export interface Helper {
+  /** Undefined if the process has ended without an answer. */
+  ask(question: object): Promise<unknown>
+  end(): void
+}
+
+/** Starts a process in which node:test runs only this test of the file. There, the test calls `serveAsHelper`. */
+export function startHelper(file: string, testName: string): Helper {
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env
+  const pattern = `--test-name-pattern=^${testName.replace(/[^\w ]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)}$`
+  const execArgv = [...process.execArgv.filter(flag => !/^--(?:test|inspect|watch)/.test(flag)), pattern]
+  const child = fork(file, { execArgv, env: { ...env, [HELPER_VARIABLE]: testName }, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+  const ended = new Promise<undefined>(resolve => child.on('error', () => resolve(undefined)).on('exit', () => resolve(undefined)))
+  const nextMessage = () => Promise.race([new Promise(resolve => child.once('message', resolve)), ended])
+  const ready = nextMessage()
+  return {
+    async ask(question) {
+      if ((await ready) === undefined) return undefined
+      child.send(question)
+      return nextMessage()
+    },
+    end: () => void child.kill('SIGKILL'),
+  }
+}
+
+/** Answers the questions of the process that has started this one, until that process ends this one or is gone. */
+export function serveAsHelper<Question>(answer: (question: Question) => Promise<object>): Promise<never> {
+  return new Promise((_, reject) => {
+    process.on('disconnect', () => process.exit())
+    process.on('message', question => answer(question as Question).then(result => process.send?.(result), reject))
+    process.send?.('ready')
+  })
+}

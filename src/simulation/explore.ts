@@ -1,0 +1,112 @@
+// A whole simulation test: a run without faults, twice; the runs that have failed before; then the seeds, until one fails.
+
+import { environmentVariable } from '../env/real/process.ts'
+import { printAtOnce, shortPath, type TestRunner, writeText } from '../env/real/sandbox/test-file.ts'
+import { drawPlan } from './draw-plan.ts'
+import type { Plan } from './faults.ts'
+import { keepRun, keptRuns, keptRunsFile } from './kept-runs.ts'
+import { differenceMessage, failureMessage, timed } from './messages.ts'
+import { reportPage } from './report.ts'
+import { type RunResult, runPlan, type Scenario } from './run/run.ts'
+import { firstFailedSeed, isHelper, screenSeeds } from './seeds.ts'
+import { smallestFailure } from './smallest.ts'
+
+export interface SimulatedTest extends Scenario {
+  readonly name: string
+  readonly runner: TestRunner['name']
+}
+
+const COMMANDS: Readonly<Record<TestRunner['name'], string>> = { vitest: 'npx vitest run', jest: 'npx jest', 'node:test': 'node --test' }
+
+/** The run without drawn faults. It shows what the programs do, so that faults can aim at it. */
+const CALM: Plan = { seed: 0, faults: [] }
+
+/** @throws Error with the story of the smallest run that fails */
+export async function explore(test: SimulatedTest): Promise<void> {
+  const onlySeed = wholeVariable('OTTLA_SEED')
+  const calm = await runTwice(test, CALM)
+  if (calm.failure !== undefined) throw await explained(test, calm)
+  const planOf = (seed: number) => (seed === 0 ? CALM : drawPlan(seed, calm.profile, test.settings.faults))
+  const runSeed = (seed: number) => (wholeVariable('OTTLA_TWICE') === 1 ? runTwice : runPlan)(test, planOf(seed))
+  if (isHelper()) return screenSeeds({ calm, runSeed })
+  const kept = test.settings.keepFailures ? keptRuns(test.file, test.name) : []
+  if (onlySeed !== undefined) return replay(test, kept.find(({ seed }) => seed === onlySeed) ?? planOf(onlySeed))
+  for (const plan of kept) {
+    const result = await runPlan(test, plan)
+    if (result.failure !== undefined) throw await explained(test, result)
+  }
+  const failed = await firstFailedSeed(test, { calm, runSeed, count: wholeVariable('OTTLA_SEEDS') ?? test.settings.seeds })
+  if (failed !== undefined) throw await explained(test, failed)
+}
+
+/** Runs one plan, and prints all that happens in it. */
+async function replay(test: SimulatedTest, plan: Plan): Promise<void> {
+  const first = await runTwice(test, plan)
+  const result = first.failure === undefined ? first : await smallestFailure(test, first)
+  const lines = [...result.story, ...result.output].sort((a, b) => a.atMs - b.atMs)
+  printAtOnce([`${test.name}, seed ${plan.seed}, trace ${result.hash}`, ...lines.map(timed), ''].join('\n'))
+  if (result.failure !== undefined) throw await failureOf(test, result)
+  await writeReport(test, result)
+}
+
+/** @throws Error if the runs differ, or if the program does something that cannot be simulated */
+async function runTwice(test: SimulatedTest, plan: Plan): Promise<RunResult> {
+  const run = async () => unlessRefused(await runPlan(test, plan, { notesActs: true }))
+  const [one, other] = [await run(), await run()]
+  if (one.hash !== other.hash || (one.failure === undefined) !== (other.failure === undefined))
+    throw new Error(differenceMessage(one, other))
+  return one
+}
+
+function unlessRefused(result: RunResult): RunResult {
+  if (result.failure?.isRefusal) throw result.failure.error
+  return result
+}
+
+async function explained(test: SimulatedTest, failed: RunResult): Promise<Error> {
+  const again = await runTwice(test, unlessRefused(failed).plan)
+  if (again.failure === undefined) return new Error(differenceMessage(failed, again))
+  return failureOf(test, await smallestFailure(test, again))
+}
+
+async function failureOf(test: SimulatedTest, result: RunResult): Promise<Error> {
+  const { plan, failure } = result
+  const hints = [
+    `Again: OTTLA_SEED=${plan.seed} ${COMMANDS[test.runner]} ${shortPath(test.file)}`,
+    `As a page: ${(await writeReport(test, result)) ?? 'the same with OTTLA_REPORT=run.html'}`,
+  ]
+  if (test.settings.keepFailures && plan.seed !== 0) hints.push(keep(test, plan))
+  const error = new Error(failureMessage(result, hints))
+  // The runner shows the line of the failed expectation. As a cause, the error would be printed twice.
+  const frames = String(Object(failure?.error).stack).match(/^ +at .*$/gm) ?? []
+  return Object.assign(error, { stack: [`Error: ${error.message}`, ...frames].join('\n') })
+}
+
+/** @returns the path of the page, or the reason why there is none; undefined if none is asked for */
+async function writeReport(test: SimulatedTest, result: RunResult): Promise<string | undefined> {
+  const file = environmentVariable('OTTLA_REPORT')
+  if (!file) return undefined
+  const page = await reportPage(test, result)
+  try {
+    return writeText(file, page)
+  } catch (error) {
+    if (result.failure === undefined) throw error
+    return `it could not be written: ${(error as Error).message}`
+  }
+}
+
+/** @returns a sentence about it */
+function keep({ file, name }: SimulatedTest, plan: Plan): string {
+  try {
+    keepRun(file, name, plan)
+    return `This run is kept in ${shortPath(keptRunsFile(file))}, and comes first from now on.`
+  } catch (error) {
+    return `This run could not be kept: ${(error as Error).message}`
+  }
+}
+
+function wholeVariable(name: string): number | undefined {
+  const text = environmentVariable(name)?.trim() || undefined
+  if (text !== undefined && !/^\d{1,15}$/.test(text)) throw new RangeError(`${name} must be a whole number, not ${JSON.stringify(text)}.`)
+  return text === undefined ? undefined : Number(text)
+}

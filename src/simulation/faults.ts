@@ -1,0 +1,49 @@
+// The faults of an application's simulation and their moments, as plain values. A list of them, with a seed, is a whole run.
+
+/** All types of faults. @see Fault */
+export const FAULT_TYPES = ['kill', 'stop', 'pause', 'cut', 'slowLink', 'slowDisk', 'clockJump', 'lostRequest', 'lostAnswer'] as const
+export type FaultType = (typeof FAULT_TYPES)[number]
+
+/** A fault of one host. */
+export interface Fault {
+  /**
+   * - `kill`: the process ends without warning, and starts again after `ms`.
+   * - `stop`: the process is asked to end, as in a deployment, and starts again `ms` after its end.
+   * - `pause`: the process stands still for `ms`.
+   * - `cut`: nothing reaches the host or leaves it for `ms`.
+   * - `slowLink`: all its messages take 100 to 400 ms longer, for `ms`.
+   * - `slowDisk`: the disk of a broker is 50 times slower for `ms`.
+   * - `clockJump`: its wall clock is `ms` ahead from now on, or behind if `ms` is negative.
+   * - `lostRequest`: the connection breaks before its next write or commit arrives.
+   * - `lostAnswer`: its next write or commit is carried out, and the connection breaks before the answer.
+   */
+  readonly type: FaultType
+  /** A copy of a program, such as `billing-1`, or a broker, such as `node-2`. */
+  readonly target: string
+  /** Virtual milliseconds. Default: 1000. */
+  readonly ms?: number
+}
+
+/** Steps of a program that the brokers can see, whichever client it uses. */
+export const STEPS = ['before write', 'after write', 'after fetch', 'before commit', 'after commit', 'join'] as const
+export type Step = (typeof STEPS)[number]
+
+/** A moment that is counted in steps stays meaningful when other faults are removed and all times shift. */
+export type Moment =
+  | { readonly atMs: number }
+  /** `delayMs` after the program, in any of its copies, has taken this step for the `nth` time, counted from 1. */
+  | { readonly program: string; readonly step: Step; readonly nth: number; readonly delayMs: number }
+
+/** Targets of a fault at a step: the copy that has sent the request, and the broker that has got it. */
+export const SENDER = '(sender)'
+export const RECEIVER = '(receiver)'
+
+export interface PlannedFault extends Required<Fault> {
+  readonly when: Moment
+}
+
+export interface Plan {
+  /** Decides all delays and all random numbers of the run. */
+  readonly seed: number
+  readonly faults: readonly PlannedFault[]
+}

@@ -1,0 +1,106 @@
+// The `expect` of a simulation. node:test has none, and those of Vitest and Jest cannot wait in virtual time for the end of a fault.
+
+import { AssertionError } from 'node:assert'
+import { inspect, isDeepStrictEqual as isEqual } from 'node:util'
+import { hasCommitted, hasEachOnce, hasLag, hasRecords, type Outcome, settledOutcome } from '../../testing/fixtures/expectations.ts'
+import type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
+import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
+import type { SimulatedKafka } from '../context.ts'
+
+/** The matchers for values. They mean what they mean in Vitest and Jest. */
+export interface ValueMatchers {
+  toBe(expected: unknown): void
+  /** As `toStrictEqual` of Vitest and Jest. */
+  toEqual(expected: unknown): void
+  toHaveLength(length: number): void
+  toContain(item: unknown): void
+  toBeGreaterThan(limit: number): void
+  toBeGreaterThanOrEqual(limit: number): void
+  toBeLessThan(limit: number): void
+  toBeLessThanOrEqual(limit: number): void
+  /** No item of the list is there twice. The message names those that are. */
+  toHaveNoDuplicates(): void
+}
+
+/** Starts an expectation. Those about `kafka` wait until they hold, so `await` them. */
+export interface Expect {
+  (kafka: SimulatedKafka): KafkaMatchers<Promise<void>> & { readonly not: KafkaMatchers<Promise<void>> }
+  /** @param message  begins the message of a failure */
+  (actual: unknown, message?: string): ValueMatchers & { readonly not: ValueMatchers }
+}
+
+/** Returns whether the expectation holds, and the words after "to". */
+type Rule = (actual: never, expected: never) => readonly [pass: boolean, wanted: string]
+
+const RULES: Readonly<Record<keyof ValueMatchers, Rule>> = {
+  toBe: (actual, expected) => [Object.is(actual, expected), `be ${text(expected)}`],
+  toEqual: (actual, expected) => [isEqual(actual, expected), `equal ${text(expected)}${firstDifference(actual, expected)}`],
+  toHaveLength: ({ length }: unknown[], expected) => [length === expected, `have a length of ${expected}, and it has ${length}`],
+  toContain: (all: string | Iterable<never>, item) => [(typeof all === 'string' ? all : [...all]).includes(item), `contain ${text(item)}`],
+  toBeGreaterThan: (actual, limit) => [actual > limit, `be greater than ${limit}`],
+  toBeGreaterThanOrEqual: (actual, limit) => [actual >= limit, `be at least ${limit}`],
+  toBeLessThan: (actual, limit) => [actual < limit, `be less than ${limit}`],
+  toBeLessThanOrEqual: (actual, limit) => [actual <= limit, `be at most ${limit}`],
+  toHaveNoDuplicates: (items: readonly unknown[]) => {
+    const again = items.filter((item, index) => items.findIndex(other => isEqual(other, item)) < index)
+    return [again.length === 0, `have no duplicates${again.length === 0 ? '' : `, but it has ${text(again)} again`}`]
+  },
+}
+
+/** @param isCalm  true if no fault is in force that may still change what the programs do */
+export function expectOf(kafka: TestKafka, isCalm: () => boolean): Expect {
+  const expect = (actual: unknown, message?: string) => {
+    const matchers = (isNot: boolean) => (actual === kafka ? kafkaMatchers(kafka, isCalm, isNot) : valueMatchers(actual, message, isNot))
+    return { ...matchers(false), not: matchers(true) }
+  }
+  return expect as Expect
+}
+
+function valueMatchers(actual: unknown, prefix: string | undefined, isNot: boolean): ValueMatchers {
+  const matchers = Object.entries(RULES).map(([name, rule]) => {
+    const matcher = (expected: unknown) => {
+      const [pass, wanted] = rule(actual as never, expected as never)
+      const message = `${prefix === undefined ? 'Expected' : `${prefix}: expected`} ${text(actual)} ${isNot ? 'not ' : ''}to ${wanted}`
+      if (pass === isNot) throw new AssertionError({ message, stackStartFn: matcher })
+    }
+    return [name, matcher]
+  })
+  return Object.fromEntries(matchers)
+}
+
+function kafkaMatchers(kafka: TestKafka, isCalm: () => boolean, isNot: boolean): KafkaMatchers<Promise<void>> {
+  // A partition without a leader looks empty, and a group in a rebalance looks as if it had nothing to read.
+  const holds = async (look: () => Outcome | Promise<Outcome>, group?: string): Promise<void> => {
+    const { pass, message } = await settledOutcome(kafka, isNot, async () => {
+      const obstacle = isCalm() ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
+      return obstacle === undefined ? look() : { pass: isNot, message: `Expected a moment to look at the cluster, but ${obstacle}` }
+    })
+    if (pass === isNot) throw new AssertionError({ message: isNot ? `Did not expect ${message}` : message, stackStartFn: holds })
+  }
+  return {
+    toHaveRecords: (topic, values) => holds(() => hasRecords(kafka, topic, values, isEqual)),
+    toHaveCommitted: (group, topic, offset) => holds(() => hasCommitted(kafka, group, topic, offset)),
+    toHaveLag: (group, lag) => holds(() => hasLag(kafka, group, lag), group),
+    toHaveEachOnce: (topic, values, by = value => value) => holds(() => hasEachOnce(kafka, topic, values, { by, equals: isEqual })),
+  }
+}
+
+function whyUnsteady({ view }: TestKafka, groupId: string | undefined): string | undefined {
+  const leaderless = view.topics().find(topic => topic.partitions.some((_, partition) => view.range(topic, partition) === undefined))
+  if (leaderless !== undefined) return `a partition of ${leaderless.name} has no leader`
+  const group = groupId === undefined ? undefined : view.group(groupId)
+  if (group === undefined) return undefined
+  const reads = group.members.some(({ assignment }) => assignment.length > 0)
+  const isSteady = group.state === 'Stable' ? reads : group.state === 'Empty' && view.committed(group.groupId).length > 0
+  return isSteady ? undefined : `group ${groupId} is ${group.state}${reads ? '' : ', and reads no partition'}`
+}
+
+function firstDifference(actual: unknown, expected: unknown): string {
+  if (!Array.isArray(actual) || !Array.isArray(expected)) return ''
+  const index = [...actual, undefined].findIndex((item, at) => at >= expected.length || !isEqual(item, expected[at]))
+  return `; at index ${index} it has ${text(actual[index])} in place of ${text(expected[index])}`
+}
+
+function text(value: unknown): string {
+  return inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 8, maxStringLength: 100 })
+}

@@ -1,0 +1,221 @@
+// One run of a simulation test: a new world with a cluster, the body of the test, its programs, and the faults of a plan.
+
+import { sleep } from '../../env/env.ts'
+import { rememberVariables, setVariable } from '../../env/real/process-wide.ts'
+import { captureStack } from '../../env/real/sandbox/call-site.ts'
+import { findModule, ProcessModules } from '../../env/real/sandbox/modules.ts'
+import { Sandbox } from '../../env/real/sandbox/sandbox.ts'
+import { pathOf } from '../../env/real/sandbox/test-file.ts'
+import { SimWorld } from '../../env/sim/world.ts'
+import { SimulatedCluster } from '../cluster/cluster.ts'
+import type { Program, Simulation, SimulationBody } from '../context.ts'
+import type { Profile } from '../draw-plan.ts'
+import type { Fault, Plan } from '../faults.ts'
+import { type RunOptions, readFault, readRunSettings, type Settings } from '../options.ts'
+import { type Act, requestAct } from './acts.ts'
+import { expectOf } from './expect.ts'
+import { WireHistory } from './history.ts'
+import { Injector, TEST_HOST } from './injector.ts'
+import { simulatedKafka } from './kafka.ts'
+import { ProgramCopy, type Stage } from './programs.ts'
+import { watchRequests } from './requests.ts'
+import { duration, Story, type StoryLine } from './story.ts'
+
+/** A run may last this many times as long as one wait. */
+const WAITS_PER_RUN = 3
+const MAX_REPLICAS = 3
+
+export interface Scenario {
+  /** Absolute path of the test file. */
+  readonly file: string
+  readonly settings: Settings
+  readonly body: SimulationBody
+  /** Ends the run, because the real time of the test is over. */
+  readonly signal: AbortSignal
+}
+
+export interface Watching {
+  /** Whether the result lists the acts of the programs. */
+  readonly notesActs?: boolean
+  /** Called when the body of the test begins. It must not schedule events, or the run would be another one. */
+  readonly onBegin?: (cluster: SimulatedCluster, story: Story) => void
+}
+
+export interface RunResult {
+  readonly plan: Plan
+  /** Undefined if the run has passed. */
+  readonly failure: Failure | undefined
+  /** Equal for two runs if and only if the same events happened. */
+  readonly hash: string
+  readonly profile: Profile
+  readonly story: readonly StoryLine[]
+  /** Undefined unless they were asked for. */
+  readonly acts: readonly Act[] | undefined
+  /** The lines that the programs and the test have printed. */
+  readonly output: readonly StoryLine[]
+}
+
+export interface Failure {
+  readonly error: unknown
+  /** True if the run was cut short, so that the error says nothing about the program and its faults. */
+  readonly isRefusal: boolean
+}
+
+export async function runPlan(scenario: Scenario, plan: Plan, watching: Watching = {}): Promise<RunResult> {
+  scenario.signal.throwIfAborted()
+  const restoreVariables = rememberVariables(['KAFKA_BROKERS'])
+  const run = new Run(scenario, plan, watching)
+  try {
+    return await run.play()
+  } finally {
+    run.close()
+    restoreVariables()
+  }
+}
+
+class Run {
+  readonly #scenario: Scenario
+  readonly #plan: Plan
+  readonly #watching: Watching
+  readonly #stage: Stage
+  readonly #cluster: SimulatedCluster
+  readonly #injector: Injector
+  readonly #history = new WireHistory()
+  readonly #acts: Act[] = []
+  readonly #output: StoryLine[] = []
+  #end!: (failure: Failure | undefined) => void
+  /** Only the first outcome counts. */
+  readonly #ended = new Promise<Failure | undefined>(resolve => {
+    this.#end = resolve
+  })
+  readonly #abort = () => this.#refuse(this.#scenario.signal.reason)
+
+  constructor(scenario: Scenario, plan: Plan, watching: Watching) {
+    this.#scenario = scenario
+    this.#plan = plan
+    this.#watching = watching
+    const world = new SimWorld(plan.seed, { whenQuiet: callback => sandbox.whenQuiet(callback) })
+    const story = new Story(world)
+    const fail = (error: unknown) => this.#end({ error, isRefusal: false })
+    const intercept = watchRequests({
+      onStep: step => this.#injector.reached(step),
+      onRequest: exchange => {
+        if (watching.notesActs) this.#acts.push({ atMs: story.nowMs, text: requestAct(exchange) })
+        return this.#history.note(exchange)
+      },
+    })
+    const { nodes } = scenario.settings
+    const properties = propertiesOf(scenario.settings)
+    this.#cluster = new SimulatedCluster(world, { nodes, properties, intercept: () => intercept, fail: reason => fail(new Error(reason)) })
+    const onTimer = (host: string, delayMs: number): void => {
+      if (!watching.notesActs) return
+      this.#acts.push({ atMs: story.nowMs, text: `${host} sets a timer of ${delayMs} ms`, stack: captureStack(onTimer) })
+    }
+    const sandbox = new Sandbox({
+      onRefusal: error => this.#refuse(error),
+      onPrint: (host, text) => this.#output.push({ atMs: story.nowMs, text: `${host}: ${text}`, isFault: false }),
+      onTimer,
+    })
+    this.#stage = { world, sandbox, story, fail }
+    this.#injector = new Injector(this.#stage, this.#cluster)
+    scenario.signal.addEventListener('abort', this.#abort)
+  }
+
+  async play(): Promise<RunResult> {
+    const { world, story, fail } = this.#stage
+    const outcome = await world.run(() => {
+      this.#cluster.start().then(() => this.#begin(), fail)
+      return this.#ended
+    })
+    const [ofOttla] = world.failures
+    const failure = ofOttla === undefined ? outcome : { error: ofOttla.error, isRefusal: false }
+    const { profile } = this.#injector
+    const acts = this.#watching.notesActs ? this.#acts : undefined
+    return { plan: this.#plan, failure, hash: world.trace.hash, profile, story: story.lines, acts, output: this.#output }
+  }
+
+  close(): void {
+    this.#scenario.signal.removeEventListener('abort', this.#abort)
+    this.#stage.sandbox.close()
+  }
+
+  #begin(): void {
+    const { world, sandbox, story, fail } = this.#stage
+    const limitMs = WAITS_PER_RUN * this.#scenario.settings.timeoutMs
+    setVariable('KAFKA_BROKERS', this.#cluster.brokers.join())
+    story.begin()
+    this.#watching.onBegin?.(this.#cluster, story)
+    this.#injector.begin(this.#plan.faults)
+    world.schedule(limitMs, 'limit', () =>
+      fail(new Error(`The body of the test has not ended after ${duration(limitMs)} of virtual time.`)),
+    )
+    const test = sandbox.adopt(world.env(TEST_HOST), end => fail(end.type === 'crashed' ? end.error : new Error('The test has exited.')))
+    test.begin('test', async () => {
+      await this.#scenario.body(this.#context())
+      const [anomaly] = this.#history.judge(this.#cluster)
+      if (anomaly !== undefined) throw new Error(`The brokers have broken a promise to a client: ${anomaly.kind}: ${anomaly.what}`)
+      this.#end(undefined)
+    })
+  }
+
+  #context(): Simulation {
+    const { world, sandbox } = this.#stage
+    const env = world.env(TEST_HOST)
+    const { timeoutMs } = this.#scenario.settings
+    const kafka = simulatedKafka({ env, cluster: this.#cluster, fetched: this.#history.fetched, timeoutMs })
+    return {
+      kafka,
+      seed: this.#plan.seed,
+      expect: expectOf(kafka, () => this.#injector.isCalm),
+      run: (name, program, options = {}) => this.#run(name, program, options),
+      fault: fault => this.#fault(fault),
+      sleep: ms => sleep(env.clock, ms),
+      outside: work => sandbox.outside(work),
+    }
+  }
+
+  #run(program: string, source: Program | string | URL, options: RunOptions): void {
+    const { copies, restarts: mayRestart, argument } = readRunSettings(options)
+    const start = typeof source === 'function' ? source : this.#programIn(findModule(pathOf(source), this.#scenario.file), argument)
+    for (let number = 1; number <= copies; number++) {
+      const name = `${program}-${number}`
+      if (this.#injector.hosts.includes(name)) throw new RangeError(`run: there is a host ${name} already. Give the program another name.`)
+      this.#injector.copies.set(name, new ProgramCopy(this.#stage, { program, name, mayRestart, main: () => start({ name, number }) }))
+    }
+  }
+
+  #programIn(file: string, argument: unknown): Program {
+    return async copy => {
+      const exported = await new ProcessModules(this.#stage.sandbox).import(file)
+      const main = typeof exported === 'function' ? exported : exported['default']
+      return typeof main === 'function' ? main(argument, copy) : undefined
+    }
+  }
+
+  async #fault(given: Fault): Promise<void> {
+    const fault = readFault(given)
+    const { hosts } = this.#injector
+    if (!hosts.includes(fault.target)) throw new RangeError(`fault: there is no ${fault.target}. The targets are ${hosts.join(', ')}.`)
+    await new Promise(resolve => this.#stage.world.schedule(0, 'fault', () => resolve(this.#injector.strike(fault))))
+  }
+
+  #refuse(error: unknown): void {
+    this.#end({ error, isRefusal: true })
+    this.#stage.sandbox.abandonWork()
+  }
+}
+
+/** Internal topics have few partitions, because each one costs events in every virtual second. */
+function propertiesOf({ nodes, config }: Settings): Record<string, string> {
+  const replicas = Math.min(nodes, MAX_REPLICAS)
+  const all = {
+    'group.initial.rebalance.delay.ms': 0,
+    'default.replication.factor': replicas,
+    'offsets.topic.replication.factor': replicas,
+    'offsets.topic.num.partitions': 1,
+    'transaction.state.log.num.partitions': 1,
+    'share.coordinator.state.topic.num.partitions': 1,
+    ...config,
+  }
+  return Object.fromEntries(Object.entries(all).map(([key, value]) => [key, String(value)]))
+}

@@ -1,0 +1,15 @@
+// Three of the ten programs: with kafkajs, with Ottla's client, and with ottla/kafkajs in a module. `npm run mistakes` runs all.
+import { expect, test } from 'vitest'
+import { attempt } from './programs.ts'
+
+const SEEDS = 30
+const TIMEOUT_MS = 300_000
+
+test.each([
+  ['02-retry-without-idempotence.mjs', /more than one of.*(killed|loses a connection|cut off|stands still)/s],
+  ['05-retry-reorders.mjs', /The next version.*1 fault:/s],
+  ['10-variable-of-a-module.mjs', /to have no duplicates.*mailer-1 starts again/s],
+])('the mistake of %s is found, and the repaired program passes', { timeout: TIMEOUT_MS }, async (program, story) => {
+  expect((await attempt(program, { isRepaired: false, seeds: SEEDS })).output).toMatch(story)
+  expect(await attempt(program, { isRepaired: true, seeds: SEEDS })).toMatchObject({ hasPassed: true })
+})
