@@ -41,6 +41,7 @@ export interface DrawnTopic {
 }
 
 export interface DrawnPartition extends Pick<PartitionState, 'partition' | 'health' | 'leaderId' | 'highWatermark' | 'lastStableOffset'> {
+  readonly logStartOffset?: number | null
   readonly replicas: readonly DrawnReplica[]
 }
 
@@ -65,7 +66,12 @@ export interface StoredRecord extends DrawnRecord {
 
 export interface DrawnGroup extends Pick<GroupState, 'groupId' | 'kind' | 'state'> {
   readonly members: readonly DrawnMember[]
-  readonly partitions: readonly Pick<GroupPartitionState, 'topic' | 'partition' | 'offset' | 'memberIds'>[]
+  readonly partitions: readonly DrawnPosition[]
+}
+
+export interface DrawnPosition extends Pick<GroupPartitionState, 'topic' | 'partition' | 'offset' | 'memberIds'> {
+  /** Default: the distance of the offset from the high watermark. */
+  readonly lag?: number | null
 }
 
 export interface DrawnMember extends Pick<MemberState, 'memberId' | 'clientId'> {

@@ -51,17 +51,26 @@ function Records({ topic, partition: state, replica, committed, endOffset }: Cop
   const isLeader = nodeId === leaderId
   const end = Math.max(...replicas.map(each => each.endOffset ?? 0))
   const first = Math.max(0, Math.min(end + 1 - MAX_SLOTS, endOffset - LEAST_RECORDS))
-  const offsets = Array.from({ length: Math.max(0, endOffset - first) }, (_, index) => first + index)
+  const offsets = Array.from({ length: Math.max(0, endOffset - first) }, (_, index) => first + index).filter(
+    offset => offset >= (state.logStartOffset ?? 0),
+  )
+  // The style gets small numbers, because browsers calculate with few digits.
+  const at = (offset: number) => ({ '--offset': offset - first })
   // A copy that is out of sync may have other records than the leader, so the high watermark says nothing about them.
   const safeEnd = replica.isInSync ? (highWatermark ?? end) : agreedEnd(state, replica)
   const marks = isLeader && highWatermark !== null ? `, high watermark ${highWatermark}` : ''
   return (
-    <div class="strip" style={{ '--end': end, '--own-end': endOffset }} role="img" aria-label={`ends at offset ${endOffset}${marks}`}>
+    <div
+      class="strip"
+      style={{ '--end': end - first, '--own-end': endOffset - first }}
+      role="img"
+      aria-label={`ends at offset ${endOffset}${marks}`}
+    >
       {offsets.map(offset => {
         const record = records.find(each => each.offset === offset)
         const from = isLeader ? `producer ${record?.key}` : placeOf({ topic, partition, nodeId: leaderId, offset })
         return (
-          <span key={`${offset} ${record?.key} ${record?.value}`} class="slot" style={{ '--offset': offset }}>
+          <span key={`${offset} ${record?.key} ${record?.value}`} class="slot" style={at(offset)}>
             {record === undefined ? (
               <span class="cell key-none" />
             ) : (
@@ -78,9 +87,9 @@ function Records({ topic, partition: state, replica, committed, endOffset }: Cop
         )
       })}
       {endOffset < end && <span class="behind">{end - endOffset} behind</span>}
-      {isLeader && highWatermark !== null && <span class="watermark" style={{ '--offset': highWatermark }} />}
+      {isLeader && highWatermark !== null && <span class="watermark" style={at(highWatermark)} />}
       {isLeader && committed !== null && (
-        <span class="bookmark" style={{ '--offset': committed }}>
+        <span class="bookmark" style={at(Math.min(committed, end))}>
           {shortOffset(committed)}
         </span>
       )}

@@ -42,13 +42,13 @@ export function Group(props: GroupProps): VNode {
             </tr>
           </thead>
           <tbody>
-            {partitions.map(({ topic, partition, offset }) => {
+            {partitions.map(({ topic, partition, offset, lag }) => {
               const end = partitionIn(moment, { topic, partition })?.highWatermark ?? null
               return (
                 <tr key={`${topic} ${partition}`}>
                   <td>{shortName(moment, { topic, partition })}</td>
                   <td>{offset === null ? '–' : <span class="bookmark">{count(offset)}</span>}</td>
-                  <td>{end === null ? '–' : count(Math.max(0, end - (offset ?? 0)))}</td>
+                  <td>{end === null ? '–' : count(lag ?? Math.max(0, end - (offset ?? 0)))}</td>
                 </tr>
               )
             })}
