@@ -12,7 +12,7 @@ export { lookUpOffsets, lookUpPositions } from './engine/reading/offsets.ts'
 
 // Reading, alone or in a group; reading in a share group; writing.
 
-export { type FetchedBatches, fetchBatches, recordsIn } from './engine/reading/single-fetch.ts'
+export { type FetchedBatches, fetchBatches, recordsIn, sizeOfRecords } from './engine/reading/single-fetch.ts'
 export { type ReaderOptions, RecordReader } from './engine/record-reader.ts'
 export { RecordSender, type RecordSenderOptions } from './engine/record-sender.ts'
 export { type Identity, stepTimeoutMs, TransactionSession, type TransactionSettings } from './engine/sender/transaction-session.ts'

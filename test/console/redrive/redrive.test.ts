@@ -1,5 +1,6 @@
 // Dead letters are sent back at a live cluster. test/cli/repair/repair.test.ts kills the command meanwhile.
 import { expect } from 'vitest'
+import { DeadLetterReader } from '../../../src/console/redrive/records.ts'
 import { planRedrive, type RedriveOptions, redrive } from '../../../src/console/redrive/redrive.ts'
 import { kafkaTest, type TestKafka } from '../../../src/index/runners/vitest.ts'
 import { innerClient } from '../state/watched.ts'
@@ -113,4 +114,16 @@ test('a redrive at a rate ends with its signal, and one that a second redrive ov
   const waiting = { clock: Object.assign(Object.create(clock), { now: () => 0, setTimer }) }
   await expect(redrive(waiting, scene.kafka, { topic: scene.topic, perSecond: 1 })).rejects.toThrow(/^another redrive of .* has begun/)
   expect(await scene.back()).toEqual([...'abcd'])
+})
+
+test('large compressed dead letters are unpacked a few at a time, and each is read once', async ({ kafka }) => {
+  await using scene = await sceneOf(kafka)
+  await using producer = scene.kafka.producer({ compression: 'gzip' })
+  for (let i = 0; i < 7; i++) await producer.send({ topic: scene.topic, value: 'x'.repeat(900_000) })
+  const reader = new DeadLetterReader(scene.kafka, undefined)
+  const offsets = []
+  for (const partition of await reader.partitions(scene.topic))
+    for await (const { records } of reader.chunks(partition)) offsets.push(records.map(({ offset }) => offset))
+  await reader.close()
+  expect(offsets.map(String)).toEqual(['0,1,2,3,4', '5,6'])
 })

@@ -4,7 +4,7 @@ import type { Connection } from '../../../net/kafka/connection.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { errorMessage, errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../../../protocol/errors.ts'
-import { type ConsumedRecord, openFetched, takeRecords, toConsumed } from './fetched-records.ts'
+import { type ConsumedRecord, isExhausted, openFetched, takeRecords, toConsumed } from './fetched-records.ts'
 
 export interface FetchPlace extends TopicPartition {
   readonly offset: number
@@ -23,6 +23,8 @@ export interface FetchedBatches {
 /** The last version of Fetch that names topics. */
 const FETCH_VERSION = 12
 const MAX_BATCH_BYTES = 128 * 1024 * 1024
+/** Compressed records may be a thousand times as large as their fetch. After this many bytes, the rest is left to the next one. */
+const ENOUGH_BYTES = 4 * 1024 * 1024
 
 /** @throws KafkaError with the error of the partition */
 export async function fetchBatches(connection: Connection, place: FetchPlace, timeoutMs: number): Promise<FetchedBatches> {
@@ -48,6 +50,21 @@ export function recordsIn(
 ): { readonly records: ConsumedRecord[]; readonly nextOffset: number } {
   const records: ConsumedRecord[] = []
   const opened = openFetched({ topic, partition, fetchOffset: offset }, bytes, aborted)
-  if (opened !== undefined) takeRecords(opened.fetched, { maxRecords, maxBatchBytes: MAX_BATCH_BYTES, make: toConsumed }, records)
-  return { records, nextOffset: opened?.fetched.nextOffset ?? offset }
+  if (opened === undefined) return { records, nextOffset: offset }
+  const one = { maxRecords: 1, maxBatchBytes: MAX_BATCH_BYTES, make: toConsumed }
+  for (let sizeBytes = 0; records.length < maxRecords && sizeBytes < ENOUGH_BYTES && !isExhausted(opened.fetched); ) {
+    takeRecords(opened.fetched, one, records)
+    sizeBytes += sizeOfRecords(records.slice(-1))
+  }
+  return { records, nextOffset: opened.fetched.nextOffset }
+}
+
+/** The bytes of their keys, values and headers. */
+export function sizeOfRecords(records: readonly ConsumedRecord[]): number {
+  let sizeBytes = 0
+  for (const { key, value, headers } of records) {
+    sizeBytes += (key?.length ?? 0) + (value?.length ?? 0)
+    for (const header of headers) sizeBytes += Buffer.byteLength(header.key) + (header.value?.length ?? 0)
+  }
+  return sizeBytes
 }
