@@ -24,6 +24,8 @@ export interface Membership {
   readonly clientId: string
   /** -1 if not known. */
   readonly maxPollIntervalMs: number
+  /** Missing with the consumer protocol, where it is a setting of the brokers. */
+  readonly sessionTimeoutMs?: number
   /** As `topic-partition`. */
   readonly partitions: readonly string[]
   readonly joinedAt: number
@@ -117,10 +119,10 @@ function applyGeneration({ histories, key, value, at }: Entry): void {
   const present = new Set(members.map(({ memberId }) => memberId))
   for (const memberId of [...history.members.keys()]) if (!present.has(memberId)) leave(history, memberId, at)
   if (protocolType !== 'consumer') return
-  for (const { memberId, clientId, rebalanceTimeout: maxPollIntervalMs, assignment } of members) {
+  for (const { memberId, clientId, rebalanceTimeout: maxPollIntervalMs, sessionTimeout: sessionTimeoutMs, assignment } of members) {
     const joinedAt = history.members.get(memberId)?.joinedAt ?? at
     const partitions = decodeAssignment(assignment).map(keyOf)
-    history.members.set(memberId, { clientId, maxPollIntervalMs, partitions, joinedAt, assignedAt: at })
+    history.members.set(memberId, { clientId, maxPollIntervalMs, sessionTimeoutMs, partitions, joinedAt, assignedAt: at })
   }
 }
 

@@ -10,6 +10,10 @@ type Of<K extends Finding['kind']> = Standstill<Finding & { readonly kind: K }>
 
 /** A repair names one partition. Those of more partitions follow when these are repaired. */
 const MOST_REPAIRED = 3
+/** The default of the brokers' group.consumer.session.timeout.ms. */
+const USUAL_SESSION_MS = 45_000
+/** The time of a departure cannot tell two time-outs apart that are as close as this. */
+const CLOSE_TIMEOUTS_MS = 10_000
 
 /** Each `sentence` goes on after "Group NAME". */
 const WORDS: { readonly [K in Finding['kind']]: (group: GroupEvidence, standstill: Of<K>) => Words } = {
@@ -106,13 +110,16 @@ function failingRecord(group: GroupEvidence, { finding, partitions, standingMs }
 }
 
 function slowPoll(group: GroupEvidence, { finding: { departures }, partitions }: Of<'slow-poll'>): Words {
-  const { clientId, maxPollIntervalMs, leftAt } = departures.at(-1)!
+  const { clientId, maxPollIntervalMs, sessionTimeoutMs = USUAL_SESSION_MS, leftAt } = departures.at(-1)!
+  const mayHaveDied = Math.abs(sessionTimeoutMs - maxPollIntervalMs) <= CLOSE_TIMEOUTS_MS
+  const cause = `a poll takes too long${mayHaveDied ? ', or its member has died' : ''}`
   const limit = `its max.poll.interval.ms of ${duration(maxPollIntervalMs)}`
   return {
-    sentence: `stands still in ${names(partitions)} because a poll takes too long: ${plainText(clientId)} left the group when ${limit} was over`,
+    sentence: `stands still in ${names(partitions)} because ${cause}: ${plainText(clientId)} left the group when ${limit} was over`,
     evidence: [
       `That was ${duration(group.now - leftAt)} ago${departures.length > 1 ? `, and it has happened ${counted(departures.length, 'time')}` : ''}.`,
       'Records waited for the member all that time, and it committed none. The next member begins with the same records.',
+      ...(mayHaveDied ? ['A member that is killed leaves after its session timeout, which is about as long. Its log tells which.'] : []),
     ],
     repairs: [
       advice('Let the program take fewer records with each poll (max.poll.records), or raise its max.poll.interval.ms.'),

@@ -82,6 +82,11 @@ describe('the first sentence names the cause', () => {
       'stands still in orders-0 because a poll takes too long: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
     ],
     [
+      'a member that left when both its poll interval and its session were over',
+      empty(LONG_WAIT, [left(322, 20, { sessionTimeoutMs: 300_000 })]),
+      'stands still in orders-0 because a poll takes too long, or its member has died: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
+    ],
+    [
       'three members in a row that ended at the same offset',
       empty({}, CRASHES),
       'is most likely stuck on a record that fails again and again, at offset 41 of orders-0: 3 members in a row began there and left without getting further.',
