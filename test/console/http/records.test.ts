@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { FollowEvents, RecordList, ShownRecord } from '../../../src/console/http/contract.ts'
 import { httpClient } from '../../../src/env/real/http/client.ts'
+import { serveHttp } from '../../../src/env/real/http/server.ts'
 import { Kafka, type Producer, startSchemaRegistry } from '../../../src/index.ts'
 import { type Cluster, startCluster } from '../../../src/testing/cluster.ts'
 import { logger, openConsole, type TestConsole, textOf, urlOf } from './console.ts'
@@ -232,4 +233,23 @@ test('schemas come from another registry if one is named, and bytes without one 
     status: 503,
     message: expect.stringContaining(`registry at ${registry.url}`),
   })
+})
+
+test('an export unpacks large compressed records a few at a time', async () => {
+  await using packing = kafka.producer({ compression: 'gzip' })
+  for (let i = 0; i < 12; i++) await packing.send({ topic: 'packed', partition: 0, value: 'x'.repeat(300_000) })
+  const { stream = [] } = await api.ask('GET /api/record/export?topic=packed')
+  const lineCounts = []
+  for await (const piece of stream) lineCounts.push(String(piece).split('\n').length - 1)
+  expect(lineCounts).toEqual([4, 4, 4])
+})
+
+test.each(['50%off', '50%25off'])('the password 50%%off reaches a registry if its URL has it as %s', async written => {
+  const server = await serveHttp(async ({ headers }) => ({ status: 200, headers: {}, body: String(headers['authorization']) }), {
+    host: '127.0.0.1',
+    port: 0,
+  })
+  const ask = async () =>
+    httpClient(new URL(`http://me:${written}@127.0.0.1:${server.port}`))({ method: 'GET', url: '/', headers: {}, body: '' })
+  expect((await ask().finally(server.close)).body).toBe(`Basic ${btoa('me:50%off')}`)
 })

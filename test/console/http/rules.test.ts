@@ -81,6 +81,11 @@ describe('a record', () => {
     expect(decoded(value, { valueFormat }).shown(1000).value).toMatchObject({ format, text, isCut: false })
   })
 
+  test('that is nested very deeply has its depths hidden with any field', () => {
+    const nested = (depth: number, inner: string) => `${'['.repeat(depth)}${inner}${']'.repeat(depth)}`
+    expect(decoded(nested(20_000, '1'), { hide: ['value.card'] }).shown(1000).value.text).toBe(nested(101, '"(hidden)"'))
+  })
+
   test('is not cut in the middle of a character', () => {
     expect(decoded('a😀').shown(2).value).toMatchObject({ text: 'a', isCut: true, sizeBytes: 5 })
   })

@@ -1,6 +1,7 @@
 // A record as people read it. Its parts are decoded when a filter or an answer first needs them. Pure.
 import { isUtf8 } from 'node:buffer'
 import type { ConsumedRecord } from '../../../client/api.ts'
+import { sizeOfRecords } from '../../../client/engine.ts'
 import { deadLetterOf } from '../../redrive/dead-letter.ts'
 import type { Decoding, Format, ShownBytes, ShownRecord } from '../contract.ts'
 import type { FoundSchema } from '../schemas/schemas.ts'
@@ -73,15 +74,14 @@ export class DecodedRecord implements Filtered {
 
   /** @param mostCharacters  of the key, the value and each header */
   shown(mostCharacters: number): ShownRecord {
-    const { partition, offset, timestamp, key, value, headers } = this.#record
-    const sizeOfHeaders = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0)
+    const { partition, offset, timestamp, headers } = this.#record
     const letter = deadLetterOf({ headers: headers.filter(header => this.#hiddenSteps('header', header.key).length === 0) })
     const listed = mostCharacters > CHARACTERS_IN_LIST ? headers : headers.slice(0, MOST_HEADERS_IN_LIST)
     return {
       partition,
       offset,
       timestamp,
-      sizeBytes: (key?.length ?? 0) + (value?.length ?? 0) + sizeOfHeaders,
+      sizeBytes: sizeOfRecords([this.#record]),
       key: shownBytes(this.#visible('key'), mostCharacters),
       value: shownBytes(this.#visible('value'), mostCharacters),
       headers: listed.map(header => ({ name: cut(header.key, mostCharacters), value: shownBytes(this.#header(header), mostCharacters) })),

@@ -12,6 +12,9 @@ export interface Field {
 
 export const HIDDEN = '(hidden)'
 
+/** The work for each value grows with its depth. So where fields are hidden, a value that lies deeper is hidden too. */
+const MOST_DEPTH = 100
+
 const STEP = /\.([^.[\]]+)|\[(\d+)\]|\["([^"]*)"\]/gy
 /** Strings, punctuation, and everything else in valid JSON. */
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]|[^\s"{}[\]:,]+/g
@@ -70,7 +73,7 @@ export function withHidden(json: string, hidden: readonly Field['steps'][]): str
     if (closes) path.pop()
     else if (token === ',') path[path.length - 1] = typeof last === 'number' ? last + 1 : undefined
     else if (path.length > 0 && last === undefined) path[path.length - 1] = JSON.parse(token) as string
-    else if (token !== ':' && hidden.some(steps => leadsTo(steps, path))) {
+    else if (token !== ':' && hidden.some(steps => path.length > MOST_DEPTH || leadsTo(steps, path))) {
       hiddenDepth = Number(opens)
       text += `"${HIDDEN}"`
       continue

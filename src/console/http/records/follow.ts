@@ -7,7 +7,7 @@ import { eventStream, type ServerEvent } from '../events.ts'
 import { unless } from '../failure.ts'
 import { CHARACTERS_IN_LIST, type DecodedRecord } from './decoded.ts'
 import { decodePositions, encodePositions } from './listing.ts'
-import { openConsumer } from './range-reader.ts'
+import { openConsumer, pollPortion } from './range-reader.ts'
 import { firstCursor, fitting, type Search, searchOf } from './records.ts'
 
 const EVENT_MS = 250
@@ -71,7 +71,7 @@ async function collect({ context, search, positions }: Follower, consumer: Consu
   const newest: (DecodedRecord | ShownRecord)[] = []
   let [scanned, omitted] = [0, 0]
   for (let leftMs = IDLE_EVENT_MS; leftMs > 0; leftMs = startMs + (scanned > 0 ? EVENT_MS : IDLE_EVENT_MS) - clock.now()) {
-    const records = await consumer.poll({ maxWaitMs: leftMs, signal: context.signal })
+    const records = await pollPortion(consumer, { maxWaitMs: leftMs, signal: context.signal })
     await context.client.schemas.prepare(search.view, records)
     for (const record of records) {
       positions.set(record.partition, record.offset + 1)

@@ -1,5 +1,6 @@
 // Reads ranges of offsets of one topic, with bounded memory. Offsets have gaps, so a range is done when the position has passed its end.
 import type { ConsumedRecord, Consumer } from '../../../client/api.ts'
+import { sizeOfRecords } from '../../../client/engine.ts'
 import type { Kafka } from '../../../client/kafka.ts'
 import type { Clock } from '../../../env/env.ts'
 import { ConsoleError } from '../failure.ts'
@@ -10,6 +11,8 @@ const MIB = 1024 * 1024
 export const ANSWER_TIMEOUT_MS = 5000
 /** Markers of transactions move the position, but `poll` does not return for them. */
 const POLL_MS = 10
+/** The numbers of records of the polls that make up one portion. */
+const POLLED_COUNTS = [4, 12, 48, 148, 288]
 
 /** @param o.fetchMaxWaitMs  a fetch at the end of a partition keeps the connection for so long */
 export function openConsumer(kafka: Kafka, o: { readonly partitionCount: number; readonly fetchMaxWaitMs: number }): Consumer {
@@ -23,6 +26,20 @@ export function openConsumer(kafka: Kafka, o: { readonly partitionCount: number;
     partitionMaxBytes: Math.max(16 * 1024, Math.floor(MIB / Math.max(1, o.partitionCount))),
     maxBufferedBytes: 8 * MIB,
   })
+}
+
+/** Polls up to 500 records, but stops at about 1 MiB. A consumer limits compressed bytes, and the console may run inside a broker. */
+export async function pollPortion(
+  consumer: Consumer,
+  o: { readonly maxWaitMs: number; readonly signal?: AbortSignal },
+): Promise<readonly ConsumedRecord[]> {
+  const records: ConsumedRecord[] = []
+  for (const maxRecords of POLLED_COUNTS) {
+    const polled = await consumer.poll({ ...o, maxRecords, ...(records.length > 0 && { maxWaitMs: 0 }) })
+    records.push(...polled)
+    if (polled.length < maxRecords || sizeOfRecords(records) >= MIB) break
+  }
+  return records
 }
 
 export class RangeReader implements AsyncDisposable {
@@ -50,7 +67,7 @@ export class RangeReader implements AsyncDisposable {
       signal?.throwIfAborted()
       if (this.#clock.now() - movedAtMs > ANSWER_TIMEOUT_MS)
         throw new ConsoleError('unreachable', `No records of ${topic} have arrived within ${ANSWER_TIMEOUT_MS / 1000} s.`)
-      const polled = await consumer.poll({ maxWaitMs: POLL_MS })
+      const polled = await pollPortion(consumer, { maxWaitMs: POLL_MS })
       const records = polled.filter(({ partition, offset }) => {
         const range = open.get(partition)
         return range !== undefined && offset >= range.at && offset < range.end

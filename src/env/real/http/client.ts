@@ -1,4 +1,5 @@
 // Asks another HTTP server, such as a schema registry.
+import { unescape as percentDecoded } from 'node:querystring'
 import { EnvError } from '../../env.ts'
 import type { HttpAnswer, HttpRequest } from '../../http.ts'
 
@@ -11,7 +12,8 @@ const MOST_BODY_BYTES = 16 * 1024 * 1024
  */
 export function httpClient(base: URL): (request: HttpRequest) => Promise<HttpAnswer> {
   const prefix = `${base.origin}${base.pathname.replace(/\/$/, '')}`
-  const login = Buffer.from(decodeURIComponent(`${base.username}:${base.password}`)).toString('base64')
+  // Unlike decodeURIComponent, it takes a percent sign that begins no escape as it is.
+  const login = Buffer.from(percentDecoded(`${base.username}:${base.password}`)).toString('base64')
   const authorization = base.username === '' ? {} : { authorization: `Basic ${login}` }
   return async ({ method, url, headers, body }) => {
     try {
