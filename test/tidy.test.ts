@@ -378,6 +378,7 @@ const LONG_BECAUSE: Readonly<Record<string, string>> = {
   'test/metadata/conversation.ts': 'it has a word for each operation of the controller',
   'test/mutation/mutants.ts': 'it is a table',
   'test/registry/formats/protobuf.test.ts': 'it is a list of schemas with their verdicts',
+  'test/tidy.test.ts': 'it is the list of all rules of the repository',
 }
 
 describe('files', () => {
@@ -415,6 +416,16 @@ describe('files', () => {
         if (![join(dirname(path), name), name].some(place => statSync(join(root, place), { throwIfNoEntry: false })?.isFile()))
           wrong.push(`${path} names ${name}`)
     }
+    expect(wrong).toEqual([])
+  })
+
+  test('a file or folder of the source that the docs name is there', () => {
+    const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.md'))
+    const wrong = pages.flatMap(page =>
+      [...readFileSync(join(root, 'docs', page), 'utf8').matchAll(/`((?:src|bin|sim)\/[a-z\d/-]+(?:\.tsx?|\/))`/g)]
+        .filter(([, name]) => statSync(join(root, name!), { throwIfNoEntry: false }) === undefined)
+        .map(([, name]) => `${page} names ${name}`),
+    )
     expect(wrong).toEqual([])
   })
 
