@@ -56,6 +56,8 @@ export async function givenSettings(options: {
   readonly clusterSecretFile?: string
 }): Promise<GivenSettings> {
   const remark = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
+  if (options.maxDisk?.trim() === '')
+    throw new UsageError('--max-disk is empty: give a size such as 20GB, or a share of the disk such as 80%')
   const keys = await import('../../../src/index/settings.ts')
   const file = options.config === undefined ? new Map<string, Property>() : await readConfig(options.config)
   const fromEnvironment = environmentSettings(process.env, keys)
@@ -87,8 +89,11 @@ export async function givenSettings(options: {
     const property = file.get(key)
     return variable ?? (property === undefined ? undefined : `${options.config} line ${property.line}`)
   }
+  const config = [ofImages, jaas.config, fromEnvironment.config, typed].reduce(keys.overriding, inFile)
+  if (options.whenFull !== undefined && !config['disk.budget'])
+    remark('--when-full has no effect on a node without a disk budget: add --max-disk, such as --max-disk 20GB')
   return {
-    config: [ofImages, jaas.config, fromEnvironment.config, typed].reduce(keys.overriding, inFile),
+    config,
     createTopics: forImages.createTopics,
     remark,
     data: 'log.dirs' in typed || 'log.dir' in typed ? undefined : fromEnvironment.data,

@@ -78,3 +78,11 @@ test('OTTLA_DATA and OTTLA_PORT override the file, and options override them', a
   expect(await place([], { data: '/typed', port: '3' })).toEqual(['/typed', '3'])
   expect(await place(['log.dirs=/typed', 'listeners=PLAINTEXT://:3'])).toEqual(['/typed', undefined])
 })
+
+test('an empty --max-disk is refused, and --when-full without a budget gets a remark', async () => {
+  await expect(givenSettings({ set: [], maxDisk: '' })).rejects.toThrow('--max-disk is empty')
+  await givenSettings({ set: [], whenFull: 'delete', config: saved('disk.budget=1GB') })
+  expect(remarks).toBe('')
+  await givenSettings({ set: [], whenFull: 'delete' })
+  expect(remarks).toContain('--when-full has no effect on a node without a disk budget')
+})
