@@ -6,7 +6,7 @@ import type { Timer } from '../../env/env.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { askPositions, readLogOf } from '../disk-budget/positions.ts'
-import { firstKeptOffset } from '../disk-budget/unread.ts'
+import { firstKeptOffset, lossesOf } from '../disk-budget/unread.ts'
 
 export class RetentionTask {
   readonly #broker: Broker
@@ -48,8 +48,16 @@ export class RetentionTask {
     // All at once, so that the positions do not get old.
     const shortened = led.map(async replica => {
       if (!replica.isServing || replica.isLeaseOver) return
-      const keptFrom = firstKeptOffset(readLogOf(replica, positions), env.clock.wallTime())
-      if ((await this.#expire(replica, keptFrom)) > 0) replica.logStartMoved()
+      const read = readLogOf(replica, positions)
+      const keptFrom = firstKeptOffset(read, env.clock.wallTime())
+      if ((await this.#expire(replica, keptFrom)) === 0) return
+      replica.logStartMoved()
+      const { topic, partition, log } = replica
+      const endOffset = Math.min(log.logStartOffset, keptFrom)
+      for (const { groupId, recordCount } of lossesOf(read.positions, { fromOffset: read.logStartOffset, endOffset })) {
+        const lost = { group: groupId ?? '(none has committed an offset)', topic, partition, recordCount, endOffset }
+        env.logger.log('warn', 'deleted unread records after retention.keep.unread.ms', lost)
+      }
     })
     await Promise.all(shortened)
   }

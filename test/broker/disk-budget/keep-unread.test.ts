@@ -39,6 +39,7 @@ test('a group counts while it has a member, and for the bound after that', () =>
     expect(lab.startOf('orders')).toBe(4)
     await lab.pass(10_000)
     expect(lab.startOf('orders')).toBe(10)
+    expect(lab.lines('deleted unread records')).toEqual([expect.stringMatching(/WARN.*orders.*recordCount\W+6/)])
   }))
 
 test('a member that comes and goes between two looks at a share group starts its time again', () =>
