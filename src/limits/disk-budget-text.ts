@@ -2,6 +2,8 @@
 import type { DiskBudgetReport, LostRecords } from '../metrics/node-report.ts'
 import { sizeText } from './sizes.ts'
 
+export type FullCause = 'unread' | 'unknown' | 'kept' | 'transaction' | 'aborted' | 'segment'
+
 /** By `DiskBudgetReport.full`. */
 export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; readonly advice: string }>> = {
   unread: {
@@ -13,9 +15,31 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Start the brokers that are down, and upgrade those that run 0.2.0.',
   },
   kept: {
-    cause: "it holds only compacted topics, internal topics and the node's own files",
+    cause: "it holds mostly compacted topics, internal topics and the node's own files",
     advice: 'Delete topics, empty logs/set-aside, or raise --max-disk.',
   },
+  transaction: {
+    cause: 'an open transaction keeps all records from its start on',
+    advice:
+      'Let its producer end it, or wait for its timeout; `ottla transaction list` shows it. Use smaller transactions, or raise --max-disk.',
+  },
+  aborted: {
+    cause: 'a group has not committed past the records of an aborted transaction',
+    advice:
+      'Some clients never do. If the group has handled all records, stop it and run: ottla group reset-offsets GROUP --topic TOPIC:PARTITION --to-latest --execute',
+  },
+  segment: {
+    cause: 'read records share a large segment with unread ones, and only whole segments are deleted',
+    advice: 'Let the groups read and commit up to that offset, or raise --max-disk until they have.',
+  },
+}
+
+/** Why writes are refused. A later release may report a cause that is not known here. */
+export function causeText({ full, fullAt: [at] }: Pick<DiskBudgetReport, 'full' | 'fullAt'>): string {
+  const cause = FULL_CAUSES[full ?? '']?.cause ?? String(full)
+  if (at === undefined) return cause
+  const range = at.producerId === -1 ? `up to offset ${at.offset}` : `from offset ${at.offset}, producer id ${at.producerId}`
+  return `${cause} (${at.topic}-${at.partition} ${range})`
 }
 
 export function nextText({ next: [next], arePositionsKnown }: DiskBudgetReport): string {

@@ -20,9 +20,15 @@ export interface DiskBudgetReport {
   readonly policy: string
   /**
    * Why new records are refused; null: they are not. 'unread': only unread records are left. 'unknown': a coordinator or a leader does not
-   * answer. 'kept': no records are left that the budget may delete.
+   * answer. 'kept': most bytes are of a kind that the budget never deletes. 'transaction': they are behind the start of an open
+   * transaction. 'aborted': a group stands before aborted records. 'segment': read records share a large segment with unread ones.
    */
   readonly full: string | null
+  /**
+   * One entry for the last three causes: the offset at which the transaction of `producerId` begins, or the offset that the groups must
+   * reach (`producerId` is then -1).
+   */
+  readonly fullAt: readonly { readonly topic: string; readonly partition: number; readonly offset: number; readonly producerId: number }[]
   readonly usedBytes: number
   /** Segments that all groups have read. */
   readonly readBytes: number

@@ -1,5 +1,13 @@
 // The disk budgets in a status: what they hold, what goes next, and which groups have lost records. Does no I/O.
-import { type DiskBudgetReport, FULL_CAUSES, holderText, lostText, nextText, sizeText } from '../../../src/index/command-line/sizes.ts'
+import {
+  causeText,
+  type DiskBudgetReport,
+  FULL_CAUSES,
+  holderText,
+  lostText,
+  nextText,
+  sizeText,
+} from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
 import { visible } from '../output.ts'
 
@@ -30,9 +38,9 @@ export function budgetsText(nodes: readonly BudgetOfNode[]): string {
 
 export function budgetWarnings(nodes: readonly BudgetOfNode[]): string[] {
   const budgets = budgetsOf(nodes)
-  const refusing = budgets.flatMap(({ id, full }) => {
+  const refusing = budgets.flatMap(({ id, full, fullAt }) => {
     if (full === null) return []
-    const { cause, advice } = FULL_CAUSES[full] ?? { cause: full, advice: '' }
+    const [cause, advice] = [causeText({ full, fullAt }), FULL_CAUSES[full]?.advice ?? '']
     return `The disk budget of node ${id} is used up: ${cause}. Writes to partitions with a replica there are refused.\n  ${advice}`
   })
   // Each replica reports the same loss.

@@ -3,7 +3,7 @@
 // of a grant may be used up. No round waits for the answer to an order, so a silent broker delays no other one.
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import type { Timer } from '../../env/env.ts'
-import { FULL_CAUSES } from '../../limits/disk-budget-text.ts'
+import { causeText, FULL_CAUSES, type FullCause } from '../../limits/disk-budget-text.ts'
 import { sizeText } from '../../limits/sizes.ts'
 import type { LogStore } from '../../log/log-store.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -13,11 +13,12 @@ import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import type { Broker } from '../broker.ts'
+import type { CompactionTask } from '../upkeep/compaction.ts'
 import { isDeletable, type Order } from './orders.ts'
 import { measureOtherFiles, type OtherFiles } from './other-files.ts'
-import { type BudgetLog, type BudgetState, type Deletion, decide, type FullCause, isShort, type Plan, type Usage } from './plan.ts'
-import { askPositions, type Positions, readLogOf } from './positions.ts'
-import { reportOf } from './report.ts'
+import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, type Plan, type Usage } from './plan.ts'
+import { abortedEndOffset, askPositions, type Positions, readLogOf } from './positions.ts'
+import { fullOf, reportOf } from './report.ts'
 import type { BudgetSettings } from './settings.ts'
 
 interface LocalLog extends BudgetLog {
@@ -44,6 +45,8 @@ export class DiskBudget {
   readonly #stuck = new WeakSet<LocalReplica>()
   /** The start of each log when its segments below the start were last deleted. */
   readonly #droppedTo = new WeakMap<PartitionLog, number>()
+  /** Undefined until the broker serves. */
+  #cleaner: CompactionTask | undefined
   /** Undefined before the first round. */
   #plan: Plan<LocalLog> | undefined
   /** Bytes that this node has appended since the plan was made. */
@@ -74,6 +77,10 @@ export class DiskBudget {
     this.#timer?.cancel()
     this.#broker.grants.wake()
     await this.#round
+  }
+
+  useCleaner(cleaner: CompactionTask): void {
+    this.#cleaner = cleaner
   }
 
   decideSoon(): void {
@@ -151,12 +158,17 @@ export class DiskBudget {
     }
     const needsSpace = isShort(settings, this.#usage(open, files, undefined))
     const positions = needsSpace ? await this.#askPositions(open) : undefined
+    const abortedEnds = new Map<LocalReplica, number | undefined>()
+    for (const replica of positions === undefined ? [] : open.filter(isDeletable))
+      abortedEnds.set(replica, await abortedEndOffset(replica, positions))
     if (this.#isClosed) return
 
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
-    const usage = this.#usage(open, files, positions)
-    const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, now: env.clock.now(), wallTime: env.clock.wallTime() })
+    const usage = this.#usage(open, files, positions, abortedEnds)
+    const isCleaning = needsSpace && this.#cleaner?.hurry() === true
+    const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
+    const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, isCleaning, ...time })
     this.#plan = plan
     this.#appendedBytes = 0
     this.#store.limitSegments(plan.segmentBytes)
@@ -182,12 +194,28 @@ export class DiskBudget {
     return askPositions(this.#broker, open.filter(isDeletable))
   }
 
-  #usage(open: readonly LocalReplica[], files: OtherFiles, positions: Positions | undefined): Usage<LocalLog> {
+  #usage(
+    open: readonly LocalReplica[],
+    files: OtherFiles,
+    positions: Positions | undefined,
+    abortedEnds?: ReadonlyMap<LocalReplica, number | undefined>,
+  ): Usage<LocalLog> {
     const logs = open.map((replica): LocalLog => {
       const { topic, topicId, partition } = replica
       const leaderId = this.#broker.image.topicsById.get(topicId)?.partitions[partition]?.leader ?? -1
       const isStuck = leaderId === -1 || this.#stuck.has(replica)
-      return { ...readLogOf(replica, positions), replica, topic, partition, leaderId, isStuck, isDeletable: isDeletable(replica) }
+      const [transaction] = replica.log.producers.openTransactions.values()
+      const transactions = { transaction, abortedEndOffset: abortedEnds?.get(replica) }
+      return {
+        ...readLogOf(replica, positions),
+        ...transactions,
+        replica,
+        topic,
+        partition,
+        leaderId,
+        isStuck,
+        isDeletable: isDeletable(replica),
+      }
     })
     return { ...files, logs }
   }
@@ -198,7 +226,7 @@ export class DiskBudget {
     const { budgetBytes, overdraftBytes, maxBatchBytes } = this.#state.settings
     const own = deletions.filter(({ log }) => log.leaderId === brokerId)
     const refusal =
-      full === undefined ? null : `The disk budget of node ${nodeId} (${sizeText(budgetBytes)}) is used up: ${FULL_CAUSES[full]!.cause}`
+      full === undefined ? null : `The disk budget of node ${nodeId} (${sizeText(budgetBytes)}) is used up: ${causeText(fullOf(full))}`
     const order: Order = { nodeId, grantBytes, overdraftBytes, maxBatchBytes, refusal, deletions: own.map(orderOf) }
     this.#awaited.add(brokerId)
     const answer = await this.#broker.ask(brokerId, 'budgetOrder', order)
@@ -216,9 +244,10 @@ export class DiskBudget {
   #logChange({ full }: Plan<LocalLog>, needsSpace: boolean): void {
     const { logger } = this.#broker.env
     const { budgetBytes } = this.#state.settings
-    if (full !== undefined && full !== this.#warnedOf) {
-      this.#warnedOf = full
-      logger.log('warn', 'refused produce: the disk budget is used up', { budgetBytes, ...FULL_CAUSES[full], see: 'ottla cluster status' })
+    if (full !== undefined && full.cause !== this.#warnedOf) {
+      this.#warnedOf = full.cause
+      const why = { ...FULL_CAUSES[full.cause], cause: causeText(fullOf(full)) }
+      logger.log('warn', 'refused produce: the disk budget is used up', { budgetBytes, ...why, see: 'ottla cluster status' })
     } else if (!needsSpace && this.#warnedOf !== undefined) {
       this.#warnedOf = undefined
       logger.log('info', 'accepted produce again: the disk budget has space', { budgetBytes })

@@ -3,9 +3,11 @@
 // planned again before it has taken effect deletes nothing more.
 // - Whole segments go, the oldest first, across all topics. Read ones go as soon as less than the headroom is free.
 // - Unread ones go only under the policy `delete`, when no read one is left and less than half of the headroom is free.
+// - While the cleaner is at work, nothing unread goes and nothing is refused.
 // - Writes are refused only when nothing is free and nothing can go. Until then they wait for the next round.
 // - While a coordinator or a leader gives no answer, read records may be left. For DOUBT_MS nothing unread goes and nothing is refused.
 import { DISK_BUDGET } from '../../limits/budgets.ts'
+import { type Blockage, blockageOf } from './blockage.ts'
 import type { BudgetSettings } from './settings.ts'
 import { deletableEndOffset, type ReadLog } from './unread.ts'
 
@@ -15,6 +17,10 @@ export interface BudgetLog extends ReadLog {
   readonly isDeletable: boolean
   /** The partition has no leader, or its leader did not carry out the last deletion. */
   readonly isStuck: boolean
+  /** The oldest open transaction. */
+  readonly transaction?: { readonly producerId: number; readonly firstOffset: number } | undefined
+  /** Set if the slowest group stands right before aborted transactions: the offset after them. */
+  readonly abortedEndOffset?: number | undefined
 }
 
 export interface Usage<L extends BudgetLog = BudgetLog> {
@@ -27,7 +33,7 @@ export interface Usage<L extends BudgetLog = BudgetLog> {
 
 export interface BudgetState {
   readonly settings: BudgetSettings
-  /** Since when answers are missing, in every round that needed them. Undefined: none was missing in the last of them. */
+  /** Since when answers are missing, in every round that needed them. Undefined: none was missing lately. */
   doubtSinceMs: number | undefined
 }
 
@@ -38,15 +44,12 @@ export interface Deletion<L> {
   readonly takesUnread: boolean
 }
 
-/** unread: only unread records are left · unknown: a coordinator or leader does not answer · kept: no records are left that may go */
-export type FullCause = 'unread' | 'unknown' | 'kept'
-
 export interface Plan<L> {
   readonly deletions: readonly Deletion<L>[]
   /** Bytes that each broker may append to partitions with a copy on this node, until the next plan. 0: its writes wait. */
   readonly grantBytes: number
   /** Why writes are refused; undefined: they are not. */
-  readonly full: FullCause | undefined
+  readonly full: Blockage<L> | undefined
   /** Bytes that this node may still copy from leaders. They run out only if a leader does not keep to its grant. */
   readonly copyBytes: number
   /** Segments close at this size. */
@@ -64,6 +67,8 @@ export interface Candidate<L> extends Deletion<L> {
 
 /** Longer than the election of a new coordinator or leader. */
 const DOUBT_MS = 4000
+/** An old doubt ends in a round that needs no answers, so that a later election gets its own DOUBT_MS. */
+const OLD_DOUBT_MS = 30_000
 const PAUSE_MS = { deleting: 25, full: 250, calm: 1000 }
 /** Partly read segments take at most about one part in this many of the budget, however many logs there are. */
 const SEGMENTS_PER_LOG = 8
@@ -71,11 +76,21 @@ const LEAST_SEGMENT_BYTES = 16 * 1024
 /** A file system gives whole blocks to each file and folder. */
 const BLOCK_BYTES = 4096
 
-/** @param o  brokerCount: brokers that may lead partitions of this node. now: monotonic. wallTime: milliseconds since 1970 */
+interface Round {
+  /** Brokers that may lead partitions of this node. */
+  readonly brokerCount: number
+  /** Compaction is under way, and may free space. */
+  readonly isCleaning: boolean
+  /** Monotonic. */
+  readonly now: number
+  /** Milliseconds since 1970. */
+  readonly wallTime: number
+}
+
 export function decide<L extends BudgetLog>(
   state: BudgetState,
   usage: Usage<L>,
-  { brokerCount, now, wallTime }: { readonly brokerCount: number; readonly now: number; readonly wallTime: number },
+  { brokerCount, isCleaning, now, wallTime }: Round,
 ): Plan<L> {
   const { settings } = state
   const { headroomBytes, overdraftBytes, maxBatchBytes, policy } = settings
@@ -86,21 +101,23 @@ export function decide<L extends BudgetLog>(
 
   const hasDoubt = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
   if (logs.length > 0) state.doubtSinceMs = hasDoubt ? (state.doubtSinceMs ?? now) : undefined
-  const awaitsAnswers = hasDoubt && now - state.doubtSinceMs! < DOUBT_MS
-  const unread = take(awaitsAnswers ? [] : candidates.unread, headroomBytes / 2 - freeBytes - read.freedBytes)
+  else if (now - (state.doubtSinceMs ?? now) > OLD_DOUBT_MS) state.doubtSinceMs = undefined
+  const waits = isCleaning || (hasDoubt && now - state.doubtSinceMs! < DOUBT_MS)
+  const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - read.freedBytes)
 
   // Leaders may use the rest of their last grant until the new one arrives. With half of the free bytes each, the two fit together.
   const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
   const isFreeing = read.freedBytes + unread.freedBytes > 0
-  const isFull = grantBytes === 0 && !isFreeing && !awaitsAnswers
+  const isFull = grantBytes === 0 && !isFreeing && !waits
+  const lacksAnswers = hasDoubt || unread.taken.length > 0
   return {
     // The last segment of a log stands for those before it.
     deletions: [...new Map([...read.taken, ...unread.taken].map(deletion => [deletion.log, deletion])).values()],
     grantBytes,
-    full: isFull ? causeOf(logs, hasDoubt || unread.taken.length > 0) : undefined,
+    full: isFull ? blockageOf(settings, usage, lacksAnswers) : undefined,
     copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
     segmentBytes: segmentBytesOf(settings, usage),
-    pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || hasDoubt ? PAUSE_MS.full : PAUSE_MS.calm,
+    pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || hasDoubt || isCleaning ? PAUSE_MS.full : PAUSE_MS.calm,
   }
 }
 
@@ -162,11 +179,6 @@ function take<L extends BudgetLog>(
     taken.push(candidate)
   }
   return { taken, freedBytes }
-}
-
-function causeOf(logs: readonly BudgetLog[], lacksAnswers: boolean): FullCause {
-  if (lacksAnswers) return 'unknown'
-  return logs.some(({ segments }) => segments[0]!.sizeBytes > 0) ? 'unread' : 'kept'
 }
 
 function segmentBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, { logs }: Usage): number {

@@ -12,12 +12,13 @@ import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { within } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
+import { KafkaError } from '../../protocol/errors.ts'
 import { arr, bool, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
-import { type GroupPosition, type ReadLog, slowestOf } from './unread.ts'
+import { type GroupPosition, type ReadLog, readEndOffset, slowestOf } from './unread.ts'
 
 const QUESTION = schema('question about the positions of groups', '0', {
   flex: 0,
@@ -41,6 +42,8 @@ export type Positions = ReadonlyMap<string, readonly GroupPosition[]>
 
 /** Clients commit this to say that they have no position. */
 const NO_OFFSET = -1
+/** Aborted transactions in a row that are looked up in one round. */
+const MOST_ABORTED = 32
 const INCOMPLETE: Answer = { isComplete: false, positions: [], idleGroups: [] }
 
 /** @returns the positions in all partitions of the replicas' topics; undefined: they are not known */
@@ -70,7 +73,9 @@ export async function askPositions(broker: Broker, replicas: readonly LocalRepli
 /** The replica's log as the rules of unread.ts see it now. */
 export function readLogOf(replica: LocalReplica, all: Positions | undefined): ReadLog {
   const { logStartOffset, logEndOffset, segments, config } = replica.log
-  const positions = all && (all.get(keyOf(replica)) ?? [])
+  // A share group without a start offset may still begin with any record that is there, and has lost none.
+  const placed = (position: GroupPosition) => (position.offset < 0 ? { ...position, offset: logStartOffset } : position)
+  const positions = all && (all.get(keyOf(replica)) ?? []).map(placed)
   const log = { logStartOffset, lastStableOffset: replica.lastStableOffset, segments, keepUnreadMs: config.keepUnreadMs, positions }
   if (replica.leader === undefined) {
     // After a start a follower knows an old high watermark. Records that a group has read are below the leader's.
@@ -82,13 +87,36 @@ export function readLogOf(replica: LocalReplica, all: Positions | undefined): Re
   return { ...log, positions: positions?.map(checked) }
 }
 
+/**
+ * The offset after the aborted transactions before which the slowest group stands; undefined: there are none.
+ * Their records stay unread: a group with read_uncommitted gets them, and any group would lose its place in the log with them.
+ */
+export async function abortedEndOffset(replica: LocalReplica, all: Positions | undefined): Promise<number | undefined> {
+  const read = readLogOf(replica, all)
+  if (slowestOf(read.positions) === undefined) return undefined
+  const readEnd = readEndOffset(read)
+  let offset = readEnd
+  try {
+    for (let count = 0; count < MOST_ABORTED && offset < read.lastStableOffset; count++) {
+      // The marker of a committed transaction may lie between.
+      const aborted = await replica.log.abortedWithin({ startOffset: offset, endOffset: offset + 2 })
+      if (aborted.length === 0) break
+      offset = aborted.reduce((end, { lastOffset }) => Math.max(end, lastOffset + 1), offset)
+    }
+  } catch (error) {
+    // The log was closed or deleted meanwhile.
+    if (!(error instanceof KafkaError)) throw error
+  }
+  return offset > readEnd ? offset : undefined
+}
+
 function joined(answers: readonly Answer[]): Positions {
   const idle = new Map(answers.flatMap(({ idleGroups }) => idleGroups.map(({ groupId, idleMs }) => [groupId, idleMs])))
   const positions = new Map<string, GroupPosition[]>()
   for (const { groupId, offset, ...partition } of answers.flatMap(answer => answer.positions)) {
     const key = keyOf(partition)
     if (!positions.has(key)) positions.set(key, [])
-    positions.get(key)!.push({ groupId, offset: Math.max(0, offset), idleMs: idle.get(groupId) ?? 0 })
+    positions.get(key)!.push({ groupId, offset, idleMs: idle.get(groupId) ?? 0 })
   }
   return positions
 }

@@ -1,6 +1,7 @@
 // The state of a disk budget for people and monitors: what it holds, what goes next, and which groups hold it up. No I/O, no clock.
 import type { DiskBudgetReport } from '../../metrics/node-report.ts'
-import { type BudgetLog, bytesOf, candidatesOf, type FullCause, type Usage, usedBytesOf } from './plan.ts'
+import type { Blockage } from './blockage.ts'
+import { type BudgetLog, bytesOf, candidatesOf, type Usage, usedBytesOf } from './plan.ts'
 import type { BudgetSettings } from './settings.ts'
 import { slowestOf } from './unread.ts'
 
@@ -16,7 +17,7 @@ const MOST_LISTED = 20
 export function reportOf(
   { budgetBytes, policy }: BudgetSettings,
   usage: Usage<NamedLog>,
-  { full, wallTime }: { readonly full: FullCause | undefined; readonly wallTime: number },
+  { full, wallTime }: { readonly full: Blockage<NamedLog> | undefined; readonly wallTime: number },
 ): DiskBudgetReport {
   const logs = usage.logs.filter(log => log.isDeletable && bytesOf(log) > 0)
   const { read, unread } = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
@@ -26,7 +27,7 @@ export function reportOf(
   return {
     budgetBytes,
     policy,
-    full: full ?? null,
+    ...fullOf(full),
     usedBytes: usedBytesOf(usage),
     readBytes: sum(read.map(({ sizeBytes }) => sizeBytes)),
     unreadBytes: sum([...unreadBytes.values()]),
@@ -38,12 +39,21 @@ export function reportOf(
   }
 }
 
-/** The unread bytes of a partition count for its slowest group. */
+export function fullOf(blockage: Blockage<NamedLog> | undefined): Pick<DiskBudgetReport, 'full' | 'fullAt'> {
+  if (blockage?.at === undefined) return { full: blockage?.cause ?? null, fullAt: [] }
+  const { log, offset } = blockage.at
+  const producerId = blockage.cause === 'transaction' ? (log.transaction?.producerId ?? -1) : -1
+  return { full: blockage.cause, fullAt: [{ topic: log.topic, partition: log.partition, offset, producerId }] }
+}
+
+/** The unread bytes of a partition count for its slowest group, unless that waits for an open transaction. */
 function holdersOf(unreadBytes: ReadonlyMap<NamedLog, number>): DiskBudgetReport['holders'] {
   const holders = new Map<string, { groupId: string | null; topic: string; bytes: number }>()
-  for (const [{ topic, positions }, bytes] of unreadBytes) {
+  for (const [{ topic, positions, transaction }, bytes] of unreadBytes) {
     if (bytes === 0 || positions === undefined) continue
-    const groupId = slowestOf(positions)?.groupId ?? null
+    const slowest = slowestOf(positions)
+    if (slowest !== undefined && transaction !== undefined && slowest.offset >= transaction.firstOffset) continue
+    const groupId = slowest?.groupId ?? null
     const key = JSON.stringify([topic, groupId])
     holders.set(key, { groupId, topic, bytes: bytes + (holders.get(key)?.bytes ?? 0) })
   }

@@ -76,6 +76,8 @@ interface Timed extends WithSettings {
 export type SharePartitionEvent =
   | ({ readonly type: 'loaded' } & Pick<InFlightState, 'startOffset' | 'runs'> & WithSettings)
   | { readonly type: 'loadFailed'; readonly errorCode: number }
+  /** The start offset is to be stored, although no record has changed. */
+  | { readonly type: 'startNeeded' }
   /** A fetch request wants to read. After the effect `read`, one of the next two events is due. */
   | ({ readonly type: 'fetch' } & WithSettings)
   | ({ readonly type: 'recordsRead'; readonly found: Omit<Acquisition, 'lockedUntil'> } & Timed)
@@ -221,6 +223,9 @@ function handle(at: Step, event: SharePartitionEvent): void {
     case 'loadFailed':
       partition.failure = verdictOf(event.errorCode)
       effects.push(WAKE)
+      break
+    case 'startNeeded':
+      if (isValid(partition)) changed(at)
       break
     case 'fetch':
       beginRead(at, event)

@@ -29,6 +29,8 @@ export interface SharePartitionOptions {
   readonly states: ShareCoordinator
   readonly deadLetters: DeadLetters
   readonly settings: () => SharePartitionSettings
+  /** Whether records are deleted by the positions of groups. Otherwise, as in Kafka, the start is stored with the first change. */
+  readonly needsStart: () => boolean
   /** Called when the partition is closed, and no session reads it. */
   readonly forget: () => void
 }
@@ -50,6 +52,8 @@ export class SharePartition {
   #requestCount = 0
   /** The epoch that the share coordinator gave the state. Each write repeats it. */
   #stateEpoch = -1
+  /** The start offset was chosen here, and no write has taken it to the share coordinator. */
+  #hasUnstoredStart = false
 
   constructor(o: SharePartitionOptions) {
     this.replica = o.replica
@@ -84,6 +88,7 @@ export class SharePartition {
    * @returns undefined when there is nothing to read now
    */
   begin(): number | undefined {
+    if (this.#hasUnstoredStart && this.#o.needsStart()) this.#step({ type: 'startNeeded' })
     return this.#step({ type: 'fetch', settings: this.#o.settings() }).find(effect => effect.type === 'read')?.offset
   }
 
@@ -190,6 +195,7 @@ export class SharePartition {
     try {
       const startOffset = state!.startOffset < 0 ? await startOf(replica, settings().start, clock) : state!.startOffset
       this.#stateEpoch = state!.stateEpoch
+      this.#hasUnstoredStart = state!.startOffset < 0
       this.#step({ type: 'loaded', startOffset, runs: state!.runs, settings: settings() })
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
@@ -199,8 +205,13 @@ export class SharePartition {
 
   async #store(records: InFlightState): Promise<void> {
     const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
+    const isFirst = this.#hasUnstoredStart
+    this.#hasUnstoredStart = false
     const { errorCode } = await this.#ask({ type: 'write', state })
     this.#step({ type: 'stored', errorCode })
+    if (!isFirst || errorCode === NONE || !this.#o.needsStart()) return
+    await sleep(this.#o.clock, RETRY_MS)
+    this.#hasUnstoredStart = true
   }
 
   async #ask(what: ShareRequest): Promise<ShareAnswer> {

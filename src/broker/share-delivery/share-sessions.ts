@@ -40,6 +40,15 @@ interface ShareSession extends ShareMemberId {
   readonly stopListening: () => void
 }
 
+interface ShareSessionsOptions {
+  readonly states: ShareCoordinator
+  readonly deadLetters: DeadLetters
+  readonly config: () => Config
+  readonly image: () => MetadataImage
+  /** Whether a node of the cluster has a disk budget. */
+  readonly hasBudget: () => boolean
+}
+
 const MAX_MEMBER_ID = 36
 /** The epoch of the first request of a session, and that of the last one. */
 export const OPENS = 0
@@ -52,6 +61,7 @@ export class ShareSessions {
   readonly #env: Env
   readonly #config: () => Config
   readonly #image: () => MetadataImage
+  readonly #hasBudget: () => boolean
   readonly #sessions = new Map<string, ShareSession>()
   /** Number of sessions that read a partition, by group and partition. */
   readonly #readers = new Map<string, number>()
@@ -59,12 +69,13 @@ export class ShareSessions {
   #targetCount = 0
   readonly #partitions = new Map<string, SharePartition>()
 
-  constructor(env: Env, o: { states: ShareCoordinator; deadLetters: DeadLetters; config: () => Config; image: () => MetadataImage }) {
+  constructor(env: Env, o: ShareSessionsOptions) {
     this.#env = env
     this.states = o.states
     this.#deadLetters = o.deadLetters
     this.#config = o.config
     this.#image = o.image
+    this.#hasBudget = o.hasBudget
   }
 
   settingsOf(groupId: string): SharePartitionSettings {
@@ -195,6 +206,7 @@ export class ShareSessions {
       states: this.states,
       deadLetters: this.#deadLetters,
       settings: () => this.settingsOf(groupId),
+      needsStart: () => this.#hasBudget() || replica.log.config.keepUnreadMs >= 0,
       forget: () => {
         if (this.#partitions.get(name) === opened) this.#partitions.delete(name)
       },

@@ -24,6 +24,7 @@ export class CompactionTask {
   readonly #o: CompactionOptions
   /** Time (`clock.now()`) at which the pause of a log ends. */
   readonly #resting = new Map<LocalReplica, number>()
+  /** Set during the pause between two runs. */
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #underWay: LocalReplica | undefined
@@ -42,15 +43,26 @@ export class CompactionTask {
     await this.#running
   }
 
+  /** Ends the pause if a log has enough to clean. @returns whether the cleaner is at work */
+  hurry(): boolean {
+    if (this.#timer !== undefined && !this.#closed && this.#dirtiest() !== undefined) this.#begin()
+    return this.#running !== undefined
+  }
+
   #wait(): void {
-    this.#timer = this.#env.clock.setTimer(this.#o.config()['log.cleaner.backoff.ms'], () => {
-      this.#running = this.#run().then(
-        () => {
-          if (!this.#closed) this.#wait()
-        },
-        error => this.#o.fail(error instanceof Error ? error : new Error(String(error))),
-      )
-    })
+    this.#timer = this.#env.clock.setTimer(this.#o.config()['log.cleaner.backoff.ms'], () => this.#begin())
+  }
+
+  #begin(): void {
+    this.#timer?.cancel()
+    this.#timer = undefined
+    this.#running = this.#run().then(
+      () => {
+        this.#running = undefined
+        if (!this.#closed) this.#wait()
+      },
+      error => this.#o.fail(error instanceof Error ? error : new Error(String(error))),
+    )
   }
 
   async #run(): Promise<void> {

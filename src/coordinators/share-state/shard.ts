@@ -96,9 +96,9 @@ export class ShareShard implements CoordinatorShard<ShareRecord> {
     return [this.#appends.add([{ ...key, value: decided }], settle)]
   }
 
-  /** The offset below which each group has done all records of a partition; 0 while it has not stored one. */
+  /** The offset below which each group has done all records of a partition; -1 while it has not stored one. */
   startOffsets(): (ShareKey & { readonly offset: number })[] {
-    return [...this.#records.values()].map(({ value, ...key }) => ({ ...key, offset: Math.max(0, value!.startOffset) }))
+    return [...this.#records.values()].map(({ value, ...key }) => ({ ...key, offset: value!.startOffset }))
   }
 
   /** Deletes the states of deleted topics. */

@@ -1,4 +1,4 @@
 // For the command line: sizes, and the state of disk budgets in words.
-export { FULL_CAUSES, holderText, lostText, nextText } from '../../limits/disk-budget-text.ts'
+export { causeText, FULL_CAUSES, holderText, lostText, nextText } from '../../limits/disk-budget-text.ts'
 export { parsePartOfDisk, sizeText } from '../../limits/sizes.ts'
 export type { DiskBudgetReport, LostRecords } from '../../metrics/node-report.ts'

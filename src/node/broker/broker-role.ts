@@ -372,6 +372,7 @@ function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { b
   lifetime.owns('retention', () => retention.close())
   const compaction = new CompactionTask(env, { config: () => broker.config, replicas: () => replicas.all(), fail: lifetime.fail })
   lifetime.owns('compaction', () => compaction.close())
+  broker.grants.own?.useCleaner(compaction)
   lifetime.owns('disk space', () => diskSpace.close())
   diskSpace.start()
   gate.open()

@@ -103,6 +103,7 @@ export class NodeBroker implements Broker {
     this.#shares = new ShareSessions(env, {
       states: o.shareStates,
       deadLetters: this.deadLetters,
+      hasBudget: () => !o.grants.isEmpty,
       config: () => this.config,
       image: () => this.image,
     })

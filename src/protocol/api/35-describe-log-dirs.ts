@@ -32,6 +32,7 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
         budgetBytes: i64,
         policy: str,
         full: str.null(),
+        fullAt: arr({ topic: str, partition: i32, offset: i64, producerId: i64 }),
         usedBytes: i64,
         readBytes: i64,
         unreadBytes: i64,

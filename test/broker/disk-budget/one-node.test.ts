@@ -70,6 +70,51 @@ test('a share group holds the records that it has not finished', () =>
     await running
   }))
 
+test('a share group that begins at the end holds no earlier records', () =>
+  inLab([WAITS], async lab => {
+    await lab.createTopic('jobs')
+    const { count } = await lab.fill('jobs')
+    const consumer = lab.cluster.kafka.shareConsumer({ groupId: 'workers' })
+    consumer.subscribe(['jobs'])
+    const running = consumer.run({ each: () => {} })
+    await lab.pass(15_000)
+    await lab.commit('g', 'jobs', count)
+    await lab.cluster.until('records go', () => lab.startOf('jobs') > 0)
+    expect((await lab.report()).losses).toEqual([])
+    await consumer.close()
+    await running
+  }))
+
+test('a transaction that fills the budget is named, while it is open and after its abort', () =>
+  inLab([WAITS], async lab => {
+    await lab.createTopic('orders')
+    await lab.write('orders', 2)
+    await lab.commit('g', 'orders', 2)
+    const producer = lab.cluster.kafka.producer({ transactionalId: 'x', lingerMs: 0 })
+    const aborted = producer.transaction(async transaction => {
+      await transaction.send({ topic: 'orders', value: VALUE })
+      const { error } = await lab.fill('orders')
+      expect(error.message).toMatch(/an open transaction .* \(orders-0 from offset 2, producer id \d+\)/)
+      expect(await lab.report()).toMatchObject({ full: 'transaction', holders: [] })
+      throw new Error('given up')
+    })
+    await expect(aborted).rejects.toThrow('given up')
+    await lab.pass()
+    const offset = lab.replica('orders').log.logEndOffset
+    expect(await lab.report()).toMatchObject({ full: 'aborted', fullAt: [{ topic: 'orders', offset }], holders: [{ groupId: 'g' }] })
+    await lab.commit('g', 'orders', offset)
+    await lab.write('orders', 1)
+  }))
+
+test('bytes that compaction frees cost no unread records', () =>
+  inLab([DELETES], async lab => {
+    await lab.createTopic('orders')
+    await lab.createTopic('table', { configs: { 'cleanup.policy': 'compact' } })
+    await lab.write('orders', 20)
+    for (let round = 0; round < 50; round++) await lab.write('table', 5)
+    expect([lab.startOf('orders'), lab.lines('refused')]).toEqual([0, []])
+  }))
+
 test('a transaction ends while the budget is used up, and its offsets count only then', () =>
   inLab([WAITS], async lab => {
     await lab.createTopic('orders')
@@ -129,6 +174,9 @@ test('a directory takes a budget at its next start, also one that it exceeds', (
     await lab.cluster.stop(1)
     await lab.cluster.start(1, WAITS)
     expect((await lab.fill('orders')).count).toBe(0)
+    await lab.commit('g', 'orders', 190)
+    await lab.pass()
+    expect((await lab.fill('orders')).error.message).toMatch(/share a large segment .* \(orders-0 up to offset 200\)/)
     await lab.commit('g', 'orders', 200)
     await lab.write('orders', 1)
     expect(lab.usedBytes()).toBeLessThan(BUDGET_BYTES)

@@ -15,7 +15,7 @@ interface Log extends BudgetLog {
  *   `log NAME SIZE@TIME … [compacted] [stuck] [stable OFFSET] [keep SECONDS]`: each segment has 10 records
  *   `read NAME GROUP=OFFSET[/IDLE] …`, `read NAME unknown`: the positions of groups; a new log has none
  *   `own SIZE`, `stray SIZE`: other files
- *   `decide [at TIME] [brokers COUNT]`
+ *   `decide [at TIME] [brokers COUNT] [cleaning]`
  */
 class Planning {
   readonly #state: BudgetState
@@ -40,9 +40,14 @@ class Planning {
   #decide(line: string): string[] {
     const now = numberAfter(line, 'at', 0) * 1000
     const usage = { logs: [...this.#logs.values()], ownBytes: this.#files.own, strayBytes: this.#files.stray }
-    const plan = decide(this.#state, usage, { brokerCount: numberAfter(line, 'brokers', 1), now, wallTime: now })
+    const plan = decide(this.#state, usage, {
+      brokerCount: numberAfter(line, 'brokers', 1),
+      isCleaning: line.includes(' cleaning'),
+      now,
+      wallTime: now,
+    })
     const megabytes = (bytes: number) => (bytes / MB).toFixed(1)
-    const writes = plan.grantBytes > 0 ? `grant ${megabytes(plan.grantBytes)}` : plan.full ? `refuse: ${plan.full}` : 'writes wait'
+    const writes = plan.grantBytes > 0 ? `grant ${megabytes(plan.grantBytes)}` : plan.full ? `refuse: ${plan.full.cause}` : 'writes wait'
     return [
       ...plan.deletions.map(({ log, endOffset, takesUnread }) => `delete ${log.name} before ${endOffset}${takesUnread ? ', unread' : ''}`),
       `${writes}; segments of ${megabytes(plan.segmentBytes)}`,

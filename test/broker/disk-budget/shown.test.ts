@@ -13,6 +13,7 @@ const REPORT: DiskBudgetReport = {
   budgetBytes: 20e9,
   policy: 'wait',
   full: 'unread',
+  fullAt: [],
   usedBytes: 18.9e9,
   readBytes: 0,
   unreadBytes: 18e9,

@@ -28,7 +28,7 @@ function disk(...free: number[]): Partial<BrokerFacts> {
 function budget(own: Partial<DiskBudgetReport>): Partial<BrokerFacts> {
   const sizes = { budgetBytes: 10 * GB, usedBytes: 9 * GB, readBytes: 0, unreadBytes: 9 * GB, keptBytes: 0 }
   const holders = [{ groupId: 'billing', topic: 'orders', bytes: 9 * GB }]
-  const report = { ...sizes, policy: 'wait', full: null, arePositionsKnown: true, next: [], holders, losses: [], ...own }
+  const report = { ...sizes, policy: 'wait', full: null, fullAt: [], arePositionsKnown: true, next: [], holders, losses: [], ...own }
   return { ...disk(50), budget: { askedAt: NOW, report } }
 }
 

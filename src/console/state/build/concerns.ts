@@ -1,5 +1,5 @@
 // The one sentence on the state of a cluster, and the list of things that need somebody. Pure.
-import { FULL_CAUSES, holderText } from '../../../limits/disk-budget-text.ts'
+import { causeText, FULL_CAUSES, holderText } from '../../../limits/disk-budget-text.ts'
 import { sizeText } from '../../../limits/sizes.ts'
 import type { DiskBudgetReport } from '../../../metrics/node-report.ts'
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
@@ -194,11 +194,12 @@ function diskTrouble({ path, error, totalBytes, freeBytes, fullInSeconds }: Disk
   }
 }
 
-function budgetTrouble({ freeBytes }: DiskState, { budgetBytes, full, holders: [holder] }: DiskBudgetReport): Trouble | undefined {
+function budgetTrouble({ freeBytes }: DiskState, { budgetBytes, full, fullAt, holders: [holder] }: DiskBudgetReport): Trouble | undefined {
   const budget = `its disk budget of ${sizeText(budgetBytes)}`
   const unread = holder === undefined ? '' : `; most unread: ${plainText(holderText(holder))}`
-  const { cause, advice } = FULL_CAUSES[full ?? 'unread'] ?? { cause: full, advice: 'Raise --max-disk.' }
-  if (full !== null) return { severity: 'critical', clause: `refuses writes, because ${budget} is full: ${cause}${unread}`, advice }
+  const advice = FULL_CAUSES[full ?? 'unread']?.advice ?? 'Raise --max-disk.'
+  if (full !== null)
+    return { severity: 'critical', clause: `refuses writes, because ${budget} is full: ${causeText({ full, fullAt })}${unread}`, advice }
   if (freeBytes! >= budgetBytes * LITTLE_BUDGET_SHARE) return undefined
   return { severity: 'warning', clause: `has only ${sizeText(freeBytes)} of ${budget} left${unread}`, advice }
 }
