@@ -27,7 +27,7 @@ interface View {
   readonly onError?: (error: Error) => void
 }
 
-/** From the beginning of one look to that of the next. With the time of a look, a screen is at most 1 s old. */
+/** From the beginning of one look to that of the next. With the time of a look, the focus of a state is at most 1 s old. */
 const LOOK_EVERY_MS = 750
 /** The slices of this time cover all topics and groups. */
 const CYCLE_MS = 24_000

@@ -51,9 +51,13 @@ export async function listGroups(look: Look): Promise<void> {
     for (const { groupId, protocolType, groupState: state, groupType } of groups) {
       listed.add(groupId)
       const heard = { kind: kindOf(groupType, protocolType), coordinatorId: live[i]! }
-      const unknown = { members: [], unchangedSince: look.at, lags: [], offsets: [], askedAt: 0, updatedAt: 0, problem: null }
-      if (!facts.groups.has(groupId)) look.changed.groups.add(groupId)
-      facts.groups.set(groupId, Object.assign(facts.groups.get(groupId) ?? { groupId, state, partitions: new Map(), ...unknown }, heard))
+      const known = facts.groups.get(groupId)
+      if (known !== undefined) Object.assign(known, heard)
+      else {
+        const unknown = { members: [], unchangedSince: look.at, lags: [], offsets: [], askedAt: 0, updatedAt: 0, problem: null }
+        facts.groups.set(groupId, { groupId, state, partitions: new Map(), ...unknown, ...heard })
+        look.changed.groups.add(groupId)
+      }
     }
   }
   // A group that no broker lists is gone, unless it has no coordinator at the moment.
@@ -137,7 +141,7 @@ function takePartitions(look: Look, group: GroupFacts, offsets: Committed['offse
     let times = nextOffsetTimes(before?.times, offset, at)
     // A share group that finishes later records is at work, even if its first record is still under way.
     if (reportedLag >= 0 && reportedLag < (before?.reportedLag ?? 0)) times = { ...times, unchangedSince: at }
-    partitions.set(key, { ...(before ?? withoutOffset({ topic, partition }, at)), times, metadata, reportedLag })
+    partitions.set(key, Object.assign(before ?? withoutOffset({ topic, partition }, at), { times, metadata, reportedLag }))
   }
   for (const each of offsets) take(each, each.offset < 0 ? null : each.offset, each.metadata, each.reportedLag)
   for (const each of uncommitted) take(each, null)

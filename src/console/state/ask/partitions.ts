@@ -30,14 +30,20 @@ export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Pro
   const partitions = topics.flatMap(topic => topic.partitions)
   const fresh = new Set<PartitionFacts>()
   const ofLeader = async (nodeId: number, led: readonly PartitionFacts[]) => {
-    // In this order no offset is larger than the next.
-    const [starts, stableEnds, ends] =
-      (await ask(look, 'offsets', nodeId, (connection, options) =>
-        Promise.all([START, STABLE_END, END].map(question => listOffsets(look, led, question)(connection, options))),
-      )) ?? []
-    for (const [partition, end] of ends ?? []) {
-      partition.logStartOffset = starts!.get(partition) ?? partition.logStartOffset
-      partition.lastStableOffset = stableEnds!.get(partition) ?? end
+    const answers = await ask(look, 'offsets', nodeId, async (connection, options) => {
+      const list = (some: readonly PartitionFacts[], question: Question) => listOffsets(look, some, question)(connection, options)
+      const ends = await list(led, END)
+      // Neither of the other two offsets goes back or passes the end. So one that is at the end need not be asked for.
+      const apart = (offset: 'logStartOffset' | 'lastStableOffset') => led.filter(each => each[offset] !== ends.get(each))
+      const [starts, stableEnds] = await Promise.all([list(apart('logStartOffset'), START), list(apart('lastStableOffset'), STABLE_END)])
+      return { starts, stableEnds, ends }
+    })
+    if (answers === undefined) return
+    for (const [partition, end] of answers.ends) {
+      // The end is the oldest of the three answers.
+      const start = answers.starts.get(partition) ?? partition.logStartOffset
+      partition.logStartOffset = start === null ? null : Math.min(start, end)
+      partition.lastStableOffset = Math.min(answers.stableEnds.get(partition) ?? end, end)
       partition.highWatermark = end
       for (const inSync of partition.isr) copyOf(partition, inSync).endOffset = end
       fresh.add(partition)
@@ -64,6 +70,7 @@ export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Pro
 function listOffsets({ facts }: Look, partitions: readonly PartitionFacts[], question: Question): Request<Map<PartitionFacts, number>> {
   const { replicaId, isolationLevel, timestamp } = question
   return async (connection, options) => {
+    if (partitions.length === 0) return new Map()
     const topics = byTopic(partitions).map(({ topic: name, partitions: indexes }) => ({
       name,
       partitions: indexes.map(partitionIndex => ({ partitionIndex, currentLeaderEpoch: -1, timestamp })),

@@ -51,7 +51,8 @@ async function askNames(look: Look, { focus }: RoundOptions, slice: Slice): Prom
   // After a change the lists are asked for sooner, but not with each look at a large cluster.
   const isDue = () => isOver(look, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
   if (!isDue()) {
-    const names = new Set([...focus.topics, ...slice(facts.topics)])
+    // The list has the leaders of all topics. Between two lists, a few topics show whether it is stale.
+    const names = new Set([...focus.topics, ...slice(facts.topics).slice(0, LEAST_SLICE)])
     if (!(await askTopics(look, [...names]))) return false
   }
   const isListed = isDue()
