@@ -13,6 +13,8 @@ const exec = promisify(execFile)
 export interface Peer {
   readonly name: PeerName
   readonly bootstrap: string
+  /** URL of the console. Only Ottla has one. */
+  readonly console?: string | undefined
   /** Process id of the first node. */
   readonly pid: number
   /** Process ids of all nodes, in the order of their node ids. */
@@ -77,6 +79,9 @@ export async function startOttla(settings: readonly string[] = [], nodeCount = 1
     name: 'ottla',
     get bootstrap() {
       return broker.bootstrap
+    },
+    get console() {
+      return broker.console
     },
     get pid() {
       return pids()[0]!

@@ -91,6 +91,18 @@ function scale(name: string, what: string): Row[] {
   ]
 }
 
+function consolePage(id: string, page: string): Row[] {
+  const what = `console, 5,000 topics and 2,000 groups: the page ${page}`
+  return [
+    { id: `console.${id}.cpu`, what, unit: 'added CPU, of a core in %', better: 'lower', limit: 5 },
+    { id: `console.${id}.time`, what, unit: 'slowest answer ms', better: 'lower', limit: 300 },
+  ]
+}
+
+function consoleAge(id: string, rows: string, limit: number): Row {
+  return { id: `console.${id}.age`, what: `console, 5,000 topics and 2,000 groups: ${rows}`, unit: 'oldest ms', better: 'lower', limit }
+}
+
 export const ROWS: readonly Row[] = [
   { id: 'start.time', what: 'cold start of a process → first record acked and read', unit: 'ms', better: 'lower', ratio: 0.06 },
   { id: 'start.rss', what: 'cold start of a process → first record acked and read', unit: 'RSS MB then', better: 'lower' },
@@ -149,6 +161,12 @@ export const ROWS: readonly Row[] = [
   ...scale('connections', '9,000 connections instead of 900'),
   { id: 'idle.rss', what: 'idle, no topic', unit: 'RSS MB', better: 'lower', limit: 80 },
   { id: 'idle.cpu', what: 'idle, no topic', unit: 'CPU % of a core', better: 'lower' },
+  ...consolePage('first', 'Topics in the first 30 s'),
+  ...consolePage('topics', 'Topics'),
+  ...consolePage('groups', 'Groups'),
+  consoleAge('topics', 'topics on the screen', 1000),
+  consoleAge('groups', 'groups on the screen', 1000),
+  consoleAge('rest', 'all topics and groups', 30_000),
   { id: 'cluster-start.time', what: 'start of 3 nodes → first record acked by all and read', unit: 'ms', better: 'lower', ratio: 0.06 },
   { id: 'cluster-start.rss', what: 'start of 3 nodes → first record acked by all and read', unit: 'RSS MB then', better: 'lower' },
   ...inProcess('cluster-in-process', {

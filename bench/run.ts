@@ -20,6 +20,7 @@ import { report } from './report.ts'
 import { savedFigures, table } from './results.ts'
 import { benchSimulation } from './sim/simulation.ts'
 import { benchClusterPartitions } from './start/cluster-partitions.ts'
+import { benchConsole } from './start/console.ts'
 import { benchClusterIdle, benchIdle } from './start/idle.ts'
 import { benchPartitions } from './start/partitions.ts'
 import { benchScale } from './start/scale.ts'
@@ -45,6 +46,7 @@ const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   partitions: benchPartitions,
   scale: benchScale,
   idle: benchIdle,
+  console: benchConsole,
   clients: benchClients,
   'cluster-start': benchClusterStart,
   'cluster-in-process': benchClusterInProcess,

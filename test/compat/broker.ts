@@ -10,6 +10,8 @@ export interface Broker {
   readonly bootstrap: string
   /** Address of the schema registry, if the arguments ask for one. */
   readonly schemaRegistry?: string | undefined
+  /** URL of the console, unless it is off. */
+  readonly console?: string | undefined
   readonly pid: number
   /** Returns its log output so far. */
   log(): string
@@ -40,6 +42,7 @@ export function startBroker(args: readonly string[], timeoutMs = 30_000): Promis
       resolve({
         bootstrap: message.bootstrap,
         schemaRegistry: message.schemaRegistry,
+        console: message.console,
         pid: child.pid!,
         log: () => log,
         stop: () => ended(child, 'SIGTERM', exit),
@@ -57,7 +60,7 @@ async function ended(child: ChildProcess, signal: NodeJS.Signals, exit: Promise<
   return code
 }
 
-function parse(line: string): { event: string; bootstrap: string; schemaRegistry?: string } | undefined {
+function parse(line: string): { event: string; bootstrap: string; schemaRegistry?: string; console?: string } | undefined {
   try {
     return JSON.parse(line)
   } catch {
