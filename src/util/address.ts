@@ -47,7 +47,7 @@ export function fullHost(address: string): string {
 
 /** True if the host is this machine, and connections to it never leave it. */
 export function isLoopback(host: string): boolean {
-  return host === 'localhost' || /^(::ffff:)?127\.|^::1$/.test(host)
+  return host === 'localhost' || /^(::ffff:)?127(\.\d+){1,3}$|^::1$/.test(host)
 }
 
 /** IPv4 addresses get their usual form. At a listener for IPv6 they begin with `::ffff:`. */

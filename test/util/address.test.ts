@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { formatAddress, parseAddress, parseBindAddress } from '../../src/util/address.ts'
+import { formatAddress, isLoopback, parseAddress, parseBindAddress } from '../../src/util/address.ts'
 
 describe('an address', () => {
   test.each([
@@ -36,4 +36,9 @@ describe('an address', () => {
     expect(parseBindAddress('[::]:0')).toEqual({ host: '::', port: 0 })
     expect(parseBindAddress('::1:0')).toBeUndefined()
   })
+})
+
+test('a name that only begins like an address of the loopback is another machine', () => {
+  expect(['localhost', '127.0.0.1', '127.1', '::1', '::ffff:127.0.0.2'].filter(host => !isLoopback(host))).toEqual([])
+  expect(['127.example.com', '127.0.0.1.example.com', '10.0.0.127'].filter(isLoopback)).toEqual([])
 })
