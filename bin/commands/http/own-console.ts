@@ -85,7 +85,7 @@ export function serveOwnConsole(port: LazyPort, cluster: OwnCluster, o: { readon
   const { bootstrapServers, securityProtocol, ca, caFile, node, directory } = cluster
   const { host } = port.address
   const keys = isLoopback(host) ? undefined : node?.listener.keys
-  const isPrivate = ca !== undefined || node?.isAlone === true || bootstrapServers.split(',').every(isOnThisMachine)
+  const isPrivate = securityProtocol === 'SASL_SSL' || node?.isAlone === true || bootstrapServers.split(',').every(isOnThisMachine)
   port.serve(async () => {
     const { openWebConsole } = await import('../../../src/index/http/web-console.ts')
     const { ownConnection } = await import('../start/own-connection.ts')

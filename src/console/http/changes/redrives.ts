@@ -21,6 +21,8 @@ export class Redrives {
   readonly #end = new AbortController()
   readonly #runs = new Map<string, RedriveRun>()
   readonly #plans = new Map<string, { readonly version: string; readonly plan: Promise<RedrivePlan> }>()
+  /** Topics whose last plan waits for the scan before it. */
+  readonly #queued = new Set<string>()
 
   constructor(env: NetworkEnv, kafka: Kafka) {
     this.#env = env
@@ -35,14 +37,21 @@ export class Redrives {
     return this.#runs.get(topic) ?? null
   }
 
-  /** @param version  changes with the records that wait. The topic is read again only then */
+  /**
+   * A topic is read by one scan at a time. Callers that come meanwhile share the next one.
+   * @param version  changes with the records that wait. The topic is read again only then
+   */
   planOf(topic: string, version: string): Promise<RedrivePlan> {
     const kept = this.#plans.get(topic)
-    if (kept?.version === version) return kept.plan
-    const plan = planRedrive(this.#env, this.#kafka, { topic, signal: this.#end.signal })
+    if (kept !== undefined && (kept.version === version || this.#queued.has(topic))) return kept.plan
+    this.#queued.add(topic)
+    const plan = Promise.allSettled([kept?.plan]).then(() => {
+      this.#queued.delete(topic)
+      return planRedrive(this.#env, this.#kafka, { topic, signal: this.#end.signal })
+    })
     if (kept === undefined && this.#plans.size >= MOST_TOPICS) this.#plans.delete(this.#plans.keys().next().value!)
     this.#plans.set(topic, { version, plan })
-    plan.catch(() => this.#plans.delete(topic))
+    plan.catch(() => this.#plans.get(topic)?.plan === plan && this.#plans.delete(topic))
     return plan
   }
 
