@@ -14,7 +14,7 @@ export interface Live {
 
 export const LiveContext = createContext<Live>({ isPaused: false, isVisible: true, changeCount: 0, setPaused: () => {} })
 
-/** For answers from the server's memory. Its state is at most half a second old, so the screen is at most 1 s old. */
+/** For answers from the server's memory. Its state is up to 750 ms old, so a screen can be 1.25 s behind the cluster. */
 export const OFTEN_MS = 500
 /** For answers that cost the cluster a request. */
 export const SELDOM_MS = 5000
