@@ -158,6 +158,8 @@ export const CLAIMS: Readonly<Record<string, (you: Visitor) => Promise<void>>> =
     expect(you.producer).toMatchObject({ lost: 0, failed: 0 })
     await you.next()
     expect(you.scene.partitions[0]!.replicas.map(({ isInSync }) => isInSync)).toEqual([true, true, true])
+    // Records flow, so at any one look the newest may be on the leader alone.
+    await untilInSync(you.scene, 3)
     expect([leaderIn(you.scene) === 1, you.stored(0, 1)]).toEqual([false, you.stored()])
 
     const leaderId = leaderIn(you.scene)
