@@ -206,12 +206,13 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
 
   test('a topic is created, written to, changed, emptied and deleted, each after its preview', async () => {
     const field = (label: string) => topDialog(page).getByLabel(label, { exact: true })
+    const topicNames = async () => (await kafka.admin().listTopics()).map(({ name }) => name)
     await page.goto('/topics')
     await press(page, 'Create topic')
     await field('Name').fill('returns')
     await field('Partitions').fill('1')
     await sees(topDialog(page), 'ottla topic create returns')
-    expect(await kafka.admin().listTopics()).not.toContain('returns')
+    expect(await topicNames()).not.toContain('returns')
     await confirm(page, 'returns')
     await press(page, 'Write record')
     await field('Key').fill('alice')
@@ -254,7 +255,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await press(page, 'Delete topic')
     await confirm(page, 'ottla topic delete returns')
     await page.waitForURL('/topics')
-    await expect.poll(() => kafka.admin().listTopics()).not.toContain('returns')
+    await expect.poll(topicNames).not.toContain('returns')
   })
 
   test('offsets are moved with a preview of what is read again, and one record is skipped', async () => {
