@@ -54,7 +54,7 @@ export class Running {
 export async function whileServing<R>(args: readonly string[], body: (ready: R) => Promise<void>): Promise<void> {
   const running = new Running(args)
   try {
-    await running.prints('"ready"')
+    await running.prints('"ready"', 60_000)
     await body(JSON.parse(running.out))
   } finally {
     running.child.kill('SIGTERM')

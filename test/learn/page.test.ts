@@ -78,7 +78,7 @@ describe.skipIf(!HAS_CHROMIUM)(`See Kafka work${WITHOUT_CHROMIUM}`, { timeout: 2
       await page.goto('/')
       await killTheLeader(page)
       await ottla(['produce', 'orders', '-k', ':', '-b', bootstrapServers], { stdin: `${MARKUP}:7\n` })
-      await page.locator('[data-member]').getByTitle(`key: ${MARKUP}`).waitFor()
+      await page.locator('[data-member]').getByTitle(`key: ${MARKUP}`).first().waitFor()
       for (const [colorScheme, viewport] of [
         ['light', WIDE],
         ['dark', NARROW],

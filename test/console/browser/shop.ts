@@ -88,7 +88,9 @@ export async function openShop({ bootstrap, schemaRegistry }: Started): Promise<
   for (const schema of PAYMENT_SCHEMAS)
     schemaId = (await registry.register({ type: SchemaType.AVRO, schema }, { subject: 'payments-value' })).id
   const ids = Array.from({ length: ORDER_COUNT }, (_, i) => FIRST_ORDER + i)
-  await Promise.all(ids.map(id => producer.send(order(id))))
+  // With equal timestamps, the speed of the machine would decide which orders are the newest.
+  const firstAt = Date.now() - ORDER_COUNT
+  await Promise.all(ids.map((id, i) => producer.send({ ...order(id), timestamp: firstAt + i })))
   const payments = await Promise.all(
     ids.slice(0, 200).map(id => registry.encode(schemaId, { order: `A-${id}`, cents: (id * 7919) % 15_000, currency: 'EUR' })),
   )

@@ -39,6 +39,7 @@ export function urlOf(path: string, request: object): string {
   return `${path}?${new URLSearchParams(pairs)}`
 }
 
+/** @param env  of the console alone: its clients keep the real clock */
 export function openConsole(
   bootstrapServers: string,
   setup: Partial<ConsoleSetup> = {},
@@ -47,7 +48,7 @@ export function openConsole(
   const api = new ConsoleApi(env, {
     version: '1.2.3',
     bootstrapServers,
-    connect: sasl => new Kafka(env, { bootstrapServers, clientId: 'console', ...(sasl && { sasl }) }),
+    connect: sasl => new Kafka(realNetworkEnv({ logger }), { bootstrapServers, clientId: 'console', ...(sasl && { sasl }) }),
     mechanisms: [],
     connectionOptions: { '-b': bootstrapServers },
     isReadOnly: false,

@@ -135,7 +135,7 @@ describe('a login', () => {
   test('ends when its user is removed', async () => {
     await kafka.admin().addUser({ name: 'carol', password: 'secret' })
     const env = realNetworkEnv({ logger })
-    // Only the console's sweep waits for so long.
+    // The console's sweep comes sooner.
     const clock: Clock = Object.assign(new RealClock(), {
       setTimer: (ms: number, act: () => void) => env.clock.setTimer(ms === 30_000 ? 50 : ms, act),
     })

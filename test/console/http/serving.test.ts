@@ -18,6 +18,7 @@ interface Ready {
   readonly nodes: readonly { readonly console: string }[]
 }
 
+const SLOW = { timeout: 120_000 }
 const START = ['start', '--port', '0', '--json']
 const USER = 'root:se cret'
 const AUTHORIZATION = `Basic ${Buffer.from(USER).toString('base64')}`
@@ -44,7 +45,7 @@ async function paste<Path extends keyof Changes>(url: string, path: Path, change
   })
 }
 
-test('the commands of changes work in a shell, whatever the names contain', { timeout: 120_000 }, async () => {
+test('the commands of changes work in a shell, whatever the names contain', SLOW, async () => {
   const authorizer = ['-X', 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer', '-X', 'super.users=User:root']
   await whileServing<Ready>([...START, '--memory', '--tls', '--user', USER, ...authorizer], async ({ console: url }) => {
     const [topic, odd] = ['--help', '-x \'a\' "$HOME" `b` \\ !* é\t\u001b\u202e\n']
@@ -77,7 +78,7 @@ test('the commands of changes work in a shell, whatever the names contain', { ti
 
 const hasCurl = spawnSync('curl', ['--fail-with-body', '--version']).status === 0
 
-test.skipIf(!hasCurl)('a change that ottla has no command for is shown as a request (needs curl 7.76)', async () => {
+test.skipIf(!hasCurl)('a change that ottla has no command for is shown as a request (needs curl 7.76)', SLOW, async () => {
   await whileServing<Ready>([...START, '--memory', '--user', USER], async ({ console: url }) => {
     const subject = "it's $(odd)"
     await paste(url, '/api/schema/add', { subject, type: 'PROTOBUF', schema: 'syntax = "proto3";\n// %s \\n\nmessage A {}' })
@@ -85,7 +86,7 @@ test.skipIf(!hasCurl)('a change that ottla has no command for is shown as a requ
   })
 })
 
-test('a cluster has a console that outlasts its nodes, and each node has one too', { timeout: 120_000 }, async () => {
+test('a cluster has a console that outlasts its nodes, and each node has one too', SLOW, async () => {
   await whileServing<Ready>(
     [...START, '-n', '3', '--data', join(folder, 'my data'), '--console', '0', '--user', USER],
     async ({ console: url, nodes }) => {
@@ -107,7 +108,7 @@ test('a cluster has a console that outlasts its nodes, and each node has one too
   )
 })
 
-test('a start finds a free port for the console, unless it is off or its own port is taken', async () => {
+test('a start finds a free port for the console, unless it is off or its own port is taken', SLOW, async () => {
   await whileServing<Ready>([...START, '--memory', '--read-only'], async first => {
     expect(await read(first.console, '/api/session', {})).toMatchObject({ needsLogin: false, isReadOnly: true })
     await whileServing<Ready>([...START, '--control', '0'], async second => {
@@ -120,7 +121,7 @@ test('a start finds a free port for the console, unless it is off or its own por
   await whileServing<Ready>([...START, '--memory', '--console', 'off'], async ready => expect(ready.console).toBeUndefined())
 })
 
-test('other machines get the console only with a login and over TLS', async () => {
+test('other machines get the console only with a login and over TLS', SLOW, async () => {
   const everywhere = [...START, '--memory', '--console', '0.0.0.0:0']
   for (const args of [
     [...everywhere, '--user', USER],

@@ -18,6 +18,7 @@ async function sceneOf(kafka: TestKafka) {
       kafka.send(topic, value, { headers: { 'dlq.topic': to, 'dlq.partition': '1', 'dlq.error': error } }),
     plan: (options: Partial<RedriveOptions> = {}) => planRedrive(client.env, client.kafka, { topic, ...options }),
     run: (options: Partial<RedriveOptions> = {}) => redrive(client.env, client.kafka, { topic, ...options }),
+    /** The markers of a transaction are written after its commit is answered, so a test waits for the result of a redrive. */
     back: async () => (await kafka.recordsOf(origin)).map(({ value }) => value),
   }
 }
@@ -37,6 +38,7 @@ test('a record that consumer.run gave up returns to its partition with its key a
   expect(await scene.plan()).toMatchObject({ waiting: 1, selected: 1, kinds: [kind], unsendable: [] })
   expect(await scene.back()).toEqual(['bad'])
   expect(await scene.run()).toEqual({ sent: 1, unsendable: [] })
+  await expect.poll(scene.back).toEqual(['bad', 'bad'])
   const [first, second] = await kafka.recordsOf(origin)
   expect(second).toMatchObject({ partition: 1, key: first!.key, value: 'bad' })
   expect(second!.headers).toEqual(first!.headers)
@@ -49,19 +51,19 @@ test('one, some and then all: each record is sent once, whatever the selections 
   for (const [i, error] of [...'ABABAB'].entries()) await scene.fail(`${error}${i}`, error)
   await scene.run({ select: { records: [{ partition: 0, offset: 3 }] } })
   await scene.run({ select: { error: 'B', max: 1 } })
-  expect(await scene.plan({ select: { error: 'B' } })).toMatchObject({ waiting: 4, selected: 1, alreadySent: 2 })
+  await expect.poll(() => scene.plan({ select: { error: 'B' } })).toMatchObject({ waiting: 4, selected: 1, alreadySent: 2 })
   await scene.run({ select: { error: 'B' } })
   await scene.fail('B6', 'B')
   await scene.run()
-  expect(await scene.back()).toEqual(['B3', 'B1', 'B5', 'A0', 'A2', 'A4', 'B6'])
-  expect(await scene.kafka.admin().listGroupOffsets(`ottla-redrive.${scene.topic}`)).toMatchObject([{ offset: 7, metadata: '' }])
+  await expect.poll(scene.back).toEqual(['B3', 'B1', 'B5', 'A0', 'A2', 'A4', 'B6'])
+  await expect.poll(() => scene.kafka.admin().listGroupOffsets(`ottla-redrive.${scene.topic}`)).toMatchObject([{ offset: 7, metadata: '' }])
 })
 
 test('a record that fails again during a redrive waits for the next one', async ({ kafka }) => {
   await using scene = await sceneOf(kafka)
   await scene.fail('first', 'Error', scene.topic)
   expect(await scene.run()).toMatchObject({ sent: 1 })
-  expect(await scene.plan()).toMatchObject({ waiting: 1 })
+  await expect.poll(() => scene.plan()).toMatchObject({ waiting: 1 })
 })
 
 test('the dead letter of a share group has no copy, so the original is sent, unless it is gone', async ({ kafka }) => {
@@ -81,7 +83,9 @@ test('the dead letter of a share group has no copy, so the original is sent, unl
       { reason: 'no header names an origin', count: 1 },
     ],
   })
-  expect((await kafka.recordsOf(origin)).at(-1)).toMatchObject({ offset: 2, value: 'there', headers: { trace: 'there' } })
+  await expect
+    .poll(async () => (await kafka.recordsOf(origin)).at(-1))
+    .toMatchObject({ offset: 2, value: 'there', headers: { trace: 'there' } })
 })
 
 test('a redrive stops at an origin that does not exist, and goes on when it does', async ({ kafka }) => {
@@ -92,7 +96,7 @@ test('a redrive stops at an origin that does not exist, and goes on when it does
   await expect(scene.run()).rejects.toThrow('the origin missing does not exist: create it')
   await kafka.createTopic({ name: 'missing' })
   expect(await scene.run()).toMatchObject({ sent: 1 })
-  expect(await scene.back()).toEqual(['a'])
+  await expect.poll(scene.back).toEqual(['a'])
 })
 
 test('a redrive at a rate ends with its signal, and one that a second redrive overtakes sends nothing more', async ({ kafka }) => {
@@ -101,7 +105,7 @@ test('a redrive at a rate ends with its signal, and one that a second redrive ov
   const stop = new AbortController()
   const onProgress = () => stop.abort(new Error('enough'))
   await expect(scene.run({ perSecond: 0.001, signal: stop.signal, onProgress })).rejects.toThrow('enough')
-  expect(await scene.back()).toEqual(['a'])
+  await expect.poll(scene.back).toEqual(['a'])
 
   // The first redrive waits for its rate until the second one is done.
   let second: Promise<unknown> | undefined
@@ -113,7 +117,7 @@ test('a redrive at a rate ends with its signal, and one that a second redrive ov
   }
   const waiting = { clock: Object.assign(Object.create(clock), { now: () => 0, setTimer }) }
   await expect(redrive(waiting, scene.kafka, { topic: scene.topic, perSecond: 1 })).rejects.toThrow(/^another redrive of .* has begun/)
-  expect(await scene.back()).toEqual([...'abcd'])
+  await expect.poll(scene.back).toEqual([...'abcd'])
 })
 
 test('large compressed dead letters are unpacked a few at a time, and each is read once', async ({ kafka }) => {
