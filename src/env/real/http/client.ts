@@ -1,5 +1,4 @@
 // Asks another HTTP server, such as a schema registry.
-import { unescape as percentDecoded } from 'node:querystring'
 import { EnvError } from '../../env.ts'
 import type { HttpAnswer, HttpRequest } from '../../http.ts'
 
@@ -41,4 +40,9 @@ async function textOf({ body }: Response): Promise<string> {
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString()
+}
+
+/** A `%` that begins no escape stays as it is, as in a password such as `50%off`. */
+function percentDecoded(text: string): string {
+  return text.replace(/(?:%[\da-f]{2})+/gi, escapes => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString())
 }
