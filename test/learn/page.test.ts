@@ -55,7 +55,7 @@ async function killTheLeader(page: Page): Promise<void> {
   await expect.poll(() => count(page, 'acknowledged'), { timeout: 60_000 }).toBeGreaterThan(before + 2)
   await page.getByRole('group', { name: 'Records a second' }).getByRole('button', { name: '0', exact: true }).click()
   const stored = `[...document.querySelectorAll('[data-role="leader"]')].reduce((sum, copy) => sum + Number(copy.dataset.endOffset), 0)`
-  await page.waitForFunction(`() => ${stored} === Number(document.querySelector('[data-count="acknowledged"]').textContent)`)
+  await expect.poll(async () => (await page.evaluate<number>(stored)) - (await count(page, 'acknowledged')), { timeout: 60_000 }).toBe(0)
   expect(await count(page, 'lost')).toBe(0)
 }
 

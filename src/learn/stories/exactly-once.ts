@@ -64,6 +64,7 @@ export const A_TRANSACTION: Story = {
   ],
   ending:
     'The records stay in their partitions, but the marker ✕ cancels them, and the consumer skips them. It gets all records of a transaction, or none.',
+  difference: 'This consumer has isolation.level=read_committed. With the default of Kafka’s Java client, it gets cancelled records too.',
   question: {
     text: 'Begin a transaction and leave it open. Then send an ordinary record of alice. When does the consumer get it?',
     answer: 'Only when the transaction has ended. A partition is read in order, so an open transaction holds back all records behind it.',

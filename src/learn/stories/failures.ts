@@ -75,7 +75,7 @@ export const TWO_DIE: Story = {
     },
   ],
   ending:
-    'With a second copy the waiting record was acknowledged. Three copies with min.insync.replicas=2 work on with one broker down, and lose nothing with two.',
+    'With a second copy the waiting record was acknowledged. Three copies with min.insync.replicas=2 work on with one broker down, and keep every acknowledged record on at least two disks.',
   question: {
     text: 'Kill all brokers, and start all three again. Are the records still there?',
     answer: 'Yes. Each broker has its copy on its disk.',

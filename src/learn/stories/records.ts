@@ -27,6 +27,7 @@ export const RECORDS_WAY: Story = {
   ],
   ending:
     'The consumer got all three, in their order. They are still on the brokers: reading removes nothing, so other programs can read them too.',
+  difference: 'The consumers here begin at the first record. Kafka’s begin at the end, unless auto.offset.reset is earliest.',
   question: {
     text: 'Stop the consumer, send a record by a click on a name, and add a consumer. Does it begin at offset 0?',
     answer: 'No. The brokers remember how far its group has read, so it gets only the new record.',
@@ -44,7 +45,7 @@ export const KEYS_AND_PARTITIONS: Story = {
       run: scene => scene.send('alice', 'alice', 'alice'),
     },
     {
-      text: 'All three are in partition 0. Each record has a key, here the customer’s name, and the same key always leads to the same partition. So alice’s orders stay in their order.',
+      text: 'All three are in partition 0. Each record has a key, here the customer’s name, and the same key leads to the same partition, as long as their number stays. So alice’s orders stay in their order.',
       button: 'Send orders of the others',
       run: scene => scene.send('ben', 'carol', 'dev', 'emma', 'fay'),
     },
@@ -122,7 +123,7 @@ export const OFFSETS: Story = {
     },
   ],
   ending:
-    'The new consumer began at the bookmark, so it got offsets 3 and 4 a second time (red frames). After a crash no record is skipped, but some may come twice.',
+    'The new consumer began at the bookmark, so it got offsets 3 and 4 a second time (red frames). A consumer that commits after its work skips no record, but some may come twice.',
   question: {
     text: 'Press “Commit”, then kill the consumer and add another. Does anything come twice?',
     answer: 'No. Only the records after the last commit come again. Real consumers commit by themselves, every few seconds.',
