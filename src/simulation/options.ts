@@ -25,9 +25,9 @@ const TEST_OPTIONS = {
   faults: option<readonly FaultType[]>(listOf(oneOf(...FAULT_TYPES)), FAULT_TYPES),
   /** Kafka's configuration keys for all brokers, as in server.properties. */
   config: option(properties, {}),
-  /** Time limit of calls that wait, in virtual milliseconds. A whole run may take three times as long. Default: 5 minutes. */
+  /** Time limit of calls that wait, in virtual milliseconds. A whole run may take three times as long. Default: 5 min. */
   timeoutMs: option(amount(), 300_000),
-  /** Time limit of the whole test, with all its seeds, in real milliseconds. Default: 10 minutes. */
+  /** Time limit of the whole test, with all its seeds, in real milliseconds. Default: 10 min. */
   realTimeoutMs: option(whole(1, 2 ** 30), 600_000),
   /** The most processes that run seeds side by side. Only node:test uses more than one. Default: one for each core. */
   cores: option(whole(1)),

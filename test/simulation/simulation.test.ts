@@ -163,11 +163,45 @@ describe('a simulated process', () => {
 })
 
 describe('a simulation', () => {
-  const surroundings = () => [Date, fetch, console.log, process.exit, process.emit, Socket.prototype.connect, process.env['KAFKA_BROKERS']]
+  const surroundings = () => [
+    Date,
+    fetch,
+    console.log,
+    process.exit,
+    process.exitCode,
+    process.emit,
+    Socket.prototype.connect,
+    process.env['KAFKA_BROKERS'],
+  ]
 
   test.each<[string, SimulationBody, SimulationOptions, RegExp]>([
     ['a failed expectation', ({ expect }) => expect([1, 2, 1]).toHaveNoDuplicates(), {}, /has \[ 1 \] again.*without any fault/s],
     ['a crash before any fault', ({ run, sleep }) => run('app', () => JSON.parse('{')) ?? sleep(10), {}, /app-1 crashes: SyntaxError/],
+    ['a forgotten await', ({ expect, kafka }) => void expect(kafka).toHaveLag('nobody', 0), {}, /still waits. Put `await`/],
+    ['a comparison with no number', ({ expect }) => expect(null).toBeLessThan(1), {}, /must be a number, not null/],
+    [
+      'a failed expectation that a program catches',
+      ({ run, expect, sleep }) =>
+        run('app', () =>
+          Promise.resolve()
+            .then(() => expect(1).toBe(2))
+            .catch(() => {}),
+        ) ?? sleep(10),
+      {},
+      /Expected 1 to be 2/,
+    ],
+    [
+      'a signal of a program to itself',
+      ({ run, sleep }) => run('app', () => void process.kill(process.pid)) ?? sleep(10),
+      {},
+      /app-1.*143/,
+    ],
+    [
+      'an exit with process.exitCode',
+      ({ run, sleep }) => run('app', () => Object.assign(process, { exitCode: 7 }).exit()) ?? sleep(10),
+      {},
+      /app-1.*\b7\b/,
+    ],
     ['a body that never ends', () => new Promise(() => undefined), { timeoutMs: 1000 }, /has not ended after 3 s of virtual time/],
     [
       'real work that never ends',

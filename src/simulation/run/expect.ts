@@ -35,46 +35,67 @@ type Rule = (actual: never, expected: never) => readonly [pass: boolean, wanted:
 const RULES: Readonly<Record<keyof ValueMatchers, Rule>> = {
   toBe: (actual, expected) => [Object.is(actual, expected), `be ${text(expected)}`],
   toEqual: (actual, expected) => [isEqual(actual, expected), `equal ${text(expected)}${firstDifference(actual, expected)}`],
-  toHaveLength: ({ length }: unknown[], expected) => [length === expected, `have a length of ${expected}, and it has ${length}`],
+  toHaveLength: ({ length }: unknown[], expected) => [
+    numberOf(length, 'the length') === expected,
+    `have a length of ${expected}, and it has ${length}`,
+  ],
   toContain: (all: string | Iterable<never>, item) => [(typeof all === 'string' ? all : [...all]).includes(item), `contain ${text(item)}`],
-  toBeGreaterThan: (actual, limit) => [actual > limit, `be greater than ${limit}`],
-  toBeGreaterThanOrEqual: (actual, limit) => [actual >= limit, `be at least ${limit}`],
-  toBeLessThan: (actual, limit) => [actual < limit, `be less than ${limit}`],
-  toBeLessThanOrEqual: (actual, limit) => [actual <= limit, `be at most ${limit}`],
+  toBeGreaterThan: (actual, limit) => [numberOf(actual) > limit, `be greater than ${limit}`],
+  toBeGreaterThanOrEqual: (actual, limit) => [numberOf(actual) >= limit, `be at least ${limit}`],
+  toBeLessThan: (actual, limit) => [numberOf(actual) < limit, `be less than ${limit}`],
+  toBeLessThanOrEqual: (actual, limit) => [numberOf(actual) <= limit, `be at most ${limit}`],
   toHaveNoDuplicates: (items: readonly unknown[]) => {
     const again = items.filter((item, index) => items.findIndex(other => isEqual(other, item)) < index)
     return [again.length === 0, `have no duplicates${again.length === 0 ? '' : `, but it has ${text(again)} again`}`]
   },
 }
 
-/** @param isCalm  true if no fault is in force that may still change what the programs do */
-export function expectOf(kafka: TestKafka, isCalm: () => boolean): Expect {
+export interface ExpectOptions {
+  /** True if no fault is in force that may still change what the programs do. */
+  readonly isCalm: () => boolean
+  /** Called before a failed expectation about a value is thrown, because a client would take it for a reason to try again. */
+  readonly onFailure: (error: Error) => void
+  /** Has an entry for each expectation about `kafka` that still waits. */
+  readonly waiting: Set<object>
+}
+
+export function expectOf(kafka: TestKafka, o: ExpectOptions): Expect {
   const expect = (actual: unknown, message?: string) => {
-    const matchers = (isNot: boolean) => (actual === kafka ? kafkaMatchers(kafka, isCalm, isNot) : valueMatchers(actual, message, isNot))
+    const matchers = (isNot: boolean) =>
+      actual === kafka ? kafkaMatchers(kafka, o, isNot) : valueMatchers(actual, message, { ...o, isNot })
     return { ...matchers(false), not: matchers(true) }
   }
   return expect as Expect
 }
 
-function valueMatchers(actual: unknown, prefix: string | undefined, isNot: boolean): ValueMatchers {
+function valueMatchers(
+  actual: unknown,
+  prefix: string | undefined,
+  { isNot, onFailure }: ExpectOptions & { isNot: boolean },
+): ValueMatchers {
   const matchers = Object.entries(RULES).map(([name, rule]) => {
     const matcher = (expected: unknown) => {
       const [pass, wanted] = rule(actual as never, expected as never)
       const message = `${prefix === undefined ? 'Expected' : `${prefix}: expected`} ${text(actual)} ${isNot ? 'not ' : ''}to ${wanted}`
-      if (pass === isNot) throw new AssertionError({ message, stackStartFn: matcher })
+      if (pass !== isNot) return
+      const error = new AssertionError({ message, stackStartFn: matcher })
+      onFailure(error)
+      throw error
     }
     return [name, matcher]
   })
   return Object.fromEntries(matchers)
 }
 
-function kafkaMatchers(kafka: TestKafka, isCalm: () => boolean, isNot: boolean): KafkaMatchers<Promise<void>> {
+function kafkaMatchers(kafka: TestKafka, { isCalm, waiting }: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
   // A partition without a leader looks empty, and a group in a rebalance looks as if it had nothing to read.
   const holds = async (look: () => Outcome | Promise<Outcome>, group?: string): Promise<void> => {
+    const token = {}
+    waiting.add(token)
     const { pass, message } = await settledOutcome(kafka, isNot, async () => {
       const obstacle = isCalm() ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
       return obstacle === undefined ? look() : { pass: isNot, message: `Expected a moment to look at the cluster, but ${obstacle}` }
-    })
+    }).finally(() => waiting.delete(token))
     if (pass === isNot) throw new AssertionError({ message: isNot ? `Did not expect ${message}` : message, stackStartFn: holds })
   }
   return {
@@ -93,6 +114,11 @@ function whyUnsteady({ view }: TestKafka, groupId: string | undefined): string |
   const reads = group.members.some(({ assignment }) => assignment.length > 0)
   const isSteady = group.state === 'Stable' ? reads : group.state === 'Empty' && view.committed(group.groupId).length > 0
   return isSteady ? undefined : `group ${groupId} is ${group.state}${reads ? '' : ', and reads no partition'}`
+}
+
+function numberOf(value: unknown, name = 'the value'): number | bigint {
+  if (typeof value === 'number' || typeof value === 'bigint') return value
+  throw new TypeError(`expect: ${name} must be a number, not ${text(value)}`)
 }
 
 function firstDifference(actual: unknown, expected: unknown): string {

@@ -4,6 +4,7 @@ import { sleep } from '../../env/env.ts'
 import { rememberVariables, setVariable } from '../../env/real/process-wide.ts'
 import { captureStack } from '../../env/real/sandbox/call-site.ts'
 import { findModule, ProcessModules } from '../../env/real/sandbox/modules.ts'
+import { currentProcess } from '../../env/real/sandbox/process.ts'
 import { Sandbox } from '../../env/real/sandbox/sandbox.ts'
 import { pathOf } from '../../env/real/sandbox/test-file.ts'
 import { SimWorld } from '../../env/sim/world.ts'
@@ -151,22 +152,29 @@ class Run {
     )
     const test = sandbox.adopt(world.env(TEST_HOST), end => fail(end.type === 'crashed' ? end.error : new Error('The test has exited.')))
     test.begin('test', async () => {
-      await this.#scenario.body(this.#context())
+      const waiting = new Set<object>()
+      await this.#scenario.body(this.#context(waiting))
+      if (waiting.size > 0) throw new Error('The body has ended while an expect(kafka) still waits. Put `await` before it.')
       const [anomaly] = this.#history.judge(this.#cluster)
       if (anomaly !== undefined) throw new Error(`The brokers have broken a promise to a client: ${anomaly.kind}: ${anomaly.what}`)
       this.#end(undefined)
     })
   }
 
-  #context(): Simulation {
-    const { world, sandbox } = this.#stage
+  #context(waiting: Set<object>): Simulation {
+    const { world, sandbox, fail } = this.#stage
     const env = world.env(TEST_HOST)
     const { timeoutMs } = this.#scenario.settings
     const kafka = simulatedKafka({ env, cluster: this.#cluster, fetched: this.#history.fetched, timeoutMs })
+    // The body may catch a failed expectation and try again. A program may not.
+    const onFailure = (error: Error): void => {
+      const caller = currentProcess()
+      if (caller?.isAlive && caller.env.process.host.name !== TEST_HOST) fail(error)
+    }
     return {
       kafka,
       seed: this.#plan.seed,
-      expect: expectOf(kafka, () => this.#injector.isCalm),
+      expect: expectOf(kafka, { isCalm: () => this.#injector.isCalm, onFailure, waiting }),
       run: (name, program, options = {}) => this.#run(name, program, options),
       fault: fault => this.#fault(fault),
       sleep: ms => sleep(env.clock, ms),

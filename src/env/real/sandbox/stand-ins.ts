@@ -18,6 +18,9 @@ import { connectSimulated } from './socket.ts'
 type Simulated = (process: SandboxedProcess, args: any[], call: { readonly self: any; readonly original: () => unknown }) => unknown
 type StandIns = readonly (readonly [owner: object, functions: Readonly<Record<string, Simulated>>])[]
 
+/** The exit code that a shell shows after SIGTERM. */
+const EXIT_BY_SIGNAL = 143
+
 /** Jest gives each test file a copy of `process`. Node itself uses this one. */
 const realProcess = (): NodeJS.Process => runInThisContext('process')
 
@@ -37,10 +40,17 @@ export function standInForClocksAndRandomness(): void {
 export function standInDuringRun(): (() => void)[] {
   // A test may have replaced one of them since the import.
   standInForClocksAndRandomness()
-  const undo = [...ofProcess(), ...ofNetwork()].flatMap(([owner, functions]) =>
+  const { exitCode } = process
+  const undo = [...ofProcess(exitCode), ...ofNetwork()].flatMap(([owner, functions]) =>
     Object.entries(functions).map(([name, simulated]) => replace(owner, name, standIn(Reflect.get(owner, name), simulated))),
   )
-  return [...undo, replace(globalThis, 'Date', simulatedDate())]
+  syncBuiltinESMExports()
+  const restoreExitCode = () => void (process.exitCode = exitCode)
+  const restore = () => {
+    for (const each of undo) each()
+    syncBuiltinESMExports()
+  }
+  return [restore, restoreExitCode, replace(globalThis, 'Date', simulatedDate())]
 }
 
 function clocksAndRandomness(): StandIns {
@@ -70,7 +80,8 @@ function clocksAndRandomness(): StandIns {
   ]
 }
 
-function ofProcess(): StandIns {
+/** @param runnersExitCode  a simulated process shares `process.exitCode` with the test runner */
+function ofProcess(runnersExitCode: typeof process.exitCode): StandIns {
   const print: Simulated = (process, args) => process.print(format(...args))
   const write = withCallback((process, [chunk]) => process.print(String(chunk)))
   const listening = ['on', 'once', 'off', 'addListener', 'prependListener', 'removeListener', 'removeAllListeners'] as const
@@ -81,9 +92,17 @@ function ofProcess(): StandIns {
       return self
     },
   ])
-  const exit: Simulated = (process, [code = 0]) => {
-    process.end({ type: 'exited', code })
+  const exit: Simulated = (simulated, [code = process.exitCode === runnersExitCode ? 0 : Number(process.exitCode)]) => {
+    process.exitCode = runnersExitCode
+    simulated.end({ type: 'exited', code })
     throw new Error('The simulated process has exited.')
+  }
+  // Many programs end their shutdown by sending the signal to themselves again.
+  const kill: Simulated = (simulated, [pid, signal = 'SIGTERM'], { original }) => {
+    if (pid !== process.pid || signal === 0) return original()
+    if (simulated.events.listenerCount(signal) > 0) simulated.begin(signal, () => simulated.events.emit(signal, signal))
+    else simulated.end({ type: 'exited', code: EXIT_BY_SIGNAL })
+    return true
   }
   const emit: Simulated = (process, [event, error], { original }) => {
     if (event !== 'uncaughtException' && event !== 'unhandledRejection') return original()
@@ -94,7 +113,7 @@ function ofProcess(): StandIns {
     [console, { log: print, info: print, warn: print, error: print, debug: print }],
     [process.stdout, { write: (...given) => write(...given) ?? true }],
     [process.stderr, { write: (...given) => write(...given) ?? true }],
-    [process, { ...Object.fromEntries(ofListeners), exit }],
+    [process, { ...Object.fromEntries(ofListeners), exit, kill }],
     [realProcess(), { emit }],
   ]
 }
