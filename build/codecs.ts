@@ -52,7 +52,7 @@ export function codecsSource(script: Script): string {
 
 /**
  * The same for a page, which may compile nothing: every version of these schemas that our nodes and our client use with each other.
- * Of a request or a response, that is one of the last three advertised versions, or an older one that our client sends.
+ * Requests and responses get their last three advertised versions, and any older one that our client sends.
  */
 export function codecsOfPage(schemas: readonly Versions[]): string {
   const apis = new Map(ADVERTISED.map(each => [apiByKey(each.apiKey)!.name, each]))

@@ -317,7 +317,7 @@ export interface Focus {
 
 /** Builds the state of a live cluster. It asks the cluster only while it has a viewer. */
 export interface ClusterWatcher {
-  /** Calls `onState` with each new state, and at once if there is a fresh one. Of the focus, 200 topics and 200 groups count. */
+  /** Calls `onState` with each new state, and at once if there is a fresh one. At most 200 topics and 200 groups of the focus count. */
   view(focus: Focus, onState: (state: ClusterState) => void): Viewer
   /** One state in which the focus is at most 1 s old. It does not fail with the cluster: `parts` says what could not be had. */
   state(focus?: Focus): Promise<ClusterState>
