@@ -40,6 +40,14 @@ export interface Read<S, T> {
   readonly refused: (errorCode: number) => T
 }
 
+/** The shards of a broker, standing still at known offsets. */
+export interface Pause {
+  /** No record at or behind `endOffset` has had an effect. Shards that are loading, or whose lease is over, are missing. */
+  readonly ends: readonly { readonly partition: number; readonly leaderEpoch: number; readonly endOffset: number }[]
+  /** Ends the pause. @returns whether all shards of `ends` stood still until now, and no other broker can have taken one over */
+  resume(): boolean
+}
+
 /** Requests name their partition by its index. Undefined: the topic does not exist yet. */
 type PartitionIndex = number | undefined
 
@@ -92,6 +100,32 @@ export class CoordinatorRuntime<S extends Shard> {
     this.#upkeep?.cancel()
     for (const partition of this.#partitions.values()) partition.close()
     this.#partitions.clear()
+  }
+
+  /**
+   * Lets no further record have an effect, so that other logs can be cut at a moment that fits these. Requests are still decided, and
+   * their answers wait.
+   * @param maxMs  the pause ends by itself after this time
+   */
+  pause(maxMs: number): Pause {
+    const paused = [...this.#partitions.values()].flatMap(led => {
+      const pause = led.pause()
+      return pause === undefined ? [] : [{ led, pause }]
+    })
+    const ends = paused.map(({ led: { replica }, pause }) => ({
+      partition: replica.partition,
+      leaderEpoch: replica.leader!.leaderEpoch,
+      endOffset: pause.endOffset,
+    }))
+    let isOver = false
+    const resume = (): boolean => {
+      if (isOver) return false
+      isOver = true
+      timer.cancel()
+      return paused.map(({ led, pause }) => led.resume() === pause && !led.isLeaseOver).every(Boolean)
+    }
+    const timer = this.#env.clock.setTimer(maxMs, resume)
+    return { ends, resume }
   }
 
   #upkeepLater(): Timer {

@@ -43,6 +43,14 @@ export interface PartitionWorld {
   readonly fail: (error: Error) => void
 }
 
+/** A shard that does not learn of new durable records, so that none of them has an effect. */
+export interface ShardPause {
+  /** All records that had an effect lie below this offset, and are durable. */
+  readonly endOffset: number
+  /** Deliveries of the high watermark, in their order. */
+  readonly deferred: (() => void)[]
+}
+
 export class LedPartition<S extends Shard> {
   readonly replica: LocalReplica
   readonly #owner: PartitionOwner<S>
@@ -68,6 +76,9 @@ export class LedPartition<S extends Shard> {
   #gatheredBytes = 0
   readonly #appending: OncePerTurn
   #isGathering = false
+  /** The shard knows that all records below this offset are durable. */
+  #durableOffset = 0
+  #pause: ShardPause | undefined
 
   constructor(owner: PartitionOwner<S>, world: PartitionWorld, replica: LocalReplica) {
     this.#owner = owner
@@ -156,11 +167,27 @@ export class LedPartition<S extends Shard> {
     })
   }
 
+  /** Decisions go on, but their answers and tasks wait for `resume`. Undefined unless this broker is certain to be the coordinator. */
+  pause(): ShardPause | undefined {
+    if (this.#state !== 'active' || this.#lease.isOver || this.replica.leader?.leaderEpoch !== this.#leaderEpoch) return undefined
+    this.#pause ??= { endOffset: this.#durableOffset, deferred: [] }
+    return this.#pause
+  }
+
+  /** @returns the pause that ends now; undefined if there is none, for example because the leadership has ended it */
+  resume(): ShardPause | undefined {
+    const pause = this.#pause
+    this.#pause = undefined
+    for (const deliver of pause?.deferred ?? []) deliver()
+    return pause
+  }
+
   /**
    * Ends all decisions. Requests that wait for other clients get NOT_COORDINATOR. While the leadership lasts, requests whose records are
    * appended still get their answers when the records are durable.
    */
   close(): void {
+    this.resume()
     if (this.#state === 'closed') return
     const isLed = this.replica.leader?.leaderEpoch === this.#leaderEpoch
     const wasActive = this.#state === 'active'
@@ -209,6 +236,7 @@ export class LedPartition<S extends Shard> {
     }
     const facts = this.#shard.loaded(this.#now())
     this.#state = 'active'
+    this.#durableOffset = endOffset
     if (endOffset > 0) {
       const durationMs = Math.round(this.#world.clock.now() - startedAt)
       this.#log('info', `loaded ${this.#owner.kind}s`, { ...facts, endOffset, durationMs })
@@ -312,12 +340,21 @@ export class LedPartition<S extends Shard> {
     const at = this.#now()
     const effects = appends.flatMap(({ id }) => shard.appended(id, endOffset, at))
     this.#wait(endOffset, errorCode => {
-      if (shard !== this.#shard) return
-      if (errorCode === NONE) this.#perform(shard.durable(endOffset, this.#now()))
-      else this.#lost(errorCode)
-      this.#timer.arm()
+      if (errorCode !== NONE) this.resume()
+      if (this.#pause === undefined) this.#deliver(shard, { endOffset, errorCode })
+      else this.#pause.deferred.push(() => this.#deliver(shard, { endOffset, errorCode }))
     })
     if (effects.length > 0) this.#perform(effects)
+  }
+
+  /** The records of an append are durable, or lost. */
+  #deliver(shard: S, { endOffset, errorCode }: { readonly endOffset: number; readonly errorCode: number }): void {
+    if (shard !== this.#shard) return
+    if (errorCode === NONE) {
+      this.#durableOffset = endOffset
+      this.#perform(shard.durable(endOffset, this.#now()))
+    } else this.#lost(errorCode)
+    this.#timer.arm()
   }
 
   #failed(appends: readonly Append[], errorCode: number): void {

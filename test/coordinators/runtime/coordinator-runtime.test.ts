@@ -176,3 +176,31 @@ test('a coordinator that closes while it leads still answers for records that be
     lab.mute.delete(2)
     expect(await added).toBe(2)
   }))
+
+test('during a pause no record behind its end has an effect, and afterwards the answers come in order', () =>
+  inLab({ brokers: 1 }, async lab => {
+    await lab.createTopic([[1]])
+    const counter = await start(lab)
+    await counter.add(1)
+    const pause = counter.runtime.pause(1000)
+    const answers: unknown[] = []
+    const added = [2, 4].map(amount => counter.add(amount).then(total => answers.push(total)))
+    await lab.until(() => lab.replica(1).leader?.highWatermark === 3)
+    expect([pause.ends, answers]).toMatchObject([[{ partition: 0, endOffset: 1 }], []])
+    expect(pause.resume()).toBe(true)
+    await Promise.all(added)
+    expect([answers, counter.runtime.pause(1000).ends]).toMatchObject([[3, 7], [{ endOffset: 3 }]])
+  }))
+
+test('a pause ends by itself or with the leadership, and then does not count', () =>
+  inLab({ brokers: 2 }, async lab => {
+    await lab.createTopic([[1, 2]])
+    const counter = await start(lab)
+    const forgotten = counter.runtime.pause(1000)
+    expect([await counter.add(1), forgotten.resume()]).toEqual([1, false])
+
+    const broken = counter.runtime.pause(60_000)
+    await lab.elect(2)
+    counter.runtime.roleChanged(lab.replica(1))
+    expect(broken.resume()).toBe(false)
+  }))
