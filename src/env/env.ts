@@ -5,6 +5,7 @@
 // Completion rule: a promise settles, and a callback is called, in a later event, never inside the call that started the operation.
 // So a core never receives the result of an effect while it is still running. `DiskFile.write` describes the only exception.
 
+import type { Objects } from './objects.ts'
 import type { Observers } from './observers.ts'
 
 export interface Env {
@@ -15,6 +16,8 @@ export interface Env {
   /** Files that people name in settings, such as certificates. Undefined: they are on `disk`. */
   readonly userFiles?: Pick<Disk, 'open'> | undefined
   readonly kv: KvStore
+  /** Stores of objects, such as an archive. Undefined: this environment has none. */
+  readonly objects?: Objects | undefined
   readonly logger: Logger
   /** Undefined in the in-memory and simulated environments: nobody listens. */
   readonly observers?: Observers | undefined
@@ -36,7 +39,7 @@ export interface Env {
 }
 
 /** The interfaces that a client needs: all but storage. */
-export type NetworkEnv = Omit<Env, 'disk' | 'userFiles' | 'kv'>
+export type NetworkEnv = Omit<Env, 'disk' | 'userFiles' | 'kv' | 'objects'>
 
 export interface Clock {
   /** Wall clock, integer milliseconds since 1970. May jump in either direction; use it for record timestamps only. */
