@@ -21,7 +21,7 @@ export { ShareReader } from './engine/share-reader.ts'
 // Time limits and errors of requests, and the test for calls that must not wait for themselves.
 
 export { ANSWER_MARGIN_MS, asFailure, Deadline, type Hold, mayWorkLater, refusal } from './engine/cluster/operation.ts'
-export { backoffMs, UNKNOWN_GRACE_MS } from './engine/cluster/retry.ts'
+export { backoffMs, coordinatorIsAway, UNKNOWN_GRACE_MS } from './engine/cluster/retry.ts'
 export { OwnCalls } from './engine/reading/own-calls.ts'
 
 // Parts of the options of these classes.

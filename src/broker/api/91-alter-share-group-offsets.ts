@@ -51,7 +51,7 @@ export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
     if (!image.topics.has(SHARE_TOPIC)) await topicCreation.make([{ name: SHARE_TOPIC }])
     const answers = await Promise.all(
       judged.map(async ({ topicName, topicId, all, good }) => {
-        const set = await shares.states.ask(
+        const set = await shares.states.askWithRetries(
           good.map(({ partitionIndex: partition, startOffset }) => ({
             key: { groupId, topicId, partition },
             what: { type: 'set', startOffset },

@@ -10,7 +10,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
   UNSUPPORTED_VERSION,
 } from '../../protocol/errors.ts'
-import { ZERO_UUID } from '../../util/uuid.ts'
+import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import { handler } from '../handler.ts'
 import { deleteOf, refusedChange, startedTopics } from '../share-delivery/offsets.ts'
 
@@ -24,28 +24,33 @@ export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
     if (!exists) return refusedChange(GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
     const started = startedTopics(broker, groupId)
     if (typeof started === 'number') return refusedChange(started)
+    const forget = (topicIds: readonly Uuid[]) =>
+      groups.ask<number>(groupId, {
+        decide: (shard, request, at) =>
+          shard.restartShareGroup(
+            { request, groupId, change: before => new Map([...before].filter(([topicId]) => !topicIds.includes(topicId))) },
+            at,
+          ),
+        refused: code => code,
+      })
+    const refusal = await forget([]) // Refuses a group with members.
+    if (refusal !== NONE) return refusedChange(refusal)
     const judged = topics.map(({ topicName }) => {
       const topicId = image.topics.get(topicName)?.topicId ?? ZERO_UUID
       const isKnown = started.has(topicId)
       const mayRead = context.may('READ', 'TOPIC', topicName)
       return { topicName, topicId, errorCode: !mayRead ? TOPIC_AUTHORIZATION_FAILED : isKnown ? NONE : UNKNOWN_TOPIC_OR_PARTITION }
     })
-    const deleted = new Set(judged.flatMap(({ topicId, errorCode }) => (errorCode === NONE ? [topicId] : [])))
-    const errorCode = await groups.ask<number>(groupId, {
-      decide: (shard, request, at) =>
-        shard.restartShareGroup(
-          { request, groupId, change: before => new Map([...before].filter(([topicId]) => !deleted.has(topicId))) },
-          at,
-        ),
-      refused: code => code,
-    })
-    if (errorCode !== NONE) return refusedChange(errorCode)
-    const responses = judged.map(async each => {
-      const code =
-        each.errorCode === NONE ? await deleteOf(broker, groupId, new Map([[each.topicId, started.get(each.topicId)!]])) : each.errorCode
-      return { ...each, errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
-    })
-    return { errorCode: NONE, errorMessage: null, responses: await Promise.all(responses) }
+    const responses = await Promise.all(
+      judged.map(async each => {
+        const own = each.errorCode === NONE ? new Map([[each.topicId, started.get(each.topicId)!]]) : undefined
+        const code = own === undefined ? each.errorCode : await deleteOf(broker, groupId, own)
+        return { ...each, errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
+      }),
+    )
+    // The group forgets a topic only after its states are deleted, so that a request that failed can be sent again.
+    const errorCode = await forget(responses.flatMap(each => (each.errorCode === NONE ? [each.topicId] : [])))
+    return errorCode === NONE ? { errorCode, errorMessage: null, responses } : refusedChange(errorCode)
   },
   failed: (_request, { errorCode, errorMessage: message }) => refusedChange(errorCode, message),
 })

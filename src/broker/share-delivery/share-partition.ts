@@ -6,7 +6,7 @@ import type { ShareCoordinator } from '../../coordinators/share-state/coordinato
 import type { ShareKey } from '../../coordinators/share-state/records.ts'
 import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
 import { type Clock, nextTurn, sleep } from '../../env/env.ts'
-import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, KafkaError, NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
+import { KafkaError, NONE } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import type { Acknowledgement, AcquiredRange, Acquisition, FailedRange, InFlightState } from './in-flight.ts'
@@ -36,9 +36,6 @@ export interface SharePartitionOptions {
 }
 
 const RETRY_MS = 100
-/** Tries of a question to the share coordinator, which may be moving to another broker. */
-const ATTEMPTS = 30
-const MOVING: ReadonlySet<number> = new Set([NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS])
 
 export class SharePartition {
   readonly replica: LocalReplica
@@ -215,12 +212,9 @@ export class SharePartition {
   }
 
   async #ask(what: ShareRequest): Promise<ShareAnswer> {
-    const { states, key, clock } = this.#o
-    for (let attempt = 1; ; attempt++) {
-      const [answer] = await states.ask([{ key, what }])
-      if (!MOVING.has(answer!.errorCode) || attempt === ATTEMPTS || !this.isValid) return answer!
-      await sleep(clock, RETRY_MS)
-    }
+    const { states, key } = this.#o
+    const [answer] = await states.askWithRetries([{ key, what }], () => this.isValid)
+    return answer!
   }
 
   /** Takes at least one turn of the event loop, so that many ranges in a row hold up no other work. */

@@ -2,10 +2,10 @@
 // lives in one partition of __share_group_state, and the leader of that partition keeps it. The first share group creates the topic.
 // Facts: Kafka's ShareCoordinatorService, DefaultStatePersister.
 import type { Config } from '../../config/config.ts'
-import type { Env } from '../../env/env.ts'
+import { type Clock, type Env, sleep } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { Asks } from '../../net/rpc/broker-message.ts'
-import { COORDINATOR_NOT_AVAILABLE, NONE } from '../../protocol/errors.ts'
+import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
 import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import type { ShareQuestion } from './between-brokers.ts'
 import { SHARE_TOPIC, textOf } from './records.ts'
@@ -17,16 +17,22 @@ export const SHARE_VERSION = 'share.version'
 type AsksForStates = Asks<'shareStates', readonly ShareQuestion[], readonly ShareAnswer[]>
 
 const UPKEEP_MS = 600_000
+const RETRY_MS = 100
+/** Tries of a question whose coordinator is moving to another broker. */
+const ATTEMPTS = 30
+const MOVING: ReadonlySet<number> = new Set([NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS])
 const UNAVAILABLE: ShareAnswer = { errorCode: COORDINATOR_NOT_AVAILABLE, state: null }
 const NO_STATE: ShareAnswer = { errorCode: NONE, state: null }
 
 export class ShareCoordinator {
   /** The broker reports to it which partitions it leads. */
   readonly runtime: CoordinatorRuntime<ShareShard>
+  readonly #clock: Clock
   readonly #image: () => MetadataImage
   #broker: AsksForStates | undefined
 
   constructor(env: Env, o: { config: () => Config; image: () => MetadataImage; fail: (error: Error) => void }) {
+    this.#clock = env.clock
     this.#image = o.image
     const forgetTopics = (shard: ShareShard) => shard.topicsDeleted(topicId => !o.image().topicsById.has(topicId))
     this.runtime = new CoordinatorRuntime(env, {
@@ -80,6 +86,19 @@ export class ShareCoordinator {
       indexes.forEach((i, n) => void (answers[i] = found?.[n] ?? UNAVAILABLE))
     })
     await Promise.all(asked)
+    return answers
+  }
+
+  /** As `ask`, but repeats the questions whose coordinator is moving, loading or not yet elected, for about 3 s. */
+  async askWithRetries(questions: readonly ShareQuestion[], isWanted: () => boolean = () => true): Promise<ShareAnswer[]> {
+    const answers = await this.ask(questions)
+    for (let attempt = 1; attempt < ATTEMPTS && isWanted(); attempt++) {
+      const open = answers.flatMap(({ errorCode }, i) => (MOVING.has(errorCode) ? [i] : []))
+      if (open.length === 0) break
+      await sleep(this.#clock, RETRY_MS)
+      const again = await this.ask(open.map(i => questions[i]!))
+      open.forEach((i, n) => void (answers[i] = again[n]!))
+    }
     return answers
   }
 

@@ -4,8 +4,8 @@ import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-sha
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { groupByTopic, type TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
-import { NONE } from '../../../protocol/errors.ts'
-import { GroupCoordinator, refusal } from '../../engine.ts'
+import { COORDINATOR_LOAD_IN_PROGRESS, NONE } from '../../../protocol/errors.ts'
+import { coordinatorIsAway, GroupCoordinator, refusal } from '../../engine.ts'
 import type { AdminCall } from '../call.ts'
 import type { GroupOffset } from './progress.ts'
 
@@ -49,8 +49,11 @@ export async function alterShareOffsets(
   const coordinator = new GroupCoordinator(cluster, groupId)
   const outcomes = await coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(AlterShareGroupOffsets, { groupId, topics })
-    throwFirst(groupId, [answer])
-    return answer.responses.flatMap(({ partitions }) => partitions)
+    return finalOutcomes(
+      groupId,
+      answer,
+      answer.responses.flatMap(({ partitions }) => partitions),
+    )
   })
   throwFirst(groupId, outcomes)
 }
@@ -60,10 +63,19 @@ export async function deleteShareOffsets({ cluster, deadline }: AdminCall, group
   const coordinator = new GroupCoordinator(cluster, groupId)
   const outcomes = await coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(DeleteShareGroupOffsets, { groupId, topics: topics.map(topicName => ({ topicName })) })
-    throwFirst(groupId, [answer])
-    return answer.responses
+    return finalOutcomes(groupId, answer, answer.responses)
   })
   throwFirst(groupId, outcomes)
+}
+
+/**
+ * Throws what another attempt may mend: a refusal of the whole request, or of a part whose share coordinator is away.
+ * An unknown topic is final, because the caller named it.
+ */
+function finalOutcomes(groupId: string, whole: Outcome, parts: readonly Outcome[]): readonly Outcome[] {
+  const isPassing = ({ errorCode }: Outcome) => coordinatorIsAway(errorCode) || errorCode === COORDINATOR_LOAD_IN_PROGRESS
+  throwFirst(groupId, [whole, ...parts.filter(isPassing)])
+  return parts
 }
 
 function throwFirst(groupId: string, outcomes: readonly Outcome[]): void {

@@ -151,3 +151,13 @@ test('an acknowledgement that waited in the socket of a paused broker counts, th
     await sleep(scene.world.env('client').clock, 35_000)
     expect(await a.acknowledge(0, 0, ACCEPT)).toBe('NONE')
   }))
+
+test('a group gets its offset also when the topic of the share states takes over half a second to create', () =>
+  sharing(['1', '2', '3'], async ({ scene, client }) => {
+    scene.env.process.host.diskSlowness = 400
+    const began = scene.env.clock.now()
+    const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 2 }] }]
+    const answer = await client.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })
+    expect(answer).toMatchObject({ errorCode: NONE, responses: [{ partitions: [{ errorCode: NONE }] }] })
+    expect(scene.env.clock.now() - began).toBeGreaterThan(500)
+  }))
