@@ -75,6 +75,7 @@ const PARTS: readonly string[] = [
   'src/testing',
   'src/console',
   'src/registry',
+  'src/archive',
   'src/node',
   'src/broker',
   'src/coordinators',
@@ -112,6 +113,7 @@ const ROOMS_OF_LOG: readonly string[] = [
 ]
 /** The client library serves programs, never a broker. */
 const USERS_OF_CLIENT: ReadonlySet<string> = new Set([
+  'src/archive',
   'src/client',
   'src/console',
   'src/kafkajs',

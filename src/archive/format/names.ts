@@ -1,0 +1,112 @@
+// The names of the objects in an archive. Listings are sorted by name, so claims and notes count down: the newest
+// one is the first of its listing. Every other name ends with a stamp and eight random digits, and is never given to other bytes.
+import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
+
+export const CLAIMS = 'writers/'
+export const NOTES = 'notes/'
+export const METADATA = 'metadata/'
+export const SEGMENTS = 'segments/'
+export const TAILS = 'tails/'
+export const REMOVED = 'removed/'
+
+/** A place in the history of an archive. Each writer has a higher epoch than the one before, and numbers its notes from 0. */
+export interface Stamp {
+  readonly epoch: number
+  readonly sequence: number
+}
+
+export interface NoteName extends Stamp {
+  /** When the cut of the note began, in milliseconds since 1970. */
+  readonly timeMs: number
+  /** Eight random hexadecimal digits. They tell two writers apart that have claimed one epoch on a store without conditional writes. */
+  readonly writerId: string
+}
+
+/** Makes the name of an object unique. */
+export interface Origin extends Stamp {
+  /** Eight random hexadecimal digits. */
+  readonly nonce: string
+}
+
+export interface PartitionId {
+  readonly topicId: Uuid
+  readonly partition: number
+}
+
+const COUNT_DOWN_FROM = 9_999_999_999
+const NOTE = /^notes\/(\d{10})-(\d{10})-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)-([\da-f]{8})$/
+const STAMPED = /e(\d+)-n(\d+)-[\da-f]{8}(?:\.[a-z]+)?$/
+
+export function compareStamps(a: Stamp, b: Stamp): number {
+  return a.epoch - b.epoch || a.sequence - b.sequence
+}
+
+export function claimName(epoch: number): string {
+  return CLAIMS + countedDown(epoch)
+}
+
+/** Returns undefined if the name is not that of a claim. */
+export function epochOfClaim(name: string): number | undefined {
+  return /^writers\/\d{10}$/.test(name) ? COUNT_DOWN_FROM - Number(name.slice(CLAIMS.length)) : undefined
+}
+
+export function noteName({ epoch, sequence, timeMs, writerId }: NoteName): string {
+  return `${NOTES}${countedDown(epoch)}-${countedDown(sequence)}-${new Date(timeMs).toISOString().replaceAll(':', '-')}-${writerId}`
+}
+
+/** Returns undefined if the name is not that of a note. */
+export function parseNoteName(name: string): NoteName | undefined {
+  const [, epoch, sequence, dayAndHour, minute, second, writerId] = NOTE.exec(name) ?? []
+  const timeMs = Date.parse(`${dayAndHour}:${minute}:${second}`)
+  if (writerId === undefined || Number.isNaN(timeMs)) return undefined
+  return { epoch: COUNT_DOWN_FROM - Number(epoch), sequence: COUNT_DOWN_FROM - Number(sequence), timeMs, writerId }
+}
+
+export function metadataName(origin: Origin): string {
+  return METADATA + stamped(origin)
+}
+
+export function tailName(nodeId: number, origin: Origin): string {
+  return `${TAILS}node${nodeId}-${stamped(origin)}`
+}
+
+/** The name of a segment, or of a part of an open one. */
+export function segmentName({ topicId, partition }: PartitionId, baseOffset: number, origin: Origin): string {
+  return `${segmentsOfTopic(topicId)}${partition}/${String(baseOffset).padStart(20, '0')}-${stamped(origin)}.log`
+}
+
+export function descriptionName(segment: string): string {
+  return segment.replace(/\.log$/, '.description')
+}
+
+export function segmentsOfTopic(topicId: Uuid): string {
+  return `${SEGMENTS}${inHex(topicId)}/`
+}
+
+export function removalName(topicId: Uuid): string {
+  return REMOVED + inHex(topicId)
+}
+
+/** Returns undefined if the name is not that of a removal. */
+export function topicOfRemoval(name: string): Uuid | undefined {
+  return /^removed\/[\da-f]{32}$/.test(name) ? Buffer.from(name.slice(REMOVED.length), 'hex').toString('base64url') : undefined
+}
+
+/** Returns the note for which the object was written; undefined if the name has no stamp. */
+export function stampOf(name: string): Stamp | undefined {
+  const [, epoch, sequence] = STAMPED.exec(name) ?? []
+  return epoch === undefined ? undefined : { epoch: Number(epoch), sequence: Number(sequence) }
+}
+
+function stamped({ epoch, sequence, nonce }: Origin): string {
+  return `e${epoch}-n${sequence}-${nonce}`
+}
+
+function countedDown(count: number): string {
+  return String(COUNT_DOWN_FROM - count).padStart(10, '0')
+}
+
+/** Kafka's form of a UUID has letters of both cases, which some file systems do not tell apart. */
+function inHex(id: Uuid): string {
+  return uuidToBytes(id).toString('hex')
+}
