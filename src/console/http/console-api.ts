@@ -110,13 +110,14 @@ export class ConsoleApi {
     request: HttpRequest,
     o: { readonly path: string; readonly token: string; readonly asked: Request },
   ): Promise<HttpAnswer> {
-    const { mechanisms, isReadOnly, version, bootstrapServers, servedBy } = this.#setup
+    const { mechanisms, isReadOnly, version, bootstrapServers, connectionOptions, servedBy } = this.#setup
     const shown = (user: string | null): Session => ({
       needsLogin: mechanisms.length > 0 && user === null,
       user,
       isReadOnly,
       version,
       bootstrapServers,
+      connectionArguments: mechanisms.length > 0 && user === null ? [] : Object.entries(connectionOptions).flat(),
       servedBy,
     })
     const before = this.#sessions.of(request, o.token)
@@ -208,8 +209,7 @@ async function run(context: Context, route: Route, asked: Request, origin: strin
   if (route.kind !== 'change') return jsonAnswer(200, await (route as Extract<Route, { kind: 'read' }>).run(context, asked))
   const { client, setup } = context
   // This is the only check for changes that no broker carries out, such as the stop of a node.
-  const [lacking] = await client.rights.lacking(needsOf(context, route, asked))
-  if (lacking !== undefined) throw new ConsoleError('denied', client.rights.sentenceOn(lacking))
+  await client.rights.require(needsOf(context, route, asked))
   const { execute, ...change } = asked
   const request = curl(`${origin}${route.path}`, change, { hasLogin: client.user !== null, caFile: setup.connectionOptions['--tls-ca'] })
   return jsonAnswer(200, await answerTo(await route.run(context, change), { execute: execute === true, request }))

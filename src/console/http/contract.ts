@@ -133,6 +133,8 @@ export interface Session {
   readonly isReadOnly: boolean
   readonly version: string
   readonly bootstrapServers: string
+  /** The arguments with which `ottla` reaches the cluster, such as `-b` and `--tls-ca`. Empty until the user has logged in. */
+  readonly connectionArguments: readonly string[]
   /** The node that serves this console; null if it is a process of its own. */
   readonly servedBy: number | null
 }
@@ -140,6 +142,9 @@ export interface Session {
 export interface PermissionsRequest {
   readonly topic?: string
   readonly group?: string
+  readonly transactionalId?: string
+  /** Judge only this route. Without it, creating topics, schemas and the group of a redrive are not judged. */
+  readonly route?: string
 }
 
 export interface Permissions {

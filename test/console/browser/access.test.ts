@@ -68,6 +68,8 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await page.goto('/topics')
     await sees(page.getByRole('table'), 'orders')
     expect(await page.locator('body').innerText()).not.toContain('salaries')
+    await page.getByRole('button', { name: 'Create topic', disabled: true }).focus()
+    await sees(page.getByRole('tooltip'), 'create on the cluster')
     await press(page, 'Log out')
     await sees(main(page), 'Log in to Ottla')
   })

@@ -76,6 +76,17 @@ describe('a user who may only read one topic', () => {
   })
 
   test.each([
+    [{ route: '/api/topic/create' }, 'create on the cluster'],
+    [{ route: '/api/transaction/abort', transactionalId: 'shop' }, 'write on transactional-id shop'],
+    [{ route: '/api/transaction/abort', topic: 'orders' }, 'alter on the cluster'],
+    [{ route: '/api/redrive', topic: 'orders' }, 'read on group ottla-redrive.orders'],
+    [{ route: '/api/schema/add' }, 'write on topic _schemas'],
+  ])('is told the missing permission for %o', async (request, permission) => {
+    expect((await bob.get('/api/permissions', request)).denied).toEqual({ [request.route]: `User bob lacks the permission ${permission}.` })
+    expect((await root.get('/api/permissions', request)).denied).toEqual({})
+  })
+
+  test.each([
     ['GET /api/record/list?topic=salaries', undefined, 'read on topic salaries'],
     ['GET /api/record/export?topic=salaries', undefined, 'read on topic salaries'],
     ['GET /api/topic/describe?topic=salaries', undefined, 'describe on topic salaries'],
@@ -109,9 +120,24 @@ test('an ACL is granted, decides, and is revoked', async () => {
   expect((await root.get('/api/quota/list', {})).rows).toMatchObject([{ target: 'user eve', quotas: [{ words: 'writes 1 MiB a second' }] }])
 })
 
+test('the questions about permissions create no topic and end no transaction', async () => {
+  const admin = kafka.admin()
+  await admin.addUser({ name: 'dora', password: 'secret' })
+  const allow = (operation: string, resourceType: string, name: string) =>
+    root.execute('/api/acl/add', { acl: { user: 'dora', permission: 'allow', operation, resourceType, name } })
+  await allow('create', 'topic', '*')
+  await allow('write', 'transactional-id', 'till')
+  const requests = [{ route: '/api/topic/create' }, { route: '/api/transaction/abort', transactionalId: 'till' }]
+  await kafka.producer({ transactionalId: 'till' }).transaction(async transaction => {
+    await transaction.send({ topic: 'salaries', value: 'bonus' })
+    for (const request of requests) expect(await api.as('dora', 'secret').get('/api/permissions', request)).toEqual({ denied: {} })
+  })
+  expect((await admin.listTopics()).filter(({ name }) => name.startsWith('ottla'))).toEqual([])
+})
+
 describe('a login', () => {
   test('is needed for every route that is not about the session', async () => {
-    expect(await api.get('/api/session', {})).toMatchObject({ needsLogin: true, user: null })
+    expect(await api.get('/api/session', {})).toMatchObject({ needsLogin: true, user: null, connectionArguments: [] })
     for (const { method, path, kind } of ROUTES)
       if (kind !== 'session') expect([path, (await api.ask(`${method} ${path}`)).status]).toEqual([path, 401])
     expect((await api.ask('GET /topics/orders')).body).toContain('so log in')
@@ -122,7 +148,11 @@ describe('a login', () => {
     const statusWith = async (headers: Record<string, string>) => (await api.ask('GET /api/topic/list', { headers })).status
     expect([await statusWith({ cookie }), await statusWith({ 'x-ottla-token': token })]).toEqual([401, 401])
     const browser = api.with({ cookie: `other=1; ${cookie}`, 'x-ottla-token': token })
-    expect(await browser.get('/api/session', {})).toMatchObject({ needsLogin: false, user: 'bob' })
+    expect(await browser.get('/api/session', {})).toMatchObject({
+      needsLogin: false,
+      user: 'bob',
+      connectionArguments: ['-b', node.bootstrapServers],
+    })
     const events = await api.events(`/api/record/follow?topic=orders&token=${token}`, { headers: { cookie } })
     const next = events.next()
     expect(await browser.json<Session>('POST /api/logout')).toMatchObject({ needsLogin: true })

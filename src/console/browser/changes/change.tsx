@@ -12,6 +12,8 @@ import { Notice } from '../parts/status.tsx'
 const TYPING_MS = 250
 const RETRY_MS = 3000
 const PERMISSIONS_MS = 30_000
+/** Brokers log the question about a single route if they refuse it. */
+const ONE_ROUTE_MS = 900_000
 
 /** The frame draws the dialog, so that it outlasts the row whose button has opened it. */
 export interface DialogHost {
@@ -23,9 +25,9 @@ export interface DialogHost {
 export const DialogContext = createContext<DialogHost>({ show: () => {}, onChanged: () => {} })
 const DeniedContext = createContext<Permissions['denied']>({})
 
-/** Tells the buttons inside what the user may do with a topic, a group, or the cluster. */
+/** Tells the buttons inside what the user may do with a topic, a group, or the cluster. With `route`, only buttons of that route are told. */
 export function Permitted({ children, ...request }: Request<PermissionsRequest> & { readonly children: ComponentChildren }): VNode {
-  const { answer } = useRead('/api/permissions', request, PERMISSIONS_MS)
+  const { answer } = useRead('/api/permissions', request, request.route === undefined ? PERMISSIONS_MS : ONE_ROUTE_MS)
   return <DeniedContext.Provider value={answer?.denied ?? {}}>{children}</DeniedContext.Provider>
 }
 

@@ -4,7 +4,7 @@ import type { Bytes, Redrive, ShownBytes, ShownRecord } from '../../http/contrac
 import type { Request } from '../data/api.ts'
 import { CheckField, NumberField, numberOf, TextField, useForm } from '../parts/fields.tsx'
 import { headersOf, hexAsBase64 } from '../text/typed.ts'
-import { Change } from './change.tsx'
+import { Change, ChangeButton, Permitted } from './change.tsx'
 
 const HEADERS_HINT = 'One a line, as name=value.'
 const TOMBSTONE = 'No value (a tombstone): a compacted topic then forgets the key'
@@ -98,7 +98,21 @@ function formatHint({ format, schema }: ShownBytes): string | undefined {
   return schema === undefined ? undefined : `JSON. It is written with the schema ${schema.name}.`
 }
 
-export function SendBack({ selection }: { readonly selection: Request<Omit<Redrive, 'max' | 'rate'>> }): VNode {
+interface SendBackProps {
+  readonly selection: Request<Omit<Redrive, 'max' | 'rate'>>
+}
+
+export function SendBackButton({ selection }: SendBackProps): VNode {
+  return (
+    <Permitted route="/api/redrive" topic={selection.topic}>
+      <ChangeButton route="/api/redrive" dialog={<SendBack selection={selection} />}>
+        Send back…
+      </ChangeButton>
+    </Permitted>
+  )
+}
+
+export function SendBack({ selection }: SendBackProps): VNode {
   const [{ max, rate }, bind] = useForm({ max: '', rate: '' })
   return (
     <Change

@@ -3,32 +3,29 @@ import type { VNode } from 'preact'
 import type { AbortTransaction, ClusterStatus } from '../../http/contract.ts'
 import type { Repair, RepairAction } from '../../state/cluster-state.ts'
 import { recordHref } from '../data/places.ts'
+import { useSession } from '../frame/login.tsx'
 import { Command } from '../parts/button.tsx'
 import { shellLine } from '../text/typed.ts'
 import { Change, ChangeButton, Permitted } from './change.tsx'
 import { DeleteGroup } from './groups.tsx'
-import { SendBack } from './records.tsx'
+import { SendBackButton } from './records.tsx'
 
 interface RepairProps {
   readonly repair: Repair
-  readonly bootstrapServers: string
   /** With it, a node of this machine gets a button. */
   readonly status?: ClusterStatus
 }
 
 /** A button if the console can make the repair, else its command. */
-export function RepairControl({ repair, ...context }: RepairProps): VNode | null {
+export function RepairControl({ repair, status }: RepairProps): VNode | null {
   const { action, command } = repair
-  if (action === null) return command === null ? null : controlOf(command, context)
-  return (
-    <Permitted topic={'topic' in action ? action.topic : undefined} group={'groupId' in action ? action.groupId : undefined}>
-      {buttonOf(action, repair.sentence)}
-    </Permitted>
-  )
+  if (action !== null) return buttonOf(action, repair.sentence)
+  return command === null ? null : <CommandControl command={command} status={status} />
 }
 
 /** Some commands have a page or a dialog that does the same. */
-function controlOf(command: readonly string[], { bootstrapServers, status }: Omit<RepairProps, 'repair'>): VNode {
+function CommandControl({ command, status }: { readonly command: readonly string[]; readonly status: ClusterStatus | undefined }): VNode {
+  const { connectionArguments } = useSession()
   const [noun, second = '', third = ''] = command
   const option = (name: string): number => Number(command[command.lastIndexOf(name) + 1])
   if (noun === 'consume' && command.includes('--partition') && command.includes('--offset'))
@@ -48,7 +45,7 @@ function controlOf(command: readonly string[], { bootstrapServers, status }: Omi
   if (noun === 'node' && status?.localNodes.some(({ nodeId }) => nodeId === Number(third)))
     return <NodeControls nodeId={Number(third)} status={status} />
   // `ottla node` finds its cluster by the data directory.
-  return <Command command={shellLine(['ottla', ...command, ...(noun === 'node' ? [] : ['-b', bootstrapServers])])} />
+  return <Command command={shellLine(['ottla', ...command, ...(noun === 'node' ? [] : connectionArguments)])} />
 }
 
 function buttonOf(action: RepairAction, sentence: string): VNode {
@@ -57,9 +54,11 @@ function buttonOf(action: RepairAction, sentence: string): VNode {
       const request = { group: action.groupId, topic: action.topic, partitions: [action.partition], to: String(action.offset) }
       const dialog = <Change title={sentence.replace(/\.$/, '')} verb="Move offset" route="/api/group/reset-offsets" request={request} />
       return (
-        <ChangeButton route="/api/group/reset-offsets" dialog={dialog}>
-          Repair…
-        </ChangeButton>
+        <Permitted topic={action.topic} group={action.groupId}>
+          <ChangeButton route="/api/group/reset-offsets" dialog={dialog}>
+            Repair…
+          </ChangeButton>
+        </Permitted>
       )
     }
     case 'abort-transaction':
@@ -67,11 +66,7 @@ function buttonOf(action: RepairAction, sentence: string): VNode {
     case 'abort-hanging-transaction':
       return <AbortButton request={{ topic: action.topic, partition: action.partition, startOffset: action.startOffset }} />
     case 'redrive':
-      return (
-        <ChangeButton route="/api/redrive" dialog={<SendBack selection={{ topic: action.topic }} />}>
-          Send back…
-        </ChangeButton>
-      )
+      return <SendBackButton selection={{ topic: action.topic }} />
   }
 }
 
@@ -80,9 +75,11 @@ function AbortButton({ request }: { readonly request: AbortTransaction }): VNode
     <Change title="Abort the transaction" verb="Abort transaction" isDestructive route="/api/transaction/abort" request={request} />
   )
   return (
-    <ChangeButton route="/api/transaction/abort" dialog={dialog}>
-      Abort…
-    </ChangeButton>
+    <Permitted route="/api/transaction/abort" transactionalId={request.transactionalId} topic={request.topic}>
+      <ChangeButton route="/api/transaction/abort" dialog={dialog}>
+        Abort…
+      </ChangeButton>
+    </Permitted>
   )
 }
 

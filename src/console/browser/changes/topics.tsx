@@ -1,17 +1,45 @@
 // Changes of topics, their partitions and their settings.
 import type { VNode } from 'preact'
+import { useContext } from 'preact/hooks'
 import type { Setting } from '../../http/contract.ts'
 import type { PartitionState } from '../../state/cluster-state.ts'
 import { navigate } from '../data/address.ts'
 import { hrefOf } from '../data/places.ts'
+import { useSession } from '../frame/login.tsx'
+import { Button } from '../parts/button.tsx'
 import { CheckField, NumberField, numberOf, SelectField, TextField, useForm } from '../parts/fields.tsx'
-import { Change } from './change.tsx'
+import { Change, ChangeButton, DialogContext, Permitted, useRefusal } from './change.tsx'
 
 interface OfTopic {
   readonly topic: string
 }
 
-export function CreateTopic(): VNode {
+export function CreateTopicButton(): VNode {
+  return (
+    <Permitted route="/api/topic/create">
+      <div class="row">
+        <TryName />
+        <ChangeButton route="/api/topic/create" look="primary" icon="plus" dialog={<CreateTopic />}>
+          Create topic
+        </ChangeButton>
+      </div>
+    </Permitted>
+  )
+}
+
+/** A user who may not create any topic may still have an ACL for some names. Brokers tell that only for a given name. */
+function TryName(): VNode | null {
+  const { show } = useContext(DialogContext)
+  const { isReadOnly } = useSession()
+  if (useRefusal('/api/topic/create') === undefined || isReadOnly) return null
+  return (
+    <Button look="plain" onClick={() => show(<CreateTopic />)}>
+      Allowed for some names? Try one…
+    </Button>
+  )
+}
+
+function CreateTopic(): VNode {
   const [form, bind] = useForm({ topic: '', partitions: '', copies: '', retention: '', isCompacted: false })
   const [topic, retention] = [form.topic.trim(), form.retention.trim()]
   const settings = {

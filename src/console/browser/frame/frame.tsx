@@ -64,9 +64,7 @@ export function Frame({ page, pageKey, preferences, children }: FrameProps): VNo
       </button>
       <Head page={page} />
       <main ref={main} tabIndex={-1}>
-        <Surrounded
-          by={{ ...surroundings, repairControl: repair => <RepairControl repair={repair} bootstrapServers={bootstrapServers} /> }}
-        >
+        <Surrounded by={{ ...surroundings, repairControl: repair => <RepairControl repair={repair} /> }}>
           <Permitted>{children}</Permitted>
         </Surrounded>
       </main>

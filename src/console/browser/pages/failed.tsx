@@ -59,7 +59,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }): VNode {
     </>
   )
   return (
-    <Permitted topic={topic}>
+    <Permitted route="/api/redrive" topic={topic}>
       <Page title={topic} parent={{ title: 'Failed records', href: '/failed' }} actions={actions}>
         <Part read={read}>{deadLetters => <Errors topic={topic} deadLetters={deadLetters} />}</Part>
       </Page>

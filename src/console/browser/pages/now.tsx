@@ -2,9 +2,8 @@
 import type { VNode } from 'preact'
 import type { ClusterStatus } from '../../http/contract.ts'
 import type { Summary } from '../../state/cluster-state.ts'
-import { ChangeButton } from '../changes/change.tsx'
 import { NodeControls, RepairControl } from '../changes/repairs.tsx'
-import { CreateTopic } from '../changes/topics.tsx'
+import { CreateTopicButton } from '../changes/topics.tsx'
 import { Concerns, Events, Headline } from '../cluster/concerns.tsx'
 import { Nodes } from '../cluster/nodes.tsx'
 import { RateChart } from '../cluster/rate-chart.tsx'
@@ -25,10 +24,9 @@ const NOT_KNOWN: Summary = { severity: 'critical', sentence: 'It is not known ho
 export function NowPage(): VNode {
   const read = useRead('/api/cluster/status', {}, OFTEN_MS)
   useTitle('Now')
-  const { bootstrapServers } = useSession()
   const surroundingsOf = (status: ClusterStatus): Surroundings => ({
     nodeControls: nodeId => <NodeControls nodeId={nodeId} status={status} />,
-    repairControl: repair => <RepairControl repair={repair} bootstrapServers={bootstrapServers} status={status} />,
+    repairControl: repair => <RepairControl repair={repair} status={status} />,
   })
   return (
     <Part read={read}>
@@ -95,7 +93,7 @@ function Now({ status, isDisconnected }: { readonly status: ClusterStatus; reado
 }
 
 function FirstSteps(): VNode {
-  const { bootstrapServers } = useSession()
+  const { bootstrapServers, connectionArguments } = useSession()
   return (
     <Panel title="First steps">
       <div class="card padded stack">
@@ -104,12 +102,10 @@ function FirstSteps(): VNode {
             There is no topic yet. A <strong>topic</strong> is a named list of records. Programs write records to its end, and others read
             them in order.
           </p>
-          <ChangeButton route="/api/topic/create" look="primary" icon="plus" dialog={<CreateTopic />}>
-            Create topic
-          </ChangeButton>
+          <CreateTopicButton />
         </div>
         <p>Or connect any Kafka client to {bootstrapServers}. In a terminal:</p>
-        <Command command={`echo hello | ${shellLine(['ottla', 'produce', 'greetings', '-b', bootstrapServers])}`} />
+        <Command command={`echo hello | ${shellLine(['ottla', 'produce', 'greetings', ...connectionArguments])}`} />
       </div>
     </Panel>
   )

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { SubjectRow } from '../../http/contract.ts'
-import { ChangeButton } from '../changes/change.tsx'
+import { ChangeButton, Permitted } from '../changes/change.tsx'
 import { AddSchema, SCHEMA_TYPES } from '../changes/schemas.tsx'
 import { SELDOM_MS, useRead } from '../data/live.ts'
 import { hrefOf } from '../data/places.ts'
@@ -22,9 +22,11 @@ export function SchemasPage(): VNode {
   const page = usePageRequest()
   const read = useRead('/api/schema/list', page, SELDOM_MS)
   const add = (
-    <ChangeButton route="/api/schema/add" look="primary" icon="plus" dialog={<AddSchema />}>
-      Add schema
-    </ChangeButton>
+    <Permitted route="/api/schema/add">
+      <ChangeButton route="/api/schema/add" look="primary" icon="plus" dialog={<AddSchema />}>
+        Add schema
+      </ChangeButton>
+    </Permitted>
   )
   const none = (
     <Empty title="There is no schema yet.">Producers register theirs with a schema registry. The console then decodes their records.</Empty>

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Compatibility, SubjectDetails } from '../../http/contract.ts'
-import { Change, ChangeButton } from '../changes/change.tsx'
+import { Change, ChangeButton, Permitted } from '../changes/change.tsx'
 import { SCHEMA_TYPES } from '../changes/schemas.tsx'
 import { navigate, useParameter, withParameters } from '../data/address.ts'
 import { type Outcome, post } from '../data/api.ts'
@@ -100,9 +100,11 @@ function NextVersion({ details: { subject, type, versions, compatibility } }: { 
       <TextField label="Schema" rows={10} hint={RULES[compatibility.replace('_TRANSITIVE', '')]} value={schema} onChange={setSchema} />
       <div class="row">
         <Button onClick={check}>Check compatibility</Button>
-        <ChangeButton route="/api/schema/add" dialog={dialog}>
-          Add version…
-        </ChangeButton>
+        <Permitted route="/api/schema/add">
+          <ChangeButton route="/api/schema/add" dialog={dialog}>
+            Add version…
+          </ChangeButton>
+        </Permitted>
       </div>
       <div role="status">{checked?.schema === schema && <Verdict outcome={checked.outcome} />}</div>
     </>

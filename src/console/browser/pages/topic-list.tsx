@@ -1,7 +1,6 @@
 import type { VNode } from 'preact'
 import type { TopicList, TopicListRequest, TopicRow } from '../../http/contract.ts'
-import { ChangeButton } from '../changes/change.tsx'
-import { CreateTopic } from '../changes/topics.tsx'
+import { CreateTopicButton } from '../changes/topics.tsx'
 import { HealthBadge } from '../cluster/partitions.tsx'
 import { navigate, useParameter, withParameters } from '../data/address.ts'
 import { OFTEN_MS, useRead } from '../data/live.ts'
@@ -27,16 +26,11 @@ export function TopicsPage(): VNode {
   const sortText = useParameter('sort')
   const sort = SORTS.find(each => each === sortText) ?? 'name'
   const read = useRead('/api/topic/list', { ...page, internal, sort }, OFTEN_MS)
-  const create = (
-    <ChangeButton route="/api/topic/create" look="primary" icon="plus" dialog={<CreateTopic />}>
-      Create topic
-    </ChangeButton>
-  )
   return (
     <Page
       title="Topics"
       about="A topic is a named list of records. It is split into partitions, and each of these has copies."
-      actions={create}
+      actions={<CreateTopicButton />}
     >
       <div class="stack">
         <div class="toolbar">

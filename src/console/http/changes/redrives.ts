@@ -91,7 +91,9 @@ export async function describeDeadLetters({ client }: Context, { topic }: { read
 export async function sendBack({ env, client, setup, signal }: Context, { topic, rate, ...select }: Redrive): Promise<Plan> {
   await client.partitionsOf(topic)
   const { selected, alreadySent, kinds, unsendable } = await planRedrive(env, client.kafka, { topic, select, signal })
-  const origins = listed([...new Set(kinds.map(({ origin }) => origin))])
+  const names = [...new Set(kinds.map(({ origin }) => origin))]
+  await client.rights.require(names.map(name => ({ operation: 'WRITE', resource: 'topic', name })))
+  const origins = listed(names)
   const pace = rate === undefined ? '' : `, ${rate} a second`
   const records = select.records?.map(({ partition, offset }) => `${partition}:${offset}`)
   const options = {

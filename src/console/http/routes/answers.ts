@@ -300,6 +300,7 @@ const SESSION_FIELDS: Fields<contract.Session> = {
   isReadOnly: FLAG,
   version: TEXT,
   bootstrapServers: TEXT,
+  connectionArguments: TEXTS,
   servedBy: NUMBER_OR_NULL,
 }
 export const SESSION = object<contract.Session>(SESSION_FIELDS)

@@ -8,17 +8,22 @@ import type { Context, Streamed } from '../context.ts'
 import type { Changes, Permissions, PermissionsRequest, Posts, Reads } from '../contract.ts'
 import { ConsoleError, failureOf, unless } from '../failure.ts'
 import { SCHEMAS_TOPIC } from '../schemas/sources.ts'
-import { type Need, wordOf } from '../users/rights.ts'
+import { canBeAsked, type Need, wordOf } from '../users/rights.ts'
 import { CHANGE } from './answers.ts'
 
 /** The kinds of requests of which only some may be under way at a time. */
 export type Budget = 'searches' | 'follows' | 'watches'
 
-/** A permission that a route needs. `target` is the topic that is written to, and `schemas` the topic of the registry. */
+/**
+ * A permission that a route needs. `target` is the topic that is written to, and `schemas` the topic of the registry.
+ * `any topic` counts while the request names no topic, and `cluster of topic` when it names one.
+ */
 type Needed = readonly [operation: AclOperation, on: keyof typeof RESOURCES]
 
 const RESOURCES = {
   cluster: 'cluster',
+  'any topic': 'cluster',
+  'cluster of topic': 'cluster',
   topic: 'topic',
   target: 'topic',
   schemas: 'topic',
@@ -27,6 +32,12 @@ const RESOURCES = {
   'transactional id': 'transactional-id',
   'id of redrive': 'transactional-id',
 } as const
+
+/**
+ * Brokers log the question about these if they refuse it, and one about a group makes a new cluster create its topic for groups.
+ * So the list of all permissions leaves them out, and only a page with such a button asks.
+ */
+const ASKED_BY_ROUTE: ReadonlySet<Needed[1]> = new Set(['any topic', 'schemas', 'group of redrive', 'id of redrive'])
 
 interface Facts<Request> {
   readonly summary: string
@@ -103,6 +114,8 @@ export function needsOf({ setup, client }: Context, { needs = [], kind }: Route,
   const ofRedrive = typeof topic === 'string' ? redriveGroupOf(topic) : undefined
   const names = {
     cluster: '',
+    'any topic': topic === undefined ? '' : undefined,
+    'cluster of topic': topic === undefined ? undefined : '',
     topic,
     target,
     schemas,
@@ -113,10 +126,7 @@ export function needsOf({ setup, client }: Context, { needs = [], kind }: Route,
   }
   return needs.flatMap(([operation, on]) => {
     const [name, resource] = [names[on], RESOURCES[on]]
-    // Brokers say nothing on transactional ids, nor on a topic that a user may create but not describe.
-    // To ask for the group of a redrive would make a new cluster create its topic for groups, at the first page of any topic.
-    const canBeAsked = resource !== 'transactional-id' && operation !== 'CREATE' && on !== 'group of redrive'
-    return typeof name === 'string' ? [{ operation, resource, name, canBeAsked }] : []
+    return typeof name === 'string' ? [{ operation, resource, name }] : []
   })
 }
 
@@ -126,20 +136,26 @@ export async function refuseWithPermission(error: unknown, context: Context, rou
   if (kind !== 'denied' || code === undefined) throw error
   const { rights } = context.client
   const needs = needsOf(context, route, request)
-  const unasked = needs.find(({ canBeAsked, resource }) => !canBeAsked && wordOf(code) === `${resource}-authorization-failed`)
+  const unasked = needs.find(need => !canBeAsked(need) && wordOf(code) === `${need.resource}-authorization-failed`)
   const [lacking = unasked] = (await rights.lacking(needs).catch(unless('unreachable'))) ?? []
   throw lacking === undefined ? error : new ConsoleError('denied', rights.sentenceOn(lacking), { cause: error })
 }
 
 /** While the cluster cannot be asked, nothing counts as denied: a change then fails with the real cause. */
-export async function permissionsAmong(routes: readonly Route[], context: Context, request: PermissionsRequest): Promise<Permissions> {
+export async function permissionsAmong(all: readonly Route[], context: Context, request: PermissionsRequest): Promise<Permissions> {
   const { rights } = context.client
-  const needs = routes.map(route => needsOf(context, route, { ...request }))
+  const routes = all.filter(({ path }) => path === (request.route ?? path))
+  if (routes.length === 0) throw new ConsoleError('invalid', 'route must be the path of a route, such as /api/topic/create.')
+  const isOff = ({ kind }: Route): boolean => kind === 'change' && context.setup.isReadOnly
+  const isAsked = ([, on]: Needed): boolean => request.route !== undefined || !ASKED_BY_ROUTE.has(on)
+  const needs = routes.map(route =>
+    isOff(route) ? [] : needsOf(context, { ...route, needs: route.needs?.filter(isAsked) ?? [] }, { ...request }),
+  )
   const lacking = await rights.lacking(needs.flat()).catch(unless('unreachable'))
-  const reasons = routes.flatMap(({ path, kind }, i) => {
+  const reasons = routes.flatMap((route, i) => {
     const need = needs[i]!.find(each => lacking?.has(each))
-    if (kind === 'change' && context.setup.isReadOnly) return [[path, READ_ONLY]]
-    return need === undefined ? [] : [[path, rights.sentenceOn(need)]]
+    if (isOff(route)) return [[route.path, READ_ONLY]]
+    return need === undefined ? [] : [[route.path, rights.sentenceOn(need)]]
   })
   return { denied: Object.fromEntries(reasons) }
 }

@@ -29,6 +29,7 @@ const MOST_INT32 = 2 ** 31 - 1
 const name = (description: string) => text(description, { minLength: 1, maxLength: 10_000 })
 const topic = text('Name of a topic', { minLength: 1, maxLength: 249 })
 const group = name('Id of a group')
+const transactionalId = name('A transactional id')
 const subject = name('Name of a subject of the schema registry')
 const partition = whole('Number of a partition', 0, MOST_INT32)
 const partitions = optional(list(partition, 'Default: all', { minItems: 1, maxItems: 10_000 }))
@@ -74,7 +75,12 @@ export const ROUTES: readonly Route[] = [
   session('POST', '/api/logout', { summary: 'End the session', request: {}, answer: answers.SESSION }),
   read('GET', '/api/permissions', (context, request) => permissionsAmong(ROUTES, context, request), {
     summary: 'The routes that the user may not call, with the reasons',
-    request: { topic: optional(topic), group: optional(group) },
+    request: {
+      topic: optional(topic),
+      group: optional(group),
+      transactionalId: optional(transactionalId),
+      route: optional(name('Judge only this route. Without it, creating topics, schemas and the group of a redrive are not judged')),
+    },
     answer: answers.PERMISSIONS,
   }),
   read('GET', '/api/search', search, {
@@ -149,7 +155,10 @@ export const ROUTES: readonly Route[] = [
       replicationFactor: optional(whole(undefined, 1, 32_767)),
       settings: optional(mapOf(setting)),
     },
-    needs: [['CREATE', 'topic']],
+    needs: [
+      ['CREATE', 'topic'],
+      ['CREATE', 'any topic'],
+    ],
   }),
   change('/api/topic/alter', addPartitions, {
     summary: 'Add partitions',
@@ -305,12 +314,16 @@ export const ROUTES: readonly Route[] = [
   change('/api/transaction/abort', abortTransaction, {
     summary: 'Abort the transaction of a transactional id, or one that hangs in a partition',
     request: {
-      transactionalId: optional(name('A transactional id')),
+      transactionalId: optional(transactionalId),
       topic: optional(topic),
       partition: optional(partition),
       startOffset: optional(offset),
     },
-    needs: [['WRITE', 'transactional id']],
+    needs: [
+      ['WRITE', 'transactional id'],
+      ['READ', 'topic'],
+      ['ALTER', 'cluster of topic'],
+    ],
   }),
 
   read('GET', '/api/schema/list', listSubjects, {

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { RecordDetails, RecordRequest, ShownBytes } from '../../../http/contract.ts'
 import { ChangeButton } from '../../changes/change.tsx'
-import { SendAgain, SendBack } from '../../changes/records.tsx'
+import { SendAgain, SendBackButton } from '../../changes/records.tsx'
 import { navigate } from '../../data/address.ts'
 import type { Request } from '../../data/api.ts'
 import { SELDOM_MS, useRead } from '../../data/live.ts'
@@ -64,9 +64,7 @@ function Whole({
             <p>
               <strong>{failure.error}</strong> {failure.message}
             </p>
-            <ChangeButton route="/api/redrive" dialog={<SendBack selection={{ topic, records: [{ partition, offset }] }} />}>
-              Send back…
-            </ChangeButton>
+            <SendBackButton selection={{ topic, records: [{ partition, offset }] }} />
           </div>
         </Notice>
       )}
