@@ -86,6 +86,12 @@ describe('a record', () => {
     expect(decoded(nested(20_000, '1'), { hide: ['value.card'] }).shown(1000).value.text).toBe(nested(101, '"(hidden)"'))
   })
 
+  test('that is nested very deeply can be filtered', () => {
+    const record = decoded(`{"total":7,"deep":${'{"a":['.repeat(20_000)}1,{"b":"tea","c":null}${']}'.repeat(20_000)}}`)
+    const filters = ['value.total = 7', `value contains '[1,{"b":"tea","c":null}]}'`, 'value.deep = 1']
+    expect(filters.map(text => parseFilter(text)!(record))).toEqual([true, true, false])
+  })
+
   test('is not cut in the middle of a character', () => {
     expect(decoded('a😀').shown(2).value).toMatchObject({ text: 'a', isCut: true, sizeBytes: 5 })
   })

@@ -40,6 +40,34 @@ export function parseExactly(json: string): unknown {
   return /\d{16}/.test(json) ? JSON.parse(json.replace(JSON_TOKEN, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))) : document
 }
 
+/** Like `JSON.stringify`, for a parsed document of any depth. */
+export function jsonOf(document: unknown): string {
+  try {
+    return JSON.stringify(document)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    return jsonWithoutRecursion(document)
+  }
+}
+
+function jsonWithoutRecursion(document: unknown): string {
+  /** Texts and values that are still to be written, the next one last. */
+  const pending: (string | { readonly value: unknown })[] = [{ value: document }]
+  let text = ''
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    if (typeof next === 'string') text += next
+    else if (typeof next.value !== 'object' || next.value === null) text += JSON.stringify(next.value)
+    else {
+      const isList = Array.isArray(next.value)
+      text += isList ? '[' : '{'
+      pending.push(isList ? ']' : '}')
+      for (const [index, [name, value]] of [...Object.entries(next.value).entries()].reverse())
+        pending.push({ value }, `${index === 0 ? '' : ','}${isList ? '' : `${JSON.stringify(name)}:`}`)
+    }
+  }
+  return text
+}
+
 /** Returns the values at the end of the steps. A list for which no step has an index stands for each of its items. */
 export function valuesAt(document: unknown, steps: Field['steps']): readonly unknown[] {
   let values = [document]

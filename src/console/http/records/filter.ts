@@ -3,7 +3,7 @@
 import { plainText } from '../../../util/quote.ts'
 import { parseTime } from '../../written-time.ts'
 import { ConsoleError } from '../failure.ts'
-import { type Field, parseField } from './fields.ts'
+import { type Field, jsonOf, parseField } from './fields.ts'
 
 export interface Filtered {
   /** Key, value and headers as text. */
@@ -114,7 +114,7 @@ function compare(value: unknown, literal: Literal): number {
   return NUMBER.test(text) ? Number(text) - Number(literal.text) : Number.NaN
 }
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : jsonOf(value))
 
 function take(tokens: string[], ...words: readonly string[]): boolean {
   return words.includes(tokens.at(-1)?.toLowerCase() ?? '') && tokens.pop() !== undefined
