@@ -34,6 +34,11 @@ export function size(bytes: number): string {
   return sizeText(bytes).replace('.0 ', ' ')
 }
 
+/** "broker 3", or "node 4" if it is only a controller. */
+export function nodeName({ nodeId, isBroker }: { readonly nodeId: number; readonly isBroker: boolean }): string {
+  return `${isBroker ? 'broker' : 'node'} ${nodeId}`
+}
+
 /** Makes a sentence of a clause. */
 export function sentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${clause.endsWith('.') ? '' : '.'}`

@@ -33,15 +33,15 @@ function budget(own: Partial<DiskBudgetReport>): Partial<BrokerFacts> {
 }
 
 test.each<[string, Partial<BrokerFacts>, RegExp | undefined]>([
-  ['little free space', disk(5), /^Node 1 has 5\.0 GB of 100 GB free on its disk\.$/],
+  ['little free space', disk(5), /^Broker 1 has 5\.0 GB of 100 GB free on its disk\.$/],
   ['space that shrinks fast', disk(50, 45, 40), /at this pace it is full in 8 min\.$/],
   ['one large file of another program', disk(90, 40, 40), undefined],
   [
     'a budget that unread records fill',
     budget({}),
-    /^Node 1 has only 1\.0 GB of its disk budget of 10\.0 GB left; .* for group billing\.$/,
+    /^Broker 1 has only 1\.0 GB of its disk budget of 10\.0 GB left; .* for group billing\.$/,
   ],
-  ['a budget that is full', budget({ full: 'unread' }), /^Node 1 refuses writes, because its disk budget of 10\.0 GB is full: /],
+  ['a budget that is full', budget({ full: 'unread' }), /^Broker 1 refuses writes, because its disk budget of 10\.0 GB is full: /],
   ['a budget that holds records which all groups have read', budget({ readBytes: 8 * GB, unreadBytes: GB }), undefined],
   ['a budget that may delete unread records', budget({ policy: 'delete' }), undefined],
 ])('a disk needs somebody only if it fills: %s', (_, broker, sentence) => {

@@ -30,7 +30,7 @@ test('a dead broker stays in the state, with the true controller, events and the
     .sees(({ summary }) => summary.sentence)
     .toMatch(/^1 of 3 brokers is down; nothing is lost; 3 partitions have 2 of 3 copies[.;]/)
   await seen.sees(({ nodes }) => nodes.filter(({ status }) => status === 'down').map(({ nodeId }) => nodeId)).toEqual([dead])
-  await seen.sees(sentences).toContainEqual(expect.stringMatching(`^Node ${dead} is down`))
+  await seen.sees(sentences).toContainEqual(expect.stringMatching(`^Broker ${dead} is down`))
   const copies = (state: ClusterState) =>
     topicIn('orders')(state)
       ?.partitions[0]?.replicas.map(({ endOffset }) => endOffset)
@@ -39,7 +39,7 @@ test('a dead broker stays in the state, with the true controller, events and the
 
   await cluster.restart(dead)
   await seen.sees(copies).toEqual([2, 2, 2])
-  await seen.sees(sentences).toContain(`Node ${dead} is up again.`)
+  await seen.sees(sentences).toContain(`Broker ${dead} is up again.`)
 })
 
 test('a copy that is not in sync shows its own end, which its broker is asked for', SLOW, async () => {

@@ -82,31 +82,35 @@ export async function drainNode({ client, setup }: Context, { node }: NodeChange
 
 export async function startNode(context: Context, { node }: NodeChange): Promise<Plan> {
   const { cluster, state } = await localNode(context, node)
-  if (ALIVE.has(state)) throw new ConsoleError('refused', `Node ${node} cannot be started: it is ${state}.`)
-  return { text: `Node ${node} starts, and catches up with the others.`, ...processChange(cluster, 'start', node) }
+  if (ALIVE.has(state)) throw new ConsoleError('refused', `Broker ${node} cannot be started: it is ${state}.`)
+  return { text: `Broker ${node} starts, and catches up with the others.`, ...processChange(cluster, 'start', node) }
 }
 
 export function stopNode(context: Context, { node }: NodeChange): Promise<Plan> {
-  return takeAway(context, { action: 'stop', node, text: `Node ${node} stops. Other nodes take over its partitions first.` })
+  return takeAway(context, { action: 'stop', node, text: `Broker ${node} stops. Other brokers take over its partitions first.` })
 }
 
 export function killNode(context: Context, { node }: NodeChange): Promise<Plan> {
-  return takeAway(context, { action: 'kill', node, text: `Node ${node} dies without warning, as in a crash. Its data stays on its disk.` })
+  return takeAway(context, {
+    action: 'kill',
+    node,
+    text: `Broker ${node} dies without warning, as in a crash. Its data stays on its disk.`,
+  })
 }
 
 export function pauseNode(context: Context, { node }: NodeChange): Promise<Plan> {
-  return takeAway(context, { action: 'pause', node, text: `Node ${node} stands still until it is resumed. Its connections stay open.` })
+  return takeAway(context, { action: 'pause', node, text: `Broker ${node} stands still until it is resumed. Its connections stay open.` })
 }
 
 export async function resumeNode(context: Context, { node }: NodeChange): Promise<Plan> {
   const { cluster, state } = await localNode(context, node)
-  if (state !== 'paused') throw new ConsoleError('refused', `Node ${node} is not paused.`)
-  return { text: `Node ${node} goes on, and catches up with the others.`, ...processChange(cluster, 'resume', node) }
+  if (state !== 'paused') throw new ConsoleError('refused', `Broker ${node} is not paused.`)
+  return { text: `Broker ${node} goes on, and catches up with the others.`, ...processChange(cluster, 'resume', node) }
 }
 
 async function takeAway(context: Context, { action, node, text }: { action: ProcessAction; node: number; text: string }): Promise<Plan> {
   const { cluster, state, nodes } = await localNode(context, node)
-  if (!ALIVE.has(state)) throw new ConsoleError('refused', `Node ${node} is not running.`)
+  if (!ALIVE.has(state)) throw new ConsoleError('refused', `Broker ${node} is not running.`)
   const left = nodes.filter(each => each.nodeId !== node && each.state === 'running').length
   const alone = (await context.client.states.latest()).topics.filter(({ partitions }) =>
     partitions.some(
@@ -116,9 +120,9 @@ async function takeAway(context: Context, { action, node, text }: { action: Proc
   return {
     text,
     warnings: [
-      ...(left * 2 > nodes.length ? [] : [`That leaves ${left} of ${nodes.length} nodes. Without a majority the cluster stops working.`]),
+      ...(left * 2 > nodes.length ? [] : [`That leaves ${left} of ${nodes.length} brokers. Without a majority the cluster stops working.`]),
       ...(alone.length === 0 ? [] : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other copy in sync, and go offline.`]),
-      ...(context.setup.servedBy === node ? ['This console is served by that node, and stops with it.'] : []),
+      ...(context.setup.servedBy === node ? ['This console is served by that broker, and stops with it.'] : []),
     ],
     ...processChange(cluster, action, node),
   }

@@ -8,7 +8,7 @@ import { STANDSTILL_MS } from '../../why/causes.ts'
 import { transactionName } from '../../why/sentences.ts'
 import type { ClusterState, Concern, DiskState, Health, NodeState, Summary } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
-import { counted, duration, listed, sentence, verb } from '../words.ts'
+import { counted, duration, listed, nodeName, sentence, verb } from '../words.ts'
 
 export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'events' | 'rates'>
 
@@ -153,12 +153,15 @@ function quorumConcerns({ quorum, parts: { quorum: part }, nodes, builtAt }: Row
   return [{ id: 'no-quorum', kind: 'no-quorum', severity: 'critical', subject: { type: 'cluster' }, sentence: text, repairs: [STATUS] }]
 }
 
-function nodeConcerns({ nodeId, status, changedAt, disks }: NodeState, budget: DiskBudgetReport | null, now: number): Concern[] {
+function nodeConcerns(node: NodeState, budget: DiskBudgetReport | null, now: number): Concern[] {
+  const { nodeId, status, changedAt, disks } = node
   const subject = { type: 'node', nodeId } as const
   if (status === 'down') {
-    const text = `Node ${nodeId} ${changedAt === null ? 'is down' : `has been down for ${duration(Math.max(1000, now - changedAt))}`}.`
+    const text = sentence(
+      `${nodeName(node)} ${changedAt === null ? 'is down' : `has been down for ${duration(Math.max(1000, now - changedAt))}`}`,
+    )
     const start = {
-      sentence: `Start node ${nodeId}.`,
+      sentence: `Start ${nodeName(node)}.`,
       command: ['node', 'start', String(nodeId)],
       action: null,
     }
@@ -169,13 +172,13 @@ function nodeConcerns({ nodeId, status, changedAt, disks }: NodeState, budget: D
     if (trouble === undefined) return []
     const { severity, clause, advice } = trouble
     const repairs = [{ sentence: advice, command: null, action: null }]
-    return [{ id: `disk ${nodeId} ${disk.path}`, kind: 'disk', severity, subject, sentence: `Node ${nodeId} ${clause}.`, repairs }]
+    return [{ id: `disk ${nodeId} ${disk.path}`, kind: 'disk', severity, subject, sentence: `Broker ${nodeId} ${clause}.`, repairs }]
   })
 }
 
 interface Trouble {
   readonly severity: Concern['severity']
-  /** Goes on after "Node 3". */
+  /** Goes on after "Broker 3". */
   readonly clause: string
   readonly advice: string
 }

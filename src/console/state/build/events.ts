@@ -2,7 +2,7 @@
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import { plainText } from '../../../util/quote.ts'
 import type { ClusterEvent, GroupState, PartitionState, TopicState } from '../cluster-state.ts'
-import { counted, listed, verb } from '../words.ts'
+import { counted, listed, nodeName, sentence, verb } from '../words.ts'
 import type { Rows } from './concerns.ts'
 import type { Change } from './row-index.ts'
 
@@ -53,17 +53,18 @@ function nodeEvents(before: Rows, after: Rows, pairs: readonly Pair[]): Happenin
   const moved = pairs.filter(({ was, is }) => was.leaderId !== is.leaderId)
   const events: Happening[] = []
   const explained = new Set<Pair>()
-  for (const { nodeId, status } of after.nodes) {
+  for (const { nodeId, status, isBroker } of after.nodes) {
+    const name = nodeName({ nodeId, isBroker })
     const known = before.nodes.find(node => node.nodeId === nodeId)
     if (known?.status === status) continue
     const subject = { type: 'node', nodeId } as const
     if (status === 'up')
-      events.push({ kind: 'node', severity: 'ok', subject, sentence: `Node ${nodeId} ${known ? 'is up again' : 'has joined'}.` })
+      events.push({ kind: 'node', severity: 'ok', subject, sentence: sentence(`${name} ${known ? 'is up again' : 'has joined'}`) })
     else {
       const led = moved.filter(({ was }) => was.leaderId === nodeId)
       for (const pair of led) explained.add(pair)
-      const clauses = [`Node ${nodeId} is down`, ...leaderClauses(led, 'of its partitions')]
-      events.push({ kind: 'node', severity: 'warning', subject, sentence: `${clauses.join('; ')}.` })
+      const clauses = [`${name} is down`, ...leaderClauses(led, 'of its partitions')]
+      events.push({ kind: 'node', severity: 'warning', subject, sentence: sentence(clauses.join('; ')) })
     }
   }
   const others = moved.filter(pair => !explained.has(pair))
@@ -74,20 +75,21 @@ function nodeEvents(before: Rows, after: Rows, pairs: readonly Pair[]): Happenin
   return events
 }
 
-/** "node 1 leads 4 of its partitions", "orders-0 has no leader" */
+/** "broker 1 leads 4 of its partitions", "orders-0 has no leader" */
 function leaderClauses(pairs: readonly Pair[], whose?: string): string[] {
   const leaders = [...new Set(pairs.map(({ is }) => is.leaderId))].sort((a, b) => (a ?? -1) - (b ?? -1))
   return leaders.map(leaderId => {
     const names = pairs.filter(({ is }) => is.leaderId === leaderId).map(({ name }) => name)
     if (leaderId === null) return `${listed(names)} ${verb(names.length, 'has', 'have')} no leader`
-    return `node ${leaderId} leads ${whose === undefined ? listed(names) : `${names.length} ${whose}`}`
+    return `broker ${leaderId} leads ${whose === undefined ? listed(names) : `${names.length} ${whose}`}`
   })
 }
 
-function controllerEvents({ quorum: was }: Rows, { quorum: is }: Rows): Happening[] {
+function controllerEvents({ quorum: was }: Rows, { quorum: is, nodes }: Rows): Happening[] {
   if (was === null || is?.leaderId == null || is.epoch === was.epoch) return []
   const subject = { type: 'node', nodeId: is.leaderId } as const
-  return [{ kind: 'controller', severity: 'ok', subject, sentence: `Node ${is.leaderId} is the active controller, in epoch ${is.epoch}.` }]
+  const name = nodeName({ nodeId: is.leaderId, isBroker: nodes.some(({ nodeId, isBroker }) => nodeId === is.leaderId && isBroker) })
+  return [{ kind: 'controller', severity: 'ok', subject, sentence: sentence(`${name} is the active controller, in epoch ${is.epoch}`) }]
 }
 
 /** The copies of a node that is down leave the in-sync sets as a matter of course. */
@@ -97,8 +99,8 @@ function copyEvents({ nodes }: Rows, pairs: readonly Pair[]): Happening[] {
     const isInSync = ({ replicas }: PartitionState) => replicas.find(replica => replica.nodeId === nodeId)?.isInSync
     return (status === 'up' ? [false, true] : []).flatMap((joins): Happening[] => {
       const count = changed.filter(({ was, is }) => isInSync(was) === !joins && isInSync(is) === joins).length
-      const sentence = `Node ${nodeId} ${joins ? 'has caught up' : 'has fallen behind'} in ${counted(count, 'partition')}.`
-      return count === 0 ? [] : [{ kind: 'copies', severity: joins ? 'ok' : 'warning', subject: { type: 'node', nodeId }, sentence }]
+      const text = `Broker ${nodeId} ${joins ? 'has caught up' : 'has fallen behind'} in ${counted(count, 'partition')}.`
+      return count === 0 ? [] : [{ kind: 'copies', severity: joins ? 'ok' : 'warning', subject: { type: 'node', nodeId }, sentence: text }]
     })
   })
 }
