@@ -1,4 +1,5 @@
 // `ottla start --console`: the console beside the brokers that this process starts. A start only listens; the first request loads the rest.
+import { hostname } from 'node:os'
 import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/index/address.ts'
 import type { ConsoleListener } from '../../../src/index/http/console-listener.ts'
 import { LazyPort } from '../../../src/index/http/lazy-port.ts'
@@ -28,6 +29,8 @@ export interface OwnCluster {
   readonly config: Readonly<Record<string, string>>
   /** The node in this process. `isAlone`: it is the whole cluster. */
   readonly node?: { readonly id: number; readonly listener: ConsoleListener; readonly isAlone: boolean }
+  /** Returns the certificate and key with which other machines get the console. Default: those of `node`. */
+  readonly keys?: ConsoleListener['keys']
   /** The directory of the cluster of `start -n`. */
   readonly directory?: string | undefined
 }
@@ -54,7 +57,7 @@ export function givenAddress({ console: text, readOnly }: ConsoleOption): Consol
 export function refuseExposed(address: ConsoleAddress | undefined, securityProtocol: string): void {
   if (address === undefined || isLoopback(address.host) || securityProtocol === 'SASL_SSL') return
   throw new UsageError(
-    `--console ${formatAddress(address)}: other machines get the console only with a login and over TLS, from a single node.\nStart it with --tls and --user NAME:SECRET, or give only a port.`,
+    `--console ${formatAddress(address)}: other machines get the console only with a login and over TLS.\nStart it with --tls and --user NAME:SECRET, or give only a port.`,
   )
 }
 
@@ -84,7 +87,7 @@ export async function openPortNear({ host, port: first }: ConsoleAddress, avoide
 export function serveOwnConsole(port: LazyPort, cluster: OwnCluster, o: { readonly isReadOnly: boolean; readonly logger: Logger }): string {
   const { bootstrapServers, securityProtocol, ca, caFile, node, directory } = cluster
   const { host } = port.address
-  const keys = isLoopback(host) ? undefined : node?.listener.keys
+  const keys = isLoopback(host) ? undefined : (cluster.keys ?? node?.listener.keys)
   const isPrivate = securityProtocol === 'SASL_SSL' || node?.isAlone === true || bootstrapServers.split(',').every(isOnThisMachine)
   port.serve(async () => {
     const { openWebConsole } = await import('../../../src/index/http/web-console.ts')
@@ -104,7 +107,10 @@ export function serveOwnConsole(port: LazyPort, cluster: OwnCluster, o: { readon
       localCluster: directory === undefined ? undefined : localClusterIn(directory),
     })
   })
-  return urlOf(port, { isEncrypted: keys !== undefined, name: bootstrapServers.replace(/:\d+$/, '') })
+  return urlOf(port, {
+    isEncrypted: keys !== undefined,
+    name: directory === undefined ? bootstrapServers.replace(/:\d+$/, '') : hostname(),
+  })
 }
 
 /** @param o.name  of this machine, for a port on all interfaces */

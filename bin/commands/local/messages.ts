@@ -1,5 +1,6 @@
 // Messages between the parent of a local cluster and a node process, over the channel of a forked process.
 import type { DoorFault } from '../../../src/index/chaos.ts'
+import type { TlsKeys } from '../../../src/index/http/console-listener.ts'
 import type { LogLevel } from '../../../src/index.ts'
 import type { ConsoleAddress, OwnCluster } from '../http/own-console.ts'
 
@@ -23,6 +24,8 @@ export interface MemberConsole {
   readonly address: ConsoleAddress
   readonly avoided: readonly number[]
   readonly isReadOnly: boolean
+  /** True if the parent serves the console to other machines, with the certificate of a node. */
+  readonly sharesKeys: boolean
   readonly cluster: Pick<OwnCluster, 'bootstrapServers' | 'directory'>
 }
 
@@ -44,6 +47,8 @@ export interface Serving {
   readonly securityProtocol: string
   /** The URL of the node's console, if it serves one. */
   readonly console: string | undefined
+  /** The certificate and key of that listener, if the parent has asked for them. */
+  readonly keys: TlsKeys | undefined
   /** `http://HOST:PORT` with metrics, if the node serves them. */
   readonly http: string | undefined
 }

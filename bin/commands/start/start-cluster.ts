@@ -6,7 +6,7 @@ import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { formatAddress, parseServiceAddress } from '../../../src/index/address.ts'
+import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/index/address.ts'
 import { parsePartOfDisk } from '../../../src/index/command-line/sizes.ts'
 import type { LazyPort } from '../../../src/index/http/lazy-port.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
@@ -74,7 +74,8 @@ const OWN_KEYS = [
 export async function startCluster(typed: StartOptions, nodeCount: number, forked: readonly ChildProcess[]): Promise<void> {
   refuseOptions(typed, nodeCount)
   checkRegistryOption(typed)
-  refuseExposed(givenAddress(typed), '')
+  // With TLS, only the nodes can tell whether the cluster has users.
+  if (typed.tls !== true) refuseExposed(givenAddress(typed), '')
   const { all, byNode } = splitByNode(typed.set, nodeCount)
   const given = await givenSettings({ ...typed, set: all, replaced: [...OWN_KEYS, ...LISTENER_KEYS] })
   const options = withEnvironment(typed, given)
@@ -324,16 +325,23 @@ async function openConsoles(
   const port = await (given === undefined ? openPortNear(USUAL_ADDRESS, avoided) : openGivenPort(given))
   if (port === undefined) return undefined
   const cluster = { bootstrapServers: o.ports.map(each => `${HOST}:${each.port}`).join(), directory: o.directory }
-  const addressOf = (id: number) => ({ ...port.address, port: given?.port === 0 ? 0 : port.address.port + id })
-  return { port, ofMember: id => ({ address: addressOf(id), avoided, isReadOnly: options.readOnly === true, cluster }) }
+  // Other machines get only the console of this process, which opens it when it knows that the cluster has users.
+  const sharesKeys = !isLoopback(port.address.host)
+  const addressOf = (id: number) => ({ host: sharesKeys ? HOST : port.address.host, port: given?.port === 0 ? 0 : port.address.port + id })
+  return { port, ofMember: id => ({ address: addressOf(id), avoided, isReadOnly: options.readOnly === true, sharesKeys, cluster }) }
 }
 
 function serveConsole(port: LazyPort, options: StartOptions, o: { cluster: LocalCluster; brokers: OwnBrokers; directory: string }): string {
   const { cluster, brokers, directory } = o
-  const { securityProtocol } = cluster.members.find(({ serving }) => serving !== undefined)!.serving!
+  const { securityProtocol, keys } = cluster.members.find(({ serving }) => serving !== undefined)!.serving!
+  refuseExposed(givenAddress(options), securityProtocol)
   const caFile = brokers.ca === undefined ? undefined : authorityFile(directory)
   const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
-  return serveOwnConsole(port, { ...brokers, securityProtocol, caFile, directory }, { isReadOnly: options.readOnly === true, logger })
+  return serveOwnConsole(
+    port,
+    { ...brokers, securityProtocol, caFile, directory, keys: keys && (() => keys) },
+    { isReadOnly: options.readOnly === true, logger },
+  )
 }
 
 async function createTopicsIn(brokers: OwnBrokers, text: string, say: (sentence: string) => void): Promise<void> {

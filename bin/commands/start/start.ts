@@ -207,7 +207,8 @@ async function startMember(): Promise<void> {
       const wanted = settings.console
       const consolePort = wanted && (await openPortNear(wanted.address, wanted.avoided))
       const url = consolePort && serveOwnConsole(consolePort, { ...own, ...wanted.cluster }, { isReadOnly: wanted.isReadOnly, logger })
-      parent.ready({ http: node.http, console: url, securityProtocol: own.securityProtocol })
+      const keys = wanted?.sharesKeys === true ? own.node?.listener.keys?.() : undefined
+      parent.ready({ http: node.http, console: url, securityProtocol: own.securityProtocol, keys })
       return [consolePort]
     },
     end: parent.stop,

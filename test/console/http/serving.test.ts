@@ -121,6 +121,14 @@ test('a start finds a free port for the console, unless it is off or its own por
   await whileServing<Ready>([...START, '--memory', '--console', 'off'], async ready => expect(ready.console).toBeUndefined())
 })
 
+const statusOverTls = (url: string, caFile: string, headers: Record<string, string>): Promise<number | undefined> =>
+  new Promise((resolve, reject) =>
+    get(`${url}/api/topic/list`, { ca: readFileSync(caFile), headers, agent: false }, answer => resolve(answer.resume().statusCode)).on(
+      'error',
+      reject,
+    ),
+  )
+
 test('other machines get the console only with a login and over TLS', SLOW, async () => {
   const everywhere = [...START, '--memory', '--console', '0.0.0.0:0']
   for (const args of [
@@ -130,13 +138,7 @@ test('other machines get the console only with a login and over TLS', SLOW, asyn
   ])
     expect(await ottla(args)).toMatchObject({ code: 2, err: expect.stringContaining('only with a login and over TLS') })
   await whileServing<Ready>([...everywhere, '--tls', '--user', USER], async ({ console: url, caFile, bootstrap }) => {
-    const statusWith = (headers: Record<string, string>) =>
-      new Promise((resolve, reject) =>
-        get(`${url}/api/topic/list`, { ca: readFileSync(caFile), headers, agent: false }, answer => resolve(answer.resume().statusCode)).on(
-          'error',
-          reject,
-        ),
-      )
+    const statusWith = (headers: Record<string, string>) => statusOverTls(url, caFile, headers)
     expect([await statusWith({}), await statusWith({ authorization: AUTHORIZATION })]).toEqual([401, 200])
     const own = ['console', '-b', bootstrap, '--tls-ca', caFile, '--port', '0', '--json']
     for (const [args, needsLogin] of [
@@ -148,5 +150,15 @@ test('other machines get the console only with a login and over TLS', SLOW, asyn
         expect(await read(ready.url, '/api/topic/list', {})).toMatchObject({ total: 0, parts: { topics: { problem: null } } })
       })
     }
+  })
+})
+
+test('other machines get the console of start -n with a login and over TLS, and its nodes serve only this machine', SLOW, async () => {
+  const start = (name: string) => [...START, '-n', '2', '--data', join(folder, name), '--console', '0.0.0.0:0', '--tls']
+  expect(await ottla(start('open'))).toMatchObject({ code: 2, err: expect.stringContaining('only with a login and over TLS') })
+  await whileServing<Ready>([...start('guarded'), '--user', USER], async ({ console: url, caFile, nodes }) => {
+    const statusWith = (headers: Record<string, string>) => statusOverTls(`https://127.0.0.1:${new URL(url).port}`, caFile, headers)
+    expect([await statusWith({}), await statusWith({ authorization: AUTHORIZATION })]).toEqual([401, 200])
+    expect(nodes.map(node => new URL(node.console).hostname)).toEqual(['127.0.0.1', '127.0.0.1'])
   })
 })
