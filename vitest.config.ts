@@ -30,6 +30,7 @@ const EXAMS = [
   'test/crash/crash.test.ts',
   'test/crash/disk-budget.test.ts',
   'test/env/copy-on-write.test.ts',
+  'test/env/objects/s3-servers.test.ts',
   'test/gossip/elsewhere.test.ts',
   'test/gossip/libp2p.test.ts',
   'test/image/image.test.ts',

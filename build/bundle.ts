@@ -5,6 +5,7 @@
 // - dist/bundle/gossip.cjs: the dependencies of gossip, which a node runs in a thread (src/index/gossip-thread.ts).
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
+// - dist/bundle/s3.cjs: the client for S3, loaded when the first bucket is opened.
 // - dist/bundle/simulation.cjs: `ottla/simulation`, with a broker of its own.
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/drawing.cjs: the other pages that draw a cluster (drawing-pages.ts).
@@ -33,6 +34,7 @@ const GOSSIP_FILE = join(ROOT, 'src/index/gossip-thread.ts')
 const LATE_SCRIPTS = [
   { source: 'registry/registry.ts', file: 'registry.cjs' },
   { source: 'console/http/console-api.ts', file: 'console.cjs' },
+  { source: 'env/real/objects/s3-store.ts', file: 's3.cjs' },
 ] as const
 const ENTRY_FILE = join(ROOT, `${ENTRY}.cjs`)
 
@@ -57,6 +59,7 @@ const LATE = [
   'readline/promises',
   'timers/promises',
   'tls',
+  'url',
   'worker_threads',
 ]
 
@@ -102,7 +105,7 @@ function faceSource({ path, source, runner }: Face): string {
 const lateScripts: Plugin = {
   name: 'late-scripts',
   resolveId(id, importer) {
-    const script = LATE_SCRIPTS.find(({ source }) => importer !== undefined && id.endsWith(`/${source}`))
+    const script = LATE_SCRIPTS.find(({ source }) => importer !== undefined && join(dirname(importer), id) === join(ROOT, 'src', source))
     return script === undefined ? null : { id: `./${script.file}`, external: true }
   },
 }

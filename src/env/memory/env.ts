@@ -3,6 +3,7 @@ import type { Clock, Disk, Env, Logger, Net } from '../env.ts'
 import { RealClock } from '../real/clock.ts'
 import { LocalNet } from '../real/local/net.ts'
 import { realLogger } from '../real/logger.ts'
+import { realObjects } from '../real/objects/door.ts'
 import { heapLimitBytes } from '../real/process.ts'
 import { realRandom } from '../real/random.ts'
 import { MemoryDisk } from './disk.ts'
@@ -23,7 +24,7 @@ export interface MemoryEnv extends Env {
 
 /**
  * An environment with real time and real sockets that keeps durable data in memory. For embedding and for `--memory`.
- * It never loads `level`.
+ * It never loads `level`. Stores of objects are the real ones, because users name them.
  */
 export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
   const clock = options.clock ?? new RealClock()
@@ -37,6 +38,7 @@ export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
     disk,
     userFiles: realFiles(clock),
     kv: new MemoryKvStore(clock, disk.storage),
+    objects: realObjects,
     logger,
     poisonsMemory: true,
     isInMemory: true,

@@ -109,6 +109,7 @@ export class SimHost {
       net: new SimNet(process),
       disk: new SimDisk(process, this.storage, stream('disk')),
       kv: new SimKvStore(process, this.storage, stream('kv')),
+      objects: this.world.objects.doorOf(process),
       logger: new SimLogger(process),
       poisonsMemory: true,
     }

@@ -6,6 +6,7 @@ import { afterMicrotasks } from '../real/clock.ts'
 import { EventQueue, type SimEvent } from './events.ts'
 import { type SimEnv, SimHost, type SimProcess } from './host.ts'
 import { SimNetwork } from './net.ts'
+import { SimStores } from './objects.ts'
 import { SeededRandom } from './random.ts'
 import { Trace } from './trace.ts'
 
@@ -49,6 +50,7 @@ export class SimWorld {
   readonly options: WorldOptions
   readonly trace = new Trace()
   readonly network: SimNetwork
+  readonly objects: SimStores = new SimStores(this)
   /** Exceptions thrown by events. In production each would have ended its process. */
   readonly failures: { readonly host: string; readonly error: unknown }[] = []
   /**

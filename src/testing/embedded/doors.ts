@@ -1,6 +1,7 @@
 // The I/O interfaces of one process of an embedded node. They use the machine's interfaces,
 // and turn each result into an event of that process. When the process ends, everything it left open is closed, as a kernel does.
 import type { Clock, Disk, DiskFile, Env, Kv, KvStore, Logger, Timer } from '../../env/env.ts'
+import type { ObjectStore, Objects } from '../../env/objects.ts'
 import { diskThrough, fileThrough, type Guard, kvThrough } from '../../env/through.ts'
 import { NodeNet, type NodePlace } from './net.ts'
 import type { NodeProcess } from './node-process.ts'
@@ -20,6 +21,7 @@ export function doorsOf(process: NodeProcess, base: Env, place: NodePlace): Proc
     net,
     disk: storage.disk(base.disk),
     kv: storage.stores(base.kv),
+    objects: base.objects && storage.objects(base.objects),
     logger: processLogger(base.logger, process),
     poisonsMemory: base.poisonsMemory,
     memoryLimitBytes: base.memoryLimitBytes,
@@ -115,6 +117,10 @@ class GuardedStorage {
     return { open: (path, options) => this.#awaited(() => base.open(path, options).then(kv => this.#kv(kv))) }
   }
 
+  objects(base: Objects): Objects {
+    return { open: address => this.#awaited(() => base.open(address).then(store => this.#objectStore(store))) }
+  }
+
   async closed(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay)
     await Promise.all([...this.#open].map(each => each.close().catch(() => {})))
@@ -152,6 +158,19 @@ class GuardedStorage {
       ...kvThrough(kv, process.guard),
       entries: range => guardedEntries(process, process.isOver ? undefined : kv.entries(range)),
       close: () => this.#close(kv),
+    }
+  }
+
+  #objectStore(store: ObjectStore): ObjectStore {
+    const { guard } = this.#process
+    this.#open.add(store)
+    return {
+      address: store.address,
+      put: (name, body, options) => guard(() => store.put(name, body, options)),
+      get: (name, range) => guard(() => store.get(name, range)),
+      list: options => guard(() => store.list(options)),
+      delete: name => guard(() => store.delete(name)),
+      close: () => this.#close(store),
     }
   }
 

@@ -1,0 +1,85 @@
+// Reads the responses of S3: the few elements of XML that we need, and what a refusal means for the user.
+
+import { plainText } from '../../../util/quote.ts'
+
+export interface S3Response {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>
+  readonly body: Buffer
+}
+
+export interface Refusal {
+  /** The code for `EnvError`. */
+  readonly code: string
+  readonly reason: string
+  /** True if the same request may succeed soon. */
+  readonly isTransient: boolean
+}
+
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+
+/** The contents of all elements with this name, as XML. S3 nests no element in one of the same name. */
+export function elementsOf(xml: string, name: string): string[] {
+  return xml
+    .split(`<${name}>`)
+    .slice(1)
+    .map(rest => rest.split(`</${name}>`, 1)[0]!)
+}
+
+/** The text of the first element with this name. */
+export function textOf(xml: string, name: string): string | undefined {
+  return elementsOf(xml, name)[0]?.replace(/&(?:([a-z]+)|#(\d{1,6})|#x([\da-fA-F]{1,5}));/g, (entity, word, decimal, hex) =>
+    word === undefined ? String.fromCodePoint(Number(decimal ?? `0x${hex}`)) : Object.hasOwn(ENTITIES, word) ? ENTITIES[word]! : entity,
+  )
+}
+
+export function escapeXml(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
+}
+
+/** The name of the error, such as NoSuchKey. Undefined if the body is no error of S3. */
+export function errorOf({ body }: S3Response): string | undefined {
+  return textOf(body.toString(), 'Code')
+}
+
+const TRANSIENT: ReadonlySet<string | undefined> = new Set([
+  'BadDigest',
+  'ConditionalRequestConflict',
+  'IncompleteBody',
+  'InternalError',
+  'OperationAborted',
+  'RequestTimeout',
+  'SlowDown',
+])
+
+/** @param credentials  where the credentials were found */
+export function refusalOf(
+  response: S3Response,
+  { bucket, credentials }: { readonly bucket: string; readonly credentials: string },
+): Refusal {
+  const { status, body, headers } = response
+  const error = errorOf(response)
+  const lasting = (code: string, reason: string): Refusal => ({ code, reason, isTransient: false })
+  switch (error) {
+    case 'NoSuchBucket':
+      return lasting('ENXIO', `the bucket ${bucket} does not exist. Create it first`)
+    case 'InvalidAccessKeyId':
+      return lasting('EACCES', `the server does not know the access key id from ${credentials}`)
+    case 'SignatureDoesNotMatch':
+      return lasting('EACCES', `the signature was refused. Check the secret access key from ${credentials}`)
+    case 'ExpiredToken':
+    case 'InvalidToken':
+    case 'TokenRefreshRequired':
+      return lasting('EACCES', `the session token from ${credentials} has expired or is not valid`)
+    case 'RequestTimeTooSkewed':
+      return lasting('EACCES', `the clock of this machine is too far from the server's, which says ${plainText(String(headers['date']))}`)
+  }
+  const message = textOf(body.toString(), 'Message')
+  const said = plainText(`HTTP ${status}${error === undefined ? '' : ` ${error}`}${message === undefined ? '' : `: ${message}`}`)
+  if (status === 507 || /Quota|StorageFull/.test(error ?? '')) return lasting('ENOSPC', `the store is full (${said})`)
+  if (status === 401 || status === 403) return lasting('EACCES', `the credentials from ${credentials} do not allow it (${said})`)
+  if (TRANSIENT.has(error) || status === 408 || status === 429 || (status >= 500 && status !== 501))
+    return { code: 'EIO', reason: `the server answered ${said}`, isTransient: true }
+  if (error === undefined) return lasting('ENXIO', `the server answered ${said}, and not as S3 does. Check AWS_ENDPOINT_URL`)
+  return lasting('EIO', `the server answered ${said}`)
+}
