@@ -29,7 +29,10 @@ export interface Simulation {
    * @param program  a function, or the path of a module as seen from the test file. Each process loads that module and its own imports anew
    */
   run(name: string, program: Program | string | URL, options?: RunOptions): void
-  /** Causes a fault now. Resolves when it has begun. */
+  /**
+   * Causes a fault now, or when its target runs again. Resolves when it has begun.
+   * @throws Error if the target does not run within `timeoutMs`
+   */
   fault(fault: Fault): Promise<void>
   /** Waits for virtual milliseconds. */
   sleep(ms: number): Promise<void>

@@ -30,12 +30,12 @@ interface Aim {
 
 const AIMS: readonly Aim[] = [
   // The work is done, and Kafka does not know it.
-  { step: 'before commit', victim: 'program', types: ['kill', 'kill', 'kill', 'lostRequest', 'pause'] },
+  { step: 'before commit', victim: 'program', types: ['kill', 'kill', 'kill', 'lostRequest', 'pause', 'rebalance'] },
   // Kafka takes the work for done. Is it?
   { step: 'after commit', victim: 'program', types: ['kill', 'kill', 'stop'], withinMs: 20 },
   { step: 'after commit', victim: 'program', types: ['lostAnswer'] },
   // In the middle of a handler.
-  { step: 'after fetch', victim: 'program', types: ['kill', 'stop', 'stop', 'pause', 'cut'], withinMs: 200 },
+  { step: 'after fetch', victim: 'program', types: ['kill', 'stop', 'stop', 'pause', 'cut', 'rebalance'], withinMs: 200 },
   // The producer cannot know whether its records are stored.
   { step: 'before write', victim: 'program', types: ['lostRequest', 'lostRequest', 'cut'] },
   { step: 'after write', victim: 'program', types: ['lostAnswer', 'lostAnswer', 'kill', 'cut'] },
@@ -45,18 +45,29 @@ const AIMS: readonly Aim[] = [
   // During a rebalance.
   { step: 'join', victim: 'program', types: ['kill', 'pause'], withinMs: 20 },
   { step: 'join', victim: 'broker', types: ['kill'], withinMs: 20 },
-  { victim: 'program', types: ['kill', 'stop', 'pause', 'slowLink', 'clockJump'] },
+  { victim: 'program', types: ['kill', 'stop', 'pause', 'slowLink', 'clockJump', 'rebalance'] },
   { victim: 'broker', types: ['kill', 'stop', 'cut', 'slowLink', 'slowDisk'] },
 ]
+
+/** Stands for the programs of a body that starts none. Its brokers can still fail. */
+const NO_PROGRAM: ProgramProfile = { name: '', hosts: [], mayRestart: false, steps: {} }
 
 const MAX_FAULTS = 4
 /** Most faults are short. Long ones outlast the sessions of groups and the retries of producers. */
 const DURATIONS_MS = [200, 1000, 1000, 3000, 15_000, 60_000]
 const CLOCK_JUMPS_MS = [-3_600_000, -5000, 5000, 3_600_000]
 
-/** @param types  the types that may be drawn */
-export function drawPlan(seed: number, profile: Profile, types: readonly FaultType[]): Plan {
-  const random = new SeededRandom(seed, 'faults')
+export interface Draw {
+  readonly seed: number
+  /** Counted from 1. A seed is drawn again if none of its faults has happened. */
+  readonly attempt: number
+  /** The types that may be drawn. */
+  readonly types: readonly FaultType[]
+}
+
+/** The plan has no faults if none of the types fits the programs. */
+export function drawPlan({ seed, attempt, types }: Draw, profile: Profile): Plan {
+  const random = new SeededRandom(seed, `faults ${attempt}`)
   const choices = choicesOf(profile, types)
   const count = choices.length === 0 ? 0 : random.integerBetween(1, MAX_FAULTS)
   return { seed, faults: Array.from({ length: count }, () => drawFault(random, profile, random.pick(choices))) }
@@ -68,11 +79,16 @@ interface Choice extends Omit<Aim, 'types'> {
 }
 
 function choicesOf({ programs }: Profile, allowed: readonly FaultType[]): Choice[] {
-  const all = programs.flatMap(program => AIMS.flatMap(({ types, ...aim }) => types.map(type => ({ ...aim, type, program }))))
-  return all.filter(({ step, victim, type, program }) => {
-    const restartsProgram = victim === 'program' && (type === 'kill' || type === 'stop')
-    return allowed.includes(type) && (step === undefined || step in program.steps) && (program.mayRestart || !restartsProgram)
-  })
+  return (programs.length === 0 ? [NO_PROGRAM] : programs)
+    .flatMap(program => AIMS.flatMap(({ types, ...aim }) => types.map(type => ({ ...aim, type, program }))))
+    .filter(choice => allowed.includes(choice.type) && fits(choice))
+}
+
+function fits({ step, victim, type, program }: Choice): boolean {
+  if (step !== undefined && !(step in program.steps)) return false
+  if (victim === 'broker') return true
+  if (type === 'rebalance') return 'join' in program.steps
+  return type === 'kill' || type === 'stop' ? program.mayRestart : program.hosts.length > 0
 }
 
 function drawFault(random: SeededRandom, profile: Profile, { step, victim, type, program, withinMs = 0 }: Choice): PlannedFault {

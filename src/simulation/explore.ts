@@ -2,13 +2,15 @@
 
 import { environmentVariable } from '../env/real/process.ts'
 import { printAtOnce, shortPath, type TestRunner, writeText } from '../env/real/sandbox/test-file.ts'
-import { drawPlan } from './draw-plan.ts'
+import { plural } from '../testing/fixtures/sight.ts'
+import { visible } from '../util/quote.ts'
+import { drawPlan, type Profile } from './draw-plan.ts'
 import type { Plan } from './faults.ts'
 import { keepRun, keptRuns, keptRunsFile } from './kept-runs.ts'
-import { differenceMessage, failureMessage, timed } from './messages.ts'
+import { differenceMessage, failureMessage, noFaultMessage, timed } from './messages.ts'
 import { reportPage } from './report.ts'
 import { type RunResult, runPlan, type Scenario } from './run/run.ts'
-import { firstFailedSeed, isHelper, screenSeeds } from './seeds.ts'
+import { isHelper, runSeeds, screenSeeds } from './seeds.ts'
 import { smallestFailure } from './smallest.ts'
 
 export interface SimulatedTest extends Scenario {
@@ -20,23 +22,48 @@ const COMMANDS: Readonly<Record<TestRunner['name'], string>> = { vitest: 'npx vi
 
 /** The run without drawn faults. It shows what the programs do, so that faults can aim at it. */
 const CALM: Plan = { seed: 0, faults: [] }
+const MAX_DRAWS = 4
 
 /** @throws Error with the story of the smallest run that fails */
 export async function explore(test: SimulatedTest): Promise<void> {
   const onlySeed = wholeVariable('OTTLA_SEED')
   const calm = await runTwice(test, CALM)
   if (calm.failure !== undefined) throw await explained(test, calm)
-  const planOf = (seed: number) => (seed === 0 ? CALM : drawPlan(seed, calm.profile, test.settings.faults))
-  const runSeed = (seed: number) => (wholeVariable('OTTLA_TWICE') === 1 ? runTwice : runPlan)(test, planOf(seed))
+  const runSeed = (seed: number) => runWithFaults(test, seed, calm.profile)
   if (isHelper()) return screenSeeds({ calm, runSeed })
   const kept = test.settings.keepFailures ? keptRuns(test.file, test.name) : []
-  if (onlySeed !== undefined) return replay(test, kept.find(({ seed }) => seed === onlySeed) ?? planOf(onlySeed))
-  for (const plan of kept) {
-    const result = await runPlan(test, plan)
-    if (result.failure !== undefined) throw await explained(test, result)
-  }
-  const failed = await firstFailedSeed(test, { calm, runSeed, count: wholeVariable('OTTLA_SEEDS') ?? test.settings.seeds })
+  if (onlySeed === 0) return replay(test, CALM)
+  if (onlySeed !== undefined) return replay(test, kept.find(({ seed }) => seed === onlySeed) ?? (await runSeed(onlySeed)).plan)
+  for (const plan of kept) await runKept(test, plan)
+  const count = wholeVariable('OTTLA_SEEDS') ?? test.settings.seeds
+  const { failed, withoutFault } = await runSeeds(test, { calm, runSeed, count })
   if (failed !== undefined) throw await explained(test, failed)
+  if (withoutFault === 0 || test.settings.faults.length === 0) return
+  if (withoutFault === count) throw new Error(noFaultMessage(test.settings.faults))
+  warn(test, `no drawn fault happened in ${withoutFault} of ${count} seeds.`)
+}
+
+/** Each seed has its own times and steps, so its faults may all miss. That run then shows where to aim. */
+async function runWithFaults(test: SimulatedTest, seed: number, calm: Profile): Promise<RunResult> {
+  const run = wholeVariable('OTTLA_TWICE') === 1 ? runTwice : runPlan
+  for (let attempt = 1, profile = calm; ; attempt++) {
+    const result = await run(test, drawPlan({ seed, attempt, types: test.settings.faults }, profile))
+    if (result.failure !== undefined || result.faultCount > 0 || result.plan.faults.length === 0 || attempt === MAX_DRAWS) return result
+    profile = result.profile
+  }
+}
+
+async function runKept(test: SimulatedTest, plan: Plan): Promise<void> {
+  const result = await runPlan(test, plan)
+  if (result.failure !== undefined) throw await explained(test, result)
+  if (result.faultCount === plan.faults.length) return
+  const missed = `${plan.faults.length - result.faultCount} of its ${plural(plan.faults.length, 'fault')} did not happen`
+  const advice = `If the program has another name or other steps now, change or delete the entry in ${shortPath(keptRunsFile(test.file))}.`
+  warn(test, `the kept run of seed ${plan.seed} passes, but ${missed}. ${advice}`)
+}
+
+function warn({ name }: SimulatedTest, text: string): void {
+  printAtOnce(`Warning: ${visible(name)}: ${text}\n`)
 }
 
 /** Runs one plan, and prints all that happens in it. */

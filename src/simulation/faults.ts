@@ -1,7 +1,18 @@
 // The faults of an application's simulation and their moments, as plain values. A list of them, with a seed, is a whole run.
 
 /** All types of faults. @see Fault */
-export const FAULT_TYPES = ['kill', 'stop', 'pause', 'cut', 'slowLink', 'slowDisk', 'clockJump', 'lostRequest', 'lostAnswer'] as const
+export const FAULT_TYPES = [
+  'kill',
+  'stop',
+  'pause',
+  'cut',
+  'slowLink',
+  'slowDisk',
+  'clockJump',
+  'lostRequest',
+  'lostAnswer',
+  'rebalance',
+] as const
 export type FaultType = (typeof FAULT_TYPES)[number]
 
 /** A fault of one host. */
@@ -16,6 +27,7 @@ export interface Fault {
    * - `clockJump`: its wall clock is `ms` ahead from now on, or behind if `ms` is negative.
    * - `lostRequest`: the connection breaks before its next write or commit arrives.
    * - `lostAnswer`: its next write or commit is carried out, and the connection breaks before the answer.
+   * - `rebalance`: another member joins the consumer groups of a program, reads nothing, and leaves after `ms`.
    */
   readonly type: FaultType
   /** A copy of a program, such as `billing-1`, or a broker, such as `node-2`. */

@@ -2,6 +2,7 @@
 
 import { plural } from '../testing/fixtures/sight.ts'
 import { visible, visibleLines } from '../util/quote.ts'
+import type { FaultType } from './faults.ts'
 import { firstDifference } from './run/acts.ts'
 import type { RunResult } from './run/run.ts'
 import { type StoryLine, seconds } from './run/story.ts'
@@ -43,6 +44,14 @@ export function differenceMessage(one: RunResult, other: RunResult): string {
     'Something reaches the program from outside the simulation: a variable of a module or a database that the run before has changed, a',
     "client that was made outside of run(), or a promise of real work. Set such state up in the test's body, or let each process load its",
     "modules anew: run(name, './program.ts').",
+  ].join('\n')
+}
+
+export function noFaultMessage(types: readonly FaultType[]): string {
+  return [
+    `No drawn fault happened in any seed, so the test shows nothing about faults. It allows ${types.join(', ')}.`,
+    'Only a program of run() can lose a request or an answer, if it writes or commits, and have a rebalance, if it is in a consumer group.',
+    'Allow other types, let the body wait for its programs, or set `faults: []` if the test causes all faults itself.',
   ].join('\n')
 }
 

@@ -63,5 +63,8 @@ export function readRunSettings(options: RunOptions): RunSettings {
 }
 
 export function readFault(fault: Fault): Required<Fault> {
-  return readInput({ call: 'fault' }, optionsOf(FAULT), fault, refuseUnknown)
+  const read = readInput({ call: 'fault' }, optionsOf(FAULT), fault, refuseUnknown)
+  const isValid = read.type === 'clockJump' ? Number.isFinite(read.ms) : read.ms >= 0
+  if (!isValid) throw new RangeError(`fault: ms of a ${read.type} cannot be ${read.ms}.`)
+  return read
 }

@@ -41,13 +41,16 @@ export function isHelper(): boolean {
 /** The work of a helper. */
 export function screenSeeds({ calm, runSeed }: Seeds): Promise<never> {
   return serveAsHelper(async ({ seed }: { readonly seed: number }): Promise<Verdict> => {
-    const { failure, profile } = await runSeed(seed)
-    return { hasPassed: failure === undefined, calmHash: calm.hash, virtualMs: profile.durationMs }
+    const { failure, faultCount, profile } = await runSeed(seed)
+    return { hasPassed: failure === undefined && faultCount > 0, calmHash: calm.hash, virtualMs: profile.durationMs }
   })
 }
 
-/** @returns the run of the lowest seed that fails, however many helpers there are */
-export async function firstFailedSeed(test: SimulatedTest, o: Seeds & { readonly count: number }): Promise<RunResult | undefined> {
+export async function runSeeds(
+  test: SimulatedTest,
+  o: Seeds & { readonly count: number },
+): Promise<{ failed?: RunResult; withoutFault: number }> {
+  let withoutFault = 0
   const progress = new Progress(test.name, o.count)
   const open = new OpenSeeds(o.count)
   const failed = new Map<number, RunResult>()
@@ -68,14 +71,15 @@ export async function firstFailedSeed(test: SimulatedTest, o: Seeds & { readonly
     for (let seed = open.take() ?? open.lowest(); seed !== undefined; seed = open.take() ?? open.lowest()) {
       const result = failed.get(seed) ?? (await o.runSeed(seed))
       if (result.failure === undefined) {
+        if (result.faultCount === 0) withoutFault++
         if (open.pass(seed)) progress.add(result.profile.durationMs)
-      } else if (seed === open.lowest() || result.failure.isRefusal) return result
+      } else if (seed === open.lowest() || result.failure.isRefusal) return { failed: result, withoutFault }
       else {
         failed.set(seed, result)
         open.endAt(seed)
       }
     }
-    return undefined
+    return { withoutFault }
   } finally {
     for (const helper of helpers) helper.end()
     progress.end()

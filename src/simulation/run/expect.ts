@@ -2,10 +2,13 @@
 
 import { AssertionError } from 'node:assert'
 import { inspect, isDeepStrictEqual as isEqual } from 'node:util'
+import type { Clock } from '../../env/env.ts'
 import { hasCommitted, hasEachOnce, hasLag, hasRecords, type Outcome, settledOutcome } from '../../testing/fixtures/expectations.ts'
 import type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
 import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
 import type { SimulatedKafka } from '../context.ts'
+import type { Injector } from './injector.ts'
+import { isAtRest } from './rest.ts'
 
 /** The matchers for values. They mean what they mean in Vitest and Jest. */
 export interface ValueMatchers {
@@ -51,8 +54,8 @@ const RULES: Readonly<Record<keyof ValueMatchers, Rule>> = {
 }
 
 export interface ExpectOptions {
-  /** True if no fault is in force that may still change what the programs do. */
-  readonly isCalm: () => boolean
+  readonly faults: Pick<Injector, 'isCalm' | 'sinceFaultMs'>
+  readonly clock: Clock
   /** Called before a failed expectation about a value is thrown, because a client would take it for a reason to try again. */
   readonly onFailure: (error: Error) => void
   /** Has an entry for each expectation about `kafka` that still waits. */
@@ -87,22 +90,34 @@ function valueMatchers(
   return Object.fromEntries(matchers)
 }
 
-function kafkaMatchers(kafka: TestKafka, { isCalm, waiting }: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
+type Look = () => Outcome | Promise<Outcome>
+
+function kafkaMatchers(kafka: TestKafka, { faults, clock, waiting }: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
   // A partition without a leader looks empty, and a group in a rebalance looks as if it had nothing to read.
-  const holds = async (look: () => Outcome | Promise<Outcome>, group?: string): Promise<void> => {
-    const token = {}
-    waiting.add(token)
-    const { pass, message } = await settledOutcome(kafka, isNot, async () => {
-      const obstacle = isCalm() ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
+  const comes = (look: Look, group?: string): Promise<Outcome> =>
+    settledOutcome(kafka, isNot, async () => {
+      const obstacle = faults.isCalm ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
       return obstacle === undefined ? look() : { pass: isNot, message: `Expected a moment to look at the cluster, but ${obstacle}` }
-    }).finally(() => waiting.delete(token))
+    })
+  // "These records and no others" must still hold when the programs have come to rest.
+  const stays = async (look: Look): Promise<Outcome> => {
+    const first = await comes(look)
+    if (isNot || !first.pass) return first
+    const since = clock.now()
+    const quiet = () => ({ waitedMs: clock.now() - since, sinceFaultMs: faults.sinceFaultMs })
+    await kafka.wait({}, async () => (faults.isCalm && (await isAtRest(kafka.view, quiet()))) || undefined)
+    return comes(async () => ({ ...(await look()), isFinal: true }))
+  }
+  const holds = async (outcome: Promise<Outcome>): Promise<void> => {
+    waiting.add(outcome)
+    const { pass, message } = await outcome.finally(() => waiting.delete(outcome))
     if (pass === isNot) throw new AssertionError({ message: isNot ? `Did not expect ${message}` : message, stackStartFn: holds })
   }
   return {
-    toHaveRecords: (topic, values) => holds(() => hasRecords(kafka, topic, values, isEqual)),
-    toHaveCommitted: (group, topic, offset) => holds(() => hasCommitted(kafka, group, topic, offset)),
-    toHaveLag: (group, lag) => holds(() => hasLag(kafka, group, lag), group),
-    toHaveEachOnce: (topic, values, by = value => value) => holds(() => hasEachOnce(kafka, topic, values, { by, equals: isEqual })),
+    toHaveRecords: (topic, values) => holds(stays(() => hasRecords(kafka, topic, values, isEqual))),
+    toHaveCommitted: (group, topic, offset) => holds(comes(() => hasCommitted(kafka, group, topic, offset))),
+    toHaveLag: (group, lag) => holds(comes(() => hasLag(kafka, group, lag), group)),
+    toHaveEachOnce: (topic, values, by = value => value) => holds(stays(() => hasEachOnce(kafka, topic, values, { by, equals: isEqual }))),
   }
 }
 

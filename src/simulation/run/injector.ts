@@ -1,15 +1,22 @@
 // Causes the faults of a run: those of its plan, each at its moment, and those that the test asks for.
 
+import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import type { SimulatedCluster } from '../cluster/cluster.ts'
 import type { Profile } from '../draw-plan.ts'
 import { type Fault, type PlannedFault, RECEIVER, SENDER, type Step } from '../faults.ts'
+import type { Exchange } from './history.ts'
+import { viewOf } from './kafka.ts'
 import type { ProgramCopy, Stage } from './programs.ts'
+import { type Join, joinOf, visitGroup } from './rebalance.ts'
 import { faultSentence, type SeenStep } from './story.ts'
 
 const SLOW_LINK = { delayMs: 100, jitterMs: 300 }
 const SLOW_DISK_FACTOR = 50
 /** After a cut, TCP resends within this time. */
 const RESEND_MS = 200
+/** A fault that lasts longer counts as a state of the cluster from then on, and no expectation waits for its end. */
+const LONGEST_MS = 60_000
+const MOMENTARY: readonly Fault['type'][] = ['clockJump', 'lostRequest', 'lostAnswer']
 /** The fault that a step can carry out by closing the connection. */
 const LOSSES: Partial<Record<Step, Fault['type']>> = {
   'before write': 'lostRequest',
@@ -21,27 +28,51 @@ const LOSSES: Partial<Record<Step, Fault['type']>> = {
 /** The host on which the body of the test runs. */
 export const TEST_HOST = 'test'
 
+interface Cause {
+  readonly fault: Required<Fault>
+  /** False if the test has asked for it. */
+  readonly isPlanned: boolean
+}
+
 export class Injector {
   /** By host name. */
   readonly copies = new Map<string, ProgramCopy>()
+  /** Number of the plan's faults that have happened. */
+  plannedCount = 0
   readonly #stage: Stage
   readonly #cluster: SimulatedCluster
+  readonly #view: ClusterView
   #planned: readonly PlannedFault[] = []
   /** How often each program has taken each step. */
   readonly #steps = new Map<string, Partial<Record<Step, number>>>()
+  /** The first join of each host, by group. Later ones name the partitions that the host owns. */
+  readonly #joins = new Map<string, Map<string, Join>>()
   /** Lost requests and answers that wait for the next write or commit of their target. */
-  readonly #losses: Required<Fault>[] = []
+  readonly #losses: Cause[] = []
   /** Virtual time at which the last planned fault that has begun is over. */
   #plannedUntil = 0
+  /** The same for all faults. */
+  #disturbedUntil = Number.NEGATIVE_INFINITY
 
   constructor(stage: Stage, cluster: SimulatedCluster) {
     this.#stage = stage
     this.#cluster = cluster
+    this.#view = viewOf(cluster)
   }
 
   /** True if no planned fault is in force, and no program is between two processes. */
   get isCalm(): boolean {
     return this.#stage.world.now >= this.#plannedUntil && ![...this.copies.values()].some(({ isRestarting }) => isRestarting)
+  }
+
+  /** Virtual time since the last fault was over; negative while one is in force, and Infinity before the first. */
+  get sinceFaultMs(): number {
+    return this.#stage.world.now - this.#disturbedUntil
+  }
+
+  /** The lost requests and answers that still wait for a write or a commit. */
+  get openLosses(): Required<Fault>[] {
+    return this.#losses.map(({ fault }) => fault)
   }
 
   get profile(): Profile {
@@ -58,6 +89,14 @@ export class Injector {
     for (const fault of planned) if ('atMs' in fault.when) this.#strikeIn(fault.when.atMs, fault, undefined)
   }
 
+  /** Called by a broker for each request. */
+  note(exchange: Exchange): void {
+    const join = joinOf(exchange)
+    if (join === undefined) return
+    const joins = this.#joins.get(exchange.sender) ?? new Map<string, Join>()
+    if (!joins.has(join.groupId)) this.#joins.set(exchange.sender, joins.set(join.groupId, join))
+  }
+
   /** Called by a broker. @returns true if it must close the connection in place of going on */
   reached(seen: SeenStep): boolean {
     const program = this.copies.get(seen.sender)?.program
@@ -69,7 +108,7 @@ export class Injector {
     for (const fault of this.#planned) {
       const { when, type, target } = fault
       if (!('step' in when) || when.program !== program || when.step !== seen.step || when.nth !== nth) continue
-      if (type === LOSSES[seen.step]) this.#losses.push({ ...fault, target: seen.sender })
+      if (type === LOSSES[seen.step]) this.#losses.push({ fault: { ...fault, target: seen.sender }, isPlanned: true })
       else this.#strikeIn(when.delayMs, fault, seen)
       // The process dies a moment earlier, with the request still in it, or without the answer.
       isLost ||= type === 'kill' && target === SENDER && when.delayMs === 0
@@ -77,17 +116,23 @@ export class Injector {
     return this.#takeLoss(seen) || isLost
   }
 
-  /**
-   * Must be called in an event of the world itself.
-   * @returns false if the target is down, or its program is done
-   */
-  strike(fault: Required<Fault>, at?: SeenStep): boolean {
+  /** Says why the fault cannot happen now; undefined if it can. */
+  obstacle({ type, target }: Fault): string | undefined {
+    const copy = this.copies.get(target)
+    const node = this.#cluster.nodes.find(({ name }) => name === target)
+    if (copy === undefined) return (type === 'stop' ? node?.serves : node?.host.running) ? undefined : `${target} is down`
+    if (!copy.isAtWork) return `${target} ${copy.isRestarting ? 'is down' : 'has ended'}`
+    if (type === 'stop' && copy.isRestarting) return `${target} is stopping`
+    return type === 'rebalance' && !this.#joins.has(target) ? `${target} has joined no consumer group` : undefined
+  }
+
+  /** Must be called in an event of the world itself, when the fault has no obstacle. */
+  strike(fault: Required<Fault>, { at, isPlanned }: { readonly at?: SeenStep | undefined; readonly isPlanned: boolean }): void {
     const { type, target: host, ms } = fault
-    const { world, story } = this.#stage
+    const { world, fail } = this.#stage
     const copy = this.copies.get(host)
-    if (!(copy?.isAtWork ?? world.findHost(host)?.running)) return false
-    if (type === 'lostRequest' || type === 'lostAnswer') return this.#losses.push(fault) > 0
-    story.tell(faultSentence(fault, at), { isFault: true })
+    if (type === 'lostRequest' || type === 'lostAnswer') return void this.#losses.push({ fault, isPlanned })
+    this.#record({ fault, isPlanned }, at)
     const peers = [TEST_HOST, ...this.hosts].filter(name => name !== host)
     switch (type) {
       case 'kill':
@@ -112,8 +157,10 @@ export class Injector {
         break
       case 'clockJump':
         this.#cluster.apply({ type, host, offsetMs: ms })
+        break
+      case 'rebalance':
+        for (const join of this.#joins.get(host)!.values()) visitGroup({ world, view: this.#view, until: world.now + ms }, join).catch(fail)
     }
-    return true
   }
 
   /** The possible targets of faults. */
@@ -125,15 +172,25 @@ export class Injector {
     const { world } = this.#stage
     const target = (fault.target === SENDER ? at?.sender : fault.target === RECEIVER ? at?.receiver : undefined) ?? fault.target
     world.schedule(delayMs, 'fault', () => {
-      if (!this.strike({ ...fault, target }, at)) return
-      if (fault.type !== 'clockJump') this.#plannedUntil = Math.max(this.#plannedUntil, world.now + fault.ms)
+      if (this.obstacle({ ...fault, target }) !== undefined) return
+      this.strike({ ...fault, target }, { at, isPlanned: true })
     })
   }
 
   #takeLoss(seen: SeenStep): boolean {
-    const index = this.#losses.findIndex(({ type, target }) => type === LOSSES[seen.step] && [seen.sender, seen.receiver].includes(target))
-    if (index === -1) return false
-    this.#stage.story.tell(faultSentence(this.#losses.splice(index, 1)[0]!, seen), { isFault: true })
-    return true
+    const hosts = [seen.sender, seen.receiver]
+    const index = this.#losses.findIndex(({ fault }) => fault.type === LOSSES[seen.step] && hosts.includes(fault.target))
+    if (index !== -1) this.#record(this.#losses.splice(index, 1)[0]!, seen)
+    return index !== -1
+  }
+
+  #record({ fault, isPlanned }: Cause, at: SeenStep | undefined): void {
+    const { world, story } = this.#stage
+    const lastsMs = MOMENTARY.includes(fault.type) ? 0 : fault.ms
+    story.tell(faultSentence(fault, at), { isFault: true })
+    this.#disturbedUntil = Math.max(this.#disturbedUntil, world.now + Math.min(lastsMs, LONGEST_MS))
+    if (!isPlanned) return
+    this.#plannedUntil = Math.max(this.#plannedUntil, world.now + lastsMs)
+    this.plannedCount++
   }
 }

@@ -61,7 +61,7 @@ async function waitFor<T>(clock: Clock, timeoutMs: number, look: () => Promise<T
 }
 
 /** Leaves out brokers that stand still: they may take themselves for leaders that they no longer are. */
-function viewOf({ nodes, world }: SimulatedCluster): ClusterView {
+export function viewOf({ nodes, world }: SimulatedCluster): ClusterView {
   return new ClusterView({
     get brokers() {
       return nodes.flatMap(({ node, serves, host }) => (serves && host.pausedUntil <= world.now ? [node!.broker] : []))

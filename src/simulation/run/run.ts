@@ -25,6 +25,8 @@ import { duration, Story, type StoryLine } from './story.ts'
 /** A run may last this many times as long as one wait. */
 const WAITS_PER_RUN = 3
 const MAX_REPLICAS = 3
+/** Time between two looks at the target of a fault that has to wait. */
+const LOOK_MS = 20
 
 export interface Scenario {
   /** Absolute path of the test file. */
@@ -48,6 +50,8 @@ export interface RunResult {
   readonly failure: Failure | undefined
   /** Equal for two runs if and only if the same events happened. */
   readonly hash: string
+  /** Number of the plan's faults that have happened. The moment of another did not come, or its target was down. */
+  readonly faultCount: number
   readonly profile: Profile
   readonly story: readonly StoryLine[]
   /** Undefined unless they were asked for. */
@@ -102,6 +106,7 @@ class Run {
       onStep: step => this.#injector.reached(step),
       onRequest: exchange => {
         if (watching.notesActs) this.#acts.push({ atMs: story.nowMs, text: requestAct(exchange) })
+        this.#injector.note(exchange)
         return this.#history.note(exchange)
       },
     })
@@ -130,9 +135,9 @@ class Run {
     })
     const [ofOttla] = world.failures
     const failure = ofOttla === undefined ? outcome : { error: ofOttla.error, isRefusal: false }
-    const { profile } = this.#injector
+    const { profile, plannedCount: faultCount } = this.#injector
     const acts = this.#watching.notesActs ? this.#acts : undefined
-    return { plan: this.#plan, failure, hash: world.trace.hash, profile, story: story.lines, acts, output: this.#output }
+    return { plan: this.#plan, failure, hash: world.trace.hash, faultCount, profile, story: story.lines, acts, output: this.#output }
   }
 
   close(): void {
@@ -155,6 +160,10 @@ class Run {
       const waiting = new Set<object>()
       await this.#scenario.body(this.#context(waiting))
       if (waiting.size > 0) throw new Error('The body has ended while an expect(kafka) still waits. Put `await` before it.')
+      // With drawn faults, a program may take other steps than the test expects.
+      const [loss] = this.#plan.seed === 0 ? this.#injector.openLosses : []
+      if (loss !== undefined)
+        throw new Error(`fault: the ${loss.type} of ${loss.target} never happened, because no write or commit followed.`)
       const [anomaly] = this.#history.judge(this.#cluster)
       if (anomaly !== undefined) throw new Error(`The brokers have broken a promise to a client: ${anomaly.kind}: ${anomaly.what}`)
       this.#end(undefined)
@@ -174,7 +183,7 @@ class Run {
     return {
       kafka,
       seed: this.#plan.seed,
-      expect: expectOf(kafka, { isCalm: () => this.#injector.isCalm, onFailure, waiting }),
+      expect: expectOf(kafka, { faults: this.#injector, clock: env.clock, onFailure, waiting }),
       run: (name, program, options = {}) => this.#run(name, program, options),
       fault: fault => this.#fault(fault),
       sleep: ms => sleep(env.clock, ms),
@@ -200,11 +209,27 @@ class Run {
     }
   }
 
+  /** A drawn fault may have taken the target down, so the fault waits for it. */
   async #fault(given: Fault): Promise<void> {
     const fault = readFault(given)
-    const { hosts } = this.#injector
-    if (!hosts.includes(fault.target)) throw new RangeError(`fault: there is no ${fault.target}. The targets are ${hosts.join(', ')}.`)
-    await new Promise(resolve => this.#stage.world.schedule(0, 'fault', () => resolve(this.#injector.strike(fault))))
+    const { type, target } = fault
+    const injector = this.#injector
+    const { world } = this.#stage
+    const { timeoutMs } = this.#scenario.settings
+    if (!injector.hosts.includes(target))
+      throw new RangeError(`fault: there is no ${target}. The targets are ${injector.hosts.join(', ')}.`)
+    if (type === (injector.copies.has(target) ? 'slowDisk' : 'rebalance'))
+      throw new RangeError(`fault: the target of ${type} must be a ${type === 'slowDisk' ? 'broker' : 'program'}, and ${target} is none.`)
+    const attempt = (): string | undefined => {
+      const obstacle = injector.obstacle(fault)
+      if (obstacle === undefined) injector.strike(fault, { isPlanned: false })
+      return obstacle
+    }
+    for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
+      const obstacle = await new Promise(resolve => world.schedule(waitedMs === 0 ? 0 : LOOK_MS, 'fault', () => resolve(attempt())))
+      if (obstacle === undefined) return
+      if (waitedMs >= timeoutMs) throw new Error(`fault: the ${type} has waited for ${duration(timeoutMs)}, but ${obstacle}.`)
+    }
   }
 
   #refuse(error: unknown): void {

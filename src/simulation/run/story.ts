@@ -47,6 +47,7 @@ const FAULT_TEXTS: Readonly<Record<FaultType, (target: string, ms: number) => st
   clockJump: (target, ms) => `the clock of ${target} jumps ${duration(Math.abs(ms))} ${ms < 0 ? 'back' : 'ahead'}`,
   lostRequest: target => `${target} loses a connection`,
   lostAnswer: target => `${target} loses a connection`,
+  rebalance: (target, ms) => `another member joins the group of ${target} for ${duration(ms)}`,
 }
 
 /** Each gets the sender of the request, and its subject. */
