@@ -8,7 +8,8 @@ import { callSite, captureStack } from '../env/real/sandbox/call-site.ts'
 import { standInForClocksAndRandomness } from '../env/real/sandbox/stand-ins.ts'
 import { runnerOf } from '../env/real/sandbox/test-file.ts'
 import type { SimulationBody } from '../simulation/context.ts'
-import { explore } from '../simulation/explore.ts'
+import { HELPER_END_MS, helperTask } from '../simulation/crew.ts'
+import { explore, helpExplore, type SimulatedTest } from '../simulation/explore.ts'
 import { readSettings, type SimulationOptions } from '../simulation/options.ts'
 
 export type { Program, SimulatedKafka, Simulation, SimulationBody } from '../simulation/context.ts'
@@ -17,7 +18,10 @@ export type { RunOptions, SimulationOptions } from '../simulation/options.ts'
 export type { Expect, ValueMatchers } from '../simulation/run/expect.ts'
 
 /** The runner's limit is this much longer than ours, so that the run is ended, and the thread given back, before the next test begins. */
-const SPARE_MS = 10_000
+const SPARE_MS = HELPER_END_MS + 10_000
+
+/** How many tests each file has defined with each name. */
+const nameCounts = new Map<string, number>()
 
 standInForClocksAndRandomness()
 
@@ -52,34 +56,48 @@ export const simulationTest: DefineSimulation & { readonly only: DefineSimulatio
  * @throws Error with the story of the smallest run that fails
  */
 export async function simulate(name: string, options: SimulationOptions, body: SimulationBody): Promise<void> {
-  await prepare({ name, options: { ...options, cores: 1 }, body, file: fileThatCalls(simulate) }).play()
+  await play(testOf({ name, options: { ...options, cores: 1 }, body, file: fileThatCalls(simulate) }), explore)
 }
 
 function definer(mode: 'only' | 'skip' | undefined): DefineSimulation {
   return function define(name: string, ...rest: [SimulationBody] | [SimulationOptions, SimulationBody]): void {
     const [options, body] = rest.length === 1 ? [{}, rest[0]] : rest
-    const { runner, realTimeoutMs, play } = prepare({ name, options, body, file: fileThatCalls(define) })
-    runner.define(name, { timeoutMs: realTimeoutMs + SPARE_MS, mode }, play)
+    const file = fileThatCalls(define)
+    const test = { ...testOf({ name, options, body, file }), key: nextKey(file, name) }
+    const task = helperTask()
+    const isSkipped = task !== undefined && (task.file !== file || task.key !== test.key)
+    const how = { timeoutMs: test.settings.realTimeoutMs + SPARE_MS, mode: isSkipped ? 'skip' : mode } as const
+    runnerOf(file).define(name, how, () => play(test, task === undefined ? explore : timed => helpExplore(timed, task)))
   }
 }
 
-function prepare(o: { readonly name: string; readonly options: SimulationOptions; readonly body: SimulationBody; readonly file: string }) {
-  const { name, body, file } = o
+type Definition = Omit<SimulatedTest, 'signal'>
+
+function testOf({
+  options,
+  ...given
+}: Pick<SimulatedTest, 'name' | 'body' | 'file'> & { readonly options: SimulationOptions }): Definition {
+  const { name, body, file } = given
   if (typeof name !== 'string' || typeof body !== 'function') throw new TypeError('simulationTest takes a name, options, and a function.')
-  const settings = readSettings(o.options)
-  const { realTimeoutMs } = settings
-  const runner = runnerOf(file)
-  const play = async (): Promise<void> => {
-    const limit = new AbortController()
-    const late = `The simulation is not done after ${realTimeoutMs} ms of real time: raise realTimeoutMs, or run fewer seeds.`
-    const timer = new RealClock().setTimer(realTimeoutMs, () => limit.abort(new Error(late)))
-    try {
-      await holdWhile(() => explore({ name, file, settings, body, runner: runner.name, signal: limit.signal }))
-    } finally {
-      timer.cancel()
-    }
+  return { ...given, key: name, settings: readSettings(options), runner: runnerOf(file).name }
+}
+
+function nextKey(file: string, name: string): string {
+  const count = (nameCounts.get(`${file}\0${name}`) ?? 0) + 1
+  nameCounts.set(`${file}\0${name}`, count)
+  return count === 1 ? name : `${name} (${count})`
+}
+
+async function play(test: Definition, work: (test: SimulatedTest) => Promise<void>): Promise<void> {
+  const { realTimeoutMs } = test.settings
+  const limit = new AbortController()
+  const late = `The simulation is not done after ${realTimeoutMs} ms of real time: raise realTimeoutMs, or run fewer seeds.`
+  const timer = new RealClock().setTimer(realTimeoutMs, () => limit.abort(new Error(late)))
+  try {
+    await holdWhile(() => work({ ...test, signal: limit.signal }))
+  } finally {
+    timer.cancel()
   }
-  return { runner, realTimeoutMs, play }
 }
 
 function fileThatCalls(called: (...args: never) => unknown): string {

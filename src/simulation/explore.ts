@@ -1,20 +1,23 @@
 // A whole simulation test: a run without faults, twice; the runs that have failed before; then the seeds, until one fails.
 
 import { environmentVariable } from '../env/real/process.ts'
-import { printAtOnce, shortPath, type TestRunner, writeText } from '../env/real/sandbox/test-file.ts'
+import { printAtOnce, shortPath, type TestRunner } from '../env/real/sandbox/test-file.ts'
 import { plural } from '../testing/fixtures/sight.ts'
 import { visible } from '../util/quote.ts'
+import { help, type Task } from './crew.ts'
 import { drawPlan, type Profile } from './draw-plan.ts'
 import type { Plan } from './faults.ts'
 import { keepRun, keptRuns, keptRunsFile } from './kept-runs.ts'
 import { differenceMessage, failureMessage, noFaultMessage, timed } from './messages.ts'
-import { reportPage } from './report.ts'
-import { type RunResult, runPlan, type Scenario } from './run/run.ts'
-import { isHelper, runSeeds, screenSeeds } from './seeds.ts'
+import { writeReport } from './report.ts'
+import { type RunResult, runPlan, type Scenario, type Watching } from './run/run.ts'
+import { runSeeds, type Seeds } from './seeds.ts'
 import { smallestFailure } from './smallest.ts'
 
 export interface SimulatedTest extends Scenario {
   readonly name: string
+  /** The name, with a number if an earlier test of the file has the same one. */
+  readonly key: string
   readonly runner: TestRunner['name']
 }
 
@@ -27,20 +30,28 @@ const MAX_DRAWS = 4
 /** @throws Error with the story of the smallest run that fails */
 export async function explore(test: SimulatedTest): Promise<void> {
   const onlySeed = wholeVariable('OTTLA_SEED')
-  const calm = await runTwice(test, CALM)
+  const calm = await runTwice(test, CALM, { seeksEarlyFunctions: true })
   if (calm.failure !== undefined) throw await explained(test, calm)
-  const runSeed = (seed: number) => runWithFaults(test, seed, calm.profile)
-  if (isHelper()) return screenSeeds({ calm, runSeed })
-  const kept = test.settings.keepFailures ? keptRuns(test.file, test.name) : []
+  const seeds = seedsAfter(test, calm)
+  const kept = test.settings.keepFailures ? keptRuns(test.file, test.key) : []
   if (onlySeed === 0) return replay(test, CALM)
-  if (onlySeed !== undefined) return replay(test, kept.find(({ seed }) => seed === onlySeed) ?? (await runSeed(onlySeed)).plan)
+  if (onlySeed !== undefined) return replay(test, kept.find(({ seed }) => seed === onlySeed) ?? (await seeds.runSeed(onlySeed)).plan)
   for (const plan of kept) await runKept(test, plan)
   const count = wholeVariable('OTTLA_SEEDS') ?? test.settings.seeds
-  const { failed, withoutFault } = await runSeeds(test, { calm, runSeed, count })
+  const { failed, withoutFault } = await runSeeds(test, seeds, count)
   if (failed !== undefined) throw await explained(test, failed)
   if (withoutFault === 0 || test.settings.faults.length === 0) return
   if (withoutFault === count) throw new Error(noFaultMessage(test.settings.faults))
   warn(test, `no drawn fault happened in ${withoutFault} of ${count} seeds.`)
+}
+
+/** Does the part of a helper in a test that another process explores. */
+export function helpExplore(test: SimulatedTest, task: Task): Promise<void> {
+  return help(task, async () => seedsAfter(test, await runPlan(test, CALM)))
+}
+
+function seedsAfter(test: SimulatedTest, calm: RunResult): Seeds {
+  return { calm, runSeed: seed => runWithFaults(test, seed, calm.profile) }
 }
 
 /** Each seed has its own times and steps, so its faults may all miss. That run then shows where to aim. */
@@ -71,18 +82,24 @@ async function replay(test: SimulatedTest, plan: Plan): Promise<void> {
   const first = await runTwice(test, plan)
   const result = first.failure === undefined ? first : await smallestFailure(test, first)
   const lines = [...result.story, ...result.output].sort((a, b) => a.atMs - b.atMs)
-  printAtOnce([`${test.name}, seed ${plan.seed}, trace ${result.hash}`, ...lines.map(timed), ''].join('\n'))
+  printAtOnce([`${visible(test.name)}, seed ${plan.seed}, trace ${result.hash}`, ...lines.map(timed), ''].join('\n'))
   if (result.failure !== undefined) throw await failureOf(test, result)
-  await writeReport(test, result)
+  const page = await writeReport(test, result)
+  if (page !== undefined) printAtOnce(`As a page: ${page}\n`)
 }
 
 /** @throws Error if the runs differ, or if the program does something that cannot be simulated */
-async function runTwice(test: SimulatedTest, plan: Plan): Promise<RunResult> {
-  const run = async () => unlessRefused(await runPlan(test, plan, { notesActs: true }))
-  const [one, other] = [await run(), await run()]
-  if (one.hash !== other.hash || (one.failure === undefined) !== (other.failure === undefined))
-    throw new Error(differenceMessage(one, other))
-  return one
+async function runTwice(test: SimulatedTest, plan: Plan, first: Watching = {}): Promise<RunResult> {
+  const run = async (watching: Watching) => unlessRefused(await runPlan(test, plan, { ...watching, notesActs: true }))
+  const [one, other] = [await run(first), await run({})]
+  if (one.hash === other.hash && (one.failure === undefined) === (other.failure === undefined)) return one
+  throw await differenceOf(test, one, other)
+}
+
+/** A real clock on a path that only this plan takes would be the better explanation, so one more run looks for it. */
+async function differenceOf(test: SimulatedTest, one: RunResult, other: RunResult): Promise<Error> {
+  unlessRefused(await runPlan(test, one.plan, { seeksEarlyFunctions: true }))
+  return new Error(differenceMessage(one, other))
 }
 
 function unlessRefused(result: RunResult): RunResult {
@@ -92,7 +109,7 @@ function unlessRefused(result: RunResult): RunResult {
 
 async function explained(test: SimulatedTest, failed: RunResult): Promise<Error> {
   const again = await runTwice(test, unlessRefused(failed).plan)
-  if (again.failure === undefined) return new Error(differenceMessage(failed, again))
+  if (again.failure === undefined) return differenceOf(test, failed, again)
   return failureOf(test, await smallestFailure(test, again))
 }
 
@@ -109,23 +126,10 @@ async function failureOf(test: SimulatedTest, result: RunResult): Promise<Error>
   return Object.assign(error, { stack: [`Error: ${error.message}`, ...frames].join('\n') })
 }
 
-/** @returns the path of the page, or the reason why there is none; undefined if none is asked for */
-async function writeReport(test: SimulatedTest, result: RunResult): Promise<string | undefined> {
-  const file = environmentVariable('OTTLA_REPORT')
-  if (!file) return undefined
-  const page = await reportPage(test, result)
-  try {
-    return writeText(file, page)
-  } catch (error) {
-    if (result.failure === undefined) throw error
-    return `it could not be written: ${(error as Error).message}`
-  }
-}
-
 /** @returns a sentence about it */
-function keep({ file, name }: SimulatedTest, plan: Plan): string {
+function keep({ file, key }: SimulatedTest, plan: Plan): string {
   try {
-    keepRun(file, name, plan)
+    keepRun(file, key, plan)
     return `This run is kept in ${shortPath(keptRunsFile(file))}, and comes first from now on.`
   } catch (error) {
     return `This run could not be kept: ${(error as Error).message}`

@@ -29,8 +29,8 @@ const TEST_OPTIONS = {
   timeoutMs: option(amount(), 300_000),
   /** Time limit of the whole test, with all its seeds, in real milliseconds. Default: 10 min. */
   realTimeoutMs: option(whole(1, 2 ** 30), 600_000),
-  /** The most processes that run seeds side by side. Only node:test uses more than one. Default: one for each core. */
-  cores: option(whole(1)),
+  /** Number of processes that run seeds side by side. Default: one for each core that is idle, if the test takes long enough. */
+  cores: option(whole(1, 256)),
   /** Whether failed runs are kept in a file beside the test, and run first next time. Default: true. */
   keepFailures: option(flag, true),
 }

@@ -2,15 +2,49 @@
 
 import { changesBetween } from '../console/drawing/changes.ts'
 import type { Happening, Moment } from '../console/drawing/moment.ts'
+import { environmentVariable } from '../env/real/process.ts'
+import { parentProcessId, readText, writeText } from '../env/real/sandbox/test-file.ts'
+import { hashText } from '../env/sim/random.ts'
 import { recordingPage } from '../testing/moments/recording-page.ts'
 import { observerOf } from './cluster/moments.ts'
+import type { SimulatedTest } from './explore.ts'
 import { headline } from './messages.ts'
 import { type RunResult, runPlan, type Scenario } from './run/run.ts'
 
 /** Looks at equal distances. Each line of the story adds one. */
 const LOOKS = 300
 
-export async function reportPage(test: Scenario & { readonly name: string }, result: RunResult): Promise<string> {
+/** The last line of a page. `command` is the parent process, which the workers of a test runner have in common. */
+const MARK = /<!-- (?<outcome>failed|passed) run of test (?<test>\d+) in command (?<command>\d+) -->\n$/
+
+/**
+ * Writes the page that `OTTLA_REPORT` asks for.
+ * @returns its path, or for a failed run the reason why there is none; undefined if none is asked for
+ */
+export async function writeReport(test: SimulatedTest, result: RunResult): Promise<string | undefined> {
+  const file = environmentVariable('OTTLA_REPORT')
+  if (!file) return undefined
+  const page = await reportPage(test, result)
+  const outcome = result.failure === undefined ? 'passed' : 'failed'
+  const own = { outcome, test: String(hashText(`${test.file} ${test.key}`)), command: String(parentProcessId()) }
+  try {
+    return writeText(freePath(file, own), `${page}<!-- ${outcome} run of test ${own.test} in command ${own.command} -->\n`)
+  } catch (error) {
+    if (result.failure === undefined) throw error
+    return `it could not be written: ${(error as Error).message}`
+  }
+}
+
+/** The first failed test of a command gets the file itself. The pages of other tests go to `run-2.html`, `run-3.html` and so on. */
+function freePath(file: string, own: Readonly<Record<'outcome' | 'test' | 'command', string>>): string {
+  for (let number = 1; ; number++) {
+    const path = number === 1 ? file : file.replace(/(\.[^./\\]*)?$/, `-${number}$1`)
+    const { outcome, test, command } = MARK.exec(readText(path) ?? '')?.groups ?? {}
+    if (command !== own.command || test === own.test || (outcome === 'passed' && own.outcome === 'failed')) return path
+  }
+}
+
+async function reportPage(test: SimulatedTest, result: RunResult): Promise<string> {
   const { plan, failure, story, profile } = result
   const frames = await framesOf(test, result)
   const happenings: Happening[] = [

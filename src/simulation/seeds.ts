@@ -1,130 +1,62 @@
-// Runs the seeds of a test until one fails. Under node:test, helper processes load the same file and take seeds too. A helper only says
-// which seeds pass: all others run in the test's own process.
+// Runs the seeds of a test until one fails, and shows the progress.
 
-import { environmentVariable } from '../env/real/process.ts'
-import {
-  coreCount,
-  HELPER_VARIABLE,
-  type Helper,
-  hasTerminal,
-  printAtOnce,
-  serveAsHelper,
-  startHelper,
-} from '../env/real/sandbox/test-file.ts'
+import { hasTerminal, printAtOnce } from '../env/real/sandbox/test-file.ts'
 import { monotonicMs } from '../env/real/time.ts'
 import { visible } from '../util/quote.ts'
+import { Crew, type Verdict, verdictOf } from './crew.ts'
 import type { SimulatedTest } from './explore.ts'
 import type { RunResult } from './run/run.ts'
 
-/** A helper takes about as long to start as a few seeds take to run. */
-const SEEDS_PER_HELPER = 10
 /** Time between two progress lines, in a terminal and in a log. */
 const PROGRESS_MS = { terminal: 200, log: 10_000 }
 
-interface Seeds {
+export interface Seeds {
   /** The run without faults. */
   readonly calm: RunResult
   readonly runSeed: (seed: number) => Promise<RunResult>
 }
 
-interface Verdict {
-  readonly hasPassed: boolean
-  /** Shows that the helper runs the same test. */
-  readonly calmHash: string
-  readonly virtualMs: number
+export interface SeedsOutcome {
+  /** The run of the lowest seed that fails, however many helpers there are. */
+  readonly failed: RunResult | undefined
+  /** Number of seeds that have passed without any drawn fault. */
+  readonly withoutFault: number
 }
 
-export function isHelper(): boolean {
-  return environmentVariable(HELPER_VARIABLE) !== undefined
-}
-
-/** The work of a helper. */
-export function screenSeeds({ calm, runSeed }: Seeds): Promise<never> {
-  return serveAsHelper(async ({ seed }: { readonly seed: number }): Promise<Verdict> => {
-    const { failure, faultCount, profile } = await runSeed(seed)
-    return { hasPassed: failure === undefined && faultCount > 0, calmHash: calm.hash, virtualMs: profile.durationMs }
-  })
-}
-
-export async function runSeeds(
-  test: SimulatedTest,
-  o: Seeds & { readonly count: number },
-): Promise<{ failed?: RunResult; withoutFault: number }> {
-  let withoutFault = 0
-  const progress = new Progress(test.name, o.count)
-  const open = new OpenSeeds(o.count)
-  const failed = new Map<number, RunResult>()
-  const cores = test.runner === 'node:test' ? (test.settings.cores ?? coreCount()) : 1
-  const helpers = Array.from({ length: Math.min(cores - 1, Math.floor(o.count / SEEDS_PER_HELPER)) }, () =>
-    startHelper(test.file, test.name),
-  )
-  const employ = async (helper: Helper): Promise<void> => {
-    for (let seed = open.take(); seed !== undefined; seed = open.take()) {
-      const verdict = (await helper.ask({ seed })) as Verdict | undefined
-      if (!verdict?.hasPassed || verdict.calmHash !== o.calm.hash) return open.giveBack(seed)
-      if (open.pass(seed)) progress.add(verdict.virtualMs)
-    }
+/** Runs the seeds from 1 to `count`. */
+export async function runSeeds(test: SimulatedTest, { calm, runSeed }: Seeds, count: number): Promise<SeedsOutcome> {
+  const progress = new Progress(test.name, count)
+  const crew = new Crew(test, { calmHash: calm.hash, lastSeed: count })
+  const failureOf = async (seed: number): Promise<RunResult | undefined> => {
+    const result = await runSeed(seed)
+    return progress.add(verdictOf(result)) ? undefined : result
   }
+  /** Seeds that helpers have taken, and that have not passed yet. */
+  let open: number[] = []
   try {
-    for (const helper of helpers) void employ(helper)
-    // In the end, this process also takes the seeds that helpers still work on. So it never waits for one.
-    for (let seed = open.take() ?? open.lowest(); seed !== undefined; seed = open.take() ?? open.lowest()) {
-      const result = failed.get(seed) ?? (await o.runSeed(seed))
-      if (result.failure === undefined) {
-        if (result.faultCount === 0) withoutFault++
-        if (open.pass(seed)) progress.add(result.profile.durationMs)
-      } else if (seed === open.lowest() || result.failure.isRefusal) return { failed: result, withoutFault }
-      else {
-        failed.set(seed, result)
-        open.endAt(seed)
+    for (let seed = 1; seed <= count; seed++) {
+      crew.grow(seed, progress.workMs)
+      const isOwn = crew.take(seed)
+      const own = isOwn ? await failureOf(seed) : undefined
+      open = [...open, ...(isOwn ? [] : [seed])].filter(each => !progress.add(crew.verdictOf(each)))
+      if (own === undefined && seed < count && open.every(each => crew.verdictOf(each)?.hasPassed !== false)) continue
+      // This process runs the lower seeds too, so it never waits for a helper's verdict.
+      for (const lower of open.splice(0)) {
+        const failed = progress.add(crew.verdictOf(lower)) ? undefined : await failureOf(lower)
+        if (failed !== undefined) return { failed, withoutFault: progress.withoutFault }
       }
+      if (own !== undefined) return { failed: own, withoutFault: progress.withoutFault }
     }
-    return { withoutFault }
+    return { failed: undefined, withoutFault: progress.withoutFault }
   } finally {
-    for (const helper of helpers) helper.end()
     progress.end()
-  }
-}
-
-/** The seeds that have not passed yet. */
-class OpenSeeds {
-  #next = 1
-  #last: number
-  /** Taken, in ascending order. */
-  readonly #taken = new Set<number>()
-  readonly #givenBack: number[] = []
-
-  constructor(count: number) {
-    this.#last = count
-  }
-
-  take(): number | undefined {
-    if (this.#givenBack.length > 0) return this.#givenBack.shift()
-    if (this.#next > this.#last) return undefined
-    this.#taken.add(this.#next)
-    return this.#next++
-  }
-
-  lowest(): number | undefined {
-    return this.#taken.values().next().value
-  }
-
-  /** @returns false if it has passed before */
-  pass(seed: number): boolean {
-    return this.#taken.delete(seed)
-  }
-
-  giveBack(seed: number): void {
-    if (this.#taken.has(seed)) this.#givenBack.push(seed)
-  }
-
-  /** This seed has failed, so no later one is needed. It stays open, because a lower one may fail too. */
-  endAt(seed: number): void {
-    this.#last = Math.min(this.#last, seed)
+    await crew.end()
   }
 }
 
 class Progress {
+  withoutFault = 0
+  readonly #startedAt = monotonicMs()
   readonly #name: string
   readonly #count: number
   #passed = 0
@@ -136,9 +68,22 @@ class Progress {
     this.#count = count
   }
 
-  add(virtualMs: number): void {
+  /** The real time that the remaining seeds will take at the present speed. */
+  get workMs(): number {
+    return this.#passed === 0 ? 0 : ((monotonicMs() - this.#startedAt) / this.#passed) * (this.#count - this.#passed)
+  }
+
+  /** Counts a seed if it has passed. @returns whether it has */
+  add(verdict: Verdict | undefined): boolean {
+    if (!verdict?.hasPassed) return false
     this.#passed++
-    this.#virtualMs += virtualMs
+    this.#virtualMs += verdict.virtualMs
+    if (verdict.faultCount === 0) this.withoutFault++
+    this.#show()
+    return true
+  }
+
+  #show(): void {
     if (monotonicMs() - this.#shownAt < PROGRESS_MS[hasTerminal() ? 'terminal' : 'log']) return
     this.#shownAt = monotonicMs()
     const line = `${this.#name}: ${this.#passed} of ${this.#count} seeds, ${Math.round(this.#virtualMs / 1000)} s of virtual time`

@@ -3,6 +3,7 @@
 import { sleep } from '../../env/env.ts'
 import { rememberVariables, setVariable } from '../../env/real/process-wide.ts'
 import { captureStack } from '../../env/real/sandbox/call-site.ts'
+import { watchEarlyFunctions } from '../../env/real/sandbox/early-functions.ts'
 import { findModule, ProcessModules } from '../../env/real/sandbox/modules.ts'
 import { currentProcess } from '../../env/real/sandbox/process.ts'
 import { Sandbox } from '../../env/real/sandbox/sandbox.ts'
@@ -40,6 +41,8 @@ export interface Scenario {
 export interface Watching {
   /** Whether the result lists the acts of the programs. */
   readonly notesActs?: boolean
+  /** Whether the run is refused if a program calls a real clock or real randomness through a function that it took too early. */
+  readonly seeksEarlyFunctions?: boolean
   /** Called when the body of the test begins. It must not schedule events, or the run would be another one. */
   readonly onBegin?: (cluster: SimulatedCluster, story: Story) => void
 }
@@ -70,9 +73,11 @@ export async function runPlan(scenario: Scenario, plan: Plan, watching: Watching
   scenario.signal.throwIfAborted()
   const restoreVariables = rememberVariables(['KAFKA_BROKERS'])
   const run = new Run(scenario, plan, watching)
+  const endWatch = watching.seeksEarlyFunctions ? watchEarlyFunctions() : undefined
   try {
     return await run.play()
   } finally {
+    endWatch?.()
     run.close()
     restoreVariables()
   }

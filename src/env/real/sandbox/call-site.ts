@@ -39,6 +39,11 @@ export function callSite(error: Error = captureStack()): CallSite {
   }
 }
 
+/** True if the top of the stack is code of Node itself. */
+export function isInNode(error: Error): boolean {
+  return framesOf(error)[0]?.file.startsWith('node:') ?? true
+}
+
 function framesOf({ stack = '' }: Error): { readonly name: string | undefined; readonly file: string; readonly line: string }[] {
   return [...stack.matchAll(FRAME)].map(({ groups }) => {
     const { name, file = '', line = '' } = groups!

@@ -22,6 +22,8 @@ export class SandboxedProcess {
   readonly events = new EventEmitter()
   /** Open sockets of `node:net`. */
   readonly sockets = new Set<object>()
+  /** The wall time of its start. */
+  readonly timeOrigin: number
   readonly #startedAt: number
   readonly #onEnd: (end: ProcessEnd) => void
 
@@ -29,6 +31,7 @@ export class SandboxedProcess {
     this.sandbox = sandbox
     this.env = env
     this.timers = new ProcessTimers(sandbox, env.process)
+    this.timeOrigin = env.clock.wallTime()
     this.#startedAt = env.clock.now()
     this.#onEnd = onEnd
   }

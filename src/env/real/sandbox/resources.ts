@@ -11,6 +11,7 @@ import type { NodeImmediate, NodeTimeout } from './timers.ts'
 const HARMLESS: ReadonlySet<string> = new Set(['TickObject', 'Microtask', 'ELDHISTOGRAM', 'DNSCHANNEL', 'CustomGC'])
 
 const OR_OUTSIDE = 'or wrap the call in outside(() => …), which stops virtual time until it is done'
+const PRELOAD = "setupFiles: ['ottla/simulation'] in Vitest and Jest, --import ottla/simulation with node --test"
 
 /** For each kind of call that cannot be simulated: the reason and the way out. */
 const ADVICE = {
@@ -19,7 +20,7 @@ const ADVICE = {
   server: 'nothing can connect to a simulated process. Start the program without its server',
   thread: `another thread or process has its own time. Do the work in this thread, ${OR_OUTSIDE}`,
   pool: `it runs in a real thread. Use the synchronous function, ${OR_OUTSIDE}`,
-  random: "it draws real random bytes. If a module took the function from node:crypto at its start, import 'ottla/simulation' before it",
+  early: `a module took the function before ottla/simulation was loaded. Import that first, or let the runner load it: ${PRELOAD}`,
   tls: 'the simulated brokers have no TLS. Connect without it',
 } as const
 
@@ -36,7 +37,7 @@ export function takeOver(process: SandboxedProcess, type: string, resource: obje
   if (type === 'Timeout') process.timers.adoptTimeout(resource as NodeTimeout)
   else if (type === 'Immediate') process.timers.adoptImmediate(resource as NodeImmediate)
   else if (type === 'ZLIB') compressAtOnce(resource as ZlibHandle)
-  else if (type === 'RANDOMBYTESREQUEST') refuse(process, 'random')
+  else if (type === 'RANDOMBYTESREQUEST') refuse(process, 'early')
   else if (type.endsWith('REQUEST') && 'run' in resource) allowIfSynchronous(process, resource as CryptoJob)
   else {
     refuse(process, KINDS.find(([pattern]) => pattern.test(type))?.[1] ?? 'pool')
@@ -49,8 +50,8 @@ export function takeOver(process: SandboxedProcess, type: string, resource: obje
  * Stops the run because of the call that is under way.
  * @param call  default: the function of Node that the program has called
  */
-export function refuse(process: SandboxedProcess, kind: keyof typeof ADVICE, call?: string): Error {
-  const site = callSite()
+export function refuse(process: SandboxedProcess, kind: keyof typeof ADVICE, call?: string, stack?: Error): Error {
+  const site = callSite(stack)
   const where = site.place === undefined ? '' : ` at ${site.place}`
   const what = `${process.env.process.host.name} calls ${call ?? site.call ?? 'a native function'}${where}`
   return process.refuse(new Error(`${what}, which cannot be simulated: ${ADVICE[kind]}.`))

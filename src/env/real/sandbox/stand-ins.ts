@@ -16,7 +16,7 @@ import { connectSimulated } from './socket.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: each stand-in knows the parameters of its function
 type Simulated = (process: SandboxedProcess, args: any[], call: { readonly self: any; readonly original: () => unknown }) => unknown
-type StandIns = readonly (readonly [owner: object, functions: Readonly<Record<string, Simulated>>])[]
+type StandIns = readonly (readonly [owner: object, functions: Readonly<Record<string, Simulated>>, ownerName?: string])[]
 
 /** The exit code that a shell shows after SIGTERM. */
 const EXIT_BY_SIGNAL = 143
@@ -24,16 +24,40 @@ const EXIT_BY_SIGNAL = 143
 /** Jest gives each test file a copy of `process`. Node itself uses this one. */
 const realProcess = (): NodeJS.Process => runInThisContext('process')
 
+/** A function of Node that has a lasting stand-in. */
+export interface Original {
+  /** As programs write it, such as `Math.random`. */
+  readonly name: string
+  readonly original: (...args: never) => unknown
+}
+
+/** By stand-in. Jest loads this module anew for each test file, but not `node:crypto`. */
+const ORIGINALS = processWide('stand-ins 2', () => new WeakMap<object, Original['original']>())
+
 export function standInForClocksAndRandomness(): void {
-  const installed = processWide('stand-ins 1', () => new WeakSet<object>())
   for (const [owner, functions] of clocksAndRandomness()) {
-    for (const [name, simulated] of Object.entries(functions)) {
-      if (installed.has(Reflect.get(owner, name))) continue
-      replace(owner, name, standIn(Reflect.get(owner, name), simulated))
-      installed.add(Reflect.get(owner, name))
-    }
+    for (const [name, simulated] of Object.entries(functions)) install<() => unknown>(owner, name, original => standIn(original, simulated))
   }
+  const date = install(globalThis, 'Date', simulatedDate)
+  // Packages compare the constructor of a value with `Date`.
+  if (date !== undefined) replace(Date.prototype, 'constructor', date)
   syncBuiltinESMExports()
+}
+
+export function originalFunctions(): Original[] {
+  return clocksAndRandomness().flatMap(([owner, functions, prefix]) =>
+    Object.keys(functions).map(name => ({ name: `${prefix}.${name}`, original: ORIGINALS.get(Reflect.get(owner, name))! })),
+  )
+}
+
+/** @returns the stand-in; undefined if the function has one already */
+function install<F extends object>(owner: object, name: string, standInFor: (original: F) => object): object | undefined {
+  const present = Reflect.get(owner, name)
+  if (ORIGINALS.has(present)) return undefined
+  const made = standInFor(present)
+  replace(owner, name, made)
+  ORIGINALS.set(made, present)
+  return made
 }
 
 /** @returns functions that put the originals back */
@@ -50,7 +74,7 @@ export function standInDuringRun(): (() => void)[] {
     for (const each of undo) each()
     syncBuiltinESMExports()
   }
-  return [restore, restoreExitCode, replace(globalThis, 'Date', simulatedDate())]
+  return [restore, restoreExitCode, standInForTimeOrigin()]
 }
 
 function clocksAndRandomness(): StandIns {
@@ -61,12 +85,12 @@ function clocksAndRandomness(): StandIns {
   }
   const randomUUID: Simulated = ({ env }) => uuidOf(env.random.bytes(16))
   return [
-    [Date, { now: ({ env }) => env.clock.wallTime() }],
-    [performance, { now: ({ uptimeMs }) => uptimeMs }],
-    [process.hrtime, { bigint: nanoseconds }],
-    [process, { hrtime, uptime: ({ uptimeMs }) => uptimeMs / 1000 }],
-    [Math, { random: ({ env }) => env.random.fraction() }],
-    [crypto.webcrypto, { randomUUID, getRandomValues: (process, [array]) => fill(process, array) }],
+    [Date, { now: ({ env }) => env.clock.wallTime() }, 'Date'],
+    [performance, { now: ({ uptimeMs }) => uptimeMs }, 'performance'],
+    [process.hrtime, { bigint: nanoseconds }, 'process.hrtime'],
+    [process, { hrtime, uptime: ({ uptimeMs }) => uptimeMs / 1000 }, 'process'],
+    [Math, { random: ({ env }) => env.random.fraction() }, 'Math'],
+    [crypto.webcrypto, { randomUUID, getRandomValues: (process, [array]) => fill(process, array) }, 'crypto'],
     [
       crypto,
       {
@@ -76,6 +100,7 @@ function clocksAndRandomness(): StandIns {
         randomFillSync: (process, [target, offset, size]) => fill(process, target, offset, size),
         randomInt: withCallback(({ env }, [a, b]) => Math.floor(b === undefined ? env.random.between(0, a) : env.random.between(a, b))),
       },
+      'crypto',
     ],
   ]
 }
@@ -134,16 +159,26 @@ function ofNetwork(): StandIns {
   ]
 }
 
-function simulatedDate(): DateConstructor {
-  const simulated: DateConstructor = new Proxy(Date, {
-    construct: (real, args, made) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, made === simulated ? real : made),
-    apply: real => new real(real.now()).toString(),
+function simulatedDate(original: DateConstructor): DateConstructor {
+  const now = () => (currentProcess() === undefined ? [] : [original.now()])
+  const simulated: DateConstructor = new Proxy(original, {
+    construct: (real, args, made) => Reflect.construct(real, args.length === 0 ? now() : args, made === simulated ? real : made),
+    apply: real => String(Reflect.construct(real, now())),
   })
   return simulated
 }
 
+/** Tracing libraries add `performance.now()` to it for the time of day. @returns a function that puts the original back */
+function standInForTimeOrigin(): () => void {
+  const { timeOrigin } = performance
+  const get = () => currentProcess()?.timeOrigin ?? timeOrigin
+  const undo = replace(performance, 'timeOrigin', timeOrigin)
+  Object.defineProperty(performance, 'timeOrigin', { get })
+  return undo
+}
+
 /** A proxy has the properties of the original, such as `hrtime.bigint`. */
-function standIn(original: () => unknown, simulated: Simulated): unknown {
+function standIn(original: () => unknown, simulated: Simulated): object {
   return new Proxy(original, {
     apply(real, self, args) {
       const process = currentProcess()

@@ -1,9 +1,7 @@
-// The surroundings of a test file: its runner, files beside it, the terminal, and more processes that run the same file.
+// The surroundings of a test file: its runner, files beside it, and the terminal.
 
-import { fork } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { availableParallelism } from 'node:os'
 import { relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { decodeText } from '../../../util/saved-text.ts'
@@ -68,43 +66,6 @@ export function hasTerminal(): boolean {
   return process.stderr.isTTY === true
 }
 
-export function coreCount(): number {
-  return availableParallelism()
-}
-
-/** Set in a process that `startHelper` has started: the name of its test. */
-export const HELPER_VARIABLE = 'OTTLA_SIMULATION_HELPER'
-
-export interface Helper {
-  /** Undefined if the process has ended without an answer. */
-  ask(question: object): Promise<unknown>
-  end(): void
-}
-
-/** Starts a process in which node:test runs only this test of the file. There, the test calls `serveAsHelper`. */
-export function startHelper(file: string, testName: string): Helper {
-  const { NODE_TEST_CONTEXT: _, ...env } = process.env
-  const pattern = `--test-name-pattern=^${testName.replace(/[^\w ]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)}$`
-  const execArgv = [...process.execArgv.filter(flag => !/^--(?:test|inspect|watch)/.test(flag)), pattern]
-  const child = fork(file, { execArgv, env: { ...env, [HELPER_VARIABLE]: testName }, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
-  const ended = new Promise<undefined>(resolve => child.on('error', () => resolve(undefined)).on('exit', () => resolve(undefined)))
-  const nextMessage = () => Promise.race([new Promise(resolve => child.once('message', resolve)), ended])
-  const ready = nextMessage()
-  return {
-    async ask(question) {
-      if ((await ready) === undefined) return undefined
-      child.send(question)
-      return nextMessage()
-    },
-    end: () => void child.kill('SIGKILL'),
-  }
-}
-
-/** Answers the questions of the process that has started this one, until that process ends this one or is gone. */
-export function serveAsHelper<Question>(answer: (question: Question) => Promise<object>): Promise<never> {
-  return new Promise((_, reject) => {
-    process.on('disconnect', () => process.exit())
-    process.on('message', question => answer(question as Question).then(result => process.send?.(result), reject))
-    process.send?.('ready')
-  })
+export function parentProcessId(): number {
+  return process.ppid
 }
