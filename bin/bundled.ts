@@ -9,6 +9,8 @@ interface Bundle {
    * @param runner  the module of the test runner, if the face needs one
    */
   face(path: string, runner?: object): Record<string, unknown>
+  /** A module that dist/bundle/simulation.cjs imports, by its path in the project. */
+  part(path: string): object
   /** bin/commands/main.ts */
   commandLine(): { run(forked?: import('node:child_process').ChildProcess[]): Promise<void> }
   /** Calls back when the first node of this process opens. `hasOthers`: it belongs to a cluster. */
@@ -58,6 +60,10 @@ function commandLine(isStart: boolean): ReturnType<Bundle['commandLine']> {
   return bundle.commandLine()
 }
 
+function part(name: string): object {
+  return load().part(name)
+}
+
 function load(): Bundle {
   if (loaded === undefined) {
     if (isOwnRealm()) for (const script of SCRIPTS) script.load()
@@ -83,4 +89,4 @@ function saveSoon(use: Use): void {
   process.once('exit', code => code === 0 && save())
 }
 
-module.exports = { face, commandLine }
+module.exports = { face, commandLine, part }

@@ -6,7 +6,7 @@
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
 // - dist/bundle/s3.cjs: the client for S3, loaded when the first bucket is opened.
-// - dist/bundle/simulation.cjs: `ottla/simulation`, with a broker of its own.
+// - dist/bundle/simulation.cjs: `ottla/simulation`, without the broker (simulation-script.ts).
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/drawing.cjs: the other pages that draw a cluster (drawing-pages.ts).
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
@@ -24,6 +24,7 @@ import { writeEntries } from './entries.ts'
 import { FACES, type Face, SIMULATION } from './faces.ts'
 import { writeKafkajsPackage } from './kafkajs-package.ts'
 import { licencesOf } from './licences.ts'
+import { bundleSimulation } from './simulation-script.ts'
 
 const DIST = dirname(dirname(fileURLToPath(import.meta.url)))
 const ROOT = dirname(DIST)
@@ -63,6 +64,8 @@ const LATE = [
   'worker_threads',
 ]
 
+const simulation = await bundleSimulation(ROOT, refuse)
+
 /**
  * Entry of the bundle. Each part is evaluated when it is first used. `preload` evaluates the modules of a node in memory,
  * and the modules of Node that the first listening socket and the first clock load.
@@ -83,6 +86,10 @@ ${FACES.filter(face => !face.isClient && face !== SIMULATION)
   .map(faceSource)
   .join('\n')}
 }
+const parts = {
+${simulation.taken.map(path => `  '${path}': () => require('./${path}'),`).join('\n')}
+}
+exports.part = path => parts[path]()
 exports.preload = node
 exports.face = (path, runner) => faces[path](runner)
 exports.commandLine = () => require('./bin/commands/main.ts')
@@ -158,14 +165,13 @@ async function bundleGossip(): Promise<string[]> {
 async function bundleLateScript(
   { source, file }: { readonly source: string; readonly file: string },
   { sharedBy }: ClientLibrary,
-  ...plugins: Plugin[]
 ): Promise<string[]> {
   const build = await rolldown({
     cwd: ROOT,
     input: join(ROOT, 'src', source),
     platform: 'node',
     transform: { target: 'node20.19' },
-    plugins: [...plugins, lateScripts, sharedBy('./client.cjs')],
+    plugins: [lateScripts, sharedBy('./client.cjs')],
     onwarn: refuse,
   })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
@@ -198,11 +204,12 @@ mkdirSync(BUNDLE, { recursive: true })
 const client = await bundleClient(ROOT, refuse)
 // Names and line breaks stay in all scripts, so that stack traces can be read without a source map.
 writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
+writeFileSync(join(BUNDLE, 'simulation.cjs'), ascii(simulation.code))
 const modules = [
   ...client.modules,
   ...(await bundleProgram(client)),
   ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),
-  ...(await bundleLateScript({ source: 'index/simulation.ts', file: 'simulation.cjs' }, client, entry, drawingPagesBeside(ROOT))),
+  ...simulation.modules,
   ...(await bundleGossip()),
   ...(await bundleBrowser()),
 ]

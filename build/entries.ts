@@ -38,9 +38,7 @@ export const { ${names.join(', ')} } = bundled${call}, runner)
   // Runners call the module itself if it is a global set-up.
   const isFunction = names.includes('default')
   const load =
-    face === SIMULATION
-      ? `${LOAD_CLIENT}const face = require('./bundle/simulation.cjs')`
-      : `const face = require('./bin/bundled.js')${call}${given})`
+    face === SIMULATION ? `const face = require('./bundle/simulation.cjs')` : `const face = require('./bin/bundled.js')${call}${given})`
   return `'use strict'
 ${load}
 ${isFunction ? 'module.exports = face.default\n' : ''}${names.map(name => `${isFunction ? 'module.exports' : 'exports'}.${name} = face.${name}`).join('\n')}

@@ -32,7 +32,7 @@ export const CLIENT: Face = { path: './client', source: 'src/index/client.ts', i
 /** The interface of kafkajs. It is also a package of its own (kafkajs-package.ts). */
 export const KAFKAJS: Face = { path: './kafkajs', source: 'src/kafkajs/index.ts', isClient: true }
 
-/** It has a script of its own, with the broker in it, so that the other faces do not grow by it. */
+/** It has a script of its own, so that the other faces do not grow by it (simulation-script.ts). */
 export const SIMULATION: Face = { path: './simulation', source: 'src/index/simulation.ts' }
 
 export const FACES: readonly Face[] = [
