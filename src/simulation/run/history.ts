@@ -4,6 +4,7 @@
 
 import type { Broker } from '../../broker/broker.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
+import type { TopicImage } from '../../metadata/image/image.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -40,6 +41,8 @@ export class WireHistory {
   readonly fetched = new Set<string>()
   readonly #history = new History()
   readonly #sent = new Set<string>()
+  /** The highest leader epoch in which a client got an answer, by `topicId-partition`. */
+  readonly #epochs = new Map<string, number>()
 
   /** @returns a function for the answer */
   note({ api, broker, sender, request }: Exchange): ((response: never) => void) | undefined {
@@ -55,6 +58,7 @@ export class WireHistory {
     const finals = nodes.flatMap(({ node, host: { storage }, directory }) =>
       [...(node?.broker.replicas.all() ?? [])].flatMap(({ topic, topicId, partition, leader, log }) => {
         if (leader === undefined || isInternalTopic(topic) || log.config.cleanupPolicy.includes('compact')) return []
+        if (this.#isDeposed(node!.broker, topicId, partition)) return []
         const batches = [...(storedBatches({ storage, directory }, topic, partition) ?? [])]
         const { logStartOffset, logEndOffset: endOffset } = log
         const records = batches
@@ -64,6 +68,17 @@ export class WireHistory {
       }),
     )
     return checkHistory([...this.#history.events, ...finals], { hasGaps: () => true, leadersDie: true })
+  }
+
+  /** A broker that stands still or is cut off may take itself for a leader, and lacks what its successor has acknowledged. */
+  #isDeposed({ image }: Broker, topicId: string, partition: number): boolean {
+    const epoch = image.topicsById.get(topicId)?.partitions[partition]?.leaderEpoch ?? -1
+    return epoch < (this.#epochs.get(`${topicId}-${partition}`) ?? 0)
+  }
+
+  #noteEpoch(topic: TopicImage | undefined, partition: number): void {
+    const key = `${topic?.topicId}-${partition}`
+    this.#epochs.set(key, Math.max(this.#epochs.get(key) ?? 0, topic?.partitions[partition]?.leaderEpoch ?? 0))
   }
 
   #produce(broker: Broker, producer: string, { acks, topicData }: RequestOf<typeof Produce>) {
@@ -84,6 +99,7 @@ export class WireHistory {
       for (const { partitionResponses, ...reference } of responses) {
         for (const { index, errorCode = NONE, baseOffset } of partitionResponses) {
           const ids = errorCode === NONE && baseOffset >= 0 ? (idsOf.get(`${topicName(broker, reference)}-${index}`) ?? []) : []
+          if (ids.length > 0) this.#noteEpoch(broker.image.topics.get(topicName(broker, reference)), index)
           for (const [delta, id] of ids.entries()) this.#history.add({ type: 'acked', id, offset: baseOffset + delta })
         }
       }
@@ -97,7 +113,9 @@ export class WireHistory {
       for (const { partitionIndex: partition, records: chunks } of partitions) {
         const records = recordsOf(topic.topicId, partition, Buffer.concat([chunks ?? []].flat()))
         const reader = `${sender}, fetch ${this.#history.events.length}`
-        if (records.length > 0) this.#history.add({ type: 'read', topic: `${topic.name} ${topic.topicId}`, partition, reader, records })
+        if (records.length === 0) continue
+        this.#noteEpoch(topic, partition)
+        this.#history.add({ type: 'read', topic: `${topic.name} ${topic.topicId}`, partition, reader, records })
       }
     }
   }
