@@ -82,6 +82,17 @@ function simulationRun(runner: Runner, client: string, seeds: number): TestRun {
   return { ...others, title: `${client} in a simulation`, args: args.with(-1, 'simulation.test.js'), passed: 1 }
 }
 
+function coresRun(runner: Runner): TestRun {
+  const flags = runner === 'vitest' ? ['--globals'] : []
+  return {
+    title: 'a simulation on two cores',
+    args: [...RUNNERS[runner].args, ...flags, 'cores.test.cjs'],
+    env: {},
+    passed: 2,
+    exitCode: 0,
+  }
+}
+
 /** @returns the number of tests that passed, and the reason if the run is not green */
 async function runTests(
   { folder, node }: { folder: string; node: string },
@@ -126,6 +137,7 @@ for (const client of clients) {
     for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, simulationRun(runner, client, rounds)])
   }
 }
+for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, coresRun(runner)])
 for (const runner of parts.includes('situations') ? runners : [])
   for (const each of situationRuns(project.folder, runner, RUNNERS[runner].args)) runs.push([runner, each])
 let [passed, expected] = [0, 0]

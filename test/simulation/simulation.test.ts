@@ -16,6 +16,8 @@ import { explore } from '../../src/simulation/explore.ts'
 import { readSettings } from '../../src/simulation/options.ts'
 import { SAVED_AS } from '../saved-as.ts'
 
+/** Vitest runs this before the imports. */
+const EARLY = vi.hoisted(() => ({ 'Math.random': Math.random, 'Date.now': Date.now, 'process.hrtime': process.hrtime }))
 const HOUR_MS = 3_600_000
 const folder = mkdtempSync(join(tmpdir(), 'ottla-simulation-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -33,11 +35,11 @@ async function inProcess<T>(program: () => T | Promise<T>): Promise<T[]> {
 }
 
 describe('a simulated process', () => {
-  const [earlyTimeout, earlyGzip] = [setTimeout, promisify(gzip)]
+  const [earlyTimeout, earlyGzip, EarlyDate] = [setTimeout, promisify(gzip), Date]
 
   test('has virtual timers and clocks, also by functions that were taken before the run', async () => {
     const [passed] = await inProcess(async () => {
-      const clocks = () => [Date.now(), Date.parse(new Date().toISOString()), performance.now(), Number(process.hrtime.bigint()) / 1e6]
+      const clocks = () => [Date.now(), new EarlyDate().getTime(), performance.now(), Number(process.hrtime.bigint()) / 1e6]
       const before = clocks()
       await wait(10_000)
       await new Promise(resolve => earlyTimeout(resolve, 10_000))
@@ -221,6 +223,10 @@ describe('a simulation', () => {
   test('names the first act in which two runs of a seed differ', async () => {
     let delayMs = 100
     await expect(play(() => wait((delayMs += 100)))).rejects.toThrow(/timer of 200 ms, at test\/simulation.*\n.*timer of 300 ms/)
+  })
+
+  test.each(Object.entries(EARLY))('refuses %s that a module took before the import', async (name, call) => {
+    await expect(inProcess(() => call())).rejects.toThrow(new RegExp(`calls the real ${name} at test/simulation.*setupFiles`))
   })
 
   test('refuses fake timers', async () => {

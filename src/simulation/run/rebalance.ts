@@ -8,7 +8,7 @@ import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
 import { SyncGroup } from '../../protocol/api/14-sync-group.ts'
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
-import { MEMBER_ID_REQUIRED, NONE } from '../../protocol/errors.ts'
+import { MEMBER_ID_REQUIRED, NONE, REBALANCE_IN_PROGRESS } from '../../protocol/errors.ts'
 import type { Api, RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import type { Exchange } from './history.ts'
@@ -31,7 +31,7 @@ export function joinOf({ api, request }: Exchange): Join | undefined {
 export interface Visit {
   readonly world: SimWorld
   readonly view: ClusterView
-  /** Virtual time at which the guest leaves. It leaves earlier after any error, and at the next rebalance of a classic group. */
+  /** Virtual time at which the guest leaves. It leaves earlier after an error, and if it becomes the leader of a classic group. */
   readonly until: number
 }
 
@@ -41,20 +41,31 @@ export function visitGroup(visit: Visit, join: Join): Promise<void> {
 }
 
 async function visitClassicGroup(visit: Visit, join: RequestOf<typeof JoinGroup>): Promise<void> {
-  const { groupId } = join
-  const enter = (memberId: string) => send(visit, JoinGroup, { ...join, memberId, groupInstanceId: null })
-  const named = await enter('')
+  const named = await send(visit, JoinGroup, { ...join, memberId: '', groupInstanceId: null })
   if (named?.errorCode !== MEMBER_ID_REQUIRED) return
-  const { memberId } = named
-  const joined = await enter(memberId)
+  const guest = { memberId: named.memberId, groupInstanceId: null }
+  let errorCode: number | undefined
+  do errorCode = await stayForGeneration(visit, { ...join, ...guest })
+  while (errorCode === REBALANCE_IN_PROGRESS && visit.world.now < visit.until)
+  await send(visit, LeaveGroup, { groupId: join.groupId, memberId: '', members: [{ ...guest, reason: null }] })
+}
+
+/** @returns the error code of the last answer */
+async function stayForGeneration(visit: Visit, join: RequestOf<typeof JoinGroup>): Promise<number | undefined> {
+  const { groupId, memberId } = join
+  const joined = await send(visit, JoinGroup, join)
   // A leader would have to run the program's assignor.
-  if (joined !== undefined && isFine(joined) && joined.leader !== memberId) {
-    const { generationId = -1, protocolType = null, protocolName = null } = joined
-    const member = { groupId, generationId, memberId, groupInstanceId: null }
-    let isMember = isFine(await send(visit, SyncGroup, { ...member, protocolType, protocolName, assignments: [] }))
-    while (isMember && (await staysOn(visit))) isMember = isFine(await send(visit, Heartbeat, member))
-  }
-  await send(visit, LeaveGroup, { groupId, memberId: '', members: [{ memberId, groupInstanceId: null, reason: null }] })
+  if (joined === undefined || !isFine(joined) || joined.leader === memberId) return undefined
+  const { generationId = -1, protocolType = null, protocolName = null } = joined
+  const member = { groupId, generationId, memberId, groupInstanceId: null }
+  let answer: ResponseOf<typeof Heartbeat> | undefined = await send(visit, SyncGroup, {
+    ...member,
+    protocolType,
+    protocolName,
+    assignments: [],
+  })
+  while (isFine(answer) && (await staysOn(visit))) answer = await send(visit, Heartbeat, member)
+  return answer?.errorCode
 }
 
 async function visitConsumerGroup(visit: Visit, join: RequestOf<typeof ConsumerGroupHeartbeat>): Promise<void> {

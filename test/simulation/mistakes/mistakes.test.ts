@@ -1,5 +1,7 @@
 // Three of the ten programs: with kafkajs, with Ottla's client, and with ottla/kafkajs in a module. `npm run mistakes` runs all.
 import { expect, test } from 'vitest'
+import { run } from '../../compat/process.ts'
+import { ROOT } from '../../compat/root.ts'
 import { attempt } from './programs.ts'
 
 const SEEDS = 30
@@ -12,4 +14,13 @@ test.each([
 ])('the mistake of %s is found, and the repaired program passes', { timeout: TIMEOUT_MS }, async (program, story) => {
   expect((await attempt(program, { isRepaired: false, seeds: SEEDS })).output).toMatch(story)
   expect(await attempt(program, { isRepaired: true, seeds: SEEDS })).toMatchObject({ hasPassed: true })
+})
+
+// `npm run runners` runs this file under Vitest and Jest too.
+test('a helper takes seeds of the right test, and runs the `after` hooks', { timeout: TIMEOUT_MS }, async () => {
+  const { stdout } = await run(process.execPath, ['--test-reporter=tap', 'test/runners/project/cores.test.cjs'], {
+    cwd: ROOT,
+    timeoutMs: TIMEOUT_MS,
+  })
+  expect(String(stdout)).toMatch('# pass 2')
 })

@@ -33,7 +33,7 @@ export function callSite(error: Error = captureStack()): CallSite {
   const caller = ofProgram.find(({ file }) => !file.includes('node_modules')) ?? ofProgram[0]
   const name = frames[first === -1 ? frames.length - 1 : first - 1]?.name
   return {
-    call: name?.replace(/^(?:Object|Module|Function)\.| \[as .*/g, ''),
+    call: name?.replace(/^(?:Object|Module|Function|Proxy)\.| \[as .*/g, ''),
     file: caller?.file,
     place: caller && `${relative('.', caller.file)}:${caller.line}`,
   }

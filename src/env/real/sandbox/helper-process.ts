@@ -23,7 +23,7 @@ export interface HelperProcess {
 }
 
 interface VitestWorker {
-  readonly config: { readonly name?: string; readonly mode: string }
+  readonly config: { readonly name?: string; readonly mode: string; readonly globals: boolean }
 }
 
 /** Vitest's command line cannot leave out the global set-up. */
@@ -46,9 +46,9 @@ const ARGUMENTS: Readonly<Record<TestRunner['name'], (file: string, pattern: str
     ...[`--testNamePattern=${pattern}`, '--runTestsByPath', file],
   ],
   vitest: (file, testNamePattern) => {
-    const { name, mode } = (Reflect.get(globalThis, '__vitest_worker__') as VitestWorker).config
+    const { name, mode, globals } = (Reflect.get(globalThis, '__vitest_worker__') as VitestWorker).config
     const vitest = pathToFileURL(createRequire(file).resolve('vitest/node')).href
-    const options = { mode, testNamePattern, ...(name && { project: [name] }) }
+    const options = { mode, globals, testNamePattern, ...(name && { project: [name] }) }
     return ['--input-type=module', '--eval', VITEST_MAIN, JSON.stringify({ vitest, file, options })]
   },
 }
