@@ -2,6 +2,7 @@
 
 import { hasTerminal, printAtOnce } from '../env/real/sandbox/test-file.ts'
 import { monotonicMs } from '../env/real/time.ts'
+import { plural } from '../testing/fixtures/sight.ts'
 import { visible } from '../util/quote.ts'
 import { Crew, type Verdict, verdictOf } from './crew.ts'
 import type { SimulatedTest } from './explore.ts'
@@ -60,6 +61,7 @@ class Progress {
   readonly #name: string
   readonly #count: number
   #passed = 0
+  #faultCount = 0
   #virtualMs = 0
   #shownAt = monotonicMs()
 
@@ -77,6 +79,7 @@ class Progress {
   add(verdict: Verdict | undefined): boolean {
     if (!verdict?.hasPassed) return false
     this.#passed++
+    this.#faultCount += verdict.faultCount
     this.#virtualMs += verdict.virtualMs
     if (verdict.faultCount === 0) this.withoutFault++
     this.#show()
@@ -86,11 +89,17 @@ class Progress {
   #show(): void {
     if (monotonicMs() - this.#shownAt < PROGRESS_MS[hasTerminal() ? 'terminal' : 'log']) return
     this.#shownAt = monotonicMs()
-    const line = `${this.#name}: ${this.#passed} of ${this.#count} seeds, ${Math.round(this.#virtualMs / 1000)} s of virtual time`
-    printAtOnce(hasTerminal() ? `\r\x1b[K${line}` : `${line}\n`)
+    printAtOnce(hasTerminal() ? `\r\x1b[K${this.#line()}` : `${this.#line()}\n`)
   }
 
+  /** The last line stays if all seeds have passed. */
   end(): void {
     if (hasTerminal()) printAtOnce('\r\x1b[K')
+    if (this.#passed > 0 && this.#passed === this.#count) printAtOnce(`${this.#line()}\n`)
+  }
+
+  #line(): string {
+    const played = `${plural(this.#faultCount, 'fault')} and ${Math.round(this.#virtualMs / 1000)} s of virtual time`
+    return `${this.#name}: ${this.#passed} of ${plural(this.#count, 'seed')} passed, with ${played}`
   }
 }
