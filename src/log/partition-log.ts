@@ -8,6 +8,7 @@ import type { Uuid } from '../util/uuid.ts'
 import { appendFromClient, appendFromLeader, type FollowerAppend, type LeaderAppend } from './append/append.ts'
 import type { AppendResult } from './append/append-result.ts'
 import { resume } from './append/full-disk.ts'
+import { appendRestored } from './append/restored.ts'
 import { flush, maybeFlush } from './append/writer.ts'
 import type { LogSlice, ReadBounds } from './batches/walk.ts'
 import { LogCompaction } from './compaction/log-compaction.ts'
@@ -186,6 +187,11 @@ export class PartitionLog {
    */
   appendAsFollower(records: Buffer, o: FollowerAppend = {}): void {
     appendFromLeader(this.#log, records, o)
+  }
+
+  /** Appends batches of an archive at their own offsets (append/restored.ts). */
+  appendRestored(records: Buffer, leaderEpoch: number): AppendResult {
+    return appendRestored(this.#log, records, leaderEpoch)
   }
 
   /** A leader epoch begins at the log's end. It counts at once; durable when it settles. */

@@ -407,6 +407,15 @@ export class LocalReplica implements FetchSource {
     return rejected(refusal, errorMessage(refusal))
   }
 
+  /** Appends batches of an archive at their own offsets, as for acks=all (src/protocol/stored/restored-batches.ts). */
+  appendRestored(records: Buffer): AppendResult {
+    const { diskSpace, budget } = this.#world
+    const refusal = this.acksAllRefusal
+    if (refusal !== NONE) return rejected(refusal, errorMessage(refusal))
+    if (diskSpace.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, diskSpace.refusal)
+    return budget?.refusalOf(this, records) ?? this.#noteAppended(this.log.appendRestored(records, this.#leader!.leaderEpoch))
+  }
+
   /**
    * Appends a batch of a coordinator of this broker, or the marker that ends a transaction (src/protocol/txn-marker.ts).
    * @param o  transactionVersion: version of the transaction protocol under which the marker was decided
@@ -439,7 +448,11 @@ export class LocalReplica implements FetchSource {
     if (refusal !== undefined) return findStored(this.log, b) ?? rejected(KAFKA_STORAGE_ERROR, refusal)
     const overBudget = o.origin === 'client' ? budget?.refusalOf(this, b) : undefined
     if (overBudget !== undefined) return findStored(this.log, b) ?? overBudget
-    const result = this.log.appendAsLeader(b, { leaderEpoch: leader.leaderEpoch, ...o })
+    return this.#noteAppended(this.log.appendAsLeader(b, { leaderEpoch: leader.leaderEpoch, ...o }))
+  }
+
+  #noteAppended(result: AppendResult): AppendResult {
+    const { diskSpace, budget } = this.#world
     if (result.ok && !result.duplicate) {
       assert(
         result.lastOffset + 1 === this.log.logEndOffset,

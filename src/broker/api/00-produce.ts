@@ -11,6 +11,7 @@
 //   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client reports at once and
 //   does not retry
 // - disk budgets: a request waits while space is being freed. If none can be, batches get KAFKA_STORAGE_ERROR (../disk-budget/grants.ts)
+// - `ottla restore` writes batches at their own offsets (src/protocol/stored/restored-batches.ts)
 // We differ from Kafka: `timeoutMs` limits the wait for other replicas only. The wait for our own disk has no limit (when the disk fails,
 // the node stops). So a timeout of 0 does not fail every acks=all request on a topic with one replica.
 
@@ -22,9 +23,11 @@ import type { TopicImage } from '../../metadata/image/image.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import * as batch from '../../protocol/batch.ts'
 import {
+  CLUSTER_AUTHORIZATION_FAILED,
   CORRUPT_MESSAGE,
   DUPLICATE_SEQUENCE_NUMBER,
   errorMessage,
+  INVALID_RECORD,
   INVALID_REQUIRED_ACKS,
   INVALID_TOPIC_EXCEPTION,
   INVALID_TXN_STATE,
@@ -43,6 +46,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
+import { RESTORE_CLIENT_ID } from '../../protocol/stored/restored-batches.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
 import type { Broker } from '../broker.ts'
@@ -87,7 +91,7 @@ export const produce = handler(Produce, {
   // The log retains the lease on the batches that it keeps. Everything else is copied when the request is decoded.
   keepsNothing: true,
   answer(broker, request, context) {
-    if (isTransactional(request) && !mayWriteTransaction(broker, request, context))
+    if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
     const elected = broker.departures.newLeadersInOrder(context.connection, () => isLedElsewhere(broker, request, context))
     return elected === undefined ? verifyAndAppend(broker, request, context) : elected.then(() => verifyAndAppend(broker, request, context))
@@ -252,6 +256,7 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   const { topic, acks, index, answer, context } = one
   if (topic === undefined) return one.byId ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION
   if (topic.partitions[index] === undefined) return UNKNOWN_TOPIC_OR_PARTITION
+  if (context.clientId === RESTORE_CLIENT_ID) return appendRestored(broker, topic, one)
   const single = readSingleBatch(one.records, context.version)
   if (!single.ok) return refuse(answer, single)
   if (acks !== -1 && acks !== 0 && acks !== 1) return INVALID_REQUIRED_ACKS
@@ -285,6 +290,25 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   const reached = acks === -1 ? replica.leader!.highWatermark : replica.log.ackableOffset
   if (acks !== 0 && reached < requiredOffset)
     one.appended.push({ topic, topicKey: one.topicKey, batch: b, replica, answer, requiredOffset })
+  return NONE
+}
+
+/** See src/protocol/stored/restored-batches.ts. */
+function appendRestored(
+  broker: Broker,
+  topic: TopicImage,
+  { topicKey, acks, index, records, context, answer, appended }: OnePartition,
+): number {
+  if (!context.may('ALTER', 'CLUSTER')) return CLUSTER_AUTHORIZATION_FAILED
+  if (acks !== -1) return INVALID_REQUIRED_ACKS
+  if (isInternalTopic(topic.name)) return INVALID_TOPIC_EXCEPTION
+  if (!hasHeader(records)) return INVALID_RECORD
+  const replica = broker.replicas.leaderOf(topic, index)
+  if (typeof replica === 'number') return replica
+  const result = replica.appendRestored(records)
+  if (!result.ok) return refuse(answer, result)
+  answer.baseOffset = result.baseOffset
+  appended.push({ topic, topicKey, batch: records, replica, answer, requiredOffset: result.lastOffset + 1 })
   return NONE
 }
 

@@ -1,0 +1,41 @@
+// A leader appends batches of an archive at their own offsets (src/protocol/stored/restored-batches.ts). It takes all of them or none.
+import * as batch from '../../protocol/batch.ts'
+import { INVALID_RECORD, KAFKA_STORAGE_ERROR, KafkaError, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
+import { FIRST_RESTORED_PRODUCER_ID, MAX_OFFSET_STEP } from '../../protocol/stored/restored-batches.ts'
+import { readSent } from '../batches/verify.ts'
+import type { LogState } from '../state/state.ts'
+import { appendFromLeader } from './append.ts'
+import { type AppendResult, rejected } from './append-result.ts'
+
+/** The batches get a new epoch, so their own is not compared with that of the log. */
+const ANY_EPOCH = { latestEpoch: -1 }
+
+/** @param sent  is copied */
+export function appendRestored(log: LogState, sent: Buffer, leaderEpoch: number): AppendResult {
+  if (log.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
+  const records = Buffer.from(sent)
+  const baseOffset = log.logEndOffset
+  try {
+    let logEndOffset = baseOffset
+    for (let p = 0; p < records.length; p += batch.batchSize(records, p)) {
+      checkBatch(records, p, logEndOffset)
+      batch.setLeaderEpoch(records, p, leaderEpoch)
+      logEndOffset = batch.lastOffset(records, p) + 1
+    }
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    return rejected(error.code === OFFSET_OUT_OF_RANGE ? error.code : INVALID_RECORD, error.message.replace('The leader', 'The restore'))
+  }
+  appendFromLeader(log, records, {})
+  return { ok: true, baseOffset, lastOffset: log.logEndOffset - 1, logAppendTimeMs: -1, duplicate: false, sizeBytes: records.length }
+}
+
+/** @throws KafkaError */
+function checkBatch(records: Buffer, p: number, logEndOffset: number): void {
+  readSent(records, p, { logEndOffset, epochs: ANY_EPOCH }, false)
+  const [lastOffset, producerId] = [batch.lastOffset(records, p), batch.producerId(records, p)]
+  if (lastOffset - logEndOffset >= MAX_OFFSET_STEP)
+    throw new KafkaError(INVALID_RECORD, `Offset ${lastOffset} is too far behind the end of the log, ${logEndOffset}`)
+  if (producerId !== -1 && !(producerId >= FIRST_RESTORED_PRODUCER_ID && Number.isSafeInteger(producerId)))
+    throw new KafkaError(INVALID_RECORD, `A restored batch cannot have the producer id ${producerId}`)
+}
