@@ -6,6 +6,15 @@
 // src/index/ holds its two halves, so that a program which only uses the client never loads the broker.
 export { ConfigError, parseProperties } from './config/config.ts'
 export type { NodeTls } from './config/given-tls.ts'
+export {
+  type RestoredGroup,
+  type RestoredPartition,
+  type RestoredTopic,
+  type RestoreOptions,
+  type RestoreProgress,
+  type RestoreReport,
+  restore,
+} from './index/archive/restore.ts'
 export * from './index/client.ts'
 export { type RunningSchemaRegistry, type SchemaRegistryOptions, startSchemaRegistry } from './index/registry/schema-registry.ts'
 export { type RunningNode, type StartNodeOptions, startNode } from './index/start-node.ts'

@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
 import { VERSION } from '../../src/index/command-line/printing.ts'
+import { addRestore } from './archive/restore-definition.ts'
 import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
 import { addConsole, addLearn, addSchemaRegistry } from './http/definitions.ts'
@@ -50,6 +51,7 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addQuota(ottla)
   addCluster(ottla)
   addQuorum(ottla, client)
+  addRestore(ottla, client)
   addConsole(ottla, client)
   addLearn(ottla)
   addSchemaRegistry(ottla, client, logLevel())

@@ -144,6 +144,8 @@ export function openDirectory(directory: string, nodeCount: number): ClusterFile
     throw new UsageError(
       `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it: ottla start -n ${file.nodes.length}. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
     )
+  if (file === undefined && names.includes('unfinished-restore'))
+    throw new UsageError(`${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
   const foreign = names.filter(name => !OURS.test(name) && !NEUTRAL.test(name))
   if (file === undefined && foreign.length > 0)
     throw new UsageError(

@@ -132,6 +132,8 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
       console: consoles?.ofMember(id),
     })
     if (found?.formed !== true) await form(directory, { clusterId, ports, before: found })
+    // A restored cluster has none yet.
+    else secretIn(directory)
     cluster.plan({ clusterId, ports, running, settingsOf }, true)
     const wasFormed = found?.formed === true
     if (!(await started(cluster, { mayLack: wasFormed, signal }))) return
@@ -223,10 +225,7 @@ async function form(
   if (before !== undefined) clearUnformed(directory, before)
   const nodes = ports.map((each, i) => ({ id: i + 1, ...each, state: 'starting' as const }))
   writeClusterFile(directory, { format: 1, clusterId, formed: false, nodes })
-  const secret = existsSync(secretFile(directory))
-    ? readFileSync(secretFile(directory), 'utf8').trim()
-    : randomBytes(32).toString('base64url')
-  writeSecret(directory, secret)
+  const secret = secretIn(directory)
   const { prepareCluster } = await import('../../../src/index/cluster-directories.ts')
   const planned = nodes.map(({ id, internalPort }) => ({
     nodeId: id,
@@ -236,6 +235,12 @@ async function form(
     isVoter: true,
   }))
   await prepareCluster(planned, { clusterId, secret })
+}
+
+/** Returns the cluster's secret. If the directory has none, it gets a new one. */
+function secretIn(directory: string): string {
+  if (!existsSync(secretFile(directory))) writeSecret(directory, randomBytes(32).toString('base64url'))
+  return readFileSync(secretFile(directory), 'utf8').trim()
 }
 
 /** The address of node `id` for monitors: node 1 has the given port, and each other node the next one. */

@@ -4,7 +4,7 @@ import { brokerResource } from './image.ts'
 import type { MetadataRecord, SupportedFeature } from './records.ts'
 
 /** Default replication factor if there are enough brokers. More replicas cost more than they add in safety. */
-const MAX_REPLICAS = 3
+export const MAX_REPLICAS = 3
 const REPLICATION_KEYS: readonly ConfigKey[] = ['default.replication.factor', 'offsets.topic.replication.factor']
 const MIN_INSYNC: ConfigKey = 'min.insync.replicas'
 

@@ -65,6 +65,8 @@ const OURS: Readonly<Record<string, DirectoryEntry['kind']>> = {
 }
 /** Names that may stand beside them: the folder of a mount point, hidden files. */
 const NEUTRAL = /^(lost\+found|(index|meta)\.damaged-\d+|\..*)$/
+/** The folder in which `ottla restore` builds a data directory. */
+export const UNFINISHED_RESTORE = 'unfinished-restore'
 
 /**
  * Call it before anything is created in the directory.
@@ -84,6 +86,8 @@ export async function refuseForeignDirectory(disk: Disk, directory: string): Pro
   }
   const names = entries.map(({ name }) => name)
   if (names.includes('meta')) return true
+  if (names.includes(UNFINISHED_RESTORE))
+    throw new EnvError('EEXIST', `${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
   // Kafka's directories have this file too, but none of our other names. If only `meta` is missing, `openIdentity` reports it.
   const isOurs = names.some(name => Object.hasOwn(OURS, name))
   const foreign = names.filter(name => !Object.hasOwn(OURS, name) && !NEUTRAL.test(name) && !(isOurs && name === META_PROPERTIES))
@@ -96,7 +100,7 @@ export async function refuseForeignDirectory(disk: Disk, directory: string): Pro
 }
 
 /** Empty if the directory does not exist. */
-async function entriesOf(disk: Disk, directory: string): Promise<readonly DirectoryEntry[]> {
+export async function entriesOf(disk: Disk, directory: string): Promise<readonly DirectoryEntry[]> {
   try {
     return await disk.list(directory)
   } catch (error) {

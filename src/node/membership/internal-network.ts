@@ -147,7 +147,7 @@ export function warnOfShortSecret({ logger }: Env, secret: string): void {
 
 const MAX_SECRET_BYTES = 4096
 
-async function readSecret(env: Env, path: string): Promise<string> {
+export async function readSecret(env: Env, path: string): Promise<string> {
   const text = await readSettingFile(env, { key: 'cluster.secret.file', path, maxBytes: MAX_SECRET_BYTES })
   if (text.length < 8) throw new ConfigError('cluster.secret.file', `${path} must hold a secret of at least 8 characters`)
   return text

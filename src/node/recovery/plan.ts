@@ -14,8 +14,8 @@ import {
   topicResource,
 } from '../../metadata/image/image.ts'
 
-const LEADER_EPOCH_STEP = 100_000
-const PRODUCER_ID_STEP = 100_000_000
+export const LEADER_EPOCH_STEP = 100_000
+export const PRODUCER_ID_STEP = 100_000_000
 const RETENTION_KEYS = ['retention.ms', 'retention.bytes']
 const REPLICATION_KEYS = ['default.replication.factor', 'offsets.topic.replication.factor']
 

@@ -1,0 +1,85 @@
+// The text that `ottla restore` prints: the moment, its topics and groups, what is missing, and the next step.
+import type { RestoredTopic, RestoreOptions, RestoreReport } from '../../../src/index/archive/restore.ts'
+import { sizeText } from '../../../src/index/command-line/sizes.ts'
+import { table } from '../output/table.ts'
+import { visible } from '../output.ts'
+import { counted, some } from '../status/status.ts'
+import { durationText } from '../status/text.ts'
+
+const DAY_MS = 86_400_000
+
+export function reportText(report: RestoreReport, options: RestoreOptions): string {
+  const { executed, timeMs, archivedClusterId, topics } = report
+  const ageMs = Math.max(0, Date.now() - timeMs)
+  const age = ageMs < 3 * DAY_MS ? durationText(ageMs) : `${Math.round(ageMs / DAY_MS)} days`
+  const head = `${executed ? 'Restored' : 'Would restore'} ${timeText(timeMs)} (${age} ago) of cluster ${archivedClusterId}.`
+  const rows = table(['TOPIC', 'PARTITIONS', 'REPLICAS', 'OFFSETS', 'SIZE'], topics.map(rowOf)).trimEnd()
+  const parts = [[head], [topics.length === 0 ? 'No topics.' : rows], contentsOf(report), warningsOf(report), nextSteps(report, options)]
+  return `${parts.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n')}\n`
+}
+
+function rowOf({ name, partitions, replicationFactor, sizeBytes }: RestoredTopic): string[] {
+  const offsetCount = partitions.reduce((sum, { logStartOffset, endOffset }) => sum + endOffset - logStartOffset, 0)
+  return [name, `${partitions.length}`, `${replicationFactor}`, offsetCount.toLocaleString('en-US'), sizeText(sizeBytes)]
+}
+
+function contentsOf({ groups, users, aclCount, transactions: { committed, aborted } }: RestoreReport): string[] {
+  const groupIds = groups.filter(({ refusal }) => refusal === null).map(({ groupId }) => groupId)
+  return [
+    groupIds.length > 0 && `${counted(groupIds.length, 'group')}: ${namesText(groupIds)}`,
+    users.length > 0 && `${counted(users.length, 'user')}: ${namesText(users)}`,
+    aclCount > 0 && `${counted(aclCount, 'ACL')}, which count only on nodes that start with an authorizer`,
+    committed + aborted > 0 && `${counted(committed + aborted, 'open transaction')}: ${committed} committed, ${aborted} aborted`,
+  ].filter(line => line !== false)
+}
+
+const WHY_NO_USERS = {
+  'left out': 'the archive has neither a key file nor a cluster secret to encrypt their credentials',
+  'no cluster secret': 'their credentials are encrypted with the secret of the old cluster. Add --cluster-secret-file FILE',
+  'wrong cluster secret': 'the cluster secret is not that of the old cluster',
+} as const
+
+function warningsOf({ timeMs, consistentTimeMs, topics, groups, damagedMoments, removedTopics, missingUsers }: RestoreReport): string[] {
+  const old = topics.filter(({ isPastRetention }) => isPastRetention).map(({ name }) => name)
+  const behind = topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap(({ partition, behindSinceMs: sinceMs }) =>
+      sinceMs === null ? [] : `${name}-${partition} (${sinceMs === 0 ? 'first copy not finished' : timeText(sinceMs)})`,
+    ),
+  )
+  const warnings = [
+    damagedMoments.length > 0 && `${counted(damagedMoments.length, 'later moment')} cannot be read: ${damagedMoments.at(-1)!.cause}.`,
+    behind.length > 0 && `These partitions end earlier: ${some(behind)}.`,
+    consistentTimeMs === null &&
+      'The archive has no consistent moment yet. Transactions may lack records, and groups may be ahead of what they wrote.',
+    consistentTimeMs !== null &&
+      consistentTimeMs !== timeMs &&
+      `Groups and transactions are those of ${timeText(consistentTimeMs)}, the last consistent moment. Later transactions are aborted.`,
+    removedTopics.length > 0 && `These topics were removed from the archive: ${namesText(removedTopics)}.`,
+    missingUsers !== null && `The users ${namesText(missingUsers.names)} are left out: ${WHY_NO_USERS[missingUsers.cause]}.`,
+    old.length > 0 && `Retention will delete old records of ${namesText(old)} within minutes. --keep-records prevents that.`,
+    ...groups.map(({ groupId, refusal }) => refusal !== null && `The positions of ${visible(groupId)} were not set: ${refusal}.`),
+  ]
+  return warnings.filter(line => line !== false).map(line => `Warning: ${line}`)
+}
+
+function nextSteps({ executed, clusterId }: RestoreReport, { dataDirectory, nodes = 1 }: RestoreOptions): string[] {
+  if (dataDirectory === undefined)
+    return [
+      executed ? `The topics are in cluster ${clusterId}.` : `Nothing was changed. To restore into cluster ${clusterId}, add --execute.`,
+    ]
+  if (!executed) return [`Nothing was changed. To restore ${counted(nodes, 'node')} into ${dataDirectory}, add --execute.`]
+  const directory = /^[\w./:\\-]+$/.test(dataDirectory) ? dataDirectory : `'${dataDirectory.replaceAll("'", "'\\''")}'`
+  return [
+    `To start the new cluster: ottla start --data ${directory}${nodes > 1 ? ` -n ${nodes}` : ''}`,
+    'Add the settings that the old nodes were started with, such as listeners and logins, and a new --archive.',
+  ]
+}
+
+function namesText(names: readonly string[]): string {
+  return some(names.map(visible))
+}
+
+/** In the form that --at takes, so that it names exactly this moment. */
+function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString()
+}

@@ -1,0 +1,123 @@
+// The report of a restore, before and after it is carried out.
+import type { RecordOfGroup } from '../../coordinators/group/records.ts'
+import { configOf } from './nodes.ts'
+import type { PlannedTopic, RestorePlan } from './plan.ts'
+import { sizeOfTopic } from './progress.ts'
+
+/** The contents of a restore, or of its preview. All times are milliseconds since 1970. */
+export interface RestoreReport {
+  /** False for a preview, which has changed nothing. */
+  readonly executed: boolean
+  /** Id of the cluster that wrote the archive. */
+  readonly archivedClusterId: string
+  /** Id of the cluster that has the restored topics; null in a preview for a directory. */
+  readonly clusterId: string | null
+  /** The moment of records and metadata. */
+  readonly timeMs: number
+  /**
+   * The moment of transactions and groups. It lies before `timeMs` if the cluster could not cut all partitions together since then, for
+   * example because one had no leader. Transactions that were committed later are restored as aborted. Null if the archive has no such
+   * moment yet: transactions may then lack records, and groups may be ahead of their output.
+   */
+  readonly consistentTimeMs: number | null
+  /** Moments after `timeMs` that are damaged in the archive, the newest first. */
+  readonly damagedMoments: readonly { readonly timeMs: number; readonly cause: string }[]
+  /** By name, without Kafka's internal topics. */
+  readonly topics: readonly RestoredTopic[]
+  /** Topics that the cluster had, but that were removed from the archive. */
+  readonly removedTopics: readonly string[]
+  /** By id. */
+  readonly groups: readonly RestoredGroup[]
+  /** The number of transactions that were open, by their end. A transaction is committed if its commit was decided. */
+  readonly transactions: { readonly committed: number; readonly aborted: number }
+  /** Names of the users with SCRAM credentials. A running cluster gets no users and no ACLs. */
+  readonly users: readonly string[]
+  /** Users whose credentials are not restored, and why; null if there is none. */
+  readonly missingUsers: {
+    readonly names: readonly string[]
+    readonly cause: 'left out' | 'no cluster secret' | 'wrong cluster secret'
+  } | null
+  /** The number of ACLs. */
+  readonly aclCount: number
+}
+
+/** A topic of a restore. */
+export interface RestoredTopic {
+  /** Its name after the restore. */
+  readonly name: string
+  /** Its name in the archive. */
+  readonly archivedName: string
+  /** The number of replicas after the restore. */
+  readonly replicationFactor: number
+  /** Bytes of one replica of all partitions. */
+  readonly sizeBytes: number
+  /** True if it has records that are older than its retention.ms by now. The cluster will delete them within minutes. */
+  readonly isPastRetention: boolean
+  /** In the order of their numbers. */
+  readonly partitions: readonly RestoredPartition[]
+}
+
+/** A partition of a restore. */
+export interface RestoredPartition {
+  /** Its number. */
+  readonly partition: number
+  /** The first offset. */
+  readonly logStartOffset: number
+  /** The offset after the last archived record. Markers that end open transactions take the next offsets. */
+  readonly endOffset: number
+  /** Null if the partition is whole up to `timeMs`. Otherwise the time up to which it is; 0 if its first copy was not finished. */
+  readonly behindSinceMs: number | null
+}
+
+/** A group of a restore. It has its positions, and no members. */
+export interface RestoredGroup {
+  /** Its id after the restore. */
+  readonly groupId: string
+  /** Its kind. A running cluster gets only the positions, and the first member decides on the protocol. */
+  readonly type: 'classic' | 'consumer' | 'share' | 'streams'
+  /** Why a running cluster did not take its positions; null if it did. */
+  readonly refusal: string | null
+}
+
+/** Returns the report of a preview for a directory. @param topics  those of the plan, with their new number of replicas */
+export function reportOf(plan: RestorePlan, topics: readonly PlannedTopic[], nowMs: number): RestoreReport {
+  const { latest, consistent, lost, image, missingUsers } = plan.source
+  const isPastRetention = (topic: PlannedTopic): boolean => {
+    const { cleanupPolicy, retentionMs } = configOf(topic, image)
+    const isOld = topic.logs.some(({ oldestTimestamp }) => oldestTimestamp >= 0 && nowMs - oldestTimestamp > retentionMs)
+    return isOld && retentionMs >= 0 && cleanupPolicy.includes('delete')
+  }
+  return {
+    executed: false,
+    archivedClusterId: latest.note.clusterId,
+    clusterId: null,
+    timeMs: latest.note.timeMs,
+    consistentTimeMs: consistent?.note.timeMs ?? null,
+    damagedMoments: lost.map(({ note, cause }) => ({ timeMs: note.timeMs, cause })),
+    topics: topics.map(topic => ({
+      name: topic.name,
+      archivedName: topic.name,
+      replicationFactor: topic.replicationFactor,
+      sizeBytes: sizeOfTopic(topic),
+      isPastRetention: isPastRetention(topic),
+      partitions: topic.logs.map(({ partition, logStartOffset, endOffset, behindSinceMs }) => ({
+        partition,
+        logStartOffset,
+        endOffset,
+        behindSinceMs,
+      })),
+    })),
+    removedTopics: plan.removedTopics,
+    groups: groupsIn(plan.groups.flat()),
+    transactions: { committed: plan.transactions.committing.size, aborted: plan.transactions.abortedCount },
+    users: [...new Set([...image.scramCredentials.values()].map(({ name }) => name))].sort(),
+    missingUsers: missingUsers ?? null,
+    aclCount: image.acls.size,
+  }
+}
+
+function groupsIn(records: readonly RecordOfGroup[]): RestoredGroup[] {
+  const types = new Map<string, RestoredGroup['type']>()
+  for (const record of records) types.set(record.groupId, 'kind' in record ? record.kind : (types.get(record.groupId) ?? 'classic'))
+  return [...types.keys()].sort().map(groupId => ({ groupId, type: types.get(groupId)!, refusal: null }))
+}

@@ -1,0 +1,63 @@
+// A restore from its beginning to its end: it opens the archive, makes a plan (plan.ts), and writes it to the target.
+// The archive is only read, so its cluster may go on writing to it.
+import type { KafkaSettings } from '../../client/kafka.ts'
+import { type Env, EnvError } from '../../env/env.ts'
+import type { ObjectStore } from '../../env/objects.ts'
+import { openArchive } from '../format/open.ts'
+import { refuseUsedDirectory, restoreDirectory } from './directory.ts'
+import { type NodeTarget, restoreNodes, topicsOfCluster } from './nodes.ts'
+import { type PlanOptions, planRestore } from './plan.ts'
+import type { ProgressOptions } from './progress.ts'
+import { type RestoreReport, reportOf } from './report.ts'
+import { restoreIntoCluster } from './running-cluster.ts'
+
+export type RestoreTarget =
+  /** The directory of `ottla start --data`, with `-n` if there are several nodes. */
+  | { readonly directory: string; readonly nodeCount: number }
+  /** A data directory for each node, which may lie on different hosts. */
+  | { readonly nodes: readonly NodeTarget[] }
+  | { readonly cluster: KafkaSettings; readonly prefix: string }
+
+export interface ArchiveRestore extends Omit<PlanOptions, 'withSchemas'>, ProgressOptions {
+  /** The address of the archive. */
+  readonly archive: string
+  readonly keyFile?: string | undefined
+  readonly target: RestoreTarget
+  /** Default: as each topic had, or the number of nodes if that is less. */
+  readonly replicationFactor?: number | undefined
+  /** False: nothing is changed. */
+  readonly executes: boolean
+}
+
+/** @throws as `restore` of the library */
+export async function restoreArchive(env: Env, options: ArchiveRestore): Promise<RestoreReport> {
+  const { target, signal } = options
+  signal?.throwIfAborted()
+  if ('directory' in target) await refuseUsedDirectory(env.disk, target.directory)
+  const { store, removedTopics } = await openArchive(env, { address: options.archive, keyFile: options.keyFile })
+  const stop = () => void store.close()
+  signal?.addEventListener('abort', stop)
+  try {
+    return await restoreFrom(env, store, { ...options, removed: removedTopics })
+  } catch (error) {
+    throw signal?.aborted === true && error instanceof EnvError && error.code === 'ECANCELED' ? signal.reason : error
+  } finally {
+    signal?.removeEventListener('abort', stop)
+    await store.close()
+  }
+}
+
+async function restoreFrom(env: Env, store: ObjectStore, options: ArchiveRestore): Promise<RestoreReport> {
+  const { target } = options
+  const plan = await planRestore(env.clock, store, { ...options, withSchemas: !('cluster' in target) })
+  if ('cluster' in target) return restoreIntoCluster(env, plan, { ...options, ...target })
+  if (plan.source.missingUsers?.cause === 'wrong cluster secret')
+    throw new EnvError('ENOKEY', 'The cluster secret is not that of the archived cluster. Without one, the restore leaves its users out.')
+  const shape = { ...options, nodeCount: 'nodes' in target ? target.nodes.length : target.nodeCount }
+  const nowMs = env.clock.wallTime()
+  const report = reportOf(plan, topicsOfCluster(plan, shape, nowMs).slice(0, plan.topics.length), nowMs)
+  if (!options.executes) return report
+  const written =
+    'nodes' in target ? restoreNodes(env, plan, { ...options, ...target }) : restoreDirectory(env, plan, { ...options, ...target })
+  return { ...report, executed: true, clusterId: await written }
+}
