@@ -99,7 +99,9 @@ const PARTS: readonly string[] = [
 const ROOMS_OF_LOG: readonly string[] = [
   'log-store.ts',
   'partition-log.ts',
+  'tiers.ts',
   'retention.ts',
+  'remote/',
   'recovery/',
   'compaction/',
   'append/',

@@ -5,7 +5,7 @@
 // the topic's own override (metadata) · this broker's dynamic configuration (metadata, 'broker/ID') · the default of all brokers (metadata,
 // 'broker/') · server.properties or -X · the default in the table. For a broker key, the first one does not exist.
 
-import type { LogConfig } from '../log/config.ts'
+import type { LogConfig, Tiering } from '../log/config.ts'
 import { assert } from '../util/assert.ts'
 import { checkCluster } from './cluster.ts'
 import { CONFIG_KEYS, type ConfigKey, definitionOf, isConfigKey, type TopicKey, type ValueAt } from './keys.ts'
@@ -116,6 +116,9 @@ export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
   const value = <K extends TopicKey>(key: K): ValueAt<K> => topicValue(config, layers, key)
   const segmentBytes = value('segment.bytes')
   assert(segmentBytes !== null, 'segment.bytes is never without a value')
+  const tiering = value('remote.storage.enable') ? tieringOf(config, layers) : undefined
+  // A topic with tiered storage is never compacted, even if that becomes the default of the brokers.
+  const cleanupPolicy = value('cleanup.policy').filter(policy => tiering === undefined || policy !== 'compact')
   return {
     segmentBytes: value('internal.segment.bytes') ?? segmentBytes,
     segmentMs: value('segment.ms'),
@@ -136,15 +139,28 @@ export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
     compressionGzipLevel: value('compression.gzip.level'),
     compressionLz4Level: value('compression.lz4.level'),
     compressionZstdLevel: value('compression.zstd.level'),
-    cleanupPolicy: value('cleanup.policy') as TopicConfig['cleanupPolicy'],
+    cleanupPolicy: cleanupPolicy as TopicConfig['cleanupPolicy'],
     minCleanableDirtyRatio: value('min.cleanable.dirty.ratio'),
     minCompactionLagMs: value('min.compaction.lag.ms'),
     maxCompactionLagMs: value('max.compaction.lag.ms'),
     deleteRetentionMs: value('delete.retention.ms'),
     producerIdExpirationMs: brokerValue(config, layers, 'producer.id.expiration.ms'),
+    ...(tiering && { tiering }),
     minInsyncReplicas: value('min.insync.replicas'),
     uncleanLeaderElectionEnable: value('unclean.leader.election.enable'),
   }
+}
+
+/** The value of a local retention limit that stands for the limit of the whole log. */
+export const AS_RETENTION = -2
+
+function tieringOf(config: Config, layers: ConfigLayers): Tiering {
+  const local = (unit: 'ms' | 'bytes') => {
+    const value = topicValue(config, layers, `local.retention.${unit}`)
+    return value === AS_RETENTION ? topicValue(config, layers, `retention.${unit}`) : value
+  }
+  const isCopyDisabled = topicValue(config, layers, 'remote.log.copy.disable')
+  return { localRetentionMs: local('ms'), localRetentionBytes: local('bytes'), isCopyDisabled }
 }
 
 /** The time for which a topic's retention waits for a group without members; -1: it waits for no group. */

@@ -341,17 +341,26 @@ export const KEYS = {
   'transaction.state.log.min.isr': int('broker', -1, 'min.insync.replicas of __transaction_state when it is created; -1: the default of the cluster.', { min: -1 }),
   'transaction.state.log.segment.bytes': int('broker', 100 * MIB, 'segment.bytes of __transaction_state when it is created.', { min: 1 }),
 
+  // ------------------------------------------------------------------------------------------------------------------------ tiered storage
+  'remote.log.storage.system.enable': bool('broker', false, 'Whether topics may keep old records in the archive alone (tiered storage). The node needs an archive too.'),
+  'remote.storage.enable': bool('topic', false, 'Archived segments may leave the disk, and consumers read them from the archive. Not for compacted topics.'),
+  'local.retention.ms': long('topic', -2, 'With remote.storage.enable: archived segments leave the disk when their newest record is older than this; -1: never; -2: as retention.ms.', { min: -2, ...from('log.local.retention.ms') }),
+  'log.local.retention.ms': long('broker', -2, 'local.retention.ms of topics that do not set it.', { min: -2, ...everywhere }),
+  'local.retention.bytes': long('topic', -2, 'With remote.storage.enable: the oldest archived segments leave the disk when a partition has more than this there; -1: no limit; -2: as retention.bytes.', { min: -2, ...from('log.local.retention.bytes') }),
+  'log.local.retention.bytes': long('broker', -2, 'local.retention.bytes of topics that do not set it.', { min: -2, ...everywhere }),
+  'remote.log.copy.disable': bool('topic', false, 'With remote.storage.enable: no more segments leave the disk before they expire. Those that have left stay readable, and the backup goes on.'),
+  'remote.log.delete.on.disable': bool('topic', false, 'Allows to turn remote.storage.enable off. The records that are no longer on the disk are then deleted from the topic.'),
+  'remote.log.manager.task.interval.ms': long('broker', 30_000, 'How often segments are checked for local retention, unless log.retention.check.interval.ms is shorter.', { min: 1 }),
+  'remote.fetch.max.wait.ms': int('broker', 500, 'How long a fetch request without other records waits for the archive, even if its client asked for a shorter wait.', { min: 1, ...everywhere }),
+  'remote.list.offsets.request.timeout.ms': long('broker', 30_000, 'How long a search by time waits for the archive, unless the request has a timeout of its own.', { min: 1, ...everywhere }),
+  'follower.fetch.last.tiered.offset.enable': bool('broker', false, 'An empty follower begins with the first segment that is not archived, instead of the first one on the disk of its leader.', everywhere),
+
   // ---------------------------------------------------------------------------------------- listed for clients and tools, without effect
   'segment.index.bytes': int('topic', 10 * MIB, 'Accepted and listed, but without effect: the index has no size limit of its own. Kafka Streams 2.1 sets it.', { min: 4, kafkaSynonym: 'log.index.size.max.bytes' }),
   'compression.lz4.level': int('both', 9, 'The broker compresses with lz4 at its fast level.', { ...fixed, ...from('compression.lz4.level') }),
   'preallocate': bool('topic', false, 'Accepted, but without effect: segment files are never allocated ahead.', { kafkaSynonym: 'log.preallocate' }),
-  'remote.storage.enable': bool('topic', false, 'There is no tiered storage.', fixed),
-  'remote.log.copy.disable': bool('topic', false, 'Accepted, but without effect: there is no tiered storage.'),
-  'remote.log.delete.on.disable': bool('topic', false, 'Accepted, but without effect: there is no tiered storage.'),
-  'remote.copy.lag.ms': long('topic', 0, 'Accepted, but without effect: there is no tiered storage.', { min: -1, kafkaSynonym: 'log.remote.copy.lag.ms' }),
-  'remote.copy.lag.bytes': long('topic', -1, 'Accepted, but without effect: there is no tiered storage.', { min: -1, kafkaSynonym: 'log.remote.copy.lag.bytes' }),
-  'local.retention.ms': long('topic', -2, 'Accepted, but without effect: there is no tiered storage.', { min: -2, kafkaSynonym: 'log.local.retention.ms' }),
-  'local.retention.bytes': long('topic', -2, 'Accepted, but without effect: there is no tiered storage.', { min: -2, kafkaSynonym: 'log.local.retention.bytes' }),
+  'remote.copy.lag.ms': long('topic', 0, 'Accepted, but without effect: the archive copies each segment when it is closed.', { min: -1, kafkaSynonym: 'log.remote.copy.lag.ms' }),
+  'remote.copy.lag.bytes': long('topic', -1, 'Accepted, but without effect: the archive copies each segment when it is closed.', { min: -1, kafkaSynonym: 'log.remote.copy.lag.bytes' }),
 } as const
 
 type Keys = typeof KEYS

@@ -17,7 +17,7 @@ const WITHOUT_EFFECT: readonly (readonly [RegExp, string])[] = [
   [/^sasl\.kerberos\./, 'the mechanism GSSAPI is not supported'],
   [/^sasl\./, 'this node logs in nowhere'],
   [/^(ssl|security|principal)\./, 'nothing here depends on it'],
-  [/^(remote\.log|log\.(local|remote))\./, 'there is no tiered storage'],
+  [/^(remote\.log|log\.remote|rsm\.config|rlmm\.config)\./, 'tiered storage uses the archive here (--archive), and needs no plugin'],
   [/^(metric|metrics|auto\.include\.jmx|telemetry)\./, 'metrics are served in another way'],
 ]
 

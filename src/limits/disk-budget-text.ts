@@ -2,7 +2,7 @@
 import type { DiskBudgetReport, LostRecords } from '../metrics/node-report.ts'
 import { sizeText } from './sizes.ts'
 
-export type FullCause = 'unread' | 'unknown' | 'kept' | 'transaction' | 'aborted' | 'segment'
+export type FullCause = 'unread' | 'unknown' | 'kept' | 'transaction' | 'aborted' | 'segment' | 'archive'
 
 /** By `DiskBudgetReport.full`. */
 export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; readonly advice: string }>> = {
@@ -27,6 +27,10 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     cause: 'a group has not committed past the records of an aborted transaction',
     advice:
       'Some clients never do. If the group has handled all records, stop it and run: ottla group reset-offsets GROUP --topic TOPIC:PARTITION --to-latest --execute',
+  },
+  archive: {
+    cause: 'records of topics with tiered storage leave the disk only when they are archived',
+    advice: 'See `ottla archive status`. If the archive is well, turn remote.log.copy.disable off, write more slowly, or raise --max-disk.',
   },
   segment: {
     cause: 'read records share a large segment with unread ones, and only whole segments are deleted',

@@ -40,6 +40,16 @@ export interface LogConfig {
   /** How long a tombstone stays after the first cleaning that meets it. */
   readonly deleteRetentionMs: number
   readonly producerIdExpirationMs: number
+  /** Set for a topic with remote.storage.enable. */
+  readonly tiering?: Tiering | undefined
+}
+
+export interface Tiering {
+  /** As retentionMs and retentionBytes, for the disk alone. Only segments with a remote copy leave it. -1: no limit. */
+  readonly localRetentionMs: number
+  readonly localRetentionBytes: number
+  /** No more segments leave the disk. */
+  readonly isCopyDisabled: boolean
 }
 
 const NO_LIMIT = Number.MAX_SAFE_INTEGER

@@ -22,6 +22,7 @@ import type { LogEvents } from './partition-log.ts'
 import { PartitionLog } from './partition-log.ts'
 import { ProducerBudget } from './producers/producer-budget.ts'
 import type { Verdict } from './recovery/recovery.ts'
+import type { RemoteStorage } from './remote/remote-storage.ts'
 import {
   Catalog,
   type CatalogContents,
@@ -57,6 +58,8 @@ export interface LogStoreOptions {
   readonly maxFiles?: number | undefined
   /** Limit of `logs/set-aside` (home/set-aside.ts). Default: none. */
   readonly maxSetAsideBytes?: number | undefined
+  /** Default: this node has no tiered storage. */
+  readonly remote?: RemoteStorage | undefined
 }
 
 export interface PartitionOptions extends LogEvents {
@@ -76,7 +79,7 @@ export interface OpenedPartition {
   readonly verdict: Verdict
   /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
-  /** The last high watermark known from before the restart; at least the log start. */
+  /** The last high watermark known from before the restart; at least the local start. */
   readonly highWatermark: number
 }
 
@@ -219,7 +222,7 @@ export class LogStore {
       const log = this.#logs.get(keyOf(p.topicId, p.partition))
       if (log !== undefined) {
         await log.abandon()
-        await this.#home(p, true).distrust(log.logStartOffset)
+        await this.#home(p, true).distrust(log.localStartOffset)
       }
       const id = logId(p.topicId, p.partition)
       const key = id.toString('hex')
@@ -253,7 +256,7 @@ export class LogStore {
     const { config, onProgress, onDamage, isAwaited } = p
     const clean = this.#o.clean && !wasOpen
     const maxLeaderEpoch = p.leaderEpoch ?? MAX_LEADER_EPOCH
-    const o = { config, clean, maxLeaderEpoch, onProgress, onDamage, isAwaited, contents, state }
+    const o = { config, clean, maxLeaderEpoch, onProgress, onDamage, isAwaited, contents, state, remote: this.#o.remote }
     const opened = await PartitionLog.open(world, home, o).catch((error: Error) => {
       if (!this.#openIn.has(folderName)) this.#openIn.set(folderName, { ...p, abandon: () => Promise.resolve() })
       if (!isFullDisk(error)) throw error
@@ -474,7 +477,7 @@ function inheritedHighWatermark(log: PartitionLog, remembered: readonly (StoredH
   const ours = remembered.filter(
     stored => stored !== undefined && stored.offset <= log.logEndOffset && log.leaderEpochAt(stored.offset - 1) === stored.leaderEpoch,
   )
-  return Math.max(log.logStartOffset, ...ours.map(stored => stored!.offset))
+  return Math.max(log.localStartOffset, ...ours.map(stored => stored!.offset))
 }
 
 function keyOf(topicId: Uuid, partition: number): string {

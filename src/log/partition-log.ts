@@ -20,9 +20,10 @@ import type { ProducerState } from './producers/producer-state.ts'
 import { abortedWithin, type ReadRange } from './reading/aborted-transactions.ts'
 import { forgetCursors, readCold } from './reading/cold-reader.ts'
 import { guarded } from './reading/read-guard.ts'
-import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type TimestampedOffset } from './reading/time-lookup.ts'
+import type { TimestampedOffset } from './reading/time-lookup.ts'
 import { type LoadedLog, type RecoveredLog, type RecoveryOptions, recoverLog, type Verdict } from './recovery/recovery.ts'
 import { cutLog, emptyLog, keepTail, setAsideLog } from './recovery/truncation.ts'
+import type { RemoteStorage } from './remote/remote-storage.ts'
 import type { RetainedSegment } from './retention.ts'
 import { deleteBelowStart, deleteExpired, moveStart } from './retention.ts'
 import type { AbortedTransaction } from './segments/aborted-index.ts'
@@ -34,6 +35,7 @@ import { alone, aloneAtRest } from './state/exclusive.ts'
 import { failLog, isOver } from './state/failure.ts'
 import type { LogListener, LogState, LogWorld } from './state/state.ts'
 import { epochsStored, noteEpoch } from './state/stored-epochs.ts'
+import { LogTiers } from './tiers.ts'
 
 /** Functions that the owner of a log gives it. The log never calls them while the owner calls it. */
 export interface LogEvents {
@@ -44,6 +46,12 @@ export interface LogEvents {
   readonly onDamage?: ((log: PartitionLog, error: Error) => void) | undefined
 }
 
+interface LogSettings {
+  readonly config: LogConfig
+  /** Undefined: this node has no tiered storage. */
+  readonly remote?: RemoteStorage | undefined
+}
+
 export type { AppendResult } from './append/append-result.ts'
 
 export class PartitionLog {
@@ -52,6 +60,7 @@ export class PartitionLog {
   readonly partition: number
   readonly epochs: LeaderEpochs
   readonly compaction: LogCompaction
+  readonly tiers: LogTiers
   readonly #log: LogState
   /** The highest offset to which the start is being moved; 0: no move is under way. */
   #movingStartTo = 0
@@ -59,14 +68,14 @@ export class PartitionLog {
   static async open(
     world: LogWorld,
     home: LogHome,
-    o: LoadedLog & RecoveryOptions & { config: LogConfig } & LogEvents,
+    o: LoadedLog & RecoveryOptions & LogSettings & LogEvents,
   ): Promise<{ log: PartitionLog; verdict: Verdict; loose: boolean }> {
     const recovered = await recoverLog(home, o.config, o)
     const log = new PartitionLog(world, home, recovered, o)
     return { log, verdict: recovered.verdict, loose: recovered.state.marks.has('loose') }
   }
 
-  private constructor(world: LogWorld, home: LogHome, recovered: RecoveredLog, o: { config: LogConfig } & LogEvents) {
+  private constructor(world: LogWorld, home: LogHome, recovered: RecoveredLog, o: LogSettings & LogEvents) {
     const listener = { progressed: () => o.onProgress(this), damaged: (error: Error) => o.onDamage?.(this, error) }
     this.#log = openState(recovered, { world, home, config: o.config, isAwaited: o.isAwaited, listener })
     this.topic = home.topic
@@ -74,6 +83,7 @@ export class PartitionLog {
     this.partition = home.partition
     this.epochs = this.#log.epochs
     this.compaction = new LogCompaction(this.#log)
+    this.tiers = new LogTiers(this.#log, o.remote)
   }
 
   // ---------------------------------------------------------------------------------------------------------------------------- offsets
@@ -85,6 +95,11 @@ export class PartitionLog {
   /** The first offset that may be read. */
   get logStartOffset(): number {
     return this.#log.logStartOffset
+  }
+
+  /** The first offset on the disk. With tiered storage it may lie after the log start. */
+  get localStartOffset(): number {
+    return this.#log.localStartOffset
   }
 
   /** The log start offset after the moves that are under way. */
@@ -125,7 +140,7 @@ export class PartitionLog {
     return this.#log.home.folderName
   }
 
-  /** Oldest first. */
+  /** Those on the disk, oldest first. */
   get segments(): readonly RetainedSegment[] {
     return this.#log.segments
   }
@@ -166,6 +181,7 @@ export class PartitionLog {
     this.#log.config = config
     configureFlush(this.#log, config)
     maybeFlush(this.#log)
+    this.tiers.configured()
   }
 
   // ----------------------------------------------------------------------------------------------------------------------------- append
@@ -210,7 +226,7 @@ export class PartitionLog {
 
   /**
    * Whole batches from the one that holds `offset`, by reference, up to the bounds. One call reads from one segment, or from the hot tail;
-   * from the hot tail it is synchronous.
+   * from the hot tail it is synchronous. Before the local start it may wait for a remote store: see `LogTiers.prepare`.
    * @throws KafkaError OFFSET_OUT_OF_RANGE | KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
    */
   read(o: ReadBounds): LogSlice | Promise<LogSlice> {
@@ -223,8 +239,16 @@ export class PartitionLog {
     const endOffset = Math.min(o.endOffset, log.writer.writtenOffset)
     if (o.offset >= endOffset) return { chunks: [], sizeBytes: 0, nextOffset: o.offset }
     const bounds = endOffset === o.endOffset ? o : { ...o, endOffset }
+    if (o.offset < log.localStartOffset) return this.#readRemote(bounds)
     if (hotTail.holds(o.offset)) return hotTail.noteRead(hotTail.read(bounds), flushedOffset(log))
     return guarded(log, async () => hotTail.noteRead(await readCold(log, bounds), flushedOffset(log)))
+  }
+
+  #readRemote(o: ReadBounds): LogSlice | Promise<LogSlice> {
+    const readOn = (slice: LogSlice) =>
+      slice.sizeBytes === 0 && slice.nextOffset > o.offset ? this.read({ ...o, offset: slice.nextOffset }) : slice
+    const slice = this.tiers.remote.read(o)
+    return slice instanceof Promise ? slice.then(readOn) : readOn(slice)
   }
 
   /**
@@ -232,23 +256,21 @@ export class PartitionLog {
    * @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
    */
   offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
-    return guarded(this.#log, () => firstAtOrAfter([...this.#log.segments], timestamp, this.#range(endOffset)))
+    return this.tiers.offsetForTimestamp(timestamp, endOffset)
   }
 
   /** The first record with the largest timestamp below endOffset; undefined when none has one. @throws as offsetForTimestamp */
   offsetOfMaxTimestamp(endOffset: number): Promise<TimestampedOffset | undefined> {
-    return guarded(this.#log, () => firstWithMaxTimestamp([...this.#log.segments], this.#range(endOffset)))
+    return this.tiers.offsetOfMaxTimestamp(endOffset)
   }
 
   /**
    * For readers with read_committed: the aborted transactions that may have records in the range (reading/aborted-transactions.ts).
    */
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
-    return abortedWithin(this.#log, range)
-  }
-
-  #range(endOffset: number): OffsetRange {
-    return { startOffset: this.#log.logStartOffset, endOffset: Math.min(endOffset, this.writtenOffset) }
+    const log = this.#log
+    const isRemote = range.startOffset < log.localStartOffset && log.logStartOffset < log.localStartOffset
+    return isRemote ? this.tiers.remote.abortedWithin(range) : abortedWithin(log, range)
   }
 
   // --------------------------------------------------------------------------------------------------------------------- start and end
@@ -269,7 +291,7 @@ export class PartitionLog {
 
   /** Deletes the segments that are past their retention, and forgets expired producers. @returns the number of deleted segments */
   deleteExpiredSegments(highWatermark: number, nowMs: number): Promise<number> {
-    return alone(this.#log, () => deleteExpired(this.#log, highWatermark, nowMs))
+    return alone(this.#log, () => deleteExpired(this.#log, { highWatermark, nowMs, remote: this.tiers.remoteSegments }))
   }
 
   /** Deletes the segments whose records are all below the log start, however young. @returns the number of deleted segments */
@@ -279,10 +301,11 @@ export class PartitionLog {
 
   /**
    * Cuts the log so that it ends at `offset`, or before the batch that holds it, or where it starts (recovery/truncation.ts). Nothing may
-   * be appended meanwhile. An epoch that begins at the end without records is forgotten.
+   * be appended meanwhile. An epoch that begins at the end without records is forgotten. A cut among the remote records removes all.
    */
   truncateTo(offset: number): Promise<void> {
-    return aloneAtRest(this.#log, () => cutLog(this.#log, offset))
+    const log = this.#log
+    return aloneAtRest(log, () => (this.tiers.cutsRemote(offset) ? this.tiers.empty() : cutLog(log, offset)))
   }
 
   /**
@@ -298,7 +321,7 @@ export class PartitionLog {
    * Nothing may be appended meanwhile.
    */
   startAnewAt(offset: number): Promise<void> {
-    return aloneAtRest(this.#log, () => emptyLog(this.#log, offset))
+    return aloneAtRest(this.#log, () => emptyLog(this.#log, offset)).then(() => this.tiers.forgetRemote())
   }
 
   /**
@@ -312,6 +335,7 @@ export class PartitionLog {
     if (log.hasLostStart && o.follows === true) {
       const to = await log.home.setAside.makeFolder(log.home.folderName)
       await aloneAtRest(log, () => setAsideLog(log, to))
+      this.tiers.forgetRemote()
     }
     log.hasLostStart = false
     await log.home.durable.clearDamage()
@@ -367,6 +391,7 @@ export class PartitionLog {
     await log.checkpoints.settled()
     log.hotTail.clear()
     forgetCursors(log)
+    this.tiers.forgetRemote()
     for (const segment of log.segments) await segment.retire()
   }
 }
@@ -389,14 +414,15 @@ function openState(
     refusal: undefined,
     exclusive: Promise.resolve(),
     segments,
-    logStartOffset: state.logStartOffset,
+    logStartOffset: Math.min(state.remoteStartOffset ?? state.localStartOffset, state.localStartOffset),
+    localStartOffset: state.localStartOffset,
     logEndOffset: endOffset,
     writer: openWriter(endOffset),
     hotTail: new HotTail(world.hotTails, { clock: env.clock, isAwaited: o.isAwaited }),
     reads: { cursors: undefined, replacing: undefined, replacedCount: 0 },
     checkpoints: new Checkpoints({ home, pace: world.pace, logger: env.logger, fail, found: recovered }),
     producers,
-    replicatedOffset: state.logStartOffset,
+    replicatedOffset: state.localStartOffset,
     epochs: new LeaderEpochs(recovered.epochs),
     epochWrites: { count: 0, waiting: [] },
     isNamed: state.marks.has('created'),

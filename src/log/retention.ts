@@ -6,6 +6,7 @@
 import { assert } from '../util/assert.ts'
 import { rollSegment } from './append/roll.ts'
 import { flush } from './append/writer.ts'
+import type { LogStart } from './home/durable-state.ts'
 import { flushedOffset } from './state/ackable.ts'
 import type { LogState } from './state/state.ts'
 import { changeEpochs, epochsStored } from './state/stored-epochs.ts'
@@ -29,48 +30,78 @@ export interface RetentionRule {
   readonly cleanupPolicy: readonly ('delete' | 'compact')[]
 }
 
-/** Runs alone in the log, as does `deleteExpired`. @param offset  at most the written offset */
+/** Runs alone in the log, as do the functions below. @param offset  at most the written offset */
 export async function moveStart(log: LogState, offset: number): Promise<void> {
   if (offset <= log.logStartOffset) return
   const { writtenOffset } = log.writer
   assert(offset <= writtenOffset, `log start ${offset}, written is up to ${writtenOffset}`)
   await flush(log, offset)
-  await log.home.durable.setLogStartOffset(offset)
-  log.logStartOffset = offset
+  await setStart(log, { logStartOffset: offset, localStartOffset: Math.max(offset, log.localStartOffset) })
   changeEpochs(log, epochs => epochs.truncateFromStart(offset))
   log.producers.replicatedUpTo(offset)
 }
 
-/** Forgets expired producers and deletes segments beyond the retention limits. @returns how many segments */
-export function deleteExpired(log: LogState, highWatermark: number, nowMs: number): Promise<number> {
+async function setStart(log: LogState, start: LogStart): Promise<void> {
+  await log.home.durable.setStart(start)
+  log.logStartOffset = start.logStartOffset
+  log.localStartOffset = start.localStartOffset
+}
+
+/**
+ * Forgets expired producers and deletes segments beyond the retention limits.
+ * @param o.remote  the records before the local start, oldest first
+ * @returns how many segments, remote ones included
+ */
+export async function deleteExpired(
+  log: LogState,
+  { highWatermark, nowMs, remote }: { readonly highWatermark: number; readonly nowMs: number; readonly remote: readonly RetainedSegment[] },
+): Promise<number> {
   const { world, config } = log
   if (log.refusal === undefined) log.producers.removeExpired({ now: nowMs, expirationMs: config.producerIdExpirationMs })
   world.producers.note(log.producers)
-  return deleteOldest(log, highWatermark, { ...config, nowMs })
+  const count = expiredCount([...remote, ...log.segments], { ...config, ...boundsOf(log, highWatermark), nowMs })
+  if (count > remote.length) await deleteOldest(log, count - remote.length, offset => moveStart(log, offset))
+  else if (count > 0) await moveStart(log, remote[count - 1]!.endOffset)
+  return count
 }
 
 /** Deletes the segments whose records are all below the log start. Age and size do not count. @returns how many segments */
 export function deleteBelowStart(log: LogState, highWatermark: number): Promise<number> {
-  return deleteOldest(log, highWatermark, { nowMs: 0, retentionMs: -1, retentionBytes: -1, cleanupPolicy: log.config.cleanupPolicy })
+  const count = expiredCount(log.segments, { ...NO_LIMITS, ...boundsOf(log, highWatermark) })
+  return deleteOldest(log, count, offset => moveStart(log, offset))
 }
 
-async function deleteOldest(
-  log: LogState,
-  highWatermark: number,
-  limits: Omit<RetentionRule, 'logStartOffset' | 'highWatermark'>,
-): Promise<number> {
+/**
+ * Deletes the segments that end at or before `endOffset` from the disk. The log start stays, so their records are remote from now on.
+ * @returns how many segments
+ */
+export function deleteLocalCopies(log: LogState, endOffset: number): Promise<number> {
+  const count = expiredCount(log.segments, { ...NO_LIMITS, ...boundsOf(log, endOffset), logStartOffset: endOffset })
+  return deleteOldest(log, count, offset =>
+    setStart(log, { logStartOffset: log.logStartOffset, localStartOffset: Math.max(offset, log.localStartOffset) }),
+  )
+}
+
+const NO_LIMITS = { nowMs: 0, retentionMs: -1, retentionBytes: -1, cleanupPolicy: [] } as const
+
+/** A follower may know a high watermark beyond its written end. Records after that end may still be given up. */
+function boundsOf({ logStartOffset, writer }: LogState, highWatermark: number): Pick<RetentionRule, 'logStartOffset' | 'highWatermark'> {
+  return { logStartOffset, highWatermark: Math.min(highWatermark, writer.writtenOffset) }
+}
+
+/** @param startAt  durably notes the offset of the first segment that stays */
+async function deleteOldest(log: LogState, count: number, startAt: (offset: number) => Promise<void>): Promise<number> {
   const { world, home, checkpoints } = log
-  // A follower may know a high watermark beyond its written end. Records after that end may still be given up.
-  const agreedOffset = Math.min(highWatermark, log.writer.writtenOffset)
-  const count = expiredCount(log.segments, { ...limits, logStartOffset: log.logStartOffset, highWatermark: agreedOffset })
   if (count === 0) return 0
   if (count === log.segments.length) rollSegment(log)
   const expired = log.segments.slice(0, count)
   const startOffset = log.segments[count]!.baseOffset
   await flush(log, expired[count - 1]!.endOffset)
-  await moveStart(log, startOffset)
+  await startAt(startOffset)
   log.segments = log.segments.filter(segment => !expired.includes(segment))
-  world.env.logger.log('info', 'deleted segments', { ...home.name, count, logStartOffset: log.logStartOffset })
+  const { logStartOffset, localStartOffset } = log
+  if (logStartOffset === localStartOffset) world.env.logger.log('info', 'deleted segments', { ...home.name, count, logStartOffset })
+  else world.env.logger.log('info', 'deleted segments that have a remote copy', { ...home.name, count, localStartOffset })
   await epochsStored(log)
   checkpoints.flushed(flushedOffset(log))
   await checkpoints.removeSegments(expired)

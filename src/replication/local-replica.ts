@@ -239,7 +239,7 @@ export class LocalReplica implements FetchSource {
         effectiveMinIsr: effectiveMinIsr(o.state, o.minInsyncReplicas),
         lagTimeMaxMs: o.lagTimeMaxMs,
         leaseUntilMs: this.#world.leaseUntil(),
-        logStartOffset: this.log.logStartOffset,
+        logStartOffset: this.log.localStartOffset,
         logEndOffset: this.log.logEndOffset,
         ackableOffset: this.log.ackableOffset,
         highWatermark: this.highWatermark,
@@ -503,9 +503,9 @@ export class LocalReplica implements FetchSource {
 
   /** The log was truncated, or begun anew. */
   truncated(): void {
-    const { logStartOffset, logEndOffset } = this.log
+    const { localStartOffset, logEndOffset } = this.log
     this.#unseen = []
-    this.#highWatermark = Math.max(logStartOffset, Math.min(this.#highWatermark, logEndOffset))
+    this.#highWatermark = Math.max(localStartOffset, Math.min(this.#highWatermark, logEndOffset))
     this.#writtenOffset = this.log.writtenOffset
     this.committed.restart()
     this.fetchWaits.disturbed()

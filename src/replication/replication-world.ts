@@ -1,6 +1,7 @@
 // The interface between replication and the node around it. Through it replicas send fetches and promises to leaders, and changes of
 // in-sync sets to the controller. The node passes in the fetches and promises of followers (Replicas.answerFollower, Replicas.promised),
 // every renewed lease (Replicas.leaseRenewed) and the changes of the metadata log (Replicas.apply).
+import type { LocalStart } from '../log/tiers.ts'
 import type { OldLeader } from '../metadata/decide/brokers.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { Lease } from '../util/buffer-pool.ts'
@@ -72,6 +73,14 @@ export interface ReplicationWorld {
     payload: readonly Uint8Array[],
     timeoutMs: number,
   ): Promise<{ readonly payload: Buffer; readonly lease: Lease | undefined }>
+  /**
+   * Asks the leader of that epoch where a follower begins that does not copy its remote records.
+   * @returns undefined if the leader gives no answer, or cannot tell. Missing: it never does
+   */
+  localStartOf?(
+    leaderId: number,
+    question: PartitionId & { readonly leaderEpoch: number; readonly isEmpty: boolean },
+  ): Promise<LocalStart | undefined>
   /** Method 5 (promise), control lane. The message may be lost; the caller repeats it. */
   sendPromise(leaderId: number, payload: readonly Uint8Array[]): void
 }

@@ -44,7 +44,7 @@ test('a topic is described with every source of a value, the strongest first', (
     'max.message.bytes=5000 topic {topic:max.message.bytes=5000, broker:message.max.bytes=6000, cluster:message.max.bytes=7000, default:message.max.bytes=1048588}',
     'min.insync.replicas=2 cluster {cluster:min.insync.replicas=2, default:min.insync.replicas=1}',
     'preallocate=false default {default:log.preallocate=false}',
-    'remote.storage.enable=false readOnly default {}',
+    'remote.storage.enable=false default {}',
     'retention.bytes=9223372036854775807 topic {topic:retention.bytes=9223372036854775807, default:log.retention.bytes=-1}',
     'retention.ms=7200000 default {}',
     'segment.bytes=2097152 static {static:log.segment.bytes=2097152, default:log.segment.bytes=1073741824}',

@@ -172,13 +172,13 @@ describe('values', () => {
       expect(() => parseTopicValue(key, text)).toThrow("It must be '*' or PARTITION:BROKER")
   })
 
-  test.each([
-    ['remote.storage.enable', 'true', 'only false is accepted'],
-    ['compression.lz4.level', '5', 'only 9 is accepted'],
-  ] as const)('a fixed topic key takes its one value and no other: %s=%s', (key, text, message) => {
-    expect(() => parseTopicValue(key, text)).toThrow(message)
-    parseTopicValue(key, formatValue(KEYS[key].type, KEYS[key].default)!)
-  })
+  test.each([['compression.lz4.level', '5', 'only 9 is accepted']] as const)(
+    'a fixed topic key takes its one value and no other: %s=%s',
+    (key, text, message) => {
+      expect(() => parseTopicValue(key, text)).toThrow(message)
+      parseTopicValue(key, formatValue(KEYS[key].type, KEYS[key].default)!)
+    },
+  )
 
   test('topics keep settings of Kafka that have no effect here, so that copied topics can be created', () => {
     const settings = {

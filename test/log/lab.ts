@@ -7,6 +7,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/config.ts'
 import { listIfThere } from '../../src/log/home/set-aside.ts'
 import { LogStore, type OpenedPartition, type PartitionOptions, type Verdict } from '../../src/log/log-store.ts'
 import type { AppendResult, PartitionLog } from '../../src/log/partition-log.ts'
+import type { RemoteStorage } from '../../src/log/remote/remote-storage.ts'
 import * as batch from '../../src/protocol/batch.ts'
 import type { Codec } from '../../src/protocol/compression.ts'
 import { type DecodedRecord, decodeBatch, encodeBatch, type RecordInput } from '../../src/protocol/records.ts'
@@ -40,6 +41,8 @@ export class Lab {
   readonly failures: Error[] = []
   /** Wraps the disk for the store. */
   watch: (disk: Disk) => Disk = disk => disk
+  /** The node's tiered storage, made anew with each start. */
+  remote: () => RemoteStorage | undefined = () => undefined
   progressCount = 0
   /** True if a reader waits for the next bytes. */
   awaited = true
@@ -72,6 +75,7 @@ export class Lab {
         ...(hotTailBytes === undefined ? {} : { hotTailBytes }),
         ...(maxIdleFiles === undefined ? {} : { maxIdleFiles }),
         maxFiles,
+        remote: this.remote(),
         maxSetAsideBytes: this.#o.maxSetAsideBytes,
       },
     )

@@ -228,8 +228,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a new log start offset is answered before it is durable',
     file: 'src/log/retention.ts',
-    text: 'await log.home.durable.setLogStartOffset(offset)',
-    replacement: 'void log.home.durable.setLogStartOffset(offset)',
+    text: 'await log.home.durable.setStart(start)',
+    replacement: 'void log.home.durable.setStart(start)',
     caughtBy: 'test/log/model.test.ts',
   },
   {
@@ -523,8 +523,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a log keeps the result of a compaction that depended on truncated records',
     file: 'src/log/recovery/truncation.ts',
-    text: 'upTo < checkpoints.comparedTo ? logStartOffset : Math.max(upTo, logStartOffset)',
-    replacement: 'Math.max(upTo, logStartOffset)',
+    text: 'upTo < checkpoints.comparedTo ? localStartOffset : Math.max(upTo, localStartOffset)',
+    replacement: 'Math.max(upTo, localStartOffset)',
     caughtBy: 'test/log/compaction/crash.test.ts',
   },
   {

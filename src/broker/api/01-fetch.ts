@@ -7,6 +7,8 @@
 // - answered at once: when nothing can arrive, enough bytes are there, or a partition has an error or diverges
 // - otherwise parked until minBytes are there, a partition changes its leader or log, or maxWaitMs has passed; then everything is read
 //   again
+// - remote records (KIP-405): the request does not wait for them if it has others. Else it waits, at least for remote.fetch.max.wait.ms,
+//   and is answered without them if they take longer. While the store is away their partition gets KAFKA_STORAGE_ERROR
 // - aborted transactions: their records are sent, with a list that tells consumers with read_committed what to leave out
 // - `records` is empty, never null; `abortedTransactions` is null for read_uncommitted and for errors of a partition, and [] for errors of
 //   a topic
@@ -54,11 +56,14 @@ export const fetch = handler(Fetch, {
     const { minBytes, maxWaitMs } = limits
     const isCommitted = request.isolationLevel === READ_COMMITTED
     const reader = { broker, session, context, rackId: request.rackId, mayFollow: context.version >= FIRST_VERSION_OF_RACKS, isCommitted }
+    let lookCount = 0
     const response = await lookAndPark<Response>(broker, limits, context, async (budget, occasion) => {
       const pass = await readPartitions(reader, budget)
-      if (occasion === 'first look' && !isEnough(pass, minBytes)) {
+      const awaitsRemote = lookCount++ === 0 && pass.loads.length > 0 && !isEnough(pass, 1)
+      if (awaitsRemote || (occasion === 'first look' && !isEnough(pass, minBytes))) {
         releaseAll(leasesOf(pass))
-        return { watches: watchesOf(pass), minBytes, maxWaitMs }
+        const waitMs = awaitsRemote ? Math.max(maxWaitMs, broker.config['remote.fetch.max.wait.ms']) : maxWaitMs
+        return { watches: watchesOf(pass), events: pass.loads, minBytes: Math.max(1, minBytes), maxWaitMs: waitMs }
       }
       context.answerLeases = leasesOf(pass)
       return { answer: await compose(broker, request, session, pass, context) }

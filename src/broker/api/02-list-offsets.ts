@@ -3,10 +3,12 @@
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
 //   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 answer timestamp -1
 // - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log
+// - a search by time that waits too long for remote records: REQUEST_TIMED_OUT. KIP-1075
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
 //   LEADER_NOT_AVAILABLE)
 
+import { within } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import {
@@ -15,6 +17,7 @@ import {
   LEADER_NOT_AVAILABLE,
   NONE,
   OFFSET_NOT_AVAILABLE,
+  REQUEST_TIMED_OUT,
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_OR_PARTITION,
   UNSUPPORTED_VERSION,
@@ -35,6 +38,8 @@ interface Asked {
   readonly isCommitted: boolean
   /** True if the client asks for the offsets of this broker's copy, which need not be the leader. */
   readonly isOfCopy: boolean
+  /** The end of searches among remote records, by the monotonic clock. */
+  readonly dueMs: number
 }
 
 interface Found {
@@ -65,7 +70,9 @@ export const listOffsets = handler(ListOffsets, {
     if (request.replicaId >= 0) return new CloseConnection('a replica lists offsets on a client listener')
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
-    const asked = { version: context.version, isCommitted, isOfCopy: request.replicaId === DEBUGGING_REPLICA_ID }
+    const dueMs =
+      broker.env.clock.now() + (request.timeoutMs > 0 ? request.timeoutMs : broker.config['remote.list.offsets.request.timeout.ms'])
+    const asked = { version: context.version, isCommitted, isOfCopy: request.replicaId === DEBUGGING_REPLICA_ID, dueMs }
     const { slices } = context
     const duplicates = await duplicatesIn(request.topics, slices)
     const answered = new Set<string>()
@@ -108,11 +115,23 @@ function lookUp(broker: Broker, name: string, question: Question, asked: Asked):
   if (asked.isOfCopy && (question.timestamp === LATEST || question.timestamp === EARLIEST)) {
     const copy = broker.replicas.readableOf(topic, question.partitionIndex, question.currentLeaderEpoch)
     if (typeof copy === 'number') return copy
-    const offset = question.timestamp === LATEST ? copy.log.logEndOffset : copy.log.logStartOffset
-    return { offset, timestamp: -1, leaderEpoch: copy.log.leaderEpochAt(offset) }
+    return at(copy.log, question.timestamp === LATEST ? copy.log.logEndOffset : copy.log.logStartOffset)
   }
   const replica = broker.replicas.leaderOf(topic, question.partitionIndex, question.currentLeaderEpoch)
-  return typeof replica === 'number' ? replica : answerTo(replica, question.timestamp, asked)
+  if (typeof replica === 'number') return replica
+  const answer = answerTo(replica, question.timestamp, asked)
+  return answer instanceof Promise && replica.log.tiers.hasRemote ? inTime(broker, answer, asked) : answer
+}
+
+async function inTime({ env: { clock } }: Broker, search: Promise<Found | number>, { dueMs }: Asked): Promise<Found | number> {
+  let answer: Found | number = REQUEST_TIMED_OUT
+  const answered = search.then(found => (answer = found))
+  await within(clock, Math.max(0, dueMs - clock.now()), answered)
+  return answer
+}
+
+function at(log: PartitionLog, offset: number): Found {
+  return { offset, timestamp: -1, leaderEpoch: log.leaderEpochAt(offset) }
 }
 
 function answerTo(replica: LocalReplica, timestamp: number, { version, isCommitted }: Asked): Found | number | Promise<Found | number> {
@@ -124,11 +143,13 @@ function answerTo(replica: LocalReplica, timestamp: number, { version, isCommitt
     case LATEST:
       return knowsLatest(replica.leader!) ? { offset: endOffset, timestamp: -1, leaderEpoch } : unavailable
     case EARLIEST:
+      return at(log, log.logStartOffset)
     case EARLIEST_LOCAL:
-      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: log.leaderEpochAt(log.logStartOffset) }
+      return at(log, log.localStartOffset)
     case LATEST_TIERED:
+      return log.tiers.copiedOffset > log.logStartOffset ? at(log, log.tiers.copiedOffset - 1) : NOT_FOUND
     case EARLIEST_PENDING_UPLOAD:
-      return NOT_FOUND
+      return log.config.tiering === undefined ? NOT_FOUND : at(log, log.tiers.copiedOffset)
     default: {
       // Decided before the search, because the log is searched only up to the end offset of this moment.
       const missing = knowsLatest(replica.leader!) ? NOT_FOUND : unavailable

@@ -13,6 +13,7 @@ import { BUDGET_ORDER, carryOut } from '../disk-budget/orders.ts'
 import { answerPositions, GROUP_POSITIONS } from '../disk-budget/positions.ts'
 import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
 import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
+import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
 import { writeMarkers } from '../transactions/markers.ts'
 
 /** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
@@ -47,6 +48,8 @@ export const BROKER_MESSAGES = {
   groupPositions: row(14, 'control', GROUP_POSITIONS, (parts, question) => answerPositions(parts, question)),
   /** A node with a disk budget tells a leader how much it may append, and which records it is to delete. */
   budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
+  /** A follower asks its leader where the records on its disk begin, and what it must know of those before. */
+  localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
 }
 
 export type MessageName = keyof typeof BROKER_MESSAGES

@@ -25,18 +25,24 @@ export class Messenger {
 
   /** See `Broker.ask`. */
   ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
-    const message = BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>
-    return brokerId === this.#parts.broker.nodeId ? message.answer(this.#parts, request) : this.#send(brokerId, message, request)
+    if (brokerId !== this.#parts.broker.nodeId) return askOther(this.#network?.peers, brokerId, name, request)
+    return (BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>).answer(this.#parts, request)
   }
+}
 
-  async #send<Q, A>(brokerId: number, { number, lane, codec }: BrokerMessage<Q, A>, request: Q): Promise<A | undefined> {
-    if (this.#network === undefined) return undefined
-    const { peers } = this.#network
-    try {
-      return codec.response.decode(await peers.request(brokerId, lane, number, codec.request.encode(request), { timeoutMs: TIMEOUT_MS }))
-    } catch {
-      // The broker has gone, is too busy, or is of a release that does not know the message.
-      return undefined
-    }
+/** As `Broker.ask`, for a broker other than this one. @param peers  undefined on a node alone */
+export async function askOther<N extends MessageName>(
+  peers: BrokerNetwork['peers'] | undefined,
+  brokerId: number,
+  name: N,
+  request: RequestTo<N>,
+): Promise<ResponseTo<N> | undefined> {
+  if (peers === undefined) return undefined
+  const { number, lane, codec } = BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>
+  try {
+    return codec.response.decode(await peers.request(brokerId, lane, number, codec.request.encode(request), { timeoutMs: TIMEOUT_MS }))
+  } catch {
+    // The broker has gone, is too busy, or is of a release that does not know the message.
+    return undefined
   }
 }

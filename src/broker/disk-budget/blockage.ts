@@ -28,6 +28,7 @@ export function blockageOf<L extends BudgetLog>(settings: BudgetSettings, usage:
 
 function heldIn<L extends BudgetLog>(log: L, { headroomBytes }: BudgetSettings): Held<L>[] {
   const allBytes = bytesBelow(log, Number.POSITIVE_INFINITY)
+  if (log.archivedOffset !== undefined) return heldForArchive(log, allBytes)
   if (!log.isDeletable) return [{ cause: 'kept', bytes: allBytes }]
   const readEnd = readEndOffset(log)
   const openFrom = log.transaction?.firstOffset ?? Number.POSITIVE_INFINITY
@@ -42,6 +43,15 @@ function heldIn<L extends BudgetLog>(log: L, { headroomBytes }: BudgetSettings):
     { cause: 'segment', bytes: segmentBytes, at: { log, offset: oversized?.endOffset ?? readEnd } },
     { cause: 'aborted', bytes: abortedBytes, at: { log, offset: abortedEnd } },
     { cause: 'transaction', bytes: openBytes, at: { log, offset: openFrom } },
+  ]
+}
+
+function heldForArchive<L extends BudgetLog>(log: L, allBytes: number): Held<L>[] {
+  const openFrom = log.transaction?.firstOffset ?? Number.POSITIVE_INFINITY
+  const closedBytes = bytesBelow(log, openFrom)
+  return [
+    { cause: 'archive', bytes: closedBytes },
+    { cause: 'transaction', bytes: allBytes - closedBytes, at: { log, offset: openFrom } },
   ]
 }
 

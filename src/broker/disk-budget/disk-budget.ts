@@ -175,6 +175,8 @@ export class DiskBudget {
     this.#logChange(plan, needsSpace)
     this.#decideIn(plan.pauseMs)
     for (const brokerId of brokerIds) if (!this.#awaited.has(brokerId)) this.#order(brokerId, plan).catch(this.#fail)
+    // As in `#dropBelowStart`, an error needs no handling.
+    await Promise.all(plan.localDeletions.map(({ log, endOffset }) => log.replica.log.tiers.deleteLocal(endOffset).catch(() => {})))
   }
 
   /** A follower learns of a new start by its fetches, and would keep the segments below it until the next retention run. */
@@ -203,7 +205,9 @@ export class DiskBudget {
     const logs = open.map((replica): LocalLog => {
       const { topic, topicId, partition } = replica
       const leaderId = this.#broker.image.topicsById.get(topicId)?.partitions[partition]?.leader ?? -1
-      const isStuck = leaderId === -1 || this.#stuck.has(replica)
+      const { config, tiers } = replica.log
+      const archivedOffset = config.tiering && tiers.archivedOffset(replica.lastStableOffset)
+      const isStuck = archivedOffset === undefined && (leaderId === -1 || this.#stuck.has(replica))
       const [transaction] = replica.log.producers.openTransactions.values()
       const transactions = { transaction, abortedEndOffset: abortedEnds?.get(replica) }
       return {
@@ -214,6 +218,7 @@ export class DiskBudget {
         partition,
         leaderId,
         isStuck,
+        archivedOffset,
         isDeletable: isDeletable(replica),
       }
     })

@@ -33,10 +33,10 @@ export const BUDGET_ORDER = codecOfSchemas(ORDER, ANSWER)
 export type Order = ReturnType<typeof BUDGET_ORDER.request.decode>
 type Answer = ReturnType<typeof BUDGET_ORDER.response.decode>
 
-/** Whether a disk budget may delete records of this log. */
+/** Whether a disk budget may delete records of this log. With tiered storage it deletes none: it only removes local copies. */
 export function isDeletable({ topic, log }: LocalReplica): boolean {
-  const { cleanupPolicy } = log.config
-  return cleanupPolicy.includes('delete') && !cleanupPolicy.includes('compact') && !isInternalTopic(topic)
+  const { cleanupPolicy, tiering } = log.config
+  return tiering === undefined && cleanupPolicy.includes('delete') && !cleanupPolicy.includes('compact') && !isInternalTopic(topic)
 }
 
 /** @returns the bytes that were left of the grant, and the partitions whose logs now begin where the order says, or later */

@@ -2,10 +2,12 @@
 // refused. A core: no I/O, no clock. disk-budget.ts calls it once a round. The same facts lead to the same plan, so a deletion that is
 // planned again before it has taken effect deletes nothing more.
 // - Whole segments go, the oldest first, across all topics. Read ones go as soon as less than the headroom is free.
+// - Archived segments of topics with tiered storage go before all others, and from this disk alone. No other segment of such a topic goes.
 // - Unread ones go only under the policy `delete`, when no read one is left and less than half of the headroom is free.
 // - While the cleaner is at work, nothing unread goes and nothing is refused.
 // - Writes are refused only when nothing is free and nothing can go. Until then they wait for the next round.
-// - While a coordinator or a leader gives no answer, read records may be left. For DOUBT_MS nothing unread goes and nothing is refused.
+// - While a coordinator or a leader gives no answer, read records may be left, and closed segments may be about to be archived. For
+//   DOUBT_MS nothing unread goes and nothing is refused.
 import { DISK_BUDGET } from '../../limits/budgets.ts'
 import { type Blockage, blockageOf } from './blockage.ts'
 import type { BudgetSettings } from './settings.ts'
@@ -13,8 +15,10 @@ import { deletableEndOffset, type ReadLog } from './unread.ts'
 
 /** This node's copy of a partition. */
 export interface BudgetLog extends ReadLog {
-  /** False for compacted and internal topics, which are counted and left alone. */
+  /** False for compacted and internal topics, which are counted and left alone, and for those with tiered storage. */
   readonly isDeletable: boolean
+  /** Set for a topic with tiered storage: segments that end here or before may leave the disk. */
+  readonly archivedOffset?: number | undefined
   /** The partition has no leader, or its leader did not carry out the last deletion. */
   readonly isStuck: boolean
   /** The oldest open transaction. */
@@ -46,6 +50,8 @@ export interface Deletion<L> {
 
 export interface Plan<L> {
   readonly deletions: readonly Deletion<L>[]
+  /** Archived segments that this node removes from its own disk. */
+  readonly localDeletions: readonly Deletion<L>[]
   /** Bytes that each broker may append to partitions with a copy on this node, until the next plan. 0: its writes wait. */
   readonly grantBytes: number
   /** Why writes are refused; undefined: they are not. */
@@ -95,24 +101,29 @@ export function decide<L extends BudgetLog>(
   const { settings } = state
   const { headroomBytes, overdraftBytes, maxBatchBytes, policy } = settings
   const freeBytes = freeBytesOf(settings, usage)
-  const logs = isShort(settings, usage) ? usage.logs.filter(log => log.isDeletable && log.segments.length > 0) : []
+  const stored = isShort(settings, usage) ? usage.logs.filter(log => log.segments.length > 0) : []
+  const archived = take(archivedOf(stored), headroomBytes - freeBytes)
+  const logs = stored.filter(log => log.isDeletable)
   const candidates = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
-  const read = take(candidates.read, headroomBytes - freeBytes)
+  const read = take(candidates.read, headroomBytes - freeBytes - archived.freedBytes)
+  const freedBytes = archived.freedBytes + read.freedBytes
 
   const hasDoubt = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
-  if (logs.length > 0) state.doubtSinceMs = hasDoubt ? (state.doubtSinceMs ?? now) : undefined
+  const awaitsArchive = stored.some(isBeingArchived)
+  if (archived.freedBytes > 0) state.doubtSinceMs = undefined
+  if (logs.length > 0 || awaitsArchive) state.doubtSinceMs = hasDoubt || awaitsArchive ? (state.doubtSinceMs ?? now) : undefined
   else if (now - (state.doubtSinceMs ?? now) > OLD_DOUBT_MS) state.doubtSinceMs = undefined
-  const waits = isCleaning || (hasDoubt && now - state.doubtSinceMs! < DOUBT_MS)
-  const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - read.freedBytes)
+  const waits = isCleaning || ((hasDoubt || awaitsArchive) && now - state.doubtSinceMs! < DOUBT_MS)
+  const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - freedBytes)
 
   // Leaders may use the rest of their last grant until the new one arrives. With half of the free bytes each, the two fit together.
   const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
-  const isFreeing = read.freedBytes + unread.freedBytes > 0
+  const isFreeing = freedBytes + unread.freedBytes > 0
   const isFull = grantBytes === 0 && !isFreeing && !waits
   const lacksAnswers = hasDoubt || unread.taken.length > 0
   return {
-    // The last segment of a log stands for those before it.
-    deletions: [...new Map([...read.taken, ...unread.taken].map(deletion => [deletion.log, deletion])).values()],
+    deletions: lastOfEachLog([...read.taken, ...unread.taken]),
+    localDeletions: lastOfEachLog(archived.taken),
     grantBytes,
     full: isFull ? blockageOf(settings, usage, lacksAnswers) : undefined,
     copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
@@ -140,10 +151,28 @@ export function candidatesOf<L extends BudgetLog>(
   logs: readonly L[],
   o: { readonly takesUnread: boolean; readonly wallTime: number },
 ): { readonly read: Candidate<L>[]; readonly unread: Candidate<L>[] } {
+  const all = oldestFirst(logs, log => [deletableEndOffset(log, { ...o, takesUnread: false }), deletableEndOffset(log, o)])
+  return { read: all.filter(({ takesUnread }) => !takesUnread), unread: all.filter(({ takesUnread }) => takesUnread) }
+}
+
+/** The archived segments that may leave the disk, in the order in which they do. */
+export function archivedOf<L extends BudgetLog>(logs: readonly L[]): Candidate<L>[] {
+  return oldestFirst(logs, ({ archivedOffset = -1 }) => [archivedOffset, archivedOffset])
+}
+
+function isBeingArchived({ archivedOffset, segments }: BudgetLog): boolean {
+  return archivedOffset !== undefined && segments.length > 1 && segments.at(-2)!.endOffset > archivedOffset
+}
+
+/** The last segment of a log stands for those before it. */
+function lastOfEachLog<L>(deletions: readonly Deletion<L>[]): Deletion<L>[] {
+  return [...new Map(deletions.map(deletion => [deletion.log, deletion])).values()]
+}
+
+function oldestFirst<L extends BudgetLog>(logs: readonly L[], endsOf: (log: L) => [readEnd: number, deletableEnd: number]): Candidate<L>[] {
   const all: Candidate<L>[] = []
   for (const log of logs) {
-    const readEnd = deletableEndOffset(log, { ...o, takesUnread: false })
-    const deletableEnd = deletableEndOffset(log, o)
+    const [readEnd, deletableEnd] = endsOf(log)
     // Producers set the timestamps, so a segment may seem older than the one before it.
     let timestamp = -1
     for (const { endOffset, sizeBytes, maxTimestamp } of log.segments) {
@@ -152,8 +181,7 @@ export function candidatesOf<L extends BudgetLog>(
       all.push({ log, endOffset, takesUnread: endOffset > readEnd, sizeBytes, timestamp })
     }
   }
-  all.sort((a, b) => a.timestamp - b.timestamp)
-  return { read: all.filter(({ takesUnread }) => !takesUnread), unread: all.filter(({ takesUnread }) => takesUnread) }
+  return all.sort((a, b) => a.timestamp - b.timestamp)
 }
 
 /** Bytes that new records may still use; negative when the margin is in use. */

@@ -1,7 +1,7 @@
 // The state of a disk budget for people and monitors: what it holds, what goes next, and which groups hold it up. No I/O, no clock.
 import type { DiskBudgetReport } from '../../metrics/node-report.ts'
 import type { Blockage } from './blockage.ts'
-import { type BudgetLog, bytesOf, candidatesOf, type Usage, usedBytesOf } from './plan.ts'
+import { archivedOf, type BudgetLog, bytesOf, candidatesOf, type Usage, usedBytesOf } from './plan.ts'
 import type { BudgetSettings } from './settings.ts'
 import { slowestOf } from './unread.ts'
 
@@ -23,15 +23,19 @@ export function reportOf(
   const { read, unread } = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
   const unreadBytes = new Map(logs.map(log => [log, sum(log.segments.map(({ sizeBytes }) => sizeBytes))]))
   for (const { log, sizeBytes } of read) unreadBytes.set(log, unreadBytes.get(log)! - sizeBytes)
-  const next = read[0] ?? unread[0]
+  // Archived segments may go like read ones, and the others of their topics stay like unread ones.
+  const archived = archivedOf(usage.logs)
+  const archivedBytes = sum(archived.map(({ sizeBytes }) => sizeBytes))
+  const tieredBytes = sum(usage.logs.flatMap(log => (log.archivedOffset === undefined ? [] : log.segments.map(it => it.sizeBytes))))
+  const next = archived[0] ?? read[0] ?? unread[0]
   return {
     budgetBytes,
     policy,
     ...fullOf(full),
     usedBytes: usedBytesOf(usage),
-    readBytes: sum(read.map(({ sizeBytes }) => sizeBytes)),
-    unreadBytes: sum([...unreadBytes.values()]),
-    keptBytes: sum(usage.logs.filter(({ isDeletable }) => !isDeletable).map(bytesOf)),
+    readBytes: archivedBytes + sum(read.map(({ sizeBytes }) => sizeBytes)),
+    unreadBytes: tieredBytes - archivedBytes + sum([...unreadBytes.values()]),
+    keptBytes: sum(usage.logs.filter(log => !log.isDeletable && log.archivedOffset === undefined).map(bytesOf)),
     arePositionsKnown: logs.every(({ positions }) => positions !== undefined),
     next: next ? [{ topic: next.log.topic, partition: next.log.partition, endOffset: next.endOffset, isRead: !next.takesUnread }] : [],
     holders: holdersOf(unreadBytes),

@@ -24,7 +24,8 @@ export function localLags(
   return countLags(
     backlogs,
     async ({ log, endOffset }, { offset, maxBytes }, take) => {
-      if (!(await mayRead())) return
+      // Remote records are not loaded for a count.
+      if (!(await mayRead()) || offset < log.localStartOffset) return
       try {
         const { chunks, leases = [] } = await log.read({ offset, endOffset, maxBytes, minOneBatch: true, withEmpty: true })
         try {

@@ -1,8 +1,10 @@
 // Reads all partitions of a Fetch request once, in order. Each partition passes three functions: `checkPartition`, `beginRead`, `endRead`.
 // Records that are in memory are read without a promise. Several files are read at the same time; the limits count the most that these
-// reads may return. The rules of the answer are in src/broker/api/01-fetch.ts.
+// reads may return. Remote records that are not in memory are only asked for, and left to a later look.
+// The rules of the answer are in src/broker/api/01-fetch.ts.
 import { type ReadMemory, releaseAll } from '../../limits/read-memory.ts'
 import type { LogSlice } from '../../log/batches/walk.ts'
+import type { RemoteLoad } from '../../log/remote/remote-log.ts'
 import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
 import {
   FENCED_LEADER_EPOCH,
@@ -40,6 +42,8 @@ export interface PartitionRead {
   availableBytes: number
   preferredReadReplica: number
   diverges: boolean
+  /** The records are remote, and are being loaded; or `errorCode` says that they could not be. */
+  awaitsRemote: boolean
   chunks: readonly Buffer[]
   /** Leases on the memory of `chunks`. */
   leases: readonly Held[] | undefined
@@ -73,12 +77,14 @@ export interface Pass {
   readonly visibleBytes: number[]
   /** Reads of files that nobody has awaited yet, the oldest first. */
   readonly underWay: { readonly maxBytes: number; readonly ended: Promise<void> }[]
+  /** Loads of remote records that partitions wait for. */
+  readonly loads: RemoteLoad[]
 }
 
 export async function readPartitions(reader: Reader, budget: ReadBudget): Promise<Pass> {
   const { targets } = reader.session
   const { slices } = reader.context
-  const pass: Pass = { reader, budget, reads: [], sources: [], visibleBytes: [], underWay: [] }
+  const pass: Pass = { reader, budget, reads: [], sources: [], visibleBytes: [], underWay: [], loads: [] }
   for (let i = 0; i < targets.length; i++) {
     if (slices.isOver()) await slices.next()
     const target = targets[i]!
@@ -92,11 +98,14 @@ export async function readPartitions(reader: Reader, budget: ReadBudget): Promis
   return pass
 }
 
-/** Whether the client is answered at once: it names no partition, has enough bytes, or must hear of an error or another replica. */
+/**
+ * Whether the client is answered at once: it names no partition, has enough bytes, or must hear of an error or another replica. An error
+ * of the remote store can wait: clients ask again without a pause.
+ */
 export function isEnough({ reads }: Pass, minBytes: number): boolean {
   let availableBytes = 0
   for (const found of reads) {
-    if (mustBeHeard(found)) return true
+    if (mustBeHeard(found) && !found.awaitsRemote) return true
     availableBytes += found.availableBytes
   }
   return reads.length === 0 || availableBytes >= minBytes
@@ -108,7 +117,7 @@ export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): Fetch
     source,
     visibleBytesAtRead: visibleBytes[i]!,
     readBytes: reads[i]!.availableBytes,
-    maxBytes: reader.session.targets[i]!.requested.partitionMaxBytes,
+    maxBytes: reads[i]!.awaitsRemote ? 0 : reader.session.targets[i]!.requested.partitionMaxBytes,
   }))
 }
 
@@ -152,6 +161,12 @@ function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean
   const { reader, budget, underWay } = pass
   const { requested } = reader.session.targets[i]!
   const found = pass.reads[i]!
+  const load = replica.log.tiers.prepare(requested.fetchOffset)
+  if (load !== undefined) {
+    pass.reads[i] = { ...(load instanceof KafkaError ? failure(load.code) : found), awaitsRemote: true }
+    if (!(load instanceof KafkaError)) pass.loads.push(load)
+    return
+  }
   const isFirst = budget.answerBytes === 0 && underWay.length === 0
   if (!isFirst && budget.memoryLeftBytes < Math.min(requested.partitionMaxBytes, SMALL_READ_BYTES)) return
   const maxBytes = Math.max(0, Math.min(requested.partitionMaxBytes, budget.leftBytes))
@@ -277,6 +292,7 @@ function nothing({ highWatermark, lastStableOffset, log: { logStartOffset } }: O
     availableBytes: 0,
     preferredReadReplica: -1,
     diverges: false,
+    awaitsRemote: false,
     chunks: [],
     leases: undefined,
     abortedTransactions: [],

@@ -3,6 +3,7 @@
 // Facts: Kafka's DelayedShareFetch, ShareFetchUtils.
 import { releaseAll } from '../../limits/read-memory.ts'
 import type { LogSlice } from '../../log/batches/walk.ts'
+import type { RemoteLoad } from '../../log/remote/remote-log.ts'
 import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
 import * as batch from '../../protocol/batch.ts'
 import {
@@ -63,6 +64,8 @@ interface Pass {
   readonly failed: ShareRead[]
   readonly slices: Slice[]
   readonly awaited: Awaited[]
+  /** Loads of remote records that partitions wait for. */
+  readonly loads: RemoteLoad[]
 }
 
 /** A request as it is read. */
@@ -99,7 +102,7 @@ export function readShares(
       if (answer.length > 0 || isLast) return { answer }
     } else giveUp(pass)
     const watches = pass.awaited.map(({ watch }) => watch)
-    const events = pass.awaited.map(({ partition }) => partition)
+    const events = [...pass.awaited.map(({ partition }) => partition), ...pass.loads]
     return { watches, events, minBytes, maxWaitMs: deadline - clock.now() }
   })
 }
@@ -108,7 +111,7 @@ export function readShares(
 
 async function look(reading: Reading): Promise<Pass> {
   const { query, context } = reading
-  const pass: Pass = { failed: [], slices: [], awaited: [] }
+  const pass: Pass = { failed: [], slices: [], awaited: [], loads: [] }
   try {
     for (const [i, target] of query.targets.entries()) {
       if (i > 0 && i % PART === 0 && context.slices.isOver(PART)) await context.slices.next()
@@ -131,11 +134,17 @@ async function look(reading: Reading): Promise<Pass> {
   }
 }
 
-/** @returns the offset from which the partition is to be read; undefined: it has no records, or the budget is used up */
-function beginRead({ isCommitted, budget }: Reading, { slices }: Pass, partition: SharePartition): number | undefined {
+/**
+ * While the remote store is away a partition has no records, and no error: Kafka's share consumer throws the error that fits.
+ * @returns the offset from which the partition is to be read; undefined: it has no records now, or the budget is used up
+ */
+function beginRead({ isCommitted, budget }: Reading, { slices, loads }: Pass, partition: SharePartition): number | undefined {
   const fetchOffset = partition.begin()
   if (fetchOffset === undefined) return undefined
-  if (fetchOffset < endOffsetOf(partition, isCommitted) && (slices.length === 0 || budget.leftBytes > 0)) return fetchOffset
+  const isWanted = fetchOffset < endOffsetOf(partition, isCommitted) && (slices.length === 0 || budget.leftBytes > 0)
+  const load = isWanted ? partition.replica.log.tiers.prepare(fetchOffset) : undefined
+  if (isWanted && load === undefined) return fetchOffset
+  if (load !== undefined && !(load instanceof KafkaError)) loads.push(load)
   partition.giveUp()
   return undefined
 }

@@ -49,7 +49,7 @@ export class RetentionTask {
     const shortened = led.map(async replica => {
       if (!replica.isServing || replica.isLeaseOver) return
       const read = readLogOf(replica, positions)
-      const keptFrom = firstKeptOffset(read, env.clock.wallTime())
+      const keptFrom = firstKeptOffset({ ...read, segments: [...replica.log.tiers.remoteSegments, ...read.segments] }, env.clock.wallTime())
       if ((await this.#expire(replica, keptFrom)) === 0) return
       replica.logStartMoved()
       const { topic, partition, log } = replica

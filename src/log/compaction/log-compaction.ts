@@ -71,7 +71,7 @@ export class LogCompaction {
     const log = this.#log
     const { checkpoints, world } = log
     return dirtinessOf(log.segments.slice(0, -1), log.config, {
-      firstDirtyOffset: Math.max(checkpoints.cleanedTo, log.logStartOffset),
+      firstDirtyOffset: Math.max(checkpoints.cleanedTo, log.localStartOffset),
       // A recovery would read records after the checkpoint again, so their files must not change.
       boundOffset: Math.min(highWatermark, log.producers.firstUnstableOffset ?? highWatermark, checkpoints.sealedOffset),
       now: world.env.clock.wallTime(),

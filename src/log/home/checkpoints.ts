@@ -3,7 +3,7 @@
 // flushed.
 
 import type { KvOperation, Logger } from '../../env/env.ts'
-import { type Catalog, type Checkpoint, mayBeLeftOut } from '../segments/catalog.ts'
+import { type Catalog, type Checkpoint, mayBeLeftOut, type StoredProducerState } from '../segments/catalog.ts'
 import type { Edition } from '../segments/edition.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { LogHome } from './home.ts'
@@ -284,8 +284,11 @@ export class Checkpoints {
     await this.#writing
   }
 
-  /** The log is empty and begins at another offset: stored values must not be taken for those of new files. Durable when it settles. */
-  async reset(): Promise<void> {
+  /**
+   * The log is empty and begins at another offset: stored values must not be taken for those of new files. Durable when it settles.
+   * @param producers  the producer state at that offset, if there are records before it
+   */
+  async reset(producers?: StoredProducerState): Promise<void> {
     this.cutCount++
     await this.#writing
     this.#stored = this.#floatingState = undefined
@@ -293,6 +296,9 @@ export class Checkpoints {
     await this.#home.beginHistory(undefined, { comparedTo: 0, flushedTo: 0 })
     const operations = await this.#catalog.deleteProducerStates(0, Number.MAX_SAFE_INTEGER)
     if (!this.#suspended) this.#write([...operations, this.#catalog.deleteCheckpoint(), this.#putCleaned()], false)
+    if (producers === undefined) return
+    this.#write([this.#catalog.putProducerState(producers.offset, producers.bytes)], true)
+    await this.#writing
   }
 
   #noteClean(): void {

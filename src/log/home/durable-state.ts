@@ -1,4 +1,4 @@
-// The part of the `meta` database that belongs to each log. It cannot be rebuilt from the segments: the log start offset, the leader epochs
+// The part of the `meta` database that belongs to each log. It cannot be rebuilt from the segments: the start offsets, the leader epochs
 // with their start offsets, the edition of the files, the offset up to which they were flushed when it began, the offset up to which
 // compaction compared keys, and five marks. Each write is synced before anything that depends on it. `meta` also has the last high
 // watermark that this replica knew: a leader that asks it to cut the log below that lacks acknowledged records.
@@ -22,7 +22,8 @@ export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost'
 
 const KIND = {
   epoch: 0x65,
-  logStartOffset: 0x6f,
+  localStartOffset: 0x6f,
+  remoteStartOffset: 0x72,
   edition: 0x66,
   comparedTo: 0x6b,
   flushedTo: 0x75,
@@ -34,9 +35,20 @@ const KIND = {
   highWatermark: 0x68,
 } as const
 
+export interface LogStart {
+  readonly logStartOffset: number
+  /** Above `logStartOffset` if the records between the two are in remote segments. */
+  readonly localStartOffset: number
+}
+
+type StoredEpoch = { readonly epoch: number; readonly startOffset: number }
+
 export interface DurableLogState {
-  logStartOffset: number
-  readonly epochs: { epoch: number; startOffset: number }[]
+  /** The first offset that may be read from the disk. */
+  localStartOffset: number
+  /** The first offset that may be read from remote segments. undefined: the log begins at its local start. */
+  remoteStartOffset?: number
+  readonly epochs: StoredEpoch[]
   /** undefined: the log is new, or the first release made it. */
   edition?: Edition
   /** Compaction removed records in favour of newer ones below this offset. undefined: unknown. */
@@ -88,7 +100,8 @@ export async function loadDurableStates(meta: Kv, of?: Buffer): Promise<Map<stri
     if (state === undefined) states.set(id, (state = noDurableState()))
     const kind = key[idEnd]
     if (kind === KIND.epoch) state.epochs.push({ epoch: key.readUInt32BE(idEnd + 1), startOffset: value.readDoubleBE(0) })
-    else if (kind === KIND.logStartOffset) state.logStartOffset = value.readDoubleBE(0)
+    else if (kind === KIND.localStartOffset) state.localStartOffset = value.readDoubleBE(0)
+    else if (kind === KIND.remoteStartOffset) state.remoteStartOffset = value.readDoubleBE(0)
     else if (kind === KIND.edition) state.edition = decodeEdition(value)
     else if (kind === KIND.comparedTo) state.comparedTo = value.readDoubleBE(0)
     else if (kind === KIND.flushedTo) state.flushedTo = value.readDoubleBE(0)
@@ -99,7 +112,7 @@ export async function loadDurableStates(meta: Kv, of?: Buffer): Promise<Map<stri
 }
 
 export function noDurableState(): DurableLogState {
-  return { logStartOffset: 0, epochs: [], marks: new Set() }
+  return { localStartOffset: 0, epochs: [], marks: new Set() }
 }
 
 /** The part of `meta` that belongs to one log. */
@@ -112,8 +125,32 @@ export class DurableState {
     this.#prefix = Buffer.concat([PREFIX, id])
   }
 
+  /** The log begins here, and has no remote records. */
   setLogStartOffset(offset: number): Promise<void> {
-    return this.#write([{ type: 'put', key: this.#key(KIND.logStartOffset), value: float64(offset) }])
+    return this.setStart({ logStartOffset: offset, localStartOffset: offset })
+  }
+
+  /** The start of remote records stays as it is. */
+  setLocalStartOffset(offset: number): Promise<void> {
+    return this.#write([this.#putOffset(KIND.localStartOffset, offset)])
+  }
+
+  /** @param epochs  changed in the same write */
+  setStart(
+    { logStartOffset, localStartOffset }: LogStart,
+    epochs?: { put: readonly StoredEpoch[]; remove: readonly number[] },
+  ): Promise<void> {
+    return this.#write([
+      this.#putOffset(KIND.localStartOffset, localStartOffset),
+      logStartOffset < localStartOffset
+        ? this.#putOffset(KIND.remoteStartOffset, logStartOffset)
+        : { type: 'delete', key: this.#key(KIND.remoteStartOffset) },
+      ...(epochs === undefined ? [] : this.#epochChanges(epochs.put, epochs.remove)),
+    ])
+  }
+
+  #putOffset(kind: number, offset: number): KvOperation {
+    return { type: 'put', key: this.#key(kind), value: float64(offset) }
   }
 
   /** The caller writes it together with those of other logs. */
@@ -140,7 +177,7 @@ export class DurableState {
     const operations = [this.#putEdition(edition)]
     for (const fact of ['comparedTo', 'flushedTo'] as const) {
       const offset = facts[fact]
-      if (offset !== undefined) operations.push({ type: 'put', key: this.#key(KIND[fact]), value: float64(offset) })
+      if (offset !== undefined) operations.push(this.#putOffset(KIND[fact], offset))
     }
     return this.#write(operations)
   }
@@ -151,11 +188,15 @@ export class DurableState {
   }
 
   /** Writes and deletes the epochs that differ. */
-  changeEpochs(put: readonly { epoch: number; startOffset: number }[], remove: readonly number[]): Promise<void> {
-    return this.#write([
+  changeEpochs(put: readonly StoredEpoch[], remove: readonly number[]): Promise<void> {
+    return this.#write(this.#epochChanges(put, remove))
+  }
+
+  #epochChanges(put: readonly StoredEpoch[], remove: readonly number[]): KvOperation[] {
+    return [
       ...put.map(({ epoch, startOffset }): KvOperation => ({ type: 'put', key: this.#epochKey(epoch), value: float64(startOffset) })),
       ...remove.map((epoch): KvOperation => ({ type: 'delete', key: this.#epochKey(epoch) })),
-    ])
+    ]
   }
 
   /** Not synced: leftovers of a deleted log are never read again. */

@@ -120,9 +120,9 @@ export class LogHome implements SegmentPlace {
    * Marks the log durably as damaged, and clears its catalog. This comes before any cut: after a crash in between, the log would else look
    * smaller but undamaged.
    */
-  async distrust(logStartOffset: number): Promise<void> {
+  async distrust(localStartOffset: number): Promise<void> {
     await this.durable.setMark('damaged', true)
-    await this.durable.setLogStartOffset(logStartOffset)
+    await this.durable.setLocalStartOffset(localStartOffset)
     await this.beginHistory(undefined, { flushedTo: 0 })
     await this.catalog.clear()
   }

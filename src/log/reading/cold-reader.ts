@@ -1,5 +1,6 @@
 // Reads of a log's older bytes, from its segment files. Remembers where sequential readers stopped, so that the next read needs no search.
 
+import { isMissing } from '../../env/files.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import * as batch from '../../protocol/batch.ts'
 import { soundPart } from '../batches/verify.ts'
@@ -14,6 +15,17 @@ const MAX_CURSORS = 16
 
 /** @throws DamagedLogError, EnvError */
 export async function readCold(log: LogState, bounds: ReadBounds): Promise<LogSlice> {
+  try {
+    return await readWithRecords(log, bounds)
+  } catch (error) {
+    // The segment has left the disk meanwhile. The reader asks again, and gets the remote copy.
+    const isRemote = log.logStartOffset <= bounds.offset && bounds.offset < log.localStartOffset
+    if (isRemote && isMissing(error)) return { chunks: [], sizeBytes: 0, nextOffset: bounds.offset }
+    throw error
+  }
+}
+
+async function readWithRecords(log: LogState, bounds: ReadBounds): Promise<LogSlice> {
   const { segments, hasGaps } = log
   let slice = await readOn(log, segments, { ...bounds, hasGaps })
   while (hasGaps && bounds.withEmpty !== true && slice.sizeBytes > 0 && isEmpty(slice)) {
@@ -107,7 +119,7 @@ function isEmpty({ chunks }: LogSlice): boolean {
 }
 
 /** The last segment that starts at or before the offset. */
-export function segmentAt(segments: readonly Segment[], offset: number): number {
+export function segmentAt(segments: readonly { readonly baseOffset: number }[], offset: number): number {
   let low = 0
   let high = segments.length
   while (low < high) {

@@ -96,7 +96,7 @@ async function firstInSegment(segment: Segment, timestamp: number, range: Offset
   return undefined
 }
 
-function firstInBatch(bytes: Buffer, timestamp: number, range: OffsetRange): TimestampedOffset | undefined {
+export function firstInBatch(bytes: Buffer, timestamp: number, range: OffsetRange): TimestampedOffset | undefined {
   let found: TimestampedOffset | undefined
   walkTimestamps(bytes, (offset, recordTimestamp) => {
     if (offset < range.startOffset || offset >= range.endOffset || recordTimestamp < timestamp) return true
@@ -106,7 +106,7 @@ function firstInBatch(bytes: Buffer, timestamp: number, range: OffsetRange): Tim
   return found
 }
 
-function walkTimestamps(bytes: Buffer, visit: (offset: number, timestamp: number) => boolean): void {
+export function walkTimestamps(bytes: Buffer, visit: (offset: number, timestamp: number) => boolean): void {
   const baseOffset = batch.baseOffset(bytes, 0)
   const baseTimestamp = batch.baseTimestamp(bytes, 0)
   const appendTime = batch.hasLogAppendTime(bytes, 0) ? batch.maxTimestamp(bytes, 0) : undefined

@@ -163,7 +163,7 @@ class Recovery {
    * ended then. In an empty log it may begin before that, because a follower appends whole batches.
    */
   async #goesOn({ nextOffset, position }: Checkpoint, hasClosed: boolean): Promise<boolean> {
-    if (nextOffset < this.#state.logStartOffset) return true
+    if (nextOffset < this.#state.localStartOffset) return true
     if (position > 0 || hasClosed) return (await this.#fileSize(this.#home.segment(nextOffset))) !== -1
     const found = await this.#home.identify()
     return found !== 'missing' && (this.#home.fileNames ?? []).some(name => baseOffsetOf(name) !== undefined)
@@ -172,7 +172,7 @@ class Recovery {
   /** Whether the closed segments reach from the log start to the checkpoint without a gap. */
   #isWhole(closed: readonly ClosedSegment[], checkpoint: Checkpoint): boolean {
     const starts = [...closed.map(({ baseOffset }) => baseOffset), checkpoint.segmentBase]
-    if (starts[0]! > this.#state.logStartOffset) return false
+    if (starts[0]! > this.#state.localStartOffset) return false
     return closed.every(({ endOffset }, i) => endOffset === starts[i + 1])
   }
 
@@ -209,10 +209,10 @@ class Recovery {
     const bases = await this.#withoutDeleted(names.map(baseOffsetOf).filter(base => base !== undefined))
     const closed = new Map(this.#known.segments.map(segment => [segment.baseOffset, segment]))
     if (this.#checkpoint !== undefined) this.#sizes = await this.#sizesOf(bases.map(base => this.#home.segment(base)))
-    let expected = bases[0] ?? this.#state.logStartOffset
-    if (expected > this.#state.logStartOffset) {
-      this.#lost = `the first segment starts at offset ${expected}, the log at ${this.#state.logStartOffset}`
-      this.#state.logStartOffset = expected
+    let expected = bases[0] ?? this.#state.localStartOffset
+    if (expected > this.#state.localStartOffset) {
+      this.#lost = `the first segment starts at offset ${expected}, the log at ${this.#state.localStartOffset}`
+      this.#state.localStartOffset = expected
       this.#state.marks.add('startLost')
     }
     for (const [i, base] of bases.entries()) {
@@ -255,7 +255,7 @@ class Recovery {
 
   /** Finishes a deletion that a crash interrupted: deletes the segments that lie wholly below the log start. */
   async #withoutDeleted(bases: readonly number[]): Promise<readonly number[]> {
-    const kept = bases.filter((_, i) => i + 1 === bases.length || bases[i + 1]! > this.#state.logStartOffset)
+    const kept = bases.filter((_, i) => i + 1 === bases.length || bases[i + 1]! > this.#state.localStartOffset)
     for (const base of bases) if (!kept.includes(base)) await this.#home.disk.remove(this.#home.segment(base).path)
     return kept
   }
@@ -326,7 +326,7 @@ class Recovery {
     const epoch = batch.leaderEpoch(b, p)
     const lastOffset = batch.lastOffset(b, p)
     const known = this.#epochs.epochAt(lastOffset)
-    if (epoch === known || lastOffset < this.#state.logStartOffset) return undefined
+    if (epoch === known || lastOffset < this.#state.localStartOffset) return undefined
     const next = p + batch.batchSize(b, p)
     const nextEpoch = next + BATCH_HEADER_BYTES <= b.length && headerFault(b, next) === undefined ? batch.leaderEpoch(b, next) : epoch
     const goesBack = nextEpoch >= known && nextEpoch < epoch
@@ -337,12 +337,12 @@ class Recovery {
     return `${fault}, not ${known}`
   }
 
-  /** Epochs below the log start are not kept. */
+  /** Batches below the local start may be deleted ones, whose epochs are not kept. */
   #noteEpoch(b: Buffer, p: number): void {
-    const { logStartOffset } = this.#state
-    if (batch.lastOffset(b, p) < logStartOffset) return
+    const { localStartOffset } = this.#state
+    if (batch.lastOffset(b, p) < localStartOffset) return
     const epoch = batch.leaderEpoch(b, p)
-    const offset = Math.max(batch.baseOffset(b, p), logStartOffset)
+    const offset = Math.max(batch.baseOffset(b, p), localStartOffset)
     if (epoch >= 0 && this.#epochs.epochAt(offset) !== epoch && this.#epochs.assign(epoch, offset)) this.#epochsChanged = true
   }
 
@@ -388,7 +388,7 @@ class Recovery {
     this.#state.marks.add('damaged')
     this.#checkpoint = undefined
     if (this.#state.marks.has('startLost')) await this.#mark('startLost')
-    await this.#home.distrust(this.#state.logStartOffset)
+    await this.#home.distrust(this.#state.localStartOffset)
   }
 
   #mark(mark: Mark): Promise<void> {
@@ -398,7 +398,7 @@ class Recovery {
 
   /** End offset of the undamaged part of the log. */
   get #endOffset(): number {
-    return Math.max(this.#state.logStartOffset, this.#damage?.offset ?? this.#segments.at(-1)?.endOffset ?? 0)
+    return Math.max(this.#state.localStartOffset, this.#damage?.offset ?? this.#segments.at(-1)?.endOffset ?? 0)
   }
 
   /** The log ends below its last high watermark, or whole batches may lie in or behind the damage. */
@@ -463,14 +463,14 @@ class Recovery {
 
   /** The files are in order now: makes them durable, and updates everything that depends on the log's end. */
   async #finish(verdict: Verdict): Promise<RecoveredLog> {
-    const { logStartOffset } = this.#state
+    const { localStartOffset } = this.#state
     const last = this.#segments.at(-1)
-    const beyondStart = last === undefined || last.endOffset >= logStartOffset
+    const beyondStart = last === undefined || last.endOffset >= localStartOffset
     const kept = this.#segments.filter(segment => segment.sizeBytes > 0 && beyondStart)
     for (const segment of this.#segments) if (!kept.includes(segment)) await segment.remove()
     this.#segments = kept
     if (!beyondStart) this.#producers = new ProducerState()
-    const endOffset = kept.at(-1)?.endOffset ?? logStartOffset
+    const endOffset = kept.at(-1)?.endOffset ?? localStartOffset
     for (const segment of kept) if (this.#scanned.has(segment)) await segment.use(flushFile)
     // File names as well: those of new files, and the removal of others.
     if (this.#home.isThere) await this.#home.makeNamesDurable(kept.length > 0 && !this.#state.marks.has('created'))

@@ -5,12 +5,14 @@ import { type EnvError, isFullDisk } from '../../env/env.ts'
 import { flushFile } from '../../env/files.ts'
 import { assert } from '../../util/assert.ts'
 import { flush } from '../append/writer.ts'
-import { encodeProducers } from '../producers/producer-snapshot.ts'
+import type { LogStart } from '../home/durable-state.ts'
+import { decodeProducers, encodeProducers } from '../producers/producer-snapshot.ts'
 import { ProducerState } from '../producers/producer-state.ts'
 import { forgetCursors, segmentAt } from '../reading/cold-reader.ts'
 import { findCut } from '../segments/cut.ts'
 import type { Segment } from '../segments/segment.ts'
 import { cutWriter, reached } from '../segments/write-queue.ts'
+import type { EpochEntry } from '../state/epochs.ts'
 import { producersAt } from '../state/replay.ts'
 import { type LogState, replaceProducers } from '../state/state.ts'
 import { changeEpochs, epochsStored } from '../state/stored-epochs.ts'
@@ -20,7 +22,7 @@ import { changeEpochs, epochsStored } from '../state/stored-epochs.ts'
  * newer ones that are cut off now (after an unclean election): no replica ever had such a log, so all of it is fetched again.
  */
 export async function cutLog(log: LogState, upTo: number): Promise<void> {
-  const { home, checkpoints, logStartOffset } = log
+  const { home, checkpoints, localStartOffset } = log
   const offset = whereCut(log, upTo)
   if (offset >= log.logEndOffset) {
     // An epoch that begins at the end has no records. If the leader does not know this epoch, asking about it again would never lead
@@ -35,12 +37,12 @@ export async function cutLog(log: LogState, upTo: number): Promise<void> {
   const cut = await findCut(segment, offset)
   const producers = await producersAt(log, cut.endOffset)
   // The log is empty when all records that stay lie below its start.
-  const endOffset = Math.max(cut.endOffset, logStartOffset)
+  const endOffset = Math.max(cut.endOffset, localStartOffset)
   const kept = cut.endOffset < endOffset ? [] : segments.slice(0, cut.position > 0 ? at + 1 : at)
   const removed = segments.slice(kept.length).reverse()
   const isCut = kept.at(-1) === segment
   if (isCut) segment.cut(cut)
-  become(log, { segments: kept, logStartOffset, logEndOffset: endOffset, producers })
+  become(log, { segments: kept, logEndOffset: endOffset, producers })
   await checkpoints.lower(isCut ? segment : home.segment(endOffset), { kept, removed, producerState: encodeProducers(producers) })
   for (const gone of removed) await gone.remove()
   if (removed.length > 0) await home.disk.syncDirectory(home.directory)
@@ -90,13 +92,14 @@ export async function setAsideLog(log: LogState, to: string): Promise<void> {
 
 /** The log becomes empty and begins at `offset`: after its end, or, when it holds no records, also before it. */
 export async function emptyLog(log: LogState, offset: number): Promise<void> {
-  const { home, checkpoints, segments, logStartOffset, logEndOffset } = log
+  const { home, checkpoints, segments, localStartOffset, logEndOffset } = log
   const goesBack = offset < logEndOffset
-  assert(!goesBack || logStartOffset === logEndOffset, `a new start at ${offset}, the log holds records up to ${logEndOffset}`)
+  assert(!goesBack || localStartOffset === logEndOffset, `a new start at ${offset}, the log holds records up to ${logEndOffset}`)
   await atRest(log)
   // First: files that a crash leaves behind then lie below the log start, and the next open deletes them.
   if (!goesBack) await home.durable.setLogStartOffset(offset)
-  become(log, { segments: [], logStartOffset: offset, logEndOffset: offset, producers: new ProducerState() })
+  log.logStartOffset = log.localStartOffset = offset
+  become(log, { segments: [], logEndOffset: offset, producers: new ProducerState() })
   checkpoints.drop([...segments].reverse())
   changeEpochs(log, epochs => epochs.clear())
   await epochsStored(log)
@@ -109,9 +112,40 @@ export async function emptyLog(log: LogState, offset: number): Promise<void> {
   if (goesBack) await home.durable.setLogStartOffset(offset)
 }
 
-function become(log: LogState, now: { segments: Segment[]; logStartOffset: number; logEndOffset: number; producers: ProducerState }): void {
+/** Where a log begins, and what it must know of the records before its local start. */
+export interface LocalStart extends LogStart {
+  /** The epochs of the remote records, ascending. */
+  readonly epochs: readonly EpochEntry[]
+  /** The producers of all records before the local start (../producers/producer-snapshot.ts). */
+  readonly producers: Buffer
+}
+
+/**
+ * The log becomes empty and begins as `start` says, before or after its present start. The records go first, and then one write to `meta`
+ * changes the rest. So after a crash the log never starts later than before or than `start`: as a leader it would make the other replicas
+ * delete their remote records.
+ */
+export async function restartLog(log: LogState, start: LocalStart): Promise<void> {
+  const { home, checkpoints } = log
+  const { logStartOffset, localStartOffset: offset, epochs } = start
+  await cutLog(log, log.localStartOffset)
+  // A segment stays if the log starts inside of it.
+  if (log.segments.length > 0) await emptyLog(log, log.logEndOffset)
+  checkpoints.drop()
+  await checkpoints.reset({ offset, bytes: start.producers })
+  const remove = log.epochs.entries.map(({ epoch }) => epoch).filter(epoch => !epochs.some(kept => kept.epoch === epoch))
+  await home.durable.setStart(start, { put: epochs, remove })
+  log.logStartOffset = logStartOffset
+  log.localStartOffset = offset
+  log.epochs.clear()
+  for (const { epoch, startOffset } of epochs) log.epochs.assign(epoch, startOffset)
+  const producers = decodeProducers(start.producers) ?? new ProducerState()
+  become(log, { segments: [], logEndOffset: offset, producers })
+  producers.replicatedUpTo(offset)
+}
+
+function become(log: LogState, now: { segments: Segment[]; logEndOffset: number; producers: ProducerState }): void {
   log.segments = now.segments
-  log.logStartOffset = now.logStartOffset
   log.logEndOffset = now.logEndOffset
   replaceProducers(log, now.producers)
   log.hotTail.truncate(now.logEndOffset)
@@ -120,8 +154,8 @@ function become(log: LogState, now: { segments: Segment[]; logStartOffset: numbe
   cutWriter(log.writer, now.logEndOffset, now.segments)
 }
 
-function whereCut({ checkpoints, logStartOffset }: LogState, upTo: number): number {
-  return upTo < checkpoints.comparedTo ? logStartOffset : Math.max(upTo, logStartOffset)
+function whereCut({ checkpoints, localStartOffset }: LogState, upTo: number): number {
+  return upTo < checkpoints.comparedTo ? localStartOffset : Math.max(upTo, localStartOffset)
 }
 
 async function atRest(log: LogState): Promise<void> {

@@ -1,5 +1,5 @@
 // The state of one partition's log, as plain data. The functions of src/log read and change it; PartitionLog owns and closes it.
-// Invariant: logStartOffset <= writer.flushedOffset <= writer.writtenOffset <= logEndOffset.
+// Invariant: logStartOffset <= localStartOffset <= writer.flushedOffset <= writer.writtenOffset <= logEndOffset.
 // Appends are synchronous. Cuts, deletions, the swap of compacted files and the close run one after another (exclusive.ts).
 
 import type { Env } from '../../env/env.ts'
@@ -47,6 +47,8 @@ export interface LogState {
   segments: Segment[]
   /** The first offset that may be read. */
   logStartOffset: number
+  /** The first offset that may be read from the disk. Records before it are in remote segments; only tiered storage has those. */
+  localStartOffset: number
   /** The offset of the next record. */
   logEndOffset: number
   readonly writer: WriterState

@@ -4,8 +4,11 @@
 // Facts: org.apache.kafka.controller.ConfigurationControlManager, kafka.server.ConfigAdminManager.
 // An invalid topic value is INVALID_CONFIG, an invalid broker value INVALID_REQUEST. Unknown broker keys are stored without effect.
 import {
+  AS_RETENTION,
+  type Config,
   ConfigError,
   type ConfigKey,
+  type ConfigLayers,
   checkGroupSettings,
   explainUnknownTopicKey,
   isCertificateSetting,
@@ -17,6 +20,7 @@ import {
   parseBrokerValue,
   parseListenerValue,
   parseTopicValue,
+  topicValue,
 } from '../../config/config.ts'
 import type { AlterConfigs } from '../../protocol/api/33-alter-configs.ts'
 import type { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
@@ -35,6 +39,7 @@ import { formatLevel, RELEASE_PREFIX, tooEarly } from '../image/release.ts'
 import {
   type ApiError,
   apiError,
+  configLayers,
   type Decision,
   type DecisionContext,
   duplicatesOf,
@@ -96,14 +101,20 @@ export function decideAlterConfigs(
 /**
  * Checks values for a topic.
  * @param all  the topic's complete values after the change
+ * @param before  its values before the change
  * @returns the error message; undefined if the values are valid
  */
-export function checkTopicValues(image: MetadataImage, values: Values, all = values): string | undefined {
-  const wrong = firstRefusal(values, (name, value) => {
-    checkLevel(image, name, value)
-    if (!isTopicKey(name)) throw new ConfigError(name, explainUnknownTopicKey(name))
-    if (parseTopicValue(name, value) === true && name === KEEP_UNREAD) checkKeepsUnread(image)
-  })
+export function checkTopicValues(
+  image: MetadataImage,
+  context: Pick<DecisionContext, 'config' | 'nodeId'>,
+  { values, all = values, before = new Map() }: { readonly values: Values; readonly all?: Values; readonly before?: Values },
+): string | undefined {
+  const wrong =
+    firstRefusal(values, (name, value) => {
+      checkLevel(image, name, value)
+      if (!isTopicKey(name)) throw new ConfigError(name, explainUnknownTopicKey(name))
+      if (parseTopicValue(name, value) === true && name === KEEP_UNREAD) checkKeepsUnread(image)
+    }) ?? whyNotTiering(image, context, { before, after: all })
   if (wrong !== undefined || !COMPACTION_LAGS.some(key => values.has(key))) return wrong
   const [least, most] = COMPACTION_LAGS.map(key => all.get(key))
   if (least === undefined || most === undefined || Number(least) <= Number(most)) return undefined
@@ -129,6 +140,41 @@ function checkKeepsUnread({ brokers }: MetadataImage): void {
     KEEP_UNREAD,
     `${KEEP_UNREAD} needs Ottla 0.3.0 on all brokers, and broker ${older.brokerId} runs an earlier release`,
   )
+}
+
+/** Lowest level of ottla.version with tiered storage. An earlier release takes the local start of a log for its start. */
+const TIERING_LEVEL = 4
+
+/** Facts: KIP-405, KIP-950; Kafka's LogConfig.validateTopicLogConfigValues. */
+function whyNotTiering(
+  image: MetadataImage,
+  { config, nodeId }: Pick<DecisionContext, 'config' | 'nodeId'>,
+  { before, after }: { readonly before: Values; readonly after: Values },
+): string | undefined {
+  const layers = { ...configLayers(image, nodeId), topic: after }
+  const wasOn = topicValue(config, { topic: before }, 'remote.storage.enable')
+  if (!topicValue(config, layers, 'remote.storage.enable')) {
+    if (!wasOn || topicValue(config, layers, 'remote.log.delete.on.disable')) return undefined
+    return (
+      'Turning remote.storage.enable off deletes the records that are no longer on the disk. To allow that, set ' +
+      'remote.log.delete.on.disable=true too. To keep them, leave it on and set remote.log.copy.disable=true.'
+    )
+  }
+  if (!wasOn && !config['remote.log.storage.system.enable'])
+    return 'Tiered storage is disabled: remote.storage.enable needs nodes with --archive and remote.log.storage.system.enable=true'
+  if (formatLevel(image) < TIERING_LEVEL) return tooEarly('Tiered storage needs', TIERING_LEVEL)
+  if (topicValue(config, layers, 'cleanup.policy').includes('compact'))
+    return 'remote.storage.enable is not for compacted topics: cleanup.policy must be delete, or empty'
+  return whyNotLocalRetention(config, layers, 'bytes') ?? whyNotLocalRetention(config, layers, 'ms')
+}
+
+function whyNotLocalRetention(config: Config, layers: ConfigLayers, unit: 'ms' | 'bytes'): string | undefined {
+  const [local, total] = [topicValue(config, layers, `local.retention.${unit}`), topicValue(config, layers, `retention.${unit}`)]
+  if (local === AS_RETENTION || local === total) return undefined
+  const invalid = `Invalid value ${local} for configuration local.retention.${unit}`
+  if (total >= 0 && (local < 0 || local > total)) return `${invalid}: it must not be more than retention.${unit}, which is ${total}`
+  if (!topicValue(config, layers, 'remote.log.copy.disable')) return undefined
+  return `${invalid}: with remote.log.copy.disable no segment leaves the disk early, so it must be -2 or equal retention.${unit} (${total})`
 }
 
 const COMPACTION_LAGS = ['min.compaction.lag.ms', 'max.compaction.lag.ms'] as const
@@ -158,7 +204,7 @@ function decideEach<R extends Resource>(
 function decideOne<R extends Resource>(
   image: MetadataImage,
   resource: R,
-  { config }: DecisionContext,
+  context: DecisionContext,
   change: (resource: R, before: Values, scope: Scope) => Values | ApiError,
 ): { readonly records: MetadataRecord[] } | ApiError {
   const found = findResource(image, resource)
@@ -170,9 +216,9 @@ function decideOne<R extends Resource>(
   const changed = new Map([...after].filter(([key, value]) => before.get(key) !== value))
   const wrong =
     found.scope === 'topic'
-      ? checkTopicValues(image, changed, after)
+      ? checkTopicValues(image, context, { values: changed, all: after, before })
       : found.scope === 'group'
-        ? refusalOf(() => checkGroupSettings(config, changed, after))
+        ? refusalOf(() => checkGroupSettings(context.config, changed, after))
         : checkBrokerValues(image, changed, resource.resourceName === '')
   if (wrong !== undefined) return apiError(found.scope === 'broker' ? INVALID_REQUEST : INVALID_CONFIG, wrong)
   const removed = [...before.keys()].filter(key => !after.has(key))

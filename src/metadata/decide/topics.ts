@@ -175,7 +175,7 @@ function planTopic(
     if (value === null) return apiError(INVALID_CONFIG, `Null value not supported for topic configs: ${name}`)
     configs.set(name, value)
   }
-  const wrong = checkTopicValues(image, configs)
+  const wrong = checkTopicValues(image, context, { values: configs })
   if (wrong !== undefined) return apiError(INVALID_CONFIG, wrong)
   const replicas = topic.assignments.length > 0 ? assigned(image, topic) : placed(image, topic, context, defaults)
   return 'errorCode' in replicas ? replicas : { replicas, configs }

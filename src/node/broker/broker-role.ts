@@ -4,6 +4,7 @@
 // The sockets are bound before the registration, because it contains their ports. Requests that arrive in between wait
 // (src/broker/gate.ts). The parts are closed in the reverse order.
 
+import { askOther } from '../../broker/between-brokers/messenger.ts'
 import type { Broker } from '../../broker/broker.ts'
 import { DiskBudget } from '../../broker/disk-budget/disk-budget.ts'
 import { Grants } from '../../broker/disk-budget/grants.ts'
@@ -17,6 +18,7 @@ import { CompactionTask } from '../../broker/upkeep/compaction.ts'
 import { RetentionTask } from '../../broker/upkeep/retention.ts'
 import { type Config, certificateUsers, type ListenerConfig, topicConfig, topicValue } from '../../config/config.ts'
 import { GroupCoordinator } from '../../coordinators/group/coordinator.ts'
+import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
@@ -176,7 +178,9 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
         leader: topicValue(o.config, layers, 'leader.replication.throttled.replicas'),
         follower: topicValue(o.config, layers, 'follower.replication.throttled.replicas'),
       }
-      return { log: settings, minInsyncReplicas: settings.minInsyncReplicas, throttled }
+      // Coordinators read their whole logs, and must not depend on the archive.
+      const log = isInternalTopic(topic) ? { ...settings, tiering: undefined } : settings
+      return { log, minInsyncReplicas: settings.minInsyncReplicas, throttled }
     },
     diskSpace,
     budget: grants,
@@ -185,7 +189,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
     leaseEnded: replica => runtimes.forEach(runtime => void runtime.leaseEnded(replica)),
     leaseRenewed: replica => runtimes.forEach(runtime => void runtime.leaseRenewed(replica)),
-    world: replicationWorld(member, registration),
+    world: replicationWorld(member, registration, config),
     follower: followerSettings(o.config),
     throttledRates: {
       leader: () => config.current['leader.replication.throttled.rate'],
@@ -392,7 +396,11 @@ function isOldDirectory(env: Env, { directory, member }: BrokerRoleOptions, { se
   return true
 }
 
-function replicationWorld({ publisher, controller, quorum, others }: Member, registration: Registration): ReplicationWorld {
+function replicationWorld(
+  { publisher, controller, quorum, others }: Member,
+  registration: Registration,
+  config: DynamicConfig,
+): ReplicationWorld {
   return {
     image: () => publisher.image,
     leaseUntil: () => registration.leaseUntil,
@@ -407,6 +415,10 @@ function replicationWorld({ publisher, controller, quorum, others }: Member, reg
       others === undefined
         ? Promise.reject(new Error('a node alone follows nobody'))
         : others.network.peers.requestLeased(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
+    localStartOf: async (leaderId, { isEmpty, ...question }) => {
+      const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
+      return (await askOther(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
+    },
     sendPromise: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_PROMISE, payload),
   }
 }

@@ -190,6 +190,15 @@ export class Fetcher {
         this.#change(copy, effect, () => log.startAnewAt(effect.offset))
         return
       }
+      case 'askLocalStart':
+        this.#askLocalStart(replica, effect).catch(this.#o.fail)
+        return
+      case 'beginAtLocalStart': {
+        const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, at: effect.start.localStartOffset }
+        this.#env.logger.log('info', 'started a log after the remote records of its leader', fields)
+        this.#change(copy, effect, () => log.tiers.beginAt(effect.start))
+        return
+      }
       case 'reportOldLeader':
         this.#report(replica, effect)
         return
@@ -298,7 +307,7 @@ export class Fetcher {
   }
 
   /** The partition rests while its log is changed. */
-  #change(copy: Copy, effect: Extract<FollowerEffect, { offset: number; partition: unknown }>, change: () => Promise<void>): void {
+  #change(copy: Copy, effect: Extract<FollowerEffect, { partition: unknown }>, change: () => Promise<void>): void {
     const { replica } = copy
     const { partition } = effect
     const done = change()
@@ -318,11 +327,19 @@ export class Fetcher {
   async #saveAndTruncate(replica: LocalReplica, { partition, offset }: Effect<'saveAndTruncate'>): Promise<void> {
     const { log } = replica
     const { logEndOffset } = log
-    const to = await log.keepTail(offset)
+    const to = log.segments.length === 0 ? 'nowhere: they are in the archive' : await log.keepTail(offset)
     if (typeof to !== 'string') throw to
     const fields = { ...nameOf(replica), leaderId: this.leaderId, leaderEpoch: partition.leaderEpoch, from: offset, logEndOffset, to }
     this.#env.logger.log('error', 'set aside acknowledged records that the leader does not have', fields)
     await log.truncateTo(offset)
+  }
+
+  /** Until this broker knows that the topic has tiered storage, its log would drop the remote records again. */
+  async #askLocalStart({ topicId, partition: index, log }: LocalReplica, { partition }: Effect<'askLocalStart'>): Promise<void> {
+    const isEmpty = log.localStartOffset === log.logEndOffset
+    const question = { topicId, partition: index, leaderEpoch: partition.leaderEpoch, isEmpty }
+    const start = await this.#o.world.localStartOf?.(this.leaderId, question)
+    this.#step({ type: 'localStartAnswered', partition, start: log.config.tiering === undefined ? undefined : start })
   }
 
   #report(replica: LocalReplica, { partition, endOffset, isFirst }: Effect<'reportOldLeader'>): void {

@@ -8,11 +8,13 @@
 // - A leader without records below a high watermark that this follower knows has an old copy, or was elected uncleanly. The follower
 //   reports it to the controller, which elects a complete copy if there is one. Otherwise the follower saves a copy of those records before
 //   it truncates them.
+// - A follower that needs records which have left the leader's disk (KIP-405) does not copy them: it begins at the leader's local start.
 //
 // Where we differ from Kafka:
 // - A second request may be sent while the leader still holds the first, which it then answers at once. So a new partition never waits for
 //   the others. At most two requests are under way, and their answers are processed in order.
 // - A follower reports its durable offset in a message of its own, the promise (docs/ARCHITECTURE.md, rule 1), not with its fetches.
+import type { LocalStart } from '../../log/tiers.ts'
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
 import {
   errorName,
@@ -22,6 +24,7 @@ import {
   KAFKA_STORAGE_ERROR,
   NONE,
   NOT_LEADER_OR_FOLLOWER,
+  OFFSET_MOVED_TO_TIERED_STORAGE,
   OFFSET_OUT_OF_RANGE,
 } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
@@ -147,6 +150,8 @@ export type FollowerEvent =
   /** The disk had no space for the copy that must be saved first. */
   | { readonly type: 'truncationRefused'; readonly partition: FollowedPartition; readonly cause: string }
   | { readonly type: 'logStartMoved'; readonly partition: FollowedPartition }
+  /** @param start  undefined: the leader gave no answer, or cannot tell */
+  | { readonly type: 'localStartAnswered'; readonly partition: FollowedPartition; readonly start: LocalStart | undefined }
   /** The controller knows of the old leader. @param isReplaced  another copy leads next */
   | { readonly type: 'reported'; readonly partition: FollowedPartition; readonly endOffset: number; readonly isReplaced: boolean }
   | { readonly type: 'reportFailed'; readonly partition: FollowedPartition; readonly cause: string }
@@ -172,6 +177,10 @@ export type FollowerEffect =
   | { readonly type: 'saveAndTruncate'; readonly partition: FollowedPartition; readonly offset: number }
   /** The log becomes empty, and begins at `offset`. */
   | { readonly type: 'beginAnew'; readonly partition: FollowedPartition; readonly offset: number }
+  /** `localStartAnswered` is due. */
+  | { readonly type: 'askLocalStart'; readonly partition: FollowedPartition }
+  /** The log becomes empty on the disk, and has the leader's remote records. */
+  | { readonly type: 'beginAtLocalStart'; readonly partition: FollowedPartition; readonly start: LocalStart }
   /** The controller is to hear that the leader's log ends, or diverges, at `endOffset`, below this copy's high watermark. */
   | { readonly type: 'reportOldLeader'; readonly partition: FollowedPartition; readonly endOffset: number; readonly isFirst: boolean }
   /** @param isExpected  the metadata log has, or will have, another leader epoch */
@@ -266,6 +275,9 @@ export function step(state: FollowerState, event: FollowerEvent, now: number): r
       break
     case 'logStartMoved':
       nameAgain(at, event.partition)
+      break
+    case 'localStartAnswered':
+      takeLocalStart(at, event.partition, event.start)
       break
     case 'reported':
       // If another copy leads next, the metadata log will say so. Until then this leader is asked again.
@@ -514,8 +526,19 @@ function takeError(at: Step, partition: FollowedPartition, { errorCode, logStart
     at.effects.push({ type: 'beginAnew', partition, offset: logStartOffset })
     return
   }
+  if (errorCode === OFFSET_MOVED_TO_TIERED_STORAGE) {
+    partition.isResting = true
+    at.effects.push({ type: 'askLocalStart', partition })
+    return
+  }
   const isExpected = errorCode === NOT_LEADER_OR_FOLLOWER || errorCode === FENCED_LEADER_EPOCH
   rest(at, partition, { ms: at.state.settings.fetchBackoffMs, cause: errorName(errorCode), isExpected })
+}
+
+function takeLocalStart(at: Step, partition: FollowedPartition, start: LocalStart | undefined): void {
+  if (start !== undefined && start.localStartOffset > partition.copy.log.logEndOffset)
+    at.effects.push({ type: 'beginAtLocalStart', partition, start })
+  else rest(at, partition, { ms: at.state.settings.fetchBackoffMs, cause: 'its local start is not known', isExpected: true })
 }
 
 /** The records after the end of `leader.epoch`, in the leader's log or in this one, are not the leader's. */

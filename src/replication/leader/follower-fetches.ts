@@ -10,6 +10,7 @@ import {
   KafkaError,
   NONE,
   NOT_LEADER_OR_FOLLOWER,
+  OFFSET_MOVED_TO_TIERED_STORAGE,
   ProtocolError,
   STALE_BROKER_EPOCH,
 } from '../../protocol/errors.ts'
@@ -243,6 +244,11 @@ class Session {
     const refuse = (error: unknown) => {
       if (error instanceof KafkaError) done(error.code)
       else reject(error)
+    }
+    // The records have left the disk since the position was judged.
+    if (position.fetchOffset >= log.logStartOffset && position.fetchOffset < log.localStartOffset) {
+      done(OFFSET_MOVED_TO_TIERED_STORAGE)
+      return
     }
     try {
       const range = { offset: position.fetchOffset, endOffset: log.writtenOffset, maxBytes, minOneBatch }

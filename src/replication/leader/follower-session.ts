@@ -11,7 +11,14 @@
 // - A partition that is not led here *yet* is left out of the answers until it is.
 // - An error comes with the log start offset, which the follower of an OFFSET_OUT_OF_RANGE needs.
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
-import { FENCED_LEADER_EPOCH, NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE, STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
+import {
+  FENCED_LEADER_EPOCH,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
+  OFFSET_MOVED_TO_TIERED_STORAGE,
+  OFFSET_OUT_OF_RANGE,
+  STALE_BROKER_EPOCH,
+} from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { keyOf } from '../replication-world.ts'
@@ -40,6 +47,7 @@ export interface LedCopy {
     | undefined
   readonly log: {
     readonly logStartOffset: number
+    readonly localStartOffset: number
     readonly logEndOffset: number
     readonly writtenOffset: number
     readonly totalWrittenBytes: number
@@ -364,6 +372,7 @@ function verdictOn({ world, followerId }: FollowerSession, { topicId, position, 
     if (epoch < lastFetchedEpoch || endOffset < fetchOffset) return { epoch, endOffset }
   }
   if (fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset) return refused(OFFSET_OUT_OF_RANGE)
+  if (fetchOffset < log.localStartOffset) return refused(OFFSET_MOVED_TO_TIERED_STORAGE)
   if (leader.followers.has(followerId)) return 'good'
   // The leader has not heard yet that this broker is a replica. If it was one, it may return with another log, and must ask anew.
   return verdict === 'good' ? refused(NOT_LEADER_OR_FOLLOWER) : 'pending'

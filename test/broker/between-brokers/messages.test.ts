@@ -67,6 +67,12 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
       { isComplete: true, positions: [{ ...key, offset: 8 }], idleGroups: [{ groupId: 'g', idleMs: 5 }] },
     ],
   ],
+  localStart: [
+    [
+      { topicId, partition: 1, leaderEpoch: 3, skipsArchived: true },
+      { starts: [{ logStartOffset: 2, localStartOffset: 9, epochs: [{ epoch: 1, startOffset: 2 }], producers: Buffer.from([7]) }] },
+    ],
+  ],
   budgetOrder: [
     [
       {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseConfig } from '../../../src/config/config.ts'
 import { checkTopicValues } from '../../../src/metadata/decide/configs.ts'
 import { THIS_RELEASE } from '../../../src/metadata/image/release.ts'
 import { inLab } from './lab.ts'
@@ -75,8 +76,9 @@ test('the setting is refused while a broker runs a release that would ignore it'
   inLab([{}], async lab => {
     const { image } = lab.cluster.node(1)
     const older = { ...image.brokers.get(1)!, brokerId: 2, features: THIS_RELEASE.features }
+    const context = { config: parseConfig({}), nodeId: 1 }
     const check = (value: string) =>
-      checkTopicValues({ ...image, brokers: new Map([[2, older]]) }, new Map([['retention.keep.unread', value]]))
+      checkTopicValues({ ...image, brokers: new Map([[2, older]]) }, context, { values: new Map([['retention.keep.unread', value]]) })
     expect([check('true'), check('false')]).toEqual([expect.stringContaining('broker 2 runs an earlier release'), undefined])
   }))
 

@@ -135,6 +135,10 @@ export class FollowerConversation {
           endOffset: Number(named['end']),
           isReplaced: named['replaced'] === 'yes',
         })
+      case 'localStart': {
+        const start = { logStartOffset: 0, localStartOffset: Number(named['offset']), epochs: [], producers: Buffer.alloc(0) }
+        return this.#step({ type: 'localStartAnswered', partition: partition!, start: named['offset'] === undefined ? undefined : start })
+      }
       case 'inSync':
         copy.isInSync = words[1] !== 'no'
         return []
@@ -204,6 +208,7 @@ export class FollowerConversation {
       return this.#step({ type: 'logStartMoved', partition })
     }
     if (effect.type === 'truncate' || effect.type === 'saveAndTruncate' || effect.type === 'beginAnew') copy.change = effect
+    if (effect.type === 'beginAtLocalStart') copy.change = { type: 'beginAnew', partition, offset: effect.start.localStartOffset }
     return effect.type === 'append' ? this.#append(copy, effect) : []
   }
 
@@ -248,7 +253,8 @@ function textOf(effect: FollowerEffect): string[] {
   if (effect.type === 'reportOldLeader') return [`${name} endOffset=${effect.endOffset}`]
   if (effect.type === 'holdBack') return [`${name} ${effect.ms} ms`]
   if (effect.type === 'rest') return [`${name} ${effect.ms} ms${effect.cause === undefined ? '' : `: ${effect.cause}`}`]
-  return [`${name} offset=${effect.offset}`]
+  if (effect.type === 'askLocalStart') return [name]
+  return [`${name} offset=${effect.type === 'beginAtLocalStart' ? effect.start.localStartOffset : effect.offset}`]
 }
 
 function namedOf(words: readonly string[]): Record<string, string> {

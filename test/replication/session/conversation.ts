@@ -17,7 +17,14 @@ const FOLLOWER = 2
 
 class Copy implements LedCopy {
   leader: { leaderEpoch: number; highWatermark: number; isr: number[]; followers: Set<number> } | undefined
-  readonly log = { logStartOffset: 0, logEndOffset: 0, writtenOffset: 0, totalWrittenBytes: 0, epochs: new LeaderEpochs([]) }
+  readonly log = {
+    logStartOffset: 0,
+    localStartOffset: 0,
+    logEndOffset: 0,
+    writtenOffset: 0,
+    totalWrittenBytes: 0,
+    epochs: new LeaderEpochs([]),
+  }
   isOpen = true
   /** Reads wait for the event `read`. */
   isSlow = false
@@ -108,6 +115,9 @@ export class SessionConversation {
       case 'start':
         copy.log.logStartOffset = Number(words[1])
         return this.#tell(copy, 'logStartMoved')
+      case 'localStart':
+        copy.log.localStartOffset = Number(words[1])
+        return []
       case 'slow':
         copy.isSlow = true
         return []

@@ -1,0 +1,37 @@
+// The message by which a follower asks its leader where to begin, after a fetch got OFFSET_MOVED_TO_TIERED_STORAGE. KIP-405, KIP-1023.
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
+import { KafkaError } from '../../protocol/errors.ts'
+import { arr, bool, bytes, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+import type { Broker } from '../broker.ts'
+
+const QUESTION = schema('question about the local start of a log', '0', {
+  flex: 0,
+  fields: { topicId: uuid, partition: i32, leaderEpoch: i32, skipsArchived: bool },
+})
+const ANSWER = schema('local start of a log', '0', {
+  flex: 0,
+  fields: {
+    /** None if the broker does not lead in that epoch, or has no remote records. */
+    starts: arr({ logStartOffset: i64, localStartOffset: i64, epochs: arr({ epoch: i32, startOffset: i64 }), producers: bytes }),
+  },
+})
+export const LOCAL_START = codecOfSchemas(QUESTION, ANSWER)
+
+type Question = ReturnType<typeof LOCAL_START.request.decode>
+type Answer = ReturnType<typeof LOCAL_START.response.decode>
+
+export async function answerLocalStart({ image, replicas }: Broker, question: Question): Promise<Answer> {
+  const topic = image.topicsById.get(question.topicId)
+  const replica = topic && replicas.leaderOf(topic, question.partition, question.leaderEpoch)
+  if (replica === undefined || typeof replica === 'number') return { starts: [] }
+  const { tiers } = replica.log
+  try {
+    const start = await tiers.localStart(question.skipsArchived ? tiers.archivedOffset(replica.lastStableOffset) : -1)
+    const isCurrent = start !== undefined && replica.leader?.leaderEpoch === question.leaderEpoch
+    return { starts: isCurrent ? [{ ...start, epochs: [...start.epochs] }] : [] }
+  } catch (error) {
+    // The log cannot be read, and has said so.
+    if (error instanceof KafkaError) return { starts: [] }
+    throw error
+  }
+}

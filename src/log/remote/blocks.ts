@@ -1,0 +1,71 @@
+// A remote segment is read in blocks: runs of whole batches between two entries of its index. A core: no I/O, no clock.
+// The blocks of a segment are the same for every reader, so readers share them, and no byte is requested twice.
+
+import * as batch from '../../protocol/batch.ts'
+import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
+import { headerFault } from '../batches/walk.ts'
+import type { BatchPosition, RemoteSegment } from './source.ts'
+
+export interface BlockPlace {
+  readonly position: number
+  readonly sizeBytes: number
+  readonly startOffset: number
+  /** Exclusive. */
+  readonly endOffset: number
+}
+
+type SegmentBounds = Pick<RemoteSegment, 'baseOffset' | 'endOffset' | 'sizeBytes'>
+
+/** The block that holds `offset`. It begins with the first index entry at or after a multiple of `blockBytes`. */
+export function blockAt(segment: SegmentBounds, index: readonly BatchPosition[], o: { offset: number; blockBytes: number }): BlockPlace {
+  const numberOf = (position: number) => Math.floor(position / o.blockBytes)
+  const number = numberOf(index.findLast(({ offset }) => offset <= o.offset)?.position ?? 0)
+  const first = number === 0 ? undefined : index.find(({ position }) => numberOf(position) === number)
+  const next = index.find(({ position }) => numberOf(position) > number)
+  const position = first?.position ?? 0
+  return {
+    position,
+    sizeBytes: (next?.position ?? segment.sizeBytes) - position,
+    startOffset: Math.max(segment.baseOffset, first?.offset ?? 0),
+    endOffset: Math.min(segment.endOffset, next?.offset ?? segment.endOffset),
+  }
+}
+
+/**
+ * Checks the bytes of a block, because a store may damage them. The checksum of a batch covers neither its leader epoch nor its offset.
+ * Offsets may be missing if the topic was compacted once, and batches may lie outside of the block's offsets. A damaged offset causes both.
+ * @returns the batches within the block's offsets, or the fault
+ */
+export function checkBlock(bytes: Buffer, place: BlockPlace, epochs: { epochAt(offset: number): number }): Buffer | string {
+  if (bytes.length !== place.sizeBytes) return `it has ${bytes.length} bytes at position ${place.position}, not ${place.sizeBytes}`
+  let [start, end] = [0, 0]
+  let [firstOffset, nextOffset, offsetCount] = [Number.POSITIVE_INFINITY, 0, 0]
+  for (let p = 0; p < bytes.length; p += batch.batchSize(bytes, p)) {
+    const fault = batchFault(bytes, p, nextOffset)
+    if (fault !== undefined) return `it has ${fault} at position ${place.position + p}`
+    const baseOffset = batch.baseOffset(bytes, p)
+    firstOffset = Math.min(firstOffset, baseOffset)
+    nextOffset = batch.lastOffset(bytes, p) + 1
+    if (nextOffset > place.endOffset) continue
+    end = p + batch.batchSize(bytes, p)
+    if (nextOffset <= place.startOffset) {
+      start = end
+      continue
+    }
+    offsetCount += nextOffset - Math.max(baseOffset, place.startOffset)
+    const [epoch, expected] = [batch.leaderEpoch(bytes, p), epochs.epochAt(nextOffset - 1)]
+    if (expected >= 0 && epoch !== expected) return `its batch at offset ${baseOffset} is of leader epoch ${epoch}, not ${expected}`
+  }
+  const hasOutside = firstOffset < place.startOffset || nextOffset > place.endOffset
+  const hasGap = offsetCount < place.endOffset - place.startOffset
+  return hasOutside && hasGap ? `it lacks offsets between ${place.startOffset} and ${place.endOffset}` : bytes.subarray(start, end)
+}
+
+function batchFault(bytes: Buffer, p: number, leastOffset: number): string | undefined {
+  if (p + BATCH_HEADER_BYTES > bytes.length) return 'half a batch'
+  const fault = headerFault(bytes, p)
+  if (fault !== undefined) return fault
+  if (p + batch.batchSize(bytes, p) > bytes.length) return 'half a batch'
+  if (!batch.crcIsValid(bytes, p)) return 'a batch with a wrong checksum'
+  return batch.baseOffset(bytes, p) < leastOffset ? `offset ${batch.baseOffset(bytes, p)} after ${leastOffset - 1}` : undefined
+}

@@ -1,0 +1,311 @@
+// The part of one log that lies before its local start, in remote segments (KIP-405): reads, and how far the copies reach.
+// - The log alone says which offsets exist. If the source cannot give one of them, the error is KAFKA_STORAGE_ERROR, and clients ask
+//   again. They are never told that the offset is out of range, and never get a later record in its place.
+// - Fetch requests do not wait inside a read. They call `prepare`, go on with their other partitions, and read when the block is in memory.
+
+import { type Env, EnvError } from '../../env/env.ts'
+import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
+import { cutWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
+import type { ReadRange } from '../reading/aborted-transactions.ts'
+import { segmentAt } from '../reading/cold-reader.ts'
+import type { TimestampedOffset } from '../reading/time-lookup.ts'
+import type { AbortedTransaction } from '../segments/aborted-index.ts'
+import type { LeaderEpochs } from '../state/epochs.ts'
+import type { Block, BlockCache } from './block-cache.ts'
+import { type BlockPlace, blockAt, checkBlock } from './blocks.ts'
+import type { RemoteSegment, RemoteSource, SegmentDescription, SourcedLog } from './source.ts'
+import { firstAtOrAfter, maxTimestampWithin } from './time-lookup.ts'
+
+/** Blocks that are loaded ahead of a reader. */
+const AHEAD_COUNT = 3
+/** Loads of one log for readers at different offsets. Further readers wait for one of them to end. */
+const MAX_LOADS = 16
+/** For so long readers get the error of a load, and the store is not asked again. */
+const FAILURE_MS = 1000
+const WARNING_PAUSE_MS = 60_000
+/** Bytes are copied if they would keep more than this many times their size in memory. */
+const MAX_HELD_PER_BYTE = 4
+
+/** The log that a remote log belongs to. */
+export interface LocalLog extends SourcedLog {
+  readonly topic: string
+  readonly epochs: LeaderEpochs
+  readonly logStartOffset: number
+  readonly localStartOffset: number
+  /** As `abortedWithin`, for the transactions whose marker is on the disk. */
+  locallyAborted(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]>
+}
+
+export interface RemoteWorld {
+  readonly env: Pick<Env, 'clock' | 'logger'>
+  readonly source: RemoteSource
+  readonly blocks: BlockCache
+  readonly blockBytes: number
+  describe(topic: string, segment: RemoteSegment): Promise<SegmentDescription>
+  read(topic: string, segment: RemoteSegment, place: BlockPlace): Promise<Buffer>
+}
+
+/** A block that a reader waits for. */
+export interface RemoteLoad {
+  /** Calls `goOn` when the load ends, with or without success. @returns stops listening */
+  wait(goOn: () => void): () => void
+}
+
+export class RemoteLog {
+  readonly log: LocalLog
+  readonly #world: RemoteWorld
+  /** By the offset that was asked for. */
+  readonly #loads = new Map<number, RemoteLoad>()
+  readonly #failures = new Map<number, { readonly error: KafkaError; readonly untilMs: number }>()
+  /** Blocks behind which the next ones were loaded. */
+  readonly #followed = new WeakSet<Block>()
+  /** The stable offset of the last segment, as `refresh` has found it. */
+  #stable: { readonly key: string; readonly offset: number } | undefined
+  #quietUntilMs = 0
+  #isClosed = false
+
+  constructor(world: RemoteWorld, log: LocalLog) {
+    this.#world = world
+    this.log = log
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#world.blocks.drop(this)
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------------- the copies
+
+  /** The copies that reach beyond the log start, oldest first. The last ones may hold records that are on the disk too. */
+  get segments(): readonly RemoteSegment[] {
+    const { log } = this
+    return this.#world.source.find(log)?.segments.filter(({ endOffset }) => endOffset > log.logStartOffset) ?? []
+  }
+
+  /** The offset before which an earlier leader has deleted the records; 0 if that is not known. */
+  get deletedOffset(): number {
+    return this.#world.source.find(this.log)?.logStartOffset ?? 0
+  }
+
+  /** The first offset that is not copied. */
+  get copiedOffset(): number {
+    return this.#lastCopy?.endOffset ?? this.log.localStartOffset
+  }
+
+  /**
+   * Records below may leave the disk: they are copied, and so are the markers of their transactions. So no reader of remote records
+   * depends on the local index, which may be lost. It moves forward only by `refresh`.
+   */
+  get archivedOffset(): number {
+    const { localStartOffset } = this.log
+    const stable = this.#stable
+    const copy = this.#lastCopy === undefined ? undefined : this.segments.find(({ key }) => key === stable?.key)
+    return copy === undefined ? localStartOffset : Math.max(localStartOffset, Math.min(copy.endOffset, stable!.offset))
+  }
+
+  /** Brings `archivedOffset` up to the newest copy. It stays as it is while the store is away. */
+  async refresh(): Promise<void> {
+    const last = this.#lastCopy
+    if (last === undefined || last.key === this.#stable?.key) return
+    try {
+      this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+    }
+  }
+
+  /** Undefined unless the copies hold the first local record. */
+  get #lastCopy(): RemoteSegment | undefined {
+    const { segments } = this
+    return holderOf(segments, this.log.localStartOffset) === undefined ? undefined : segments.at(-1)
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------------------- read
+
+  /**
+   * Begins to load the records at this offset.
+   * @returns undefined if `read` and `abortedWithin` need no store now; else the load, or the error of a recent one
+   */
+  prepare(offset: number): RemoteLoad | KafkaError | undefined {
+    const { blocks, env } = this.#world
+    let block = blocks.find(this, offset)
+    for (; block !== undefined && offset >= block.nextOffset; block = blocks.find(this, offset)) offset = block.endOffset
+    if (block !== undefined || offset >= this.log.localStartOffset) return undefined
+    for (const [failed, { untilMs }] of this.#failures) if (untilMs <= env.clock.now()) this.#failures.delete(failed)
+    const known = this.#failures.get(offset)?.error ?? this.#loads.get(offset)
+    if (known !== undefined) return known
+    return this.#loads.size < MAX_LOADS ? this.#beginLoad(offset) : this.#loads.values().next().value
+  }
+
+  #beginLoad(offset: number): RemoteLoad {
+    const waiting = new Set<() => void>()
+    const load: RemoteLoad = {
+      wait: goOn => {
+        if (this.#loads.get(offset) === load) waiting.add(goOn)
+        else this.#world.env.clock.turn(goOn)
+        return () => void waiting.delete(goOn)
+      },
+    }
+    const end = (error?: KafkaError) => {
+      if (error !== undefined) this.#failures.set(offset, { error, untilMs: this.#world.env.clock.now() + FAILURE_MS })
+      this.#loads.delete(offset)
+      for (const goOn of [...waiting]) goOn()
+    }
+    this.#loads.set(offset, load)
+    this.#blockAt(offset).then(
+      () => end(),
+      (error: Error) => end(this.#errorOf(error)),
+    )
+    return load
+  }
+
+  /**
+   * Whole batches of one block, without a promise if it is in memory. If compaction has removed the rest of the block, there are none, and
+   * `nextOffset` is the block's end.
+   * @throws KafkaError KAFKA_STORAGE_ERROR
+   */
+  read(o: ReadBounds): LogSlice | Promise<LogSlice> {
+    const block = this.#world.blocks.find(this, o.offset)
+    return block === undefined ? this.#blockAt(o.offset).then(loaded => this.#take(loaded, o)) : this.#take(block, o)
+  }
+
+  #take(block: Block, o: ReadBounds): LogSlice {
+    const { start, end, nextOffset } = cutWholeBatches(block.bytes, o)
+    this.#world.blocks.noteRead(block, nextOffset)
+    if (!this.#followed.has(block)) void this.#readAhead(block)
+    if (start === end) return { chunks: [], sizeBytes: 0, nextOffset: o.offset >= block.nextOffset ? block.endOffset : o.offset }
+    const bytes = block.bytes.subarray(start, end)
+    const isSmall = bytes.buffer.byteLength > MAX_HELD_PER_BYTE * bytes.length
+    return { chunks: [isSmall ? Buffer.from(bytes) : bytes], sizeBytes: bytes.length, nextOffset }
+  }
+
+  /** Errors are left to the reader's own load of that block. */
+  async #readAhead(block: Block): Promise<void> {
+    this.#followed.add(block)
+    try {
+      for (let count = 0, offset = block.endOffset; count < AHEAD_COUNT && offset < this.log.localStartOffset; count++) {
+        const { segment, place } = await this.#placeOf(offset)
+        if (!this.#world.blocks.hasSpare) return
+        this.#load(segment, place).catch(() => {})
+        offset = place.endOffset
+      }
+    } catch {}
+  }
+
+  /** As PartitionLog.abortedWithin, for a range that begins before the local start. */
+  abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
+    const block = this.#world.blocks.find(this, range.startOffset)
+    if (block === undefined || block.endOffset < range.endOffset) return this.#findAborted(range)
+    return block.aborted.filter(transaction => overlaps(transaction, range))
+  }
+
+  /** The first record in the range whose timestamp is at or after this one. @throws KafkaError KAFKA_STORAGE_ERROR */
+  firstAtOrAfter(timestamp: number, range: ReadRange): Promise<TimestampedOffset | undefined> {
+    return firstAtOrAfter(this, timestamp, range)
+  }
+
+  /** The largest timestamp in the range, if it is at least `least`; else a smaller number. @throws KafkaError KAFKA_STORAGE_ERROR */
+  maxTimestampWithin(range: ReadRange, least: number): Promise<number> {
+    return maxTimestampWithin(this, range, least)
+  }
+
+  /** A marker may lie in a later segment than its records, and at last on the disk. */
+  async #findAborted(range: ReadRange): Promise<readonly AbortedTransaction[]> {
+    const found = new Map<number, AbortedTransaction>()
+    const add = (aborted: readonly AbortedTransaction[], endOffset: number) => {
+      for (const each of aborted) if (each.lastOffset < endOffset && overlaps(each, range)) found.set(each.lastOffset, each)
+    }
+    for (let offset = range.startOffset, stableOffset = -1; stableOffset < range.endOffset; ) {
+      const segment = offset < this.log.localStartOffset ? this.segmentAt(offset) : holderOf(this.segments, offset)
+      if (segment === undefined) {
+        add(await this.log.locallyAborted(range), Number.POSITIVE_INFINITY)
+        break
+      }
+      const description = await this.describe(segment)
+      add(description.aborted, segment.endOffset)
+      offset = segment.endOffset
+      stableOffset = Math.min(description.stableOffset, offset)
+    }
+    return [...found.values()].sort((a, b) => a.firstOffset - b.firstOffset)
+  }
+
+  // ----------------------------------------------------------------------------------------------------------------------------- blocks
+
+  /**
+   * A block for a search, which will not come back for it.
+   * @throws KafkaError KAFKA_STORAGE_ERROR, as do the two below
+   */
+  async visit(offset: number): Promise<Block> {
+    const block = await this.#blockAt(offset)
+    this.#world.blocks.noteRead(block, block.endOffset)
+    return block
+  }
+
+  segmentAt(offset: number): RemoteSegment {
+    const segment = holderOf(this.segments, offset)
+    if (segment === undefined) throw this.#errorOf(new EnvError('ENOENT', `no copy of offset ${offset} is known so far`))
+    return segment
+  }
+
+  describe(segment: RemoteSegment): Promise<SegmentDescription> {
+    return this.#ask(() => this.#world.describe(this.log.topic, segment))
+  }
+
+  async #blockAt(offset: number): Promise<Block> {
+    const { segment, place } = await this.#placeOf(offset)
+    return this.#load(segment, place)
+  }
+
+  async #placeOf(offset: number): Promise<{ segment: RemoteSegment; place: BlockPlace }> {
+    const segment = this.segmentAt(offset)
+    const { index } = await this.describe(segment)
+    return { segment, place: blockAt(segment, index, { offset, blockBytes: this.#world.blockBytes }) }
+  }
+
+  /** The block ends at the local start: transactions of later records may still be open. */
+  #load(segment: RemoteSegment, place: BlockPlace): Promise<Block> {
+    const { log } = this
+    const range = { startOffset: place.startOffset, endOffset: Math.min(place.endOffset, log.localStartOffset) }
+    const read = async (): Promise<Block> => {
+      const [stored, aborted] = await Promise.all([
+        this.#world.read(log.topic, segment, place),
+        this.#findAborted({ ...range, startOffset: Math.max(range.startOffset, log.logStartOffset) }),
+      ])
+      const checked = checkBlock(stored, place, log.epochs)
+      if (typeof checked === 'string') throw new EnvError('ECORRUPT', `${segment.key} is damaged: ${checked}`)
+      const bounds = { offset: range.startOffset, endOffset: range.endOffset, maxBytes: checked.length, minOneBatch: false }
+      const { end, nextOffset } = cutWholeBatches(checked, bounds)
+      return { ...range, bytes: checked.subarray(0, end), nextOffset, aborted }
+    }
+    return this.#world.blocks.load(this, { ...place, ...range }, () => this.#ask(read))
+  }
+
+  async #ask<T>(request: () => Promise<T>): Promise<T> {
+    if (this.#isClosed) throw new KafkaError(KAFKA_STORAGE_ERROR, 'The log is closed')
+    try {
+      return await request()
+    } catch (error) {
+      throw this.#errorOf(error as Error)
+    }
+  }
+
+  #errorOf(error: Error): KafkaError {
+    if (error instanceof KafkaError) return error
+    const { clock, logger } = this.#world.env
+    const { topic, partition } = this.log
+    if (!this.#isClosed && clock.now() >= this.#quietUntilMs) {
+      this.#quietUntilMs = clock.now() + WARNING_PAUSE_MS
+      logger.log('warn', 'failed to read remote records', { topic, partition, error, effect: 'consumers of these offsets wait' })
+    }
+    return new KafkaError(KAFKA_STORAGE_ERROR, `Old records of ${topic}-${partition} cannot be read: ${error.message}`, { cause: error })
+  }
+}
+
+function holderOf(segments: readonly RemoteSegment[], offset: number): RemoteSegment | undefined {
+  const segment = segments[segmentAt(segments, offset)]
+  return segment !== undefined && segment.baseOffset <= offset && offset < segment.endOffset ? segment : undefined
+}
+
+function overlaps({ firstOffset, lastOffset }: AbortedTransaction, { startOffset, endOffset }: ReadRange): boolean {
+  return lastOffset >= startOffset && firstOffset < endOffset
+}

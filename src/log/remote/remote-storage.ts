@@ -1,0 +1,98 @@
+// The parts of tiered storage that all logs of a node share: the source of remote segments, the memory for their blocks and descriptions,
+// and the counts for metrics. A node without tiered storage does not load this folder.
+
+import type { Env } from '../../env/env.ts'
+import { BlockCache } from './block-cache.ts'
+import { type LocalLog, RemoteLog, type RemoteWorld } from './remote-log.ts'
+import type { RemoteSegment, RemoteSource, SegmentDescription } from './source.ts'
+
+/** Large enough to hide the latency of a bucket, and small enough for many readers. */
+const BLOCK_BYTES = { least: 64 * 1024, most: 2 * 1024 * 1024, inCache: 32 }
+/** Descriptions get one part in this many of the memory. */
+const DESCRIPTIONS_PART = 8
+/** Approximate memory of an entry of a description, and of the description itself. */
+const DESCRIPTION_BYTES = { entry: 64, own: 512 }
+
+/** Requests for the records of one topic since the node began. */
+export interface RemoteCounts {
+  requestCount: number
+  errorCount: number
+  bytes: number
+}
+
+export class RemoteStorage implements RemoteWorld {
+  readonly env: Pick<Env, 'clock' | 'logger'>
+  readonly source: RemoteSource
+  readonly blocks: BlockCache
+  readonly blockBytes: number
+  /** By topic name. */
+  readonly counts = new Map<string, RemoteCounts>()
+  /** By the segment's key; the one that was used longest ago first. */
+  readonly #descriptions = new Map<string, { readonly loaded: Promise<SegmentDescription>; sizeBytes: number }>()
+  readonly #maxDescriptionBytes: number
+  #descriptionBytes = 0
+
+  /** @param o.maxBytes  memory for blocks and descriptions together */
+  constructor(env: Pick<Env, 'clock' | 'logger'>, o: { readonly source: RemoteSource; readonly maxBytes: number }) {
+    this.env = env
+    this.source = o.source
+    this.#maxDescriptionBytes = Math.floor(o.maxBytes / DESCRIPTIONS_PART)
+    this.blocks = new BlockCache(env.clock, o.maxBytes - this.#maxDescriptionBytes)
+    this.blockBytes = Math.min(BLOCK_BYTES.most, Math.max(BLOCK_BYTES.least, Math.floor(o.maxBytes / BLOCK_BYTES.inCache)))
+  }
+
+  open(log: LocalLog): RemoteLog {
+    return new RemoteLog(this, log)
+  }
+
+  async read(topic: string, segment: RemoteSegment, range: { readonly position: number; readonly sizeBytes: number }): Promise<Buffer> {
+    const bytes = await this.#request(topic, () => segment.read(range.position, range.sizeBytes))
+    this.#countsOf(topic).bytes += bytes.length
+    return bytes
+  }
+
+  async describe(topic: string, segment: RemoteSegment): Promise<SegmentDescription> {
+    const { key } = segment
+    const known = this.#descriptions.get(key)
+    const entry = known ?? { loaded: this.#request(topic, () => segment.describe()), sizeBytes: 0 }
+    this.#descriptions.delete(key)
+    this.#descriptions.set(key, entry)
+    if (known !== undefined) return known.loaded
+    try {
+      const description = await entry.loaded
+      entry.sizeBytes = DESCRIPTION_BYTES.own + DESCRIPTION_BYTES.entry * (description.index.length + description.aborted.length)
+      this.#descriptionBytes += entry.sizeBytes
+      this.#evictDescriptions(key)
+      return description
+    } catch (error) {
+      this.#descriptions.delete(key)
+      throw error
+    }
+  }
+
+  #evictDescriptions(keptKey: string): void {
+    for (const [key, { sizeBytes }] of this.#descriptions) {
+      if (this.#descriptionBytes <= this.#maxDescriptionBytes) return
+      if (key === keptKey || sizeBytes === 0) continue
+      this.#descriptions.delete(key)
+      this.#descriptionBytes -= sizeBytes
+    }
+  }
+
+  async #request<T>(topic: string, request: () => Promise<T>): Promise<T> {
+    const counts = this.#countsOf(topic)
+    counts.requestCount++
+    try {
+      return await request()
+    } catch (error) {
+      counts.errorCount++
+      throw error
+    }
+  }
+
+  #countsOf(topic: string): RemoteCounts {
+    let counts = this.counts.get(topic)
+    if (counts === undefined) this.counts.set(topic, (counts = { requestCount: 0, errorCount: 0, bytes: 0 }))
+    return counts
+  }
+}

@@ -1,0 +1,243 @@
+// A log with tiered storage has two tiers: remote segments from the log start to the local start, and the disk from there on (KIP-405).
+// The log keeps both offsets and the leader epochs of both tiers itself, so only reads of old records depend on the remote store.
+// Here is everything that concerns both tiers. For other logs the remote tier is empty.
+// We differ from Kafka: a follower gets the epochs and the producers at the local start from its leader, and not from the remote store.
+
+import { KAFKA_STORAGE_ERROR, KafkaError } from '../protocol/errors.ts'
+import { rollSegment } from './append/roll.ts'
+import { encodeProducers } from './producers/producer-snapshot.ts'
+import { ProducerState } from './producers/producer-state.ts'
+import { abortedWithin } from './reading/aborted-transactions.ts'
+import { guarded } from './reading/read-guard.ts'
+import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type TimestampedOffset } from './reading/time-lookup.ts'
+import { type LocalStart, restartLog } from './recovery/truncation.ts'
+import type { LocalLog, RemoteLoad, RemoteLog } from './remote/remote-log.ts'
+import type { RemoteStorage } from './remote/remote-storage.ts'
+import { deleteLocalCopies, expiredCount, moveStart, type RetainedSegment } from './retention.ts'
+import { flushedOffset } from './state/ackable.ts'
+import { alone, aloneAtRest } from './state/exclusive.ts'
+import { producersAt } from './state/replay.ts'
+import type { LogState } from './state/state.ts'
+
+export type { LocalStart } from './recovery/truncation.ts'
+
+/** For a node that has remote records and cannot read them. */
+export const NO_STORAGE_ADVICE = 'start this node with the --archive of its cluster, and with remote.log.storage.system.enable=true'
+
+export class LogTiers {
+  readonly #log: LogState
+  readonly #storage: RemoteStorage | undefined
+  /** Opened on first use. */
+  #remote: RemoteLog | undefined
+
+  /** @param storage  undefined: this node has no tiered storage */
+  constructor(log: LogState, storage: RemoteStorage | undefined) {
+    this.#log = log
+    this.#storage = storage
+    this.configured()
+    if (storage === undefined && this.hasRemote && log.config.tiering !== undefined)
+      log.world.env.logger.log('error', 'cannot read the remote records of a log', { ...log.home.name, advice: NO_STORAGE_ADVICE })
+  }
+
+  get hasRemote(): boolean {
+    return this.#log.logStartOffset < this.#log.localStartOffset
+  }
+
+  /** @throws KafkaError KAFKA_STORAGE_ERROR if this node has no tiered storage */
+  get remote(): RemoteLog {
+    if (this.#storage === undefined) throw noStorage()
+    this.#remote ??= this.#storage.open(viewOf(this.#log))
+    return this.#remote
+  }
+
+  /** Undefined unless the topic and this node have tiered storage. */
+  get copies(): RemoteLog | undefined {
+    return this.#storage === undefined || this.#log.config.tiering === undefined ? undefined : this.remote
+  }
+
+  /** The first offset that has no remote copy, as far as this node knows. */
+  get copiedOffset(): number {
+    return this.copies?.copiedOffset ?? this.#log.localStartOffset
+  }
+
+  /** The log was closed, or begins anew: blocks in memory are not its records any more. */
+  forgetRemote(): void {
+    this.#remote?.close()
+    this.#remote = undefined
+  }
+
+  /** Tiered storage is turned off only with remote.log.delete.on.disable, so the log then starts on the disk. */
+  configured(): void {
+    const log = this.#log
+    if (log.config.tiering !== undefined || !this.hasRemote) return
+    // A failing disk has already stopped the node.
+    alone(log, () => moveStart(log, log.localStartOffset)).catch(() => {})
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------------------- read
+
+  /**
+   * For requests that must not wait for the remote store: begins to load the records at this offset.
+   * @returns undefined if they can be read now, also with read_committed; else the load, or the error of a recent one
+   */
+  prepare(offset: number): RemoteLoad | KafkaError | undefined {
+    const { logStartOffset, localStartOffset } = this.#log
+    if (offset >= localStartOffset || offset < logStartOffset) return undefined
+    return this.#storage === undefined ? noStorage() : this.remote.prepare(offset)
+  }
+
+  async offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
+    const log = this.#log
+    // More records may leave the disk during the search.
+    for (let startOffset = log.logStartOffset; startOffset < Math.min(log.localStartOffset, endOffset); ) {
+      const range = { startOffset, endOffset: Math.min(log.localStartOffset, endOffset) }
+      const found = await this.remote.firstAtOrAfter(timestamp, range)
+      if (found !== undefined) return found
+      startOffset = Math.max(range.endOffset, log.logStartOffset)
+    }
+    return guarded(log, () => firstAtOrAfter([...log.segments], timestamp, this.#localRange(endOffset)))
+  }
+
+  async offsetOfMaxTimestamp(endOffset: number): Promise<TimestampedOffset | undefined> {
+    const log = this.#log
+    const remoteEnd = Math.min(log.localStartOffset, endOffset)
+    const local = await guarded(log, () => firstWithMaxTimestamp([...log.segments], this.#localRange(endOffset)))
+    const range = { startOffset: log.logStartOffset, endOffset: remoteEnd }
+    if (range.startOffset >= range.endOffset) return local
+    const least = local?.timestamp ?? 0
+    const max = await this.remote.maxTimestampWithin(range, least)
+    return max < least ? local : this.remote.firstAtOrAfter(max, range)
+  }
+
+  #localRange(endOffset: number): OffsetRange {
+    return { startOffset: this.#log.localStartOffset, endOffset: Math.min(endOffset, this.#log.writer.writtenOffset) }
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------------- retention
+
+  /**
+   * The remote tier as retention sees it. Offsets whose copies are not known count as one byte without a timestamp: they expire only if
+   * the records after them exceed retention.bytes.
+   */
+  get remoteSegments(): RetainedSegment[] {
+    const { logStartOffset, localStartOffset } = this.#log
+    const found: RetainedSegment[] = []
+    const addUnknown = (endOffset: number) => {
+      const baseOffset = found.at(-1)?.endOffset ?? logStartOffset
+      if (baseOffset < endOffset) found.push({ baseOffset, endOffset, sizeBytes: 1, maxTimestamp: -1 })
+    }
+    for (const segment of this.hasRemote ? (this.copies?.segments ?? []) : []) {
+      const { baseOffset, maxTimestamp } = segment
+      if (baseOffset >= localStartOffset) break
+      addUnknown(baseOffset)
+      // The leader that made the copy may have closed its segments at other offsets.
+      const endOffset = Math.min(segment.endOffset, localStartOffset)
+      const sizeBytes = Math.ceil((segment.sizeBytes * (endOffset - baseOffset)) / (segment.endOffset - baseOffset))
+      found.push({ baseOffset, endOffset, sizeBytes: Math.max(1, sizeBytes), maxTimestamp })
+    }
+    addUnknown(localStartOffset)
+    return found
+  }
+
+  /** Records below may leave the disk. @param lastStableOffset  of this replica */
+  archivedOffset(lastStableOffset: number): number {
+    const { config, localStartOffset } = this.#log
+    const archivedOffset = config.tiering?.isCopyDisabled === false ? this.copies?.archivedOffset : undefined
+    return Math.min(archivedOffset ?? localStartOffset, lastStableOffset)
+  }
+
+  /** Deletes the segments below `endOffset` from the disk, as far as they are archived. @returns their number */
+  deleteLocal(endOffset: number): Promise<number> {
+    return alone(this.#log, () => deleteLocalCopies(this.#log, this.archivedOffset(endOffset)))
+  }
+
+  /**
+   * Deletes the archived segments that are past the local retention. As in Kafka, the leader closes an active segment that is past it,
+   * so that it is copied.
+   * @returns the number of deleted segments
+   */
+  expireLocal(o: { readonly lastStableOffset: number; readonly nowMs: number; readonly leads: boolean }): Promise<number> {
+    const log = this.#log
+    return alone(log, async () => {
+      const { tiering } = log.config
+      if (tiering === undefined || tiering.isCopyDisabled || log.refusal !== undefined) return 0
+      const limits = { retentionMs: tiering.localRetentionMs, retentionBytes: tiering.localRetentionBytes, nowMs: o.nowMs }
+      const bounds = { logStartOffset: log.logStartOffset, highWatermark: Math.min(o.lastStableOffset, log.writer.writtenOffset) }
+      const count = expiredCount(log.segments, { ...limits, ...bounds, cleanupPolicy: ['delete'] })
+      if (count === 0) return 0
+      const { endOffset } = log.segments[count - 1]!
+      if (o.leads && count === log.segments.length) {
+        rollSegment(log)
+        log.checkpoints.flushed(flushedOffset(log))
+      }
+      return deleteLocalCopies(log, this.archivedOffset(endOffset))
+    })
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------------- followers
+
+  /**
+   * The facts with which a follower begins without the remote records.
+   * @param atMost  it begins with the last segment that starts at or before this offset, or else at the local start
+   * @returns undefined if this log has no remote records. @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
+   */
+  localStart(atMost: number): Promise<LocalStart | undefined> {
+    const log = this.#log
+    return guarded(log, async () => {
+      if (!this.hasRemote) return undefined
+      const before = log.localStartOffset
+      const offset = log.segments.findLast(({ baseOffset }) => baseOffset <= atMost)?.baseOffset ?? before
+      const producers = encodeProducers(await producersAt(log, offset))
+      // The stored producer state is deleted together with its segment.
+      if (log.localStartOffset !== before || !this.hasRemote) return undefined
+      const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < offset)
+      return { logStartOffset: log.logStartOffset, localStartOffset: offset, epochs, producers }
+    })
+  }
+
+  /** Removes all records: the log then begins as its leader says. Nothing may be appended meanwhile. */
+  async beginAt(start: LocalStart): Promise<void> {
+    await aloneAtRest(this.#log, () => this.#restart(start))
+    this.configured()
+  }
+
+  /** Whether a cut at this offset takes remote records. That happens only after an unclean election. */
+  cutsRemote(offset: number): boolean {
+    return this.hasRemote && offset < this.#log.localStartOffset
+  }
+
+  /** Removes all records of both tiers, and keeps the log start. Must run alone in the log. */
+  empty(): Promise<void> {
+    const { logStartOffset } = this.#log
+    return this.#restart({ logStartOffset, localStartOffset: logStartOffset, epochs: [], producers: encodeProducers(new ProducerState()) })
+  }
+
+  async #restart(start: LocalStart): Promise<void> {
+    await restartLog(this.#log, start)
+    this.forgetRemote()
+  }
+}
+
+function noStorage(): KafkaError {
+  return new KafkaError(KAFKA_STORAGE_ERROR, `Old records of this partition are in the archive: ${NO_STORAGE_ADVICE}`)
+}
+
+function viewOf(log: LogState): LocalLog {
+  const { topic, topicId, partition } = log.home
+  return {
+    topic,
+    topicId,
+    partition,
+    epochs: log.epochs,
+    get logStartOffset() {
+      return log.logStartOffset
+    },
+    get localStartOffset() {
+      return log.localStartOffset
+    },
+    get logEndOffset() {
+      return log.logEndOffset
+    },
+    locallyAborted: range => abortedWithin(log, range),
+  }
+}
