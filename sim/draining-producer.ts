@@ -277,7 +277,7 @@ export class DrainingProducer {
     const request = { transactionalId: null, transactionTimeoutMs: 60_000, ...this.#producer }
     const { errorCode, producerId, producerEpoch } = await connection.request(InitProducerId, request, { timeoutMs })
     if (errorCode !== NONE) return
-    this.#producer = { producerId, producerEpoch }
+    this.#producer = { producerId: Number(producerId), producerEpoch }
     this.#phase = 'sending'
   }
 

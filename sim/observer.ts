@@ -64,5 +64,6 @@ async function lookOnce(connection: Connection, incarnation: number, { history, 
     }
   }
   const identity = await connection.request(InitProducerId, { transactionalId: null, transactionTimeoutMs: 60_000 }, timeout)
-  if (identity.errorCode === 0) history.add({ type: 'producerId', producerId: identity.producerId, producerEpoch: identity.producerEpoch })
+  if (identity.errorCode === 0)
+    history.add({ type: 'producerId', producerId: Number(identity.producerId), producerEpoch: identity.producerEpoch })
 }

@@ -21,11 +21,15 @@ export async function list(options: ClientOptions & { readonly state: readonly s
     const transactions = await admin.listTransactions({ states })
     if (options.json) for (const transaction of transactions) await printJson(transaction)
     else if (transactions.length > 0) {
-      const rows = transactions.map(it => [it.transactionalId, it.state, String(it.producerId), String(it.coordinatorId)])
+      const rows = transactions.map(it => [it.transactionalId, it.state, producerOf(it), String(it.coordinatorId)])
       await print(table(['TRANSACTIONAL ID', 'STATE', 'PRODUCER', 'COORDINATOR'], rows))
     } else if (states === undefined) await print('There are no transactional ids.\n')
     else await print('There is no such transactional id. To list all: ottla transaction list\n')
   })
+}
+
+function producerOf({ producerId, exactProducerId }: Pick<OpenTransaction, 'producerId' | 'exactProducerId'>): string {
+  return exactProducerId ?? String(producerId)
 }
 
 function stateNamed(text: string): TransactionState {
@@ -45,7 +49,7 @@ async function listHanging(options: ClientOptions): Promise<void> {
         it.topic,
         String(it.partition),
         String(it.startOffset),
-        String(it.producerId),
+        producerOf(it),
         new Date(it.lastTimestamp).toISOString(),
       ])
       await print(table(['TOPIC', 'PARTITION', 'START OFFSET', 'PRODUCER', 'LAST RECORD'], rows))
@@ -62,8 +66,8 @@ async function findHanging(admin: Admin): Promise<OpenTransaction[]> {
   )
   const open = await admin.listOpenTransactions(partitions)
   // The coordinators are asked last: a transaction that began meanwhile is known to them.
-  const known = new Set((await admin.listTransactions()).filter(({ state }) => OPEN.has(state)).map(({ producerId }) => producerId))
-  const suspects = open.filter(({ producerId }) => !known.has(producerId))
+  const known = new Set((await admin.listTransactions()).filter(({ state }) => OPEN.has(state)).map(producerOf))
+  const suspects = open.filter(it => !known.has(producerOf(it)))
   // One that ended meanwhile is not open any more.
   const still = await admin.listOpenTransactions(suspects.map(({ topic, partition }) => ({ topic, partition })))
   const keyOf = (it: OpenTransaction): string => `${it.topic}:${it.partition}:${it.startOffset}`
@@ -75,9 +79,9 @@ export async function describe(transactionalId: string, options: ClientOptions):
   await withAdmin(options, async admin => {
     const [transaction] = await admin.describeTransactions([transactionalId])
     if (options.json) return printJson(transaction)
-    const { state, producerId, producerEpoch, coordinatorId, timeoutMs, startedAt, partitions } = transaction!
+    const { state, producerEpoch, coordinatorId, timeoutMs, startedAt, partitions } = transaction!
     await print(
-      `${visible(transactionalId)}  ${state}, producer ${producerId} epoch ${producerEpoch}, coordinated by broker ${coordinatorId}\n`,
+      `${visible(transactionalId)}  ${state}, producer ${producerOf(transaction!)} epoch ${producerEpoch}, coordinated by broker ${coordinatorId}\n`,
     )
     if (startedAt !== null)
       await print(`The last transaction began at ${new Date(startedAt).toISOString()}. Its timeout is ${timeoutMs / 1000} s.\n`)

@@ -14,6 +14,7 @@ import { Produce } from '../../src/protocol/api/00-produce.ts'
 import { InitProducerId } from '../../src/protocol/api/22-init-producer-id.ts'
 import { EndTxn } from '../../src/protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../src/protocol/api/28-txn-offset-commit.ts'
+import type { ProducerId } from '../../src/protocol/batch.ts'
 import { CODEC_NONE } from '../../src/protocol/compression.ts'
 import {
   DUPLICATE_SEQUENCE_NUMBER,
@@ -32,7 +33,7 @@ const PRODUCE_VERSION = 12
 const COMMIT_VERSION = 5
 
 interface Identity {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
 }
 

@@ -42,6 +42,7 @@ export type {
 export type {
   HangingTransaction,
   OpenTransaction,
+  ProducerIdentifier,
   TransactionDescription,
   TransactionFilter,
   TransactionListing,

@@ -11,6 +11,9 @@
 
 import { crc32c } from '../util/crc32c.ts'
 
+/** A producer id of any broker: a number below 2^53, else a bigint. So `===` and sets compare ids exactly. */
+export type ProducerId = number | bigint
+
 export const BATCH_HEADER_BYTES = 61
 /** Size of baseOffset and length, the part of the header that `length` does not count. */
 export const LOG_OVERHEAD = 12
@@ -48,6 +51,12 @@ export const hasLogAppendTime = (b: Uint8Array, p: number): boolean => (b[p + 22
 export const isTransactional = (b: Uint8Array, p: number): boolean => (b[p + 22]! & TRANSACTIONAL_BIT) !== 0
 export const isControl = (b: Uint8Array, p: number): boolean => (b[p + 22]! & CONTROL_BIT) !== 0
 
+/** The producer id of a batch from any broker. `producerId` is for batches that our broker has accepted. */
+export function exactProducerId(b: Uint8Array, p: number): ProducerId {
+  const id = producerId(b, p)
+  return Number.isSafeInteger(id) ? id : viewOf(b).getBigInt64(p + 43)
+}
+
 /** Sequence number of the last record; -1 if the batch has none. Sequence numbers wrap from 2^31-1 to 0. */
 export function lastSequence(b: Uint8Array, p: number): number {
   const first = baseSequence(b, p)
@@ -74,7 +83,8 @@ export const setAttributes = (b: Uint8Array, p: number, value: number): void => 
 export const setLastOffsetDelta = (b: Uint8Array, p: number, delta: number): void => setInt32(b, p + 23, delta)
 export const setBaseTimestamp = (b: Uint8Array, p: number, timestamp: number): void => setInt64(b, p + 27, timestamp)
 export const setMaxTimestamp = (b: Uint8Array, p: number, timestamp: number): void => setInt64(b, p + 35, timestamp)
-export const setProducerId = (b: Uint8Array, p: number, id: number): void => setInt64(b, p + 43, id)
+export const setProducerId = (b: Uint8Array, p: number, id: ProducerId): void =>
+  typeof id === 'bigint' ? viewOf(b).setBigInt64(p + 43, id) : setInt64(b, p + 43, id)
 export const setProducerEpoch = (b: Uint8Array, p: number, epoch: number): void => setInt16(b, p + 51, epoch)
 export const setBaseSequence = (b: Uint8Array, p: number, sequence: number): void => setInt32(b, p + 53, sequence)
 export const setRecordCount = (b: Uint8Array, p: number, count: number): void => setInt32(b, p + 57, count)
@@ -93,6 +103,10 @@ export function setCrc(b: Uint8Array, p: number): void {
 }
 
 const TWO_TO_32 = 0x1_0000_0000
+
+function viewOf(b: Uint8Array): DataView {
+  return new DataView(b.buffer, b.byteOffset, b.byteLength)
+}
 
 function int16(b: Uint8Array, p: number): number {
   return (((b[p]! << 8) | b[p + 1]!) << 16) >> 16

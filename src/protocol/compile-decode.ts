@@ -13,6 +13,7 @@ import {
   budget,
   clampedInt64,
   cursor,
+  exactInt64,
   float64,
   MAX_ARRAY_LENGTH,
   MAX_STRING_BYTES,
@@ -31,7 +32,22 @@ export type SteppedDecoder = (...args: Parameters<Decoder>) => Generator<undefin
 /** Number of array elements between two steps. */
 export const STEP_ELEMENTS = 32
 
-const RUNTIME = { ProtocolError, bigInt64, budget, clampedInt64, cursor, float64, text, uuid, uvarint, wideInt64, EMPTY: Buffer.alloc(0) }
+const RUNTIME = {
+  ProtocolError,
+  bigInt64,
+  budget,
+  clampedInt64,
+  cursor,
+  exactInt64,
+  float64,
+  text,
+  uuid,
+  uvarint,
+  wideInt64,
+  EMPTY: Buffer.alloc(0),
+}
+/** The function that decodes an int64 beyond 2^53. */
+const WIDE: Record<Layout['wide'], keyof typeof RUNTIME> = { refused: 'wideInt64', clamped: 'clampedInt64', exact: 'exactInt64' }
 
 export function compileDecoder(name: string, fields: Fields, version: number, flexible: boolean): Decoder {
   const factory = PRECOMPILED.decoders[name] ?? (new Function('rt', 'name', decoderSource(fields, version, flexible)) as CodecFactory)
@@ -120,7 +136,7 @@ class DecoderSource {
       case 'i64': {
         const [high, low] = [this.#name('h'), this.#name('l')]
         return `const ${high} = ${I32}, ${low} = ${I32} >>> 0
-${variable} = ${high} > 2097151 || ${high} < -2097152 ? ${layout.clamped ? `clampedInt64(${high})` : `wideInt64(${high}, ${low})`} : ${high} * 4294967296 + ${low}`
+${variable} = ${high} > 2097151 || ${high} < -2097152 ? ${WIDE[layout.wide]}(${high}, ${low}) : ${high} * 4294967296 + ${low}`
       }
       case 'big':
         return `${variable} = bigInt64(b, p, end); p += 8`

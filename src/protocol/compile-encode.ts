@@ -120,7 +120,7 @@ class EncoderSource {
 
   #int64(x: string): string {
     const [high, low] = [this.#name('h'), this.#name('l')]
-    return `const ${high} = Math.floor(${x} / 4294967296)
+    return `const ${high} = typeof ${x} === 'bigint' ? NaN : Math.floor(${x} / 4294967296)
 if (${high} <= 2097151 && ${high} >= -2097152) {
 const ${low} = (${x} - ${high} * 4294967296) >>> 0
 ${I32(high)}

@@ -37,7 +37,12 @@ export function uvarint(b: Buffer, p: number): number {
 export function wideInt64(high: number, low: number): number {
   if (high === 0x7fffffff && low === 0xffffffff) return 2 ** 63
   if (high === -0x80000000 && low === 0) return -(2 ** 63)
-  throw new ProtocolError(`an int64 is beyond 2^53: ${(BigInt(high) << 32n) + BigInt(low)}`)
+  throw new ProtocolError(`an int64 is beyond 2^53: ${exactInt64(high, low)}`)
+}
+
+/** An int64 beyond 2^53 of which every bit matters. */
+export function exactInt64(high: number, low: number): bigint {
+  return (BigInt(high) << 32n) + BigInt(low)
 }
 
 /** An int64 beyond 2^53 of which only the sign matters. */

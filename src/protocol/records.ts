@@ -212,7 +212,7 @@ export interface BatchInput {
   level?: number | undefined
   baseOffset?: number
   leaderEpoch?: number
-  producerId?: number
+  producerId?: batch.ProducerId
   producerEpoch?: number
   baseSequence?: number
   transactional?: boolean

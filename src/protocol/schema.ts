@@ -8,6 +8,7 @@
 // - An encoder silently omits fields that its version does not have. A client that must not lose a field checks the version itself.
 import { assert } from '../util/assert.ts'
 import { ZERO_UUID } from '../util/uuid.ts'
+import type { ProducerId } from './batch.ts'
 import { type Codec, CompiledCodec } from './codec.ts'
 
 export type { Codec } from './codec.ts'
@@ -51,8 +52,8 @@ export interface Layout {
   readonly optional: boolean
   /** True if a string keeps its int16 length in flexible versions. */
   readonly rigid: boolean
-  /** True if an int64 beyond 2^53 decodes to the largest or smallest int64 instead of being refused. */
-  readonly clamped: boolean
+  /** How an int64 beyond 2^53 is decoded: not at all, as the largest or smallest int64, or as a bigint. */
+  readonly wide: 'refused' | 'clamped' | 'exact'
   readonly element: Field<unknown, boolean, unknown> | undefined
   readonly fields: Fields | undefined
 }
@@ -113,7 +114,7 @@ export class Field<T, O extends boolean, I> {
 
   /** For an int64 that is only compared, such as a time that a client sends in nanoseconds: all values beyond 2^53 then mean the same. */
   clamped(): Field<T, O, I> {
-    return new Field({ ...this.layout, clamped: true })
+    return new Field({ ...this.layout, wide: 'clamped' })
   }
 }
 
@@ -142,10 +143,10 @@ const PLAIN = {
   absent: undefined,
   optional: false,
   rigid: false,
-  clamped: false,
+  wide: 'refused',
   element: undefined,
   fields: undefined,
-}
+} as const
 
 function primitive<T, I = T>(kind: Kind, absent: T): Field<T, false, I> {
   return new Field({ ...PLAIN, kind, absent })
@@ -159,6 +160,10 @@ export const i32 = primitive<number>('i32', 0)
 export const u32 = primitive<number>('u32', 0)
 /** A number that is exact below 2^53. Beyond that, only Long.MAX_VALUE and Long.MIN_VALUE are accepted on the wire. */
 export const i64 = primitive<number>('i64', 0)
+/** A producer id that a client receives. Other brokers may use all 64 bits. */
+export const receivedProducerId = new Field<ProducerId, false, ProducerId>({ ...i64.layout, wide: 'exact' })
+/** A producer id that a client sends back. Our broker gives out none beyond 2^53, so it decodes the field as `i64`. */
+export const sentProducerId = new Field<number, false, ProducerId>(i64.layout)
 /** An int64 that uses all 64 bits, such as a hash. Offsets, times and ids are `i64`. */
 export const i64big = primitive<bigint>('big', 0n)
 export const f64 = primitive<number>('f64', 0)

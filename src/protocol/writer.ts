@@ -102,7 +102,8 @@ export function putUvarint(b: Buffer, p: number, value: number): number {
 }
 
 /** Writes an int64 beyond 2^53. Fails if the value is not an integer. */
-export function putWideInt64(b: Buffer, p: number, value: number): number {
+export function putWideInt64(b: Buffer, p: number, value: number | bigint): number {
+  if (typeof value === 'bigint') return putBigInt64(b, p, value)
   assert(value >= 2 ** 63 || value <= -(2 ** 63), `not an int64: ${value}`)
   b.fill(value > 0 ? 0xff : 0, p, p + 8)
   b[p] = value > 0 ? 0x7f : 0x80

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import {
+  type AbortedTransaction,
   type ConsumedRecord,
   type FetchedBytes,
   isExhausted,
@@ -14,7 +15,7 @@ import { encodeBatch } from '../../src/protocol/records.ts'
 const MAX = 1 << 20
 
 interface Shape {
-  readonly producerId?: number
+  readonly producerId?: batches.ProducerId
   readonly transactional?: boolean
 }
 
@@ -43,13 +44,13 @@ function compacted(baseOffset: number, kept: Record<number, string>, lastOffsetD
   return left
 }
 
-function marker(offset: number, producerId: number, type: 'commit' | 'abort'): Buffer {
+function marker(offset: number, producerId: batches.ProducerId, type: 'commit' | 'abort'): Buffer {
   const key = Buffer.from([0, 0, 0, type === 'abort' ? 0 : 1])
   const records = [{ key, value: Buffer.alloc(6), timestamp: 1000 }]
   return encodeBatch({ records, codec: 0, baseOffset: offset, producerId, producerEpoch: 0, transactional: true, control: true })
 }
 
-function open(bytes: Buffer, fetchOffset = 0, aborted: { producerId: number; firstOffset: number }[] | null = null) {
+function open(bytes: Buffer, fetchOffset = 0, aborted: AbortedTransaction[] | null = null) {
   return openFetched({ topic: 't', partition: 0, fetchOffset }, bytes, aborted)
 }
 
@@ -58,10 +59,7 @@ function take(fetched: FetchedBytes, maxRecords: number, out: ConsumedRecord[]):
 }
 
 /** All records, taken `step` at a time, and the position at the end. */
-function readAll(
-  bytes: Buffer,
-  options: { from?: number; step?: number; aborted?: { producerId: number; firstOffset: number }[] | null } = {},
-) {
+function readAll(bytes: Buffer, options: { from?: number; step?: number; aborted?: AbortedTransaction[] | null } = {}) {
   const opened = open(bytes, options.from ?? 0, options.aborted ?? null)!
   const out: ConsumedRecord[] = []
   while (!isExhausted(opened.fetched)) take(opened.fetched, options.step ?? 100, out)
@@ -152,4 +150,15 @@ describe('fetched bytes', () => {
     spoil(bytes)
     expect(() => open(bytes, 10)).toThrow(ProtocolError)
   })
+})
+
+test('an aborted transaction does not hide that of a producer whose id differs only beyond the precision of a number', () => {
+  const [aborting, committing] = [2n ** 62n, 2n ** 62n + 1n]
+  const bytes = Buffer.concat([
+    batch(0, ['a'], { producerId: aborting, transactional: true }),
+    batch(1, ['b'], { producerId: committing, transactional: true }),
+    marker(2, aborting, 'abort'),
+    batch(3, ['c'], { producerId: aborting, transactional: true }),
+  ])
+  expect(readAll(bytes, { aborted: [{ producerId: aborting, firstOffset: 0 }] }).values).toEqual(['1b', '3c'])
 })

@@ -1,9 +1,10 @@
 // A model of how a partition's leader checks the batches of an idempotent producer (KIP-98, KIP-360), for the simulated brokers of tests.
+import type { ProducerId } from '../../src/protocol/batch.ts'
 import { incrementSequence } from '../../src/protocol/batch.ts'
 import * as errors from '../../src/protocol/errors.ts'
 
 export interface NumberedBatch {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
   readonly baseSequence: number
   readonly count: number
@@ -21,7 +22,7 @@ export type Verdict =
   | { readonly type: 'refuse'; readonly errorCode: number }
 
 export class SequenceModel {
-  readonly #producers = new Map<number, Known>()
+  readonly #producers = new Map<ProducerId, Known>()
 
   judge(batch: NumberedBatch): Verdict {
     const known = this.#producers.get(batch.producerId)

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { DeleteGroups, Fetch, Metadata, Produce } from '../../src/protocol/api-table.ts'
 import { ProtocolError } from '../../src/protocol/errors.ts'
 import { budget, MAX_ARRAY_LENGTH, MAX_DECODED_BYTES, MAX_TAGGED_FIELDS } from '../../src/protocol/reading.ts'
-import { arr, type Codec, i8, i32, i64, records, schema, str, struct, uuid } from '../../src/protocol/schema.ts'
+import { arr, type Codec, i8, i32, i64, receivedProducerId, records, schema, str, struct, uuid } from '../../src/protocol/schema.ts'
 import { encode, Random, randomValue, type Subject, subjectsByName } from './random-value.ts'
 
 /** Bytes of decoded objects that one byte of input may cost. The worst case is an empty compact array in a struct with few fields. */
@@ -120,6 +120,13 @@ describe('checks of a decoder', () => {
     expect(() => decode(codec, [0x80, 0, 0, 0, 0, 0, 0, 1])).toThrow('beyond 2^53')
     expect(decode(codec, [0x7f, ...Array(7).fill(0xff)])).toEqual({ a: 2 ** 63 })
     expect(decode(codec, [0x80, ...Array(7).fill(0)])).toEqual({ a: -(2 ** 63) })
+  })
+
+  test.each([-1, 2 ** 53 - 1, 2n ** 53n, 2n ** 53n + 1n, 2n ** 63n - 1n])('a client receives the producer id %d exactly', a => {
+    const codec = message({ a: receivedProducerId }, 1)
+    const bytes = Buffer.alloc(8)
+    bytes.writeBigInt64BE(BigInt(a))
+    expect(decode(codec, [...bytes])).toEqual({ a })
   })
 
   test('a clamped int64 beyond 2^53 becomes the largest or smallest int64', () => {

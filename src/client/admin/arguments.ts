@@ -76,7 +76,7 @@ const reassignment = objectOf<Reassignment>({ ...PARTITION_FIELDS, replicas: orN
 const voter = objectOf<RaftVoter>({ nodeId: NODE_ID, directoryId: name })
 const hangingTransaction = objectOf<HangingTransaction>(
   { ...PARTITION_FIELDS, startOffset: whole(0) },
-  { tolerated: new Set(['producerId', 'producerEpoch', 'coordinatorEpoch', 'lastTimestamp']) },
+  { tolerated: new Set(['producerId', 'exactProducerId', 'producerEpoch', 'coordinatorEpoch', 'lastTimestamp']) },
 )
 
 /** Broker ids may be given as numbers. */

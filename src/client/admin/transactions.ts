@@ -8,6 +8,7 @@ import { DescribeProducers } from '../../protocol/api/61-describe-producers.ts'
 import { DescribeTransactions } from '../../protocol/api/65-describe-transactions.ts'
 import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
+import type { ProducerId } from '../../protocol/batch.ts'
 import * as errors from '../../protocol/errors.ts'
 import { type Given, option } from '../../util/input/options.ts'
 import { listOf, oneOf } from '../../util/input/shape.ts'
@@ -28,11 +29,18 @@ const TRANSACTION_STATES: readonly TransactionState[] = [
   'CompleteAbort',
 ]
 
+/** The id of a producer. */
+export interface ProducerIdentifier {
+  /** Rounded if it is beyond 2^53. Ottla and Apache Kafka give out no such ids, but other brokers may. */
+  readonly producerId: number
+  /** The decimal digits of an id beyond 2^53. Smaller ids do not have this field. */
+  readonly exactProducerId?: string
+}
+
 /** A transactional id as `listTransactions` returns it. */
-export interface TransactionListing {
+export interface TransactionListing extends ProducerIdentifier {
   readonly transactionalId: string
   readonly state: TransactionState
-  readonly producerId: number
   /** Node id of the broker that coordinates it. */
   readonly coordinatorId: number
 }
@@ -56,8 +64,7 @@ export const TRANSACTION_FILTER = {
 export interface TransactionFilter extends Given<typeof TRANSACTION_FILTER, undefined> {}
 
 /** A transaction that is open in a partition. */
-export interface OpenTransaction extends TopicPartition {
-  readonly producerId: number
+export interface OpenTransaction extends TopicPartition, ProducerIdentifier {
   readonly producerEpoch: number
   /** Epoch of the coordinator that wrote the producer's last marker here; -1 if there is none. */
   readonly coordinatorEpoch: number
@@ -123,7 +130,7 @@ export async function listTransactions(
         return answer.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
           transactionalId,
           state: stateOf(transactionState),
-          producerId,
+          ...identifierOf(producerId),
           coordinatorId: nodeId,
         }))
       }),
@@ -145,7 +152,7 @@ function describeTransaction(cluster: Cluster, transactionalId: string, deadline
     return {
       transactionalId,
       state: stateOf(found.transactionState),
-      producerId: found.producerId,
+      ...identifierOf(found.producerId),
       producerEpoch: found.producerEpoch,
       coordinatorId: await coordinator.nodeId(),
       timeoutMs: found.transactionTimeoutMs,
@@ -179,7 +186,7 @@ function openTransactions(cluster: Cluster, { topic, partition }: TopicPartition
       .map(({ producerId, producerEpoch, coordinatorEpoch, currentTxnStartOffset, lastTimestamp }) => ({
         topic,
         partition,
-        producerId,
+        ...identifierOf(producerId),
         producerEpoch,
         coordinatorEpoch,
         startOffset: currentTxnStartOffset,
@@ -190,7 +197,8 @@ function openTransactions(cluster: Cluster, { topic, partition }: TopicPartition
 
 /** Writes an abort marker to the partition. */
 function abortInPartition(cluster: Cluster, it: OpenTransaction, deadline: Deadline): Promise<void> {
-  const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = it
+  const { topic, partition, exactProducerId, producerEpoch, coordinatorEpoch } = it
+  const producerId = exactProducerId === undefined ? it.producerId : BigInt(exactProducerId)
   const marker = {
     producerId,
     producerEpoch,
@@ -221,6 +229,10 @@ async function onLeader<T>(cluster: Cluster, target: TopicPartition, deadline: D
   })
   if (outcome instanceof errors.KafkaError) throw outcome
   return outcome.value
+}
+
+function identifierOf(id: ProducerId): ProducerIdentifier {
+  return typeof id === 'bigint' ? { producerId: Number(id), exactProducerId: String(id) } : { producerId: id }
 }
 
 function stateOf(text: string): TransactionState {

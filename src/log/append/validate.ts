@@ -210,7 +210,13 @@ function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coor
     if (producerId >= 0) {
       const sequence = batch.baseSequence(b, 0)
       if (sequence < 0) return rejected(INVALID_RECORD, `The batch of producer ${producerId} has the sequence ${sequence}`)
-      if (batch.producerEpoch(b, 0) < 0 || !Number.isSafeInteger(producerId)) {
+      if (!Number.isSafeInteger(producerId)) {
+        return rejected(
+          INVALID_RECORD,
+          `The producer id ${batch.exactProducerId(b, 0)} is beyond 2^53, and this cluster gives out no such id`,
+        )
+      }
+      if (batch.producerEpoch(b, 0) < 0) {
         return rejected(INVALID_RECORD, `The batch of producer ${producerId} has the epoch ${batch.producerEpoch(b, 0)}`)
       }
     }

@@ -1,6 +1,6 @@
 // Fetch (1): reads record batches, for consumers and followers. KIP-227 (sessions), KIP-320 (epochs), KIP-392 (read replicas), KIP-516
 // (topic ids, 13+), KIP-903 (replica epochs), KIP-951, KIP-853, KIP-1166.
-import { api, arr, i8, i16, i32, i64, MAX_I64, records, str, struct, uuid } from '../schema.ts'
+import { api, arr, i8, i16, i32, i64, MAX_I64, receivedProducerId, records, str, struct, uuid } from '../schema.ts'
 
 export const Fetch = api('Fetch', 1, '4-18', {
   flex: 12,
@@ -47,7 +47,7 @@ export const Fetch = api('Fetch', 1, '4-18', {
         divergingEpoch: struct({ epoch: i32.def(-1), endOffset: i64.def(-1) }).tag(0, '12+'),
         currentLeader: struct({ leaderId: i32.def(-1), leaderEpoch: i32.def(-1) }).tag(1, '12+'),
         snapshotId: struct({ endOffset: i64.def(-1), epoch: i32.def(-1) }).tag(2, '12+'),
-        abortedTransactions: arr({ producerId: i64, firstOffset: i64 }).null(),
+        abortedTransactions: arr({ producerId: receivedProducerId, firstOffset: i64 }).null(),
         preferredReadReplica: i32.in('11+', -1),
         records: records.null(),
       }),

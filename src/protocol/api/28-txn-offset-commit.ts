@@ -1,12 +1,12 @@
 // TxnOffsetCommit (28): stores offsets that become visible when the transaction commits. KIP-98, KIP-447, KIP-890.
-import { api, arr, i16, i32, i64, str, uuid } from '../schema.ts'
+import { api, arr, i16, i32, i64, sentProducerId, str, uuid } from '../schema.ts'
 
 export const TxnOffsetCommit = api('TxnOffsetCommit', 28, '0-6', {
   flex: 3,
   request: {
     transactionalId: str,
     groupId: str,
-    producerId: i64,
+    producerId: sentProducerId,
     producerEpoch: i16,
     generationIdOrMemberEpoch: i32.in('3+', -1),
     memberId: str.in('3+'),

@@ -1,5 +1,5 @@
 // DescribeProducers (61): the active producers of partitions, to find hanging transactions. KIP-664.
-import { api, arr, i16, i32, i64, str } from '../schema.ts'
+import { api, arr, i16, i32, i64, receivedProducerId, str } from '../schema.ts'
 
 export const DescribeProducers = api('DescribeProducers', 61, '0', {
   flex: 0,
@@ -13,7 +13,7 @@ export const DescribeProducers = api('DescribeProducers', 61, '0', {
         errorCode: i16.def(0),
         errorMessage: str.null(),
         activeProducers: arr({
-          producerId: i64,
+          producerId: receivedProducerId,
           producerEpoch: i32,
           lastSequence: i32.def(-1),
           lastTimestamp: i64.def(-1),

@@ -1,5 +1,5 @@
 // DescribeTransactions (65): state and partitions of transactions. KIP-664.
-import { api, arr, i16, i32, i64, str } from '../schema.ts'
+import { api, arr, i16, i32, i64, receivedProducerId, str } from '../schema.ts'
 
 export const DescribeTransactions = api('DescribeTransactions', 65, '0', {
   flex: 0,
@@ -12,7 +12,7 @@ export const DescribeTransactions = api('DescribeTransactions', 65, '0', {
       transactionState: str,
       transactionTimeoutMs: i32,
       transactionStartTimeMs: i64,
-      producerId: i64,
+      producerId: receivedProducerId,
       producerEpoch: i16,
       topics: arr({ topic: str, partitions: arr(i32) }),
     }),

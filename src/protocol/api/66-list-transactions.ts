@@ -1,11 +1,11 @@
 // ListTransactions (66): the transactions a coordinator knows, by state, producer, duration and id pattern. KIP-664, KIP-994, KIP-1152.
-import { api, arr, i16, i32, i64, str } from '../schema.ts'
+import { api, arr, i16, i32, i64, receivedProducerId, sentProducerId, str } from '../schema.ts'
 
 export const ListTransactions = api('ListTransactions', 66, '0-2', {
   flex: 0,
   request: {
     stateFilters: arr(str),
-    producerIdFilters: arr(i64),
+    producerIdFilters: arr(sentProducerId),
     durationFilter: i64.in('1+', -1),
     transactionalIdPattern: str.null().in('2+'),
   },
@@ -13,6 +13,6 @@ export const ListTransactions = api('ListTransactions', 66, '0-2', {
     throttleTimeMs: i32.def(0),
     errorCode: i16.def(0),
     unknownStateFilters: arr(str),
-    transactionStates: arr({ transactionalId: str, producerId: i64, transactionState: str }),
+    transactionStates: arr({ transactionalId: str, producerId: receivedProducerId, transactionState: str }),
   },
 })

@@ -148,7 +148,7 @@ describe('InitProducerId', () => {
 
   test('gives every producer an id of its own, also after restarts and crashes', async () => {
     await withNode(async ({ connect, restart }) => {
-      const seen = new Set<number>()
+      const seen = new Set<unknown>()
       let count = 0
       for (const how of ['cleanly', 'after a crash', undefined] as const) {
         const client = await connect()
@@ -167,7 +167,7 @@ describe('InitProducerId', () => {
   test('continues with the next block when a block of ids is used up', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
-      const seen = new Set<number>()
+      const seen = new Set<unknown>()
       for (let i = 0; i < 2100; i++) seen.add((await init(client, { version: 0 })).producerId)
       expect(seen.size).toBe(2100)
     })

@@ -8,6 +8,7 @@ import { EndTxn } from '../../../src/protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../../src/protocol/api/28-txn-offset-commit.ts'
 import { DescribeTransactions } from '../../../src/protocol/api/65-describe-transactions.ts'
 import { ListTransactions } from '../../../src/protocol/api/66-list-transactions.ts'
+import type { ProducerId } from '../../../src/protocol/batch.ts'
 import { errorName, NONE } from '../../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../../src/util/uuid.ts'
 import { committed, findCoordinator } from '../../coordinators/group/group-client.ts'
@@ -16,7 +17,7 @@ import { createTopic, type RawClient, type Scene, withNode } from '../../node/te
 const TRANSACTION = 1
 
 interface Producer {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
 }
 
@@ -181,7 +182,7 @@ test('offsets in a transaction can name their topics by id', () =>
 test('transactions are listed by state, producer id, age and a regular expression', () =>
   withTransactions(async client => {
     const producer = await initialize(client)
-    const list = async (o: { states?: string[]; producerIds?: number[]; olderThanMs?: number; pattern?: string }) => {
+    const list = async (o: { states?: string[]; producerIds?: ProducerId[]; olderThanMs?: number; pattern?: string }) => {
       const filters = { stateFilters: o.states ?? [], producerIdFilters: o.producerIds ?? [], durationFilter: o.olderThanMs ?? -1 }
       const transactionalIdPattern = o.pattern ?? null
       const answer = await client.ask(ListTransactions, 2, { ...filters, transactionalIdPattern })

@@ -38,7 +38,7 @@ export interface FetchedBytes {
   /** Aborted transactions that begin at or after `p`, ordered by firstOffset; null with read_uncommitted. */
   readonly aborted: AbortedTransaction[] | null
   /** Ids of producers that are inside an aborted transaction at `p`. */
-  readonly abortedProducers: Set<number>
+  readonly abortedProducers: Set<batch.ProducerId>
   /** The batch before `p`, while it has records to return. */
   opened: OpenBatch | undefined
   /** Last offset of the batch before `p`; -1 at the beginning. */
@@ -47,7 +47,7 @@ export interface FetchedBytes {
 }
 
 export interface AbortedTransaction {
-  readonly producerId: number
+  readonly producerId: batch.ProducerId
   readonly firstOffset: number
 }
 
@@ -160,7 +160,7 @@ function openNext(fetched: FetchedBytes, maxBatchBytes: number): void {
 function holdsUserData(fetched: FetchedBytes): boolean {
   const { bytes, p, aborted, abortedProducers } = fetched
   const lastOffset = batch.lastOffset(bytes, p)
-  const producerId = batch.producerId(bytes, p)
+  const producerId = batch.exactProducerId(bytes, p)
   while (aborted !== null && aborted.length > 0 && aborted[0]!.firstOffset <= lastOffset) abortedProducers.add(aborted.shift()!.producerId)
   if (batch.isControl(bytes, p)) {
     if (abortedProducers.has(producerId) && isAbortMarker(bytes, p)) abortedProducers.delete(producerId)

@@ -4,7 +4,7 @@ import type { Connection } from '../../../net/kafka/connection.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { errorMessage, errorName, KafkaError, NONE, UNKNOWN_SERVER_ERROR } from '../../../protocol/errors.ts'
-import { type ConsumedRecord, isExhausted, openFetched, takeRecords, toConsumed } from './fetched-records.ts'
+import { type AbortedTransaction, type ConsumedRecord, isExhausted, openFetched, takeRecords, toConsumed } from './fetched-records.ts'
 
 export interface FetchPlace extends TopicPartition {
   readonly offset: number
@@ -17,7 +17,7 @@ export interface FetchPlace extends TopicPartition {
 export interface FetchedBatches {
   readonly place: FetchPlace
   readonly bytes: Buffer
-  readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[] | null
+  readonly aborted: readonly AbortedTransaction[] | null
 }
 
 /** The last version of Fetch that names topics. */

@@ -2,6 +2,7 @@
 // Facts: a batch is compressed, numbered, and accepted or refused as a whole. A broker remembers the last five batches of each producer in
 // a partition (KIP-98), so it recognizes a batch that is sent again only if at most four newer ones were written.
 // Sequence numbers count records and wrap from 2^31 - 1 to 0.
+import type { ProducerId } from '../../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, incrementSequence } from '../../../protocol/batch.ts'
 import type { RecordHeader, RecordInput } from '../../../protocol/records.ts'
 import { sizeOfVarint } from '../../../util/varint.ts'
@@ -56,7 +57,7 @@ export interface Batch {
    * Retries keep it, so that a broker recognizes a batch it already has.
    */
   baseSequence: number
-  producerId: number
+  producerId: ProducerId
   producerEpoch: number
   /** Position among the numbered batches of the partition, counted from 0. */
   ordinal: number
@@ -78,7 +79,7 @@ export interface PartitionQueue {
    * Producer id with which new batches are numbered; -1 if it has to be taken from the producer.
    * The epoch may differ between partitions, which brokers allow.
    */
-  producerId: number
+  producerId: ProducerId
   producerEpoch: number
   nextSequence: number
   nextOrdinal: number

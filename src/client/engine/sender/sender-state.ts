@@ -1,5 +1,7 @@
 // Types of the producer's core (sender.ts): its state, its events and its effects.
+
 import type { Random } from '../../../env/env.ts'
+import type { ProducerId } from '../../../protocol/batch.ts'
 import { NONE } from '../../../protocol/errors.ts'
 import type { RecordInput } from '../../../protocol/records.ts'
 import type { MetadataState } from '../cluster/metadata.ts'
@@ -69,7 +71,7 @@ export interface SenderState {
   readonly nodeLoad: Map<number, number>
   lastRequestId: number
   /** Producer id for queues that have none yet; -1 if it has to be requested. */
-  producerId: number
+  producerId: ProducerId
   producerEpoch: number
   identityAsked: boolean
   identityRetryAtMs: number
@@ -116,7 +118,7 @@ export type SenderEvent =
   | { readonly type: 'metadataChanged' }
   /** All records given so far are sent without further lingering. */
   | { readonly type: 'flush' }
-  | { readonly type: 'identified'; readonly producerId: number; readonly producerEpoch: number }
+  | { readonly type: 'identified'; readonly producerId: ProducerId; readonly producerEpoch: number }
   | { readonly type: 'unidentified'; readonly failure: Failure; readonly retriable: boolean }
   /** `results` has the order of the request's batches; undefined if the answer does not contain the batch. */
   | { readonly type: 'answered'; readonly requestId: number; readonly results: readonly (BatchResult | undefined)[] }

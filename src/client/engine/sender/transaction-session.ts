@@ -1,12 +1,14 @@
 // The requests of a transactional producer to its coordinator and to those of groups.
 // Facts: KIP-98, KIP-360 (a producer goes on after an error, unless another one has taken its place), KIP-447 (offsets with the member and
 // generation of the consumer).
+
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { AddOffsetsToTxn } from '../../../protocol/api/25-add-offsets-to-txn.ts'
 import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { groupByTopic } from '../../../protocol/assignment/topic-partition.ts'
+import type { ProducerId } from '../../../protocol/batch.ts'
 import { INVALID_PRODUCER_EPOCH, KafkaError, NONE, PRODUCER_FENCED } from '../../../protocol/errors.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { Deadline, refusal } from '../cluster/operation.ts'
@@ -31,7 +33,7 @@ export function stepTimeoutMs({ transactionTimeoutMs, operationTimeoutMs = Numbe
 }
 
 export interface Identity {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
 }
 

@@ -44,7 +44,11 @@ async function askProducers(look: Look, topics: readonly TopicFacts[]): Promise<
           facts.heldTopics.add(topic)
           partition.openProducers = activeProducers
             .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
-            .map(({ producerId, currentTxnStartOffset: startOffset, lastTimestamp }) => ({ producerId, startOffset, lastTimestamp }))
+            .map(({ producerId, currentTxnStartOffset: startOffset, lastTimestamp }) => ({
+              producerId: Number(producerId),
+              startOffset,
+              lastTimestamp,
+            }))
         }
       }
     },
@@ -65,7 +69,7 @@ const openTransactions: Request<TransactionFacts[]> = async (connection, options
     .filter(({ errorCode, transactionState }) => errorCode === NONE && OPEN.includes(transactionState))
     .map(({ transactionalId, producerId, transactionState, transactionStartTimeMs, transactionTimeoutMs, topics }) => ({
       transactionalId,
-      producerId,
+      producerId: Number(producerId),
       state: transactionState,
       startedAt: transactionStartTimeMs < 0 ? null : transactionStartTimeMs,
       timeoutMs: transactionTimeoutMs,

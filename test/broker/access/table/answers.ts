@@ -109,7 +109,7 @@ async function prepare({ administrator, pause }: Clients, number: number): Promi
       transactionalId,
       transactionTimeoutMs: 10_000,
     })
-    producer = { producerId, producerEpoch }
+    producer = { producerId: Number(producerId), producerEpoch }
     return errorCode
   })
   return { topic, topicId: created.topics[0]!.topicId, absent: `absent-${number}`, group, transactionalId, producer }

@@ -170,7 +170,7 @@ const describeProducers = scenario('describe producers', async peer => {
   await peer.eventually('there are producer ids', async () => {
     const anybody = { transactionalId: null, transactionTimeoutMs: 1000, producerId: -1, producerEpoch: -1 }
     const answer = await peer.quietly(InitProducerId, 4, anybody)
-    if (answer?.errorCode === 0) ids.push(answer.producerId)
+    if (answer?.errorCode === 0) ids.push(Number(answer.producerId))
     return ids.length === 2
   })
   const ask = async (step: string, topics: RequestIn<typeof DescribeProducers>['topics']) => {
@@ -178,7 +178,7 @@ const describeProducers = scenario('describe producers', async peer => {
     // Sorted by producer, because Kafka uses the order of a hash table and each broker has its own ids.
     for (const topic of answer?.topics ?? []) {
       for (const partition of topic.partitions) {
-        const producers = [...partition.activeProducers].sort((a, b) => a.producerId - b.producerId)
+        const producers = [...partition.activeProducers].sort((a, b) => Number(a.producerId) - Number(b.producerId))
         partition.activeProducers.splice(0, producers.length, ...producers)
       }
     }

@@ -1,4 +1,5 @@
 // Transactions that time out, producers that are fenced, and records that are deleted while a transaction is open.
+
 import { Produce } from '../../../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../../../src/protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../../src/protocol/api/02-list-offsets.ts'
@@ -15,13 +16,14 @@ import { DeleteGroups } from '../../../../src/protocol/api/42-delete-groups.ts'
 import { OffsetDelete } from '../../../../src/protocol/api/47-offset-delete.ts'
 import { DescribeProducers } from '../../../../src/protocol/api/61-describe-producers.ts'
 import { DescribeTransactions } from '../../../../src/protocol/api/65-describe-transactions.ts'
+import type { ProducerId } from '../../../../src/protocol/batch.ts'
 import { batchOf } from '../batches.ts'
 import type { Peer } from '../peer.ts'
 import { type Scenario, scenario } from '../scenario.ts'
 
 interface Producer {
   readonly transactionalId: string
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
 }
 

@@ -1,6 +1,7 @@
 // Transactions: their coordinator, the records and offsets in them, and what read_committed consumers get.
 // Each version uses its own transactional ids. After each end a scenario waits until the markers are written, because that takes each
 // broker a different time.
+
 import { Produce } from '../../../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../../../src/protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../../src/protocol/api/02-list-offsets.ts'
@@ -15,6 +16,7 @@ import { TxnOffsetCommit } from '../../../../src/protocol/api/28-txn-offset-comm
 import { DescribeProducers } from '../../../../src/protocol/api/61-describe-producers.ts'
 import { DescribeTransactions } from '../../../../src/protocol/api/65-describe-transactions.ts'
 import { ListTransactions } from '../../../../src/protocol/api/66-list-transactions.ts'
+import type { ProducerId } from '../../../../src/protocol/batch.ts'
 import type { RequestIn } from '../../../../src/protocol/schema.ts'
 import { ZERO_UUID } from '../../../../src/util/uuid.ts'
 import { batchOf } from '../batches.ts'
@@ -23,7 +25,7 @@ import { type Scenario, scenario } from '../scenario.ts'
 
 interface Producer {
   readonly transactionalId: string
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly producerEpoch: number
 }
 
