@@ -38,8 +38,10 @@ interface Asked {
   readonly isCommitted: boolean
   /** True if the client asks for the offsets of this broker's copy, which need not be the leader. */
   readonly isOfCopy: boolean
-  /** The end of searches among remote records, by the monotonic clock. */
-  readonly dueMs: number
+  /** For all searches among remote records together; 0: the broker's limit applies. */
+  readonly timeoutMs: number
+  /** The end of that time, by the monotonic clock. The first such search sets it. */
+  dueMs?: number
 }
 
 interface Found {
@@ -70,9 +72,8 @@ export const listOffsets = handler(ListOffsets, {
     if (request.replicaId >= 0) return new CloseConnection('a replica lists offsets on a client listener')
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
-    const dueMs =
-      broker.env.clock.now() + (request.timeoutMs > 0 ? request.timeoutMs : broker.config['remote.list.offsets.request.timeout.ms'])
-    const asked = { version: context.version, isCommitted, isOfCopy: request.replicaId === DEBUGGING_REPLICA_ID, dueMs }
+    const { timeoutMs, replicaId } = request
+    const asked: Asked = { version: context.version, isCommitted, isOfCopy: replicaId === DEBUGGING_REPLICA_ID, timeoutMs }
     const { slices } = context
     const duplicates = await duplicatesIn(request.topics, slices)
     const answered = new Set<string>()
@@ -123,10 +124,11 @@ function lookUp(broker: Broker, name: string, question: Question, asked: Asked):
   return answer instanceof Promise && replica.log.tiers.hasRemote ? inTime(broker, answer, asked) : answer
 }
 
-async function inTime({ env: { clock } }: Broker, search: Promise<Found | number>, { dueMs }: Asked): Promise<Found | number> {
+async function inTime({ env: { clock }, config }: Broker, search: Promise<Found | number>, asked: Asked): Promise<Found | number> {
+  asked.dueMs ??= clock.now() + (asked.timeoutMs > 0 ? asked.timeoutMs : config['remote.list.offsets.request.timeout.ms'])
   let answer: Found | number = REQUEST_TIMED_OUT
   const answered = search.then(found => (answer = found))
-  await within(clock, Math.max(0, dueMs - clock.now()), answered)
+  await within(clock, Math.max(0, asked.dueMs - clock.now()), answered)
   return answer
 }
 
