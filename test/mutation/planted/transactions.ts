@@ -64,4 +64,18 @@ export const TRANSACTIONS: readonly Mutant[] = [
     caughtBy: 'test/coordinators/transaction/scenarios.test.ts',
     clusterSeeds: [17],
   },
+  {
+    name: 'a restore aborts a transaction whose commit was decided',
+    file: 'src/archive/restore/transactions.ts',
+    text: 'const committed = isWhole(producerId, transaction, cut)',
+    replacement: 'const committed = false',
+    caughtBy: 'test/archive/restore/new-cluster.test.ts',
+  },
+  {
+    name: 'a restore takes a later transaction for the one whose commit was decided',
+    file: 'src/archive/restore/transactions.ts',
+    text: 'return firstOffset < consistentEndOffset && committing.has(producerId)',
+    replacement: 'return committing.has(producerId)',
+    caughtBy: 'test/archive/restore/new-cluster.test.ts',
+  },
 ]
