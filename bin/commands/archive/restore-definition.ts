@@ -30,6 +30,7 @@ export function addRestore(ottla: Command, client: (command: Command) => Command
     ])
     .option('-r, --replication-factor <n>', 'replicas of each topic (default: as it had, or the number of nodes if that is less)')
     .option('--keep-records', 'give every topic retention.ms=-1 and retention.bytes=-1, so that old records are not deleted at once')
+    .option('--accept-inconsistent', 'take the newest transactions and positions even if the end of some partition is missing')
     .option('--archive-key-file <file>', 'file with the key of an encrypted archive')
     .option('--cluster-secret-file <file>', 'file with the secret of the archived cluster; needed for its users if the archive has no key')
     .option('--execute', 'do it')

@@ -50,10 +50,11 @@ function warningsOf({ timeMs, consistentTimeMs, topics, groups, damagedMoments, 
     damagedMoments.length > 0 && `${counted(damagedMoments.length, 'later moment')} cannot be read: ${damagedMoments.at(-1)!.cause}.`,
     behind.length > 0 && `These partitions end earlier: ${some(behind)}.`,
     consistentTimeMs === null &&
-      'The archive has no consistent moment yet. Transactions may lack records, and groups may be ahead of what they wrote.',
+      'This moment is not consistent. Transactions may lack records, and groups may be ahead of what they wrote.',
     consistentTimeMs !== null &&
       consistentTimeMs !== timeMs &&
-      `Groups and transactions are those of ${timeText(consistentTimeMs)}, the last consistent moment. Later transactions are aborted.`,
+      `Groups and transactions are those of ${timeText(consistentTimeMs)}, the last consistent moment. Later transactions are aborted; ` +
+        '--accept-inconsistent keeps them, at the risk that some lack records.',
     removedTopics.length > 0 && `These topics were removed from the archive: ${namesText(removedTopics)}.`,
     missingUsers !== null && `The users ${namesText(missingUsers.names)} are left out: ${WHY_NO_USERS[missingUsers.cause]}.`,
     old.length > 0 && `Retention will delete old records of ${namesText(old)} within minutes. --keep-records prevents that.`,

@@ -17,6 +17,7 @@ export interface RestoreFlags extends ClientOptions {
   readonly topic?: readonly string[]
   readonly replicationFactor?: string
   readonly keepRecords?: true
+  readonly acceptInconsistent?: true
   readonly archiveKeyFile?: string
   readonly clusterSecretFile?: string
   readonly execute?: true
@@ -59,6 +60,7 @@ function optionsOf(archive: string, flags: RestoreFlags): RestoreOptions {
     keyFile: flags.archiveKeyFile,
     clusterSecretFile: flags.clusterSecretFile,
     keepRecords: flags.keepRecords === true,
+    acceptInconsistent: flags.acceptInconsistent === true,
     execute: flags.execute === true,
   }
 }

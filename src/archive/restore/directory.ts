@@ -3,29 +3,16 @@
 // every start refuses the directory. Nothing but that folder is ever deleted.
 import { type Disk, type Env, EnvError, type Kv } from '../../env/env.ts'
 import { flushFile, writeFile } from '../../env/files.ts'
-import { entriesOf, UNFINISHED_RESTORE } from '../../node/directory/identity.ts'
+import { UNFINISHED_RESTORE } from '../../node/directory/identity.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { type ClusterShape, restoreNodes, topicsOfCluster } from './nodes.ts'
+import { type ClusterShape, refuseUsedDirectory, restoreNodes, topicsOfCluster } from './nodes.ts'
 import type { RestorePlan } from './plan.ts'
 import { type ProgressOptions, sizeOfTopic } from './progress.ts'
 
 const CLUSTER_FILE = 'cluster.json'
-/** Hidden files, and the folder of a mount point. */
-const NEUTRAL = /^(lost\+found|\..*)$/
 
 export interface DirectoryOptions extends ClusterShape, ProgressOptions {
   readonly directory: string
-}
-
-/** @throws EnvError EEXIST unless the directory is missing, is empty, or has only an unfinished restore */
-export async function refuseUsedDirectory(disk: Disk, directory: string): Promise<void> {
-  const names = (await entriesOf(disk, directory)).map(({ name }) => name)
-  const found = names.filter(name => name !== UNFINISHED_RESTORE && !NEUTRAL.test(name))
-  if (found.length === 0) return
-  throw new EnvError(
-    'EEXIST',
-    `${directory} is not empty (${found.slice(0, 5).join(', ')}). A restore never overwrites anything: name an empty or a new directory.`,
-  )
 }
 
 /**

@@ -4,13 +4,13 @@
 import { parseConfig, type TopicConfig, topicConfig } from '../../config/config.ts'
 import { batchesOf, encodeGroupRecords, OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import { encodeShareRecords, SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
-import { type Env, EnvError, type Kv } from '../../env/env.ts'
+import { type Disk, type Env, EnvError, type Kv } from '../../env/env.ts'
 import { LogStore } from '../../log/log-store.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { MAX_REPLICAS } from '../../metadata/image/bootstrap.ts'
 import { brokerResource, type MetadataImage } from '../../metadata/image/image.ts'
 import { encodeSnapshot } from '../../metadata/image/snapshot.ts'
-import { refuseForeignDirectory, type Voter, writeIdentity } from '../../node/directory/identity.ts'
+import { entriesOf, UNFINISHED_RESTORE, type Voter, writeIdentity } from '../../node/directory/identity.ts'
 import { openMeta } from '../../node/directory/meta/open-meta.ts'
 import { LEADER_EPOCH_STEP } from '../../node/recovery/plan.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -24,6 +24,8 @@ import { Progress, type ProgressOptions } from './progress.ts'
 
 /** A copy waits for the disk after this many bytes, which bounds its memory. */
 const FLUSH_BYTES = 4 * 1024 * 1024
+/** Hidden files, and the folder of a mount point. */
+const NEUTRAL = /^(lost\+found|\..*)$/
 
 export interface ClusterShape {
   readonly nodeCount: number
@@ -87,8 +89,7 @@ interface OpenNode extends NodeTarget, Voter {
  * @throws EnvError EEXIST if a directory is not empty; the errors of the disks and of the archive
  */
 export async function restoreNodes(env: Env, plan: RestorePlan, options: NodesOptions): Promise<Uuid> {
-  for (const { env: host, directory } of options.nodes)
-    if (await refuseForeignDirectory(host.disk, directory)) throw new EnvError('EEXIST', `${directory} holds the data of a node already`)
+  for (const { env: host, directory } of options.nodes) await refuseUsedDirectory(host.disk, directory)
   const newId = () => uuidFromBytes(env.random.bytes(16))
   const topics = topicsOfCluster(plan, { ...options, nodeCount: options.nodes.length }, env.clock.wallTime())
   const nodes: OpenNode[] = []
@@ -102,6 +103,17 @@ export async function restoreNodes(env: Env, plan: RestorePlan, options: NodesOp
   } finally {
     for (const { meta } of nodes) await meta.close()
   }
+}
+
+/** @throws EnvError EEXIST unless the directory is missing, is empty, or has only an unfinished restore */
+export async function refuseUsedDirectory(disk: Disk, directory: string): Promise<void> {
+  const names = (await entriesOf(disk, directory)).map(({ name }) => name)
+  const found = names.filter(name => name !== UNFINISHED_RESTORE && !NEUTRAL.test(name))
+  if (found.length === 0) return
+  throw new EnvError(
+    'EEXIST',
+    `${directory} is not empty (${found.slice(0, 5).join(', ')}). A restore never overwrites anything: name an empty or a new directory.`,
+  )
 }
 
 interface Copying {

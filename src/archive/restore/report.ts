@@ -16,8 +16,9 @@ export interface RestoreReport {
   readonly timeMs: number
   /**
    * The moment of transactions and groups. It lies before `timeMs` if the cluster could not cut all partitions together since then, for
-   * example because one had no leader. Transactions that were committed later are restored as aborted. Null if the archive has no such
-   * moment yet: transactions may then lack records, and groups may be ahead of their output.
+   * example because one had no leader. Transactions that were committed later are restored as aborted. Null if they are those of a moment
+   * that is not consistent, because of `acceptInconsistent` or because the archive has no other yet. Transactions may then lack records,
+   * and groups may be ahead of their output.
    */
   readonly consistentTimeMs: number | null
   /** Moments after `timeMs` that are damaged in the archive, the newest first. */

@@ -16,7 +16,7 @@ import { findMoment, type LostNote, listNotes, type Moment, type NoteHeader, rea
 export interface Source extends ArchivedMetadata {
   /** The last note at or before the wanted time. Records and metadata come from it. */
   readonly latest: Moment
-  /** The last consistent note up to that one, from which transactions and groups come. Undefined if the archive has none. */
+  /** The last consistent note up to that one, from which transactions and groups come. Undefined if none is known or wanted. */
   readonly consistent: (Moment & { readonly image: MetadataImage }) | undefined
   /** Newer notes that cannot be read. */
   readonly lost: readonly LostNote[]
@@ -25,19 +25,21 @@ export interface Source extends ArchivedMetadata {
 export interface SourceOptions {
   /** Milliseconds since 1970. Default: the newest note. */
   readonly atMs?: number | undefined
+  /** True: transactions and groups come from the last note, even if it is not consistent. */
+  readonly acceptsInconsistent?: boolean | undefined
   /** As in `readMetadata`. */
   readonly clusterSecret?: string | undefined
 }
 
 /** @throws EnvError ENOENT if the archive has no note for that time; the errors of the store */
-export async function findSource(store: ObjectStore, { atMs, clusterSecret }: SourceOptions): Promise<Source> {
+export async function findSource(store: ObjectStore, { atMs, acceptsInconsistent, clusterSecret }: SourceOptions): Promise<Source> {
   const { moment, lost: newer } = await findMoment(store, atMs)
   const lost = [...newer]
   const found = moment && (await newestWhole(store, moment.note, { fits: () => true, lost, clusterSecret }))
   if (found === undefined) throw await whyNoMoment(store, lost)
   const { image, missingUsers, ...latest } = found
   const { isConsistent, lastConsistent } = latest.note
-  const earlier = isConsistent ? null : lastConsistent
+  const earlier = isConsistent || acceptsInconsistent === true ? null : lastConsistent
   const consistent = earlier && (await newestWhole(store, earlier, { fits: note => note.isConsistent, lost: [] }))
   return { image, missingUsers, latest, consistent: isConsistent ? found : (consistent ?? undefined), lost }
 }

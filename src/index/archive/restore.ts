@@ -56,6 +56,11 @@ const RESTORE_OPTIONS = {
   replicationFactor: option(whole(1, 32_767)),
   /** Gives every topic `retention.ms=-1` and `retention.bytes=-1`, so that old records are not deleted at once. Default: false. */
   keepRecords: option(flag, false),
+  /**
+   * Takes transactions and groups from the moment of the records even if it lacks the end of some partition. Transactions that wrote to
+   * such a partition may then come back in half. Default: false, which takes them from the last consistent moment.
+   */
+  acceptInconsistent: option(flag, false),
   /** Carries the restore out. Default: false, which only reports what it would bring back. */
   execute: option(flag, false),
   /** Called whenever records were copied. */

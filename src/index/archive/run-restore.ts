@@ -17,6 +17,7 @@ export function runRestore(options: SettledRestoreOptions): Promise<RestoreRepor
       atMs: at === undefined ? undefined : Number(at),
       clusterSecret: clusterSecretFile === undefined ? undefined : await readSecret(env, clusterSecretFile),
       endsRetention: options.keepRecords,
+      acceptsInconsistent: options.acceptInconsistent,
       executes: options.execute,
       target: cluster === undefined ? { directory: resolve(dataDirectory!), nodeCount: nodes } : { cluster, prefix },
     }),

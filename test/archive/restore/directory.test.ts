@@ -26,7 +26,7 @@ test('a preview writes nothing, and a directory with data is refused', () =>
     expect(await lab.restore({ ...INTO, executes: false }, env)).toMatchObject({ executed: false, clusterId: null })
     expect(await namesIn(env, '/')).toEqual(['data'])
     await expect(lab.restore({ target: { directory: '/data', nodeCount: 1 } }, env)).rejects.toThrow('/data is not empty')
-    await expect(lab.restore({ target: { nodes: [{ env, nodeId: 1, directory: '/data' }] } }, env)).rejects.toThrow('data of a node')
+    await expect(lab.restore({ target: { nodes: [{ env, nodeId: 1, directory: '/data' }] } }, env)).rejects.toThrow('/data is not empty')
     await start(lab, '/data')
     expect(await lab.read('orders')).toEqual(['0:a', '1:b'])
   }))

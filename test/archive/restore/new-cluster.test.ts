@@ -224,4 +224,13 @@ describe('transactions', () => {
       expect((await lab.replace(1)).consistentTimeMs).toBe(consistent.timeMs)
       expect(await outcome(lab)).toEqual([[...BOTH[0]!, '6:plain'], BOTH[1], BOTH[2]])
     }))
+
+  test('the transactions and positions of such a note are taken only if that is accepted', () =>
+    withFirstCommitted(async lab => {
+      await lab.note()
+      await transact(lab, 'second', 2)
+      await lab.note({ isConsistent: false })
+      expect((await lab.replace(1, { acceptsInconsistent: true })).consistentTimeMs).toBe(null)
+      expect(await outcome(lab)).toEqual(BOTH)
+    }))
 })
