@@ -96,6 +96,8 @@ function addStart(ottla: Command, forked: readonly ChildProcess[]): void {
       'limit of the data directory of each node, such as 20GB or 80%; the oldest read records are deleted for it',
     )
     .option('--when-full <choice>', 'if only unread records are left in --max-disk: wait (default; writes wait) or delete (the oldest go)')
+    .option('--archive <address>', 'back the cluster up every 10 s, to s3://BUCKET/PREFIX or a folder')
+    .option('--archive-key-file <file>', 'encrypt the archive with the key in this file, such as the output of: openssl rand -base64 32')
     .option('-p, --port <n>', 'port for clients, 0 for any free port (default: 9092)')
     .option('-c, --config <file>', "settings file in the format of Kafka's server.properties")
     .option(

@@ -147,6 +147,7 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     // A node in memory is there for the tests of this process.
     hasSharedThread: memory,
     reserveBytes: memory ? 0 : RESERVE_BYTES,
+    archive: async (...node) => (await import('../archive/broker-archive.ts')).openBrokerArchive(...node),
     signedTokens: rules => signedTokens(rules, env.logger),
     ...(options.gossip ? { gossip: await gossipDoor() } : {}),
     ...(options.signal === undefined ? {} : { signal: options.signal }),

@@ -107,6 +107,14 @@ export const TIME = {
   groupPositions: { size: 2000, per: 'request', whenUsedUp: 'all records count as unread, and the question is repeated' },
   /** The bytes that a follower with a disk budget has granted its leader, unless it renews the grant. */
   diskGrant: { size: 10_000, per: 'leader', whenUsedUp: 'the leader appends without regard to that follower' },
+  /** Transactions neither begin nor end while the logs are cut for the archive. That usually takes four round trips between nodes. */
+  archivePause: { size: 1000, per: 'node', whenUsedUp: 'transactions go on, and the cut is taken again' },
+  /** A round of the archive waits for partitions with a large backlog. */
+  archiveBacklog: { size: 30_000, per: 'node', whenUsedUp: 'the note has these partitions as far as they are copied' },
+  /** A round of the archive waits for a broker. */
+  archiveCopy: { size: 60_000, per: 'node', whenUsedUp: 'the note is written without the new records of that broker' },
+  /** The last round of the archive when the node closes. */
+  archiveAtEnd: { size: 5000, per: 'node', whenUsedUp: 'the node stops, and its newest records are archived later' },
   /** Passing leaderships to other nodes, while the controller answers. */
   handingOver: { size: 30_000, per: 'node', whenUsedUp: 'the node stops, and the controller elects new leaders afterwards' },
 } as const satisfies Record<string, Budget>
@@ -147,6 +155,10 @@ export const COUNTS = {
   },
   /** Writes to dead letter topics of share groups. Each takes up to a few MiB. */
   deadLetterWrites: { size: 4, per: 'node', whenUsedUp: 'failed records wait in their partitions' },
+  /** Uploads of backlogs to the archive, and as many of closed segments. Each holds one part of its object in memory. */
+  archiveUploads: { size: 2, per: 'node', whenUsedUp: 'the other partitions wait' },
+  /** Places in the archive with the records of one round and partition. Every node keeps about 150 bytes for each. */
+  archiveTails: { size: 100_000, per: 'node', whenUsedUp: 'the records of a partition are copied into one object earlier' },
   /** Partitions for which fetch requests wait. */
   awaitedPartitions: { size: 100_000, per: 'node', whenUsedUp: 'fetch requests for more than 100 partitions are answered at once' },
 } as const satisfies Record<string, Budget>

@@ -7,6 +7,7 @@ import type { Broker } from '../broker/broker.ts'
 import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
+import type { OpenArchive } from '../broker/upkeep/archive.ts'
 import { type Config, clientListeners, hasRole } from '../config/config.ts'
 import { type Env, EnvError, type TlsKeys } from '../env/env.ts'
 import { freeSpaceToStart } from '../limits/disk-reserve.ts'
@@ -47,6 +48,8 @@ export interface NodeOptions {
   readonly gossip?: GossipDoor
   /** Checks signed tokens of clients (OAUTHBEARER). Default: they are refused. */
   readonly signedTokens?: SignedTokens
+  /** Opens the archive, if the configuration names one. Default: such a configuration is refused. */
+  readonly archive?: OpenArchive
   /** The release whose formats the node uses. Default: this one. Tests start nodes of other releases. */
   readonly release?: Release
   /** Receives the clients' requests in place of their handlers. */
@@ -205,6 +208,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
         intercept,
         hasSharedThread,
         signedTokens: options.signedTokens,
+        archive: options.archive,
       })
     : undefined
   if (role === undefined) {

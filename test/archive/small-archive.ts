@@ -53,7 +53,7 @@ export class SmallArchive {
     const { image, ...given } = o
     const { clusterId } = image
     if (this.#notes.length === 0)
-      await this.#store.put(claimName(WRITER.epoch), encodeClaim({ ...WRITER, clusterId, keyId: null, timeMs: o.timeMs }))
+      await this.#store.put(claimName(WRITER.epoch), encodeClaim({ ...WRITER, clusterId, keyId: null, broker: null, timeMs: o.timeMs }))
     const metadata = metadataName(this.#origin())
     await this.#store.put(metadata, encodeMetadata(image, { by: 'key file' }))
     const note: Note = {
@@ -64,6 +64,7 @@ export class SmallArchive {
       isConsistent: true,
       lastConsistent: this.#notes.findLast(({ isConsistent }) => isConsistent) ?? null,
       chain: this.#notes.map(({ timeMs }) => timeMs),
+      acceptsFrom: this.#notes.length,
       changed: [],
       dropped: [],
       ...given,

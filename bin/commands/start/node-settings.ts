@@ -47,6 +47,8 @@ export async function givenSettings(options: {
   readonly user?: readonly string[]
   readonly maxDisk?: string
   readonly whenFull?: string
+  readonly archive?: string
+  readonly archiveKeyFile?: string
   readonly http?: string
   readonly allowHost?: readonly string[]
   readonly json?: true
@@ -58,6 +60,8 @@ export async function givenSettings(options: {
   const remark = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
   if (options.maxDisk?.trim() === '')
     throw new UsageError('--max-disk is empty: give a size such as 20GB, or a share of the disk such as 80%')
+  if (options.archive?.trim() === '') throw new UsageError('--archive is empty: give a folder, or an address such as s3://bucket/shop')
+  if (options.archiveKeyFile?.trim() === '') throw new UsageError('--archive-key-file is empty: name the file with the key')
   const keys = await import('../../../src/index/settings.ts')
   const file = options.config === undefined ? new Map<string, Property>() : await readConfig(options.config)
   const fromEnvironment = environmentSettings(process.env, keys)
@@ -66,6 +70,8 @@ export async function givenSettings(options: {
     ...usersSetting(options.user),
     ...(options.maxDisk === undefined ? {} : { 'disk.budget': options.maxDisk }),
     ...(options.whenFull === undefined ? {} : { 'disk.budget.policy': options.whenFull }),
+    ...(options.archive === undefined ? {} : { 'archive.address': options.archive }),
+    ...(options.archiveKeyFile === undefined ? {} : { 'archive.key.file': options.archiveKeyFile }),
     ...(options.http === undefined ? {} : { 'http.listener': options.http }),
     ...(options.allowHost === undefined ? {} : { 'http.allowed.hosts': allowedHosts(options).join() }),
   }
@@ -92,6 +98,8 @@ export async function givenSettings(options: {
   const config = [ofImages, jaas.config, fromEnvironment.config, typed].reduce(keys.overriding, inFile)
   if (options.whenFull !== undefined && !config['disk.budget'])
     remark('--when-full has no effect on a node without a disk budget: add --max-disk, such as --max-disk 20GB')
+  if (options.archiveKeyFile !== undefined && !config['archive.address'])
+    remark('--archive-key-file has no effect on a node without an archive: add --archive, such as --archive s3://bucket/shop')
   return {
     config,
     createTopics: forImages.createTopics,

@@ -34,6 +34,8 @@ export interface StartOptions extends PlaceOptions, ConsoleOption {
   readonly memory?: true
   readonly maxDisk?: string
   readonly whenFull?: string
+  readonly archive?: string
+  readonly archiveKeyFile?: string
   readonly tls?: true
   /** Port, or host and port, of the control API for tests. */
   readonly control?: string

@@ -2,7 +2,7 @@
 // encrypted, so that a reader can say which key it lacks.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { encodeEnvelope, isLost, readEnvelope } from './envelope.ts'
+import { encodeEnvelope, readEnvelope, unlessLost } from './envelope.ts'
 import { CLAIMS, claimName, epochOfClaim } from './names.ts'
 
 export interface Claim {
@@ -14,35 +14,49 @@ export interface Claim {
   readonly keyId: string | null
   /** Milliseconds since 1970. */
   readonly timeMs: number
+  /** The registration of the broker that writes the notes; null in a claim that hands the archive over to a cluster. */
+  readonly broker: { readonly nodeId: number; readonly brokerEpoch: number; readonly incarnationId: Uuid } | null
 }
 
-type StoredClaim = [clusterId: Uuid, writerId: string, keyId: string | null, timeMs: number]
+type StoredClaim = [
+  clusterId: Uuid,
+  writerId: string,
+  keyId: string | null,
+  timeMs: number,
+  broker: [nodeId: number, brokerEpoch: number, incarnationId: Uuid] | null,
+]
 
-export function encodeClaim({ clusterId, writerId, keyId, timeMs }: Claim): Buffer {
-  return encodeEnvelope('claim', [clusterId, writerId, keyId, timeMs] satisfies StoredClaim)
+export function encodeClaim({ clusterId, writerId, keyId, timeMs, broker }: Claim): Buffer {
+  const stored: StoredClaim = [clusterId, writerId, keyId, timeMs, broker && [broker.nodeId, broker.brokerEpoch, broker.incarnationId]]
+  return encodeEnvelope('claim', stored)
 }
 
 /** @throws as `readEnvelope` */
 export async function readClaim(plain: ObjectStore, epoch: number): Promise<Claim> {
-  const [clusterId, writerId, keyId, timeMs] = await readEnvelope<StoredClaim>(plain, 'claim', claimName(epoch))
-  return { epoch, clusterId, writerId, keyId, timeMs }
+  const [clusterId, writerId, keyId, timeMs, by] = await readEnvelope<StoredClaim>(plain, 'claim', claimName(epoch))
+  return { epoch, clusterId, writerId, keyId, timeMs, broker: by && { nodeId: by[0], brokerEpoch: by[1], incarnationId: by[2] } }
+}
+
+/** Returns whether an epoch is taken, also by a damaged claim. */
+export async function isClaimed(plain: ObjectStore, epoch: number): Promise<boolean> {
+  return (await unlessLost(plain.get(claimName(epoch)))) !== undefined
 }
 
 /**
- * Returns the newest claim that can be read, and the highest epoch that is taken, also by a damaged claim; 0 if there is none.
+ * Returns the newest claim that can be read, and the highest epoch that is taken; 0 if there is none. Epochs follow each other without a
+ * gap, so a claim that is not listed yet is found too.
  * @throws EnvError if the store does not answer
  */
 export async function newestClaim(plain: ObjectStore): Promise<{ readonly claim: Claim | undefined; readonly highestEpoch: number }> {
   let highestEpoch = 0
   for await (const { name } of listAll(plain, CLAIMS)) {
-    const epoch = epochOfClaim(name)
-    if (epoch === undefined) continue
-    highestEpoch = Math.max(highestEpoch, epoch)
-    try {
-      return { claim: await readClaim(plain, epoch), highestEpoch }
-    } catch (error) {
-      if (!isLost(error)) throw error
-    }
+    highestEpoch = epochOfClaim(name) ?? 0
+    if (highestEpoch > 0) break
+  }
+  while (await isClaimed(plain, highestEpoch + 1)) highestEpoch++
+  for (let epoch = highestEpoch; epoch > 0 && (await isClaimed(plain, epoch)); epoch--) {
+    const claim = await unlessLost(readClaim(plain, epoch))
+    if (claim !== undefined) return { claim, highestEpoch }
   }
   return { claim: undefined, highestEpoch }
 }

@@ -42,3 +42,13 @@ export function damaged(store: ObjectStore, name: string, cause: string): EnvErr
 export function isLost(error: unknown): error is EnvError {
   return error instanceof EnvError && (error.code === 'ENOENT' || error.code === 'ECORRUPT')
 }
+
+/** Settles with undefined if the object is missing or damaged. */
+export async function unlessLost<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading
+  } catch (error) {
+    if (isLost(error)) return undefined
+    throw error
+  }
+}

@@ -50,6 +50,11 @@ export function epochOfClaim(name: string): number | undefined {
   return /^writers\/\d{10}$/.test(name) ? COUNT_DOWN_FROM - Number(name.slice(CLAIMS.length)) : undefined
 }
 
+/** Returns only the name of a note. */
+export function nameOf({ epoch, sequence, timeMs, writerId }: NoteName): NoteName {
+  return { epoch, sequence, timeMs, writerId }
+}
+
 export function noteName({ epoch, sequence, timeMs, writerId }: NoteName): string {
   return `${NOTES}${countedDown(epoch)}-${countedDown(sequence)}-${new Date(timeMs).toISOString().replaceAll(':', '-')}-${writerId}`
 }

@@ -2,7 +2,6 @@
 // so nothing depends on a listing to be complete, or on an object to be whole. A full note has the whole catalogue. The notes after it have
 // only changes, and name the notes since the full one: together they are a chain. A writer begins with a full note.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
-import type { Packable } from '../../util/pack.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, applyChanges, type Catalogue, type CatalogueChanges, EXTENT_KINDS, type Extent } from './catalogue.ts'
 import { encodeEnvelope, isLost, readEnvelope } from './envelope.ts'
@@ -21,6 +20,8 @@ export interface NoteHeader extends NoteName {
   readonly lastConsistent: NoteName | null
   /** The times of the earlier notes of its chain, oldest first. Empty in a full note. */
   readonly chain: readonly number[]
+  /** No later note of this writer adds an object whose name has a lower sequence. */
+  readonly acceptsFrom: number
 }
 
 export interface Note extends NoteHeader, CatalogueChanges {}
@@ -129,7 +130,7 @@ type StoredPartition = [
   extents: StoredExtent[],
 ]
 /** Many extents lie in one object, so its name is stored once. */
-export type StoredPartitions = [objects: string[], partitions: StoredPartition[]]
+type StoredPartitions = [objects: string[], partitions: StoredPartition[]]
 type StoredNote = [
   clusterId: Uuid,
   metadata: string,
@@ -138,24 +139,25 @@ type StoredNote = [
   chain: readonly number[],
   dropped: readonly Uuid[],
   changed: StoredPartitions,
+  acceptsFrom: number,
 ]
 
-export function encodeNote({ clusterId, metadata, isConsistent, lastConsistent, chain, dropped, changed }: Note): Buffer {
+export function encodeNote({ clusterId, metadata, isConsistent, lastConsistent, chain, dropped, changed, acceptsFrom }: Note): Buffer {
   const consistent = lastConsistent && noteName(lastConsistent)
-  const stored: StoredNote = [clusterId, metadata, isConsistent, consistent, chain, dropped, storePartitions(changed)]
-  return encodeEnvelope('note', stored satisfies readonly Packable[])
+  const stored: StoredNote = [clusterId, metadata, isConsistent, consistent, chain, dropped, storePartitions(changed), acceptsFrom]
+  return encodeEnvelope('note', stored)
 }
 
 /** @throws as `readEnvelope` */
 export async function readNote(store: ObjectStore, { epoch, sequence, timeMs, writerId }: NoteName): Promise<Note> {
   const name = { epoch, sequence, timeMs, writerId }
   const stored = await readEnvelope<StoredNote>(store, 'note', noteName(name))
-  const [clusterId, metadata, isConsistent, consistent, chain, dropped, changed] = stored
+  const [clusterId, metadata, isConsistent, consistent, chain, dropped, changed, acceptsFrom] = stored
   const lastConsistent = parseNoteName(consistent ?? '') ?? null
-  return { ...name, clusterId, metadata, isConsistent, lastConsistent, chain, dropped, changed: loadPartitions(changed) }
+  return { ...name, clusterId, metadata, isConsistent, lastConsistent, chain, acceptsFrom, dropped, changed: loadPartitions(changed) }
 }
 
-export function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartitions {
+function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartitions {
   const objects = new Map<string, number>()
   const storeExtent = ({ kind, name, position, sizeBytes, checksum, baseOffset, endOffset, ...times }: Extent): StoredExtent => {
     if (!objects.has(name)) objects.set(name, objects.size)
@@ -176,7 +178,7 @@ export function storePartitions(partitions: readonly ArchivedPartition[]): Store
   return [[...objects.keys()], stored]
 }
 
-export function loadPartitions([objects, partitions]: StoredPartitions): ArchivedPartition[] {
+function loadPartitions([objects, partitions]: StoredPartitions): ArchivedPartition[] {
   const loadExtent = (stored: StoredExtent): Extent => {
     const [kind, object, position, sizeBytes, checksum, baseOffset, endOffset, maxTimestamp, copiedAtMs] = stored
     const name = objects[object]!

@@ -15,12 +15,15 @@ import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
 import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
 import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
 import { writeMarkers } from '../transactions/markers.ts'
+import { ARCHIVE_MESSAGE, answerArchive, type BrokerArchive } from '../upkeep/archive.ts'
 
 /** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
 export interface Answering {
   readonly broker: Broker
   readonly transactions: TransactionCoordinator
   readonly shareStates: ShareCoordinator
+  /** Undefined if the broker has none. */
+  readonly archive: BrokerArchive | undefined
 }
 
 export interface BrokerMessage<Request, Response> {
@@ -50,6 +53,8 @@ export const BROKER_MESSAGES = {
   budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
   /** A follower asks its leader where the records on its disk begin, and what it must know of those before. */
   localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
+  /** A step of a round of the archive (src/archive/writing/messages.ts). */
+  archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
 }
 
 export type MessageName = keyof typeof BROKER_MESSAGES

@@ -254,6 +254,7 @@ async function askForNodeReport(connection: Connection, nodeId: number, options:
       certificates: [],
       setAsideBytes: 0,
       diskBudgets: [],
+      archives: [],
     }
   )
 }

@@ -66,6 +66,11 @@ export class LogCompaction {
     this.#log = log
   }
 
+  /** How often a cleaning has replaced segments since the log was opened. */
+  get replacedCount(): number {
+    return this.#log.reads.replacedCount
+  }
+
   /** How much of the part that may be cleaned now is dirty. */
   dirtiness(highWatermark: number): Dirtiness {
     const log = this.#log

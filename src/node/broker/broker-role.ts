@@ -14,6 +14,7 @@ import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
+import { ARCHIVE_FEATURE, type BrokerArchive, type OpenArchive } from '../../broker/upkeep/archive.ts'
 import { CompactionTask } from '../../broker/upkeep/compaction.ts'
 import { RetentionTask } from '../../broker/upkeep/retention.ts'
 import { type Config, certificateUsers, type ListenerConfig, topicConfig, topicValue } from '../../config/config.ts'
@@ -42,6 +43,7 @@ import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
+import { openArchive, serveArchive } from './archive.ts'
 import { openAuthorizer } from './authorizer.ts'
 import { NodeCertificates } from './certificates.ts'
 import { openLogins } from './client-logins.ts'
@@ -81,11 +83,13 @@ export interface BrokerRoleOptions {
   readonly hasSharedThread: boolean
   /** Undefined: signed tokens are refused. */
   readonly signedTokens: SignedTokens | undefined
+  readonly archive: OpenArchive | undefined
 }
 
 interface Storage {
   readonly registration: Registration
   readonly store: LogStore
+  readonly archive: BrokerArchive | undefined
 }
 
 /** The parts that follow the metadata log. */
@@ -118,7 +122,7 @@ interface Listening {
 
 /** Settles when the broker answers requests. */
 export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<BrokerRole> {
-  const storage = await openStorage(env, o)
+  const storage = await openStorage(env, o, await openArchive(env, o))
   const { meta, member, listenerKeys: keys } = o
   const { identity, publisher } = member
   const certificates = await NodeCertificates.open(env, { nodeId: identity.nodeId, meta, publisher, keys })
@@ -128,11 +132,16 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   if (o.budget !== undefined) await keepBudget(o.budget, serving, o.lifetime)
   const brokerEpoch = await register(o, serving, recovered, listening)
   serve(env, o, serving, listening)
+  serveArchive(o, serving)
   const { server } = listening
   return { broker: serving.broker, brokerEpoch, listeners: server.listeners, keys, traffic: () => server.traffic }
 }
 
-async function openStorage(env: Env, { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions): Promise<Storage> {
+async function openStorage(
+  env: Env,
+  { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions,
+  archive: BrokerArchive | undefined,
+): Promise<Storage> {
   const { identity, publisher, controller, quorum, alone } = member
   const { fail } = lifetime
   const registration = new Registration(env, {
@@ -152,10 +161,11 @@ async function openStorage(env: Env, { config, directory, meta, lifetime, member
   const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
   const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, ...limits, fail })
   lifetime.owns('log store', () => store.close())
-  return { registration, store }
+  return { registration, store, archive }
 }
 
-function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: Storage): Replication {
+function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replication {
+  const { registration, store } = storage
   const { lifetime, member, diskSpace } = o
   const { identity, incarnationId, publisher } = member
   const { nodeId } = identity
@@ -199,7 +209,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, { registration, store }: S
   })
   registration.onLeaseRenewed(lease => replicas.leaseRenewed(lease))
   lifetime.owns('replicas', () => replicas.close())
-  return { registration, store, config, groups, transactions, shareStates, grants, replicas }
+  return { ...storage, config, groups, transactions, shareStates, grants, replicas }
 }
 
 /**
@@ -248,6 +258,7 @@ function openBroker(
     groups,
     transactions,
     shareStates,
+    archive: replication.archive,
     network: others?.network,
     diskSpace,
     grants: replication.grants,
@@ -261,6 +272,7 @@ function openBroker(
       setAsideBytes: await replication.store.setAsideBytes(),
       certificates: listenerKeys.ends.all,
       diskBudgets: replication.grants.own === undefined ? [] : [await replication.grants.own.report()],
+      archives: [replication.archive?.report()].filter(report => report !== undefined),
     }),
     unsentBytes: () => unsent.bytes,
   })
@@ -334,7 +346,7 @@ function keepBudget(settings: BudgetSettings, { broker, store, grants }: Serving
 /** Settles with the broker epoch when the controller lets this broker serve, and its partitions are led or followed as the image says. */
 async function register(
   { config, lifetime, member, listeners }: BrokerRoleOptions,
-  { registration, broker, replicas }: Serving,
+  { registration, broker, replicas, archive }: Serving,
   { memory, verdicts }: Recovered,
   { server }: Listening,
 ): Promise<number> {
@@ -359,7 +371,7 @@ async function register(
     previousBrokerEpoch: identity.previousBrokerEpoch,
     rack: config['broker.rack'],
     listeners: advertised(listeners, server),
-    features: [...release.features, RELEASE_FEATURE],
+    features: [...release.features, RELEASE_FEATURE, ...(archive === undefined ? [] : [ARCHIVE_FEATURE])],
     internalListener: member.internalListener,
     partitions: verdicts,
   })

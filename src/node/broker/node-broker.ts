@@ -10,6 +10,7 @@ import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
 import { type ProducerIdBlock, ProducerIds } from '../../broker/producer-ids.ts'
 import { DeadLetters } from '../../broker/share-delivery/dead-letters.ts'
 import { ShareSessions } from '../../broker/share-delivery/share-sessions.ts'
+import type { BrokerArchive } from '../../broker/upkeep/archive.ts'
 import type { Certificates } from '../../broker/upkeep/certificate-settings.ts'
 import { type Created, type NewTopic, TopicCreation } from '../../broker/upkeep/topic-creation.ts'
 import type { Config } from '../../config/config.ts'
@@ -77,6 +78,7 @@ export class NodeBroker implements Broker {
       groups: GroupCoordinator
       transactions: TransactionCoordinator
       shareStates: ShareCoordinator
+      archive: BrokerArchive | undefined
       /** Undefined on a node alone. */
       network: BrokerNetwork | undefined
       diskSpace: DiskSpace
@@ -98,7 +100,8 @@ export class NodeBroker implements Broker {
     this.replicas = o.replicas
     this.groups = o.groups
     this.#transactions = o.transactions
-    this.#messenger = new Messenger({ broker: this, transactions: o.transactions, shareStates: o.shareStates }, o.network)
+    const { transactions, shareStates, archive } = o
+    this.#messenger = new Messenger({ broker: this, transactions, shareStates, archive }, o.network)
     this.deadLetters = new DeadLetters(this)
     this.#shares = new ShareSessions(env, {
       states: o.shareStates,

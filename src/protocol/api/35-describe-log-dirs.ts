@@ -42,6 +42,16 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
         holders: arr({ groupId: str.null(), topic: str, bytes: i64 }),
         losses: arr({ groupId: str, topic: str, partition: i32, offset: i64, logStartOffset: i64 }),
       }).tag(FIRST_OWN_TAG, '2+', []),
+      archives: arr({
+        address: str,
+        writerId: i32,
+        intervalMs: i64,
+        wholeAgeMs: i64,
+        missingRecords: i64,
+        missingBytes: i64,
+        lacksCredentials: bool,
+        problem: str.null(),
+      }).tag(FIRST_OWN_TAG + 1, '2+', []),
     }).tag(FIRST_OWN_TAG, '2+', []),
   },
 })

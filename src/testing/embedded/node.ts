@@ -2,6 +2,7 @@
 // It can be started, paused, killed and stopped, and started again with the data on its disk and the same ports.
 
 import type { Interceptor } from '../../broker/handler.ts'
+import type { OpenArchive } from '../../broker/upkeep/archive.ts'
 import { parseConfig } from '../../config/config.ts'
 import { type Env, EnvError, sleep } from '../../env/env.ts'
 import type { KnownAddress } from '../../node/membership/formation.ts'
@@ -20,6 +21,9 @@ export type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'stoppe
 /** Time to wait for a port that the node had before. Another connection may briefly use it. */
 const PORT_TIMEOUT_MS = 2000
 const PORT_RETRY_MS = 20
+
+/** Only a node with an archive loads its code. */
+const archive: OpenArchive = async (...node) => (await import('../../archive/broker-archive.ts')).openBrokerArchive(...node)
 
 export interface EmbeddedNodeOptions {
   readonly id: number
@@ -138,7 +142,7 @@ export class EmbeddedNode implements Witness {
           }
     for (;;) {
       try {
-        return await Node.open(doors.env, { config, directory, intercept, ...introduction })
+        return await Node.open(doors.env, { config, directory, intercept, archive, ...introduction })
       } catch (error) {
         const isTaken = error instanceof EnvError && error.code === 'EADDRINUSE' && this.#listeners !== undefined
         if (!isTaken || env.clock.now() > until) throw error

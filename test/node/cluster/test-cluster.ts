@@ -1,6 +1,7 @@
 // The fixture for a cluster: several real nodes on simulated hosts, and our own client, on virtual time.
 // Tests wait for conditions. If a condition does not hold in time, the error contains the state of the cluster.
 
+import { openBrokerArchive } from '../../../src/archive/broker-archive.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { parseConfig } from '../../../src/config/config.ts'
 import { type Env, sleep } from '../../../src/env/env.ts'
@@ -99,6 +100,7 @@ export class TestCluster {
     const node = await Node.open(env, {
       config: parseConfig(properties),
       directory,
+      archive: openBrokerArchive,
       ...(gossip && { gossip }),
       ...(release && { release }),
     })

@@ -1,0 +1,184 @@
+// The archive as a part of one broker (src/broker/upkeep/archive.ts). Every broker copies the records of the partitions that it leads, and
+// knows the newest note. One of them writes the notes. While the store is away the broker goes on, and holds nothing back in memory:
+// the records wait in its logs.
+import type { ArchivedNode, ArchiveHost, BrokerArchive } from '../broker/upkeep/archive.ts'
+import { ConfigError } from '../config/config.ts'
+import { type Env, EnvError, type Timer, within } from '../env/env.ts'
+import type { ObjectStore } from '../env/objects.ts'
+import { TIME } from '../limits/budgets.ts'
+import { topicResource } from '../metadata/image/image.ts'
+import type { ArchiveReport } from '../metrics/node-report.ts'
+import type { LocalReplica } from '../replication/local-replica.ts'
+import { type ArchivedPartition, partitionIn } from './format/catalogue.ts'
+import type { PartitionId } from './format/names.ts'
+import { type ArchiveStores, openStores } from './format/open.ts'
+import { Copier } from './writing/copier.ts'
+import type { AskStep, HurryReason, StepRequest } from './writing/messages.ts'
+import { NewestNote } from './writing/newest-note.ts'
+import { Participant } from './writing/participant.ts'
+import { bytesBetween } from './writing/plan.ts'
+import { Problems } from './writing/problems.ts'
+import { protectionOf } from './writing/term.ts'
+import { archivingBrokers, Writer } from './writing/writer.ts'
+
+/** How often a broker looks for closed segments, and for the newest note while it knows none. */
+const LOOK_MS = 1000
+
+/** @throws ConfigError if the address or the key file cannot be used */
+export async function openBrokerArchive(env: Env, node: ArchivedNode): Promise<NodeArchive> {
+  const place = { address: node.config['archive.address']!, keyFile: node.config['archive.key.file'] || undefined }
+  try {
+    return new NodeArchive(env, node, await openStores(env, place))
+  } catch (error) {
+    if (!(error instanceof EnvError)) throw error
+    const key = error.code === 'ENOKEY' ? 'archive.key.file' : 'archive.address'
+    throw new ConfigError(key, `The archive cannot be opened (${key}): ${error.message}`)
+  }
+}
+
+interface Serving {
+  readonly host: ArchiveHost
+  readonly copier: Copier
+  readonly participant: Participant
+  readonly writer: Writer
+}
+
+export class NodeArchive implements BrokerArchive {
+  readonly #env: Env
+  readonly #stores: ArchiveStores
+  readonly #newest: NewestNote
+  readonly #problems: Problems
+  #serving: Serving | undefined
+  /** Undefined after `close`. */
+  #look: Timer | undefined
+  /** Requests for an early note since the last one that has ended. They are sent one at a time. */
+  #hurryCount = 0
+
+  constructor(env: Env, { clusterId, meta, fail }: ArchivedNode, stores: ArchiveStores) {
+    this.#env = env
+    this.#stores = stores
+    this.#newest = new NewestNote({ store: stores.store, meta, clusterId })
+    this.#problems = new Problems({ logger: env.logger, now: () => env.clock.now(), fail })
+    this.#lookIn(0)
+  }
+
+  /** It encrypts and decrypts. */
+  get store(): ObjectStore {
+    return this.#stores.store
+  }
+
+  /** False until the store has said what it holds. */
+  get isLoaded(): boolean {
+    return this.#newest.isLoaded
+  }
+
+  /** Returns a partition as the newest note has it. */
+  partitionOf(id: PartitionId): ArchivedPartition | undefined {
+    const { moment } = this.#newest
+    return moment && partitionIn(moment.catalogue, id)
+  }
+
+  /** Calls the listener after each new note. */
+  onChange(listener: () => void): void {
+    this.#newest.onChange(listener)
+  }
+
+  serve(host: ArchiveHost): void {
+    if (this.#look === undefined) return
+    const [stores, newest, problems] = [this.#stores, this.#newest, this.#problems]
+    const copier = new Copier(this.#env, {
+      nodeId: host.broker.nodeId,
+      store: stores.store,
+      problems,
+      notedOf: replica => this.partitionOf(replica),
+      copiedSegment: replica => void (isTiered(host, replica) && this.#hurryForSegments(host)),
+    })
+    const participant = new Participant({ host, stores, newest, copier, problems })
+    this.#serving = { host, copier, participant, writer: new Writer({ host, stores, newest, ask: askerOf(host) }, problems) }
+  }
+
+  async answer(payload: Buffer): Promise<Buffer> {
+    const request: StepRequest = JSON.parse(payload.toString())
+    const { writer, participant } = this.#serving ?? {}
+    const answer = await (request.step === 'hurry' ? writer?.hurry(request.reason).then(() => true) : participant?.answer(request))
+    return Buffer.from(JSON.stringify(answer) ?? '')
+  }
+
+  report(): ArchiveReport | undefined {
+    if (this.#serving === undefined) return undefined
+    const { host, participant } = this.#serving
+    const { image, replicas, config } = host.broker
+    const note = this.#newest.moment?.note
+    const missing = replicas
+      .all()
+      .filter(replica => replica.isServing && !participant.removed.has(replica.topicId))
+      .map(replica => {
+        const { log, highWatermark } = replica
+        const from = Math.min(highWatermark, Math.max(log.logStartOffset, this.partitionOf(replica)?.endOffset ?? 0))
+        return { records: highWatermark - from, bytes: bytesBetween(log, from, highWatermark) }
+      })
+    const wholeAtMs = Math.max(participant.wholeAtMs, (note?.isConsistent === true ? note : note?.lastConsistent)?.timeMs ?? 0)
+    return {
+      address: this.#stores.plain.address,
+      writerId: archivingBrokers(image)[0] ?? -1,
+      intervalMs: config['archive.interval.ms'],
+      wholeAgeMs: wholeAtMs === 0 ? -1 : Math.max(0, this.#env.clock.wallTime() - wholeAtMs),
+      missingRecords: missing.reduce((sum, { records }) => sum + records, 0),
+      missingBytes: missing.reduce((sum, { bytes }) => sum + bytes, 0),
+      lacksCredentials: image.scramCredentials.size > 0 && protectionOf({ host, stores: this.#stores }).by === 'leaving out',
+      problem: this.#problems.first ?? null,
+    }
+  }
+
+  async stop({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
+    if (this.#serving === undefined) return
+    const { host, writer, participant, copier } = this.#serving
+    if (isOrderly) await within(this.#env.clock, TIME.archiveAtEnd.size, hurry(host, 'stop'))
+    this.#serving = undefined
+    this.#problems.close()
+    writer.close()
+    participant.close()
+    copier.close()
+  }
+
+  close(): Promise<void> {
+    this.#look?.cancel()
+    this.#look = undefined
+    this.#problems.close()
+    return this.#stores.store.close()
+  }
+
+  #lookIn(delayMs: number): void {
+    this.#look = this.#env.clock.setTimer(delayMs, async () => {
+      if (!this.#newest.isLoaded) await this.#problems.watch('reading notes', () => this.#newest.load())
+      this.#serving?.copier.lookForClosedSegments()
+      if (this.#look !== undefined) this.#lookIn(LOOK_MS)
+    })
+  }
+
+  async #hurryForSegments(host: ArchiveHost): Promise<void> {
+    if (this.#hurryCount++ > 0) return
+    while (this.#hurryCount > 0) {
+      const count = this.#hurryCount
+      await hurry(host, 'segment')
+      this.#hurryCount -= count
+    }
+  }
+}
+
+function askerOf({ broker }: ArchiveHost): AskStep {
+  return async (brokerId, step, request) => {
+    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, ...request })) })
+    return answer === undefined || answer.payload.length === 0 ? undefined : JSON.parse(answer.payload.toString())
+  }
+}
+
+async function hurry(host: ArchiveHost, reason: HurryReason): Promise<void> {
+  const [writerId] = archivingBrokers(host.broker.image)
+  if (writerId !== undefined) await askerOf(host)(writerId, 'hurry', { reason })
+}
+
+/** A segment of such a topic may leave the disk once a note names it. */
+function isTiered({ broker }: ArchiveHost, { topic }: LocalReplica): boolean {
+  return broker.image.configs.get(topicResource(topic))?.get('remote.storage.enable') === 'true'
+}

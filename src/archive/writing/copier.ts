@@ -1,0 +1,310 @@
+// Copies the records of the partitions that this broker leads, as plan.ts decides, and remembers each copy until a note names it.
+// A round waits for its tail and its backlogs. Replacements run beside the rounds.
+import { type Env, within } from '../../env/env.ts'
+import type { ObjectStore } from '../../env/objects.ts'
+import { COUNTS, TIME } from '../../limits/budgets.ts'
+import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import { type ArchivedPartition, type Extent, segmentsOf, withChange } from '../format/catalogue.ts'
+import { type Stamp, segmentName, stampOf, tailName } from '../format/names.ts'
+import { leadsForCertain, type PartitionEnd } from './cut.ts'
+import { type Copied, partitionSetOf } from './messages.ts'
+import {
+  bytesBetween,
+  type Copy,
+  changeOf,
+  closedSegmentFrom,
+  fitForTail,
+  isWorthCopyingAnew,
+  type LedLog,
+  nextOfBacklog,
+  nextReplacement,
+  segmentsEndOf,
+} from './plan.ts'
+import type { Problems } from './problems.ts'
+import { type Destination, uploadPart, uploadSegment, uploadTail } from './uploads.ts'
+
+/** Limits for the tails of one partition, between which they share `COUNTS.archiveTails`. */
+const LEAST_TAILS = 30
+const MOST_TAILS = 360
+
+export interface CopierOptions {
+  readonly nodeId: number
+  readonly store: ObjectStore
+  readonly problems: Problems
+  /** Returns the partition as the newest note has it. */
+  readonly notedOf: (replica: LocalReplica) => ArchivedPartition | undefined
+  readonly copiedSegment: (replica: LocalReplica) => void
+}
+
+/** One leadership of a partition. */
+interface Led {
+  readonly replica: LocalReplica
+  readonly leaderEpoch: number
+  /** Stored, and not in the newest note. */
+  copies: Extent[]
+  /** The base offset of the open segment at the last look. */
+  openBaseOffset: number
+  /** The offset up to which the segments of a compacted log are copied anew; undefined if they are not being copied. */
+  copiedAnewTo: number | undefined
+}
+
+interface Upload {
+  readonly led: Led
+  readonly copy: Copy
+  readonly purpose: 'backlog' | 'replacement'
+  readonly stamp: Stamp
+}
+
+export class Copier {
+  readonly #env: Env
+  readonly #o: CopierOptions
+  readonly #led = new Map<LocalReplica, Led>()
+  /** Partitions with a large backlog, and the offset that they are to reach. */
+  readonly #backlogs = new Map<Led, number>()
+  /** Partitions for which a replacement may be due. */
+  readonly #unchecked = new Set<Led>()
+  readonly #uploads = new Set<Upload>()
+  /** The note for which objects are named now. */
+  #stamp: Stamp = { epoch: 0, sequence: 0 }
+  /** As in the newest note. */
+  #acceptsFrom = 0
+  #tail: { readonly stamp: Stamp; readonly stored: Promise<unknown> } | undefined
+  #backlogsEnded: (() => void) | undefined
+
+  constructor(env: Env, options: CopierOptions) {
+    this.#env = env
+    this.#o = options
+  }
+
+  /**
+   * Forgets the copies that are noted, or that no note will accept.
+   * @returns the lowest sequence among the other ones, and among the uploads under way
+   */
+  begin(stamp: Stamp, acceptsFrom: number, removed: ReadonlySet<Uuid>): number {
+    this.#stamp = stamp
+    this.#acceptsFrom = acceptsFrom
+    const isAccepted = (each: Stamp) => this.#isAccepted(each)
+    const pending = [...this.#uploads, ...(this.#tail === undefined ? [] : [this.#tail])].map(upload => upload.stamp).filter(isAccepted)
+    for (const led of this.#led.values()) {
+      if (!isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
+    }
+    for (const led of this.#led.values()) {
+      if (led.copies.length === 0) continue
+      const noted = new Set(this.#o.notedOf(led.replica)?.extents.map(({ name }) => name))
+      led.copies = led.copies.filter(({ name }) => !noted.has(name) && isAccepted(stampOf(name)!))
+      led.copies = [...this.#changeOf(led).extents]
+      pending.push(...led.copies.map(({ name }) => stampOf(name)!))
+    }
+    return pending.reduce((least, { sequence }) => Math.min(least, sequence), stamp.sequence)
+  }
+
+  /** Stores the records up to the ends of a cut. Never rejects: a partition that could not be copied is not `whole`. */
+  async copy(ends: readonly PartitionEnd[]): Promise<Copied> {
+    while (this.#tail !== undefined) await this.#tail.stored
+    const cut = ends.filter(end => this.#mayCopy(end)).map(end => ({ ...end, led: this.#ledOf(end) }))
+    const backlogs = cut.flatMap(({ led, endOffset }) => {
+      const baseOffset = this.#changeOf(led, endOffset).endOffset
+      return baseOffset >= endOffset
+        ? []
+        : [{ led, baseOffset, endOffset, sizeBytes: bytesBetween(led.replica.log, baseOffset, endOffset) }]
+    })
+    const small = new Set(fitForTail(backlogs))
+    for (const backlog of backlogs) if (!small.has(backlog)) this.#backlogs.set(backlog.led, backlog.endOffset)
+    const backlogsEnded = new Promise<void>(resolve => void (this.#backlogsEnded = resolve))
+    this.#startUploads()
+    await Promise.all([this.#storeTail([...small]), within(this.#env.clock, TIME.archiveBacklog.size, backlogsEnded)])
+    const copied = this.#resultOf(cut.filter(end => this.#mayCopy(end)))
+    for (const { led } of cut) this.#unchecked.add(led)
+    this.#startUploads()
+    return copied
+  }
+
+  /** Copies the segments that were closed since the last look, without waiting for a round. */
+  lookForClosedSegments(): void {
+    for (const led of this.#led.values()) {
+      const { highWatermark, log } = led.replica
+      const baseOffset = log.segments.at(-1)?.baseOffset ?? 0
+      if (baseOffset === led.openBaseOffset || baseOffset > highWatermark) continue
+      led.openBaseOffset = baseOffset
+      this.#unchecked.add(led)
+    }
+    this.#startUploads()
+  }
+
+  /** No further upload begins. */
+  close(): void {
+    for (const led of this.#led.values()) this.#forget(led)
+    this.#backlogsEnded?.()
+  }
+
+  #mayCopy({ replica, leaderEpoch }: PartitionEnd): boolean {
+    const notedEpoch = this.#o.notedOf(replica)?.epochs.at(-1)?.epoch ?? -1
+    return leadsForCertain(replica) && replica.leaderEpoch === leaderEpoch && notedEpoch <= leaderEpoch
+  }
+
+  #ledOf({ replica, leaderEpoch }: PartitionEnd): Led {
+    const known = this.#led.get(replica)
+    if (known?.leaderEpoch === leaderEpoch) return known
+    if (known !== undefined) this.#forget(known)
+    const led: Led = { replica, leaderEpoch, copies: [], openBaseOffset: -1, copiedAnewTo: undefined }
+    this.#led.set(replica, led)
+    return led
+  }
+
+  #forget(led: Led): void {
+    this.#led.delete(led.replica)
+    this.#backlogs.delete(led)
+    this.#unchecked.delete(led)
+  }
+
+  #changeOf(led: Led, maxEndOffset?: number): ArchivedPartition {
+    return changeOf(this.#o.notedOf(led.replica), logOf(led), led.copies, maxEndOffset)
+  }
+
+  /** The partition as it will be when all copies are noted. */
+  #archivedOf(led: Led): ArchivedPartition {
+    return withChange(this.#o.notedOf(led.replica), this.#changeOf(led))
+  }
+
+  #resultOf(cut: readonly (PartitionEnd & { readonly led: Led })[]): Copied {
+    const changed: ArchivedPartition[] = []
+    const whole: LocalReplica[] = []
+    for (const { led, replica, endOffset, isExact, compactedCount } of cut) {
+      const [noted, change] = [this.#o.notedOf(replica), this.#changeOf(led, endOffset)]
+      const hasCopies = change.extents.length > 0
+      if (hasCopies || change.logStartOffset !== noted?.logStartOffset || change.endOffset !== noted.endOffset) changed.push(change)
+      const mayLackRecords = hasCopies && replica.log.compaction.replacedCount !== compactedCount
+      if (isExact && change.endOffset >= endOffset && !mayLackRecords) whole.push(replica)
+    }
+    return { changed, whole: partitionSetOf(whole) }
+  }
+
+  async #storeTail(backlogs: readonly { readonly led: Led; readonly baseOffset: number; readonly endOffset: number }[]): Promise<void> {
+    if (backlogs.length === 0) return this.#o.problems.forget('copying new records')
+    const stamp = this.#stamp
+    const ranges = backlogs.map(({ led: { replica, leaderEpoch }, baseOffset, endOffset }) => ({
+      replica,
+      leaderEpoch,
+      baseOffset,
+      endOffset,
+    }))
+    const stored = this.#o.problems.watch('copying new records', async () => {
+      const results = await uploadTail(this.#destination(tailName(this.#o.nodeId, { ...stamp, nonce: this.#nonce() })), ranges)
+      results.forEach((result, i) => void (result instanceof KafkaError || this.#keep(backlogs[i]!.led, result)))
+      const failedAt = results.findIndex(result => result instanceof KafkaError && !isOvertaken(result))
+      if (failedAt !== -1) throw inPartition(ranges[failedAt]!.replica, results[failedAt] as KafkaError)
+    })
+    this.#tail = { stamp, stored: stored.then(() => (this.#tail = undefined)) }
+    await this.#tail.stored
+  }
+
+  #startUploads(): void {
+    for (const [led, endOffset] of [...this.#backlogs]) {
+      const uploads = this.#uploadsOf(led)
+      if (uploads.some(({ purpose }) => purpose === 'backlog') || this.#isFull('backlog')) continue
+      const mayCopySegment = uploads.length === 0
+      const copy = isStillLed(led) ? nextOfBacklog(this.#archivedOf(led), logOf(led), { endOffset, mayCopySegment }) : undefined
+      if (copy === undefined) this.#backlogs.delete(led)
+      else void this.#upload({ led, copy, purpose: 'backlog', stamp: this.#stamp })
+    }
+    if (this.#backlogs.size === 0) this.#backlogsEnded?.()
+    for (const led of this.#unchecked) {
+      if (this.#isFull('replacement')) break
+      if (this.#backlogs.has(led) || this.#uploadsOf(led).length > 0) continue
+      this.#unchecked.delete(led)
+      const copy = isStillLed(led) ? this.#nextReplacement(led) : undefined
+      if (copy !== undefined) void this.#upload({ led, copy, purpose: 'replacement', stamp: this.#stamp })
+    }
+  }
+
+  #nextReplacement(led: Led): Copy | undefined {
+    const [archived, log, nowMs] = [this.#archivedOf(led), logOf(led), this.#env.clock.wallTime()]
+    const { highWatermark } = led.replica
+    if (led.replica.log.config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs))
+      led.copiedAnewTo ??= archived.logStartOffset
+    const from = Math.max(led.copiedAnewTo ?? Number.POSITIVE_INFINITY, archived.logStartOffset)
+    const anew = from < segmentsEndOf(archived) ? closedSegmentFrom(log, from, highWatermark) : undefined
+    if (anew !== undefined) return anew
+    led.copiedAnewTo = undefined
+    const maxTails = Math.max(LEAST_TAILS, Math.min(MOST_TAILS, COUNTS.archiveTails.size / this.#led.size))
+    return nextReplacement(archived, log, { highWatermark, nowMs, maxTails })
+  }
+
+  async #upload(upload: Upload): Promise<void> {
+    const { led, copy, purpose } = upload
+    this.#uploads.add(upload)
+    const extent = await this.#o.problems.watch(purpose === 'backlog' ? 'copying new records' : 'copying segments', () =>
+      this.#store(upload).catch((error: unknown) => {
+        if (!(error instanceof KafkaError)) throw error
+        if (!isOvertaken(error)) throw inPartition(led.replica, error)
+        return undefined
+      }),
+    )
+    this.#uploads.delete(upload)
+    // After a failure, the next round tries again.
+    if (extent === undefined || !this.#keep(led, extent)) {
+      if (purpose === 'backlog') this.#backlogs.delete(led)
+    } else {
+      if (led.copiedAnewTo !== undefined && purpose === 'replacement') led.copiedAnewTo = copy.endOffset
+      this.#unchecked.add(led)
+      if (copy.kind === 'segment') this.#o.copiedSegment(led.replica)
+    }
+    this.#startUploads()
+  }
+
+  #store({ led, copy, stamp }: Upload): Promise<Extent> {
+    const { replica, leaderEpoch } = led
+    const range = { replica, leaderEpoch, baseOffset: copy.baseOffset, endOffset: copy.endOffset }
+    const destination = this.#destination(segmentName(replica, copy.baseOffset, { ...stamp, nonce: this.#nonce() }))
+    if (copy.kind === 'part') return uploadPart(destination, range)
+    const before = segmentsOf(this.#archivedOf(led)).find(({ endOffset }) => endOffset === copy.baseOffset)
+    return uploadSegment(destination, range, before)
+  }
+
+  /** @returns false if no note will accept the copy */
+  #keep(led: Led, extent: Extent): boolean {
+    const isWanted = this.#led.get(led.replica) === led && this.#isAccepted(stampOf(extent.name)!)
+    if (isWanted) led.copies.push(extent)
+    return isWanted
+  }
+
+  #isAccepted({ epoch, sequence }: Stamp): boolean {
+    return epoch === this.#stamp.epoch && sequence >= this.#acceptsFrom
+  }
+
+  #uploadsOf(led: Led): Upload[] {
+    return [...this.#uploads].filter(upload => upload.led === led)
+  }
+
+  #isFull(purpose: Upload['purpose']): boolean {
+    return [...this.#uploads].filter(upload => upload.purpose === purpose).length >= COUNTS.archiveUploads.size
+  }
+
+  #destination(name: string): Destination {
+    return { store: this.#o.store, name, copiedAtMs: this.#env.clock.wallTime() }
+  }
+
+  #nonce(): string {
+    return this.#env.random.bytes(4).toString('hex')
+  }
+}
+
+function isStillLed({ replica, leaderEpoch }: Led): boolean {
+  return replica.leader?.leaderEpoch === leaderEpoch
+}
+
+function logOf({ replica: { topicId, partition, log } }: Led): LedLog {
+  const { logStartOffset, logEndOffset, segments } = log
+  return { topicId, partition, logStartOffset, logEndOffset, epochs: log.epochs.entries, segments }
+}
+
+/** Another leader or retention was faster. That is no fault, and the next round goes on from there. */
+function isOvertaken({ code }: KafkaError): boolean {
+  return code === NOT_LEADER_OR_FOLLOWER || code === OFFSET_OUT_OF_RANGE
+}
+
+function inPartition({ topic, partition }: LocalReplica, error: KafkaError): KafkaError {
+  return new KafkaError(error.code, `${topic}-${partition} cannot be read: ${error.message}`)
+}

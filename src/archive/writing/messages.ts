@@ -1,0 +1,95 @@
+// The steps of a round, as the writer of the notes sends them to every broker. Each step goes out after all answers to the one before:
+//   begin → pause → cut (positions) → cut (records) → resume → copy → (the writer stores the note) → noted
+// Between `pause` and `resume` no transaction begins or ends, and the positions of groups are cut before the records. So the ends of all
+// partitions fit together, although each broker takes them at another moment. Messages are JSON; a later release may add fields.
+import type { Uuid } from '../../util/uuid.ts'
+import type { ArchivedPartition } from '../format/catalogue.ts'
+import type { NoteName } from '../format/names.ts'
+
+export interface RoundId {
+  /** The epoch of the writer's claim. */
+  readonly epoch: number
+  readonly writerId: string
+  /** Counts the writer's rounds, also those that end without a note. */
+  readonly number: number
+}
+
+export interface Steps {
+  /** The broker brings its catalogue up to the newest note. */
+  readonly begin: {
+    readonly request: {
+      readonly round: RoundId
+      readonly newest: NoteName | null
+      /** The number of the note that this round may write. */
+      readonly sequence: number
+      /** As in the note. */
+      readonly acceptsFrom: number
+      /** Topics that are not archived. */
+      readonly removed: readonly Uuid[]
+    }
+    readonly answer: {
+      /** A note of an earlier writer that this one has missed. The broker then takes no part in the round. */
+      readonly newer: NoteName | null
+      /** The lowest sequence in the names of the broker's objects that no note has yet. */
+      readonly oldestPending: number
+    }
+  }
+  readonly pause: { readonly request: { readonly round: RoundId }; readonly answer: true }
+  readonly cut: { readonly request: { readonly round: RoundId; readonly of: 'positions' | 'records' }; readonly answer: true }
+  readonly resume: {
+    readonly request: { readonly round: RoundId }
+    readonly answer: {
+      /** The transaction coordinators of the broker stood still all the time. */
+      readonly wasPaused: boolean
+      /** The partitions whose end is known to cover all acknowledged records. */
+      readonly exact: PartitionSet
+      /** The broker's offset in the metadata log. */
+      readonly metadataOffset: number
+    }
+  }
+  /** The broker stores the records up to its cut. The writer repeats the step while the answer is 'busy'. */
+  readonly copy: { readonly request: { readonly round: RoundId }; readonly answer: Copied | 'busy' }
+  readonly noted: {
+    readonly request: {
+      readonly round: RoundId
+      readonly newest: NoteName
+      /** When the last cut began that the archive has whole; 0 if there is none. An idle cluster has cuts without new notes. */
+      readonly wholeAtMs: number
+    }
+    readonly answer: true
+  }
+  /** A broker asks the writer for a round now. The answer comes when it has ended. */
+  readonly hurry: { readonly request: { readonly reason: HurryReason }; readonly answer: true }
+}
+
+/** segment: a segment may leave the disk once a note names it. stop: the broker is about to stop. */
+export type HurryReason = 'segment' | 'stop'
+
+export type StepName = keyof Steps
+export type StepRequest = { [N in StepName]: { readonly step: N } & Steps[N]['request'] }[StepName]
+
+export interface Copied {
+  /** As in a note. The writer sets `behindSinceMs`. */
+  readonly changed: readonly ArchivedPartition[]
+  /** The partitions that are stored up to an exact end. */
+  readonly whole: PartitionSet
+}
+
+/** Partition numbers by topic id. */
+export type PartitionSet = readonly (readonly [topicId: Uuid, partitions: readonly number[]])[]
+
+export function partitionSetOf(partitions: Iterable<{ readonly topicId: Uuid; readonly partition: number }>): PartitionSet {
+  const topics = new Map<Uuid, number[]>()
+  for (const { topicId, partition } of partitions) {
+    if (!topics.has(topicId)) topics.set(topicId, [])
+    topics.get(topicId)!.push(partition)
+  }
+  return [...topics]
+}
+
+/** Sends a step to a broker, which may be this one. @returns undefined if it gave no answer, or cannot take part */
+export type AskStep = <N extends StepName>(
+  brokerId: number,
+  step: N,
+  request: Steps[N]['request'],
+) => Promise<Steps[N]['answer'] | undefined>

@@ -1,0 +1,254 @@
+// The time for which one broker writes the notes under one claim. It leads the rounds (messages.ts), and stores their notes.
+import type { ArchiveHost } from '../../broker/upkeep/archive.ts'
+import { within } from '../../env/env.ts'
+import { TIME } from '../../limits/budgets.ts'
+import { copyImage, type MetadataImage } from '../../metadata/image/image.ts'
+import { encodeSnapshot } from '../../metadata/image/snapshot.ts'
+import { keyOf } from '../../replication/replication-world.ts'
+import { hashOf } from '../../util/hmac.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import { type CatalogueChanges, partitionIn, type ReadonlyCatalogue } from '../format/catalogue.ts'
+import type { Claim } from '../format/claims.ts'
+import { encodeMetadata, type Protection } from '../format/metadata.ts'
+import { metadataName, nameOf, noteName } from '../format/names.ts'
+import { encodeNote, type Note, type NoteHeader } from '../format/notes.ts'
+import { type ArchiveStores, removedTopicsOf } from '../format/open.ts'
+import { isInForce } from './fencing.ts'
+import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
+import type { NewestNote } from './newest-note.ts'
+import { archivedPartitionsOf, asFull, changesOf, keysOf } from './next-note.ts'
+
+/** A reader needs all notes of a chain, and they are deleted together. */
+const MAX_CHAIN_NOTES = 180
+const MAX_CHAIN_MS = 3_600_000
+/** An idle cluster writes a note this often, so that a reader sees that nothing is missing. */
+const IDLE_NOTE_MS = 300_000
+const LOOK_FOR_REMOVALS_MS = 30_000
+
+export interface TermParts {
+  readonly host: ArchiveHost
+  readonly stores: ArchiveStores
+  readonly newest: NewestNote
+  readonly ask: AskStep
+}
+
+/** inexact: nothing was copied, because the cut has a flaw that the next one may not have. replaced: another writer has a later claim. */
+export type RoundEnd = 'done' | 'inexact' | 'replaced'
+
+interface Cut {
+  readonly round: RoundId
+  readonly brokerIds: readonly number[]
+  readonly timeMs: number
+  readonly image: MetadataImage
+  readonly acceptsFrom: number
+  /** All transaction coordinators stood still. */
+  readonly wasPaused: boolean
+  /** The ends of all partitions are exact. */
+  readonly isComplete: boolean
+}
+
+export class Term {
+  readonly #parts: TermParts
+  readonly #claim: Claim
+  #roundCount = 0
+  #removed: { readonly topics: ReadonlySet<Uuid>; readonly listedAt: number } | undefined
+  #metadata: { readonly name: string; readonly offset: number; readonly hash: string } | undefined
+  /** A note that may or may not be in the store. No other is made until it is, so that the notes of a writer are one line. */
+  #unconfirmed: { readonly note: Note; readonly bytes: Buffer } | undefined
+  #lastCutMs: number | undefined
+  #wholeAtMs = 0
+  #isClosed = false
+
+  constructor(parts: TermParts, claim: Claim) {
+    this.#parts = parts
+    this.#claim = claim
+  }
+
+  /**
+   * Leads one round.
+   * @param o.needsExactCut  ends the round at a cut that would make a note that is not consistent
+   * @throws EnvError of the store; the next round goes on from there
+   */
+  async round(brokerIds: readonly number[], o: { readonly needsExactCut: boolean }): Promise<RoundEnd> {
+    if (!(await this.#confirm())) return 'replaced'
+    const cut = await this.#cut(brokerIds, await this.#removedTopics())
+    if (cut === undefined || (o.needsExactCut && !(cut.wasPaused && cut.isComplete))) return 'inexact'
+    const answers = await this.#copy(cut)
+    if (this.#isClosed) return 'inexact'
+    const { note: before, catalogue = new Map() } = this.#parts.newest.moment ?? {}
+    const partitions = archivedPartitionsOf(cut.image, this.#removed!.topics)
+    const { isWhole, ...changes } = changesOf(catalogue, { partitions, answers, lastCutMs: this.#lastCutMs ?? before?.timeMs ?? 0 })
+    const isConsistent = isWhole && cut.wasPaused
+    const metadata = await this.#storeMetadata(cut.image)
+    if (isNoteDue(before, { ...changes, ...this.#claim, timeMs: cut.timeMs, metadata, isConsistent })) {
+      this.#warnOfSkipped(catalogue, changes, cut.image)
+      this.#unconfirmed = this.#noteOf(cut, { metadata, isConsistent, changes })
+      if (!(await this.#confirm())) return 'replaced'
+    }
+    this.#lastCutMs = cut.timeMs
+    const newest = this.#parts.newest.moment!.note
+    this.#wholeAtMs = isWhole ? cut.timeMs : Math.max(this.#wholeAtMs, newest.lastConsistent?.timeMs ?? 0)
+    await this.#askAll(cut.brokerIds, 'noted', { round: cut.round, newest: nameOf(newest), wholeAtMs: this.#wholeAtMs })
+    return 'done'
+  }
+
+  /** A round that is under way writes no note, because it would lack the partitions of this broker. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** The newest note, if it is one of this term. */
+  get #ownNote(): NoteHeader | undefined {
+    const note = this.#parts.newest.moment?.note
+    return note?.writerId === this.#claim.writerId && note.epoch === this.#claim.epoch ? note : undefined
+  }
+
+  get #nextSequence(): number {
+    return (this.#ownNote?.sequence ?? -1) + 1
+  }
+
+  /** @returns undefined if this writer had missed a note */
+  async #cut(brokerIds: readonly number[], removed: ReadonlySet<Uuid>): Promise<Cut | undefined> {
+    const { host, newest } = this.#parts
+    const round = { epoch: this.#claim.epoch, writerId: this.#claim.writerId, number: this.#roundCount++ }
+    const [sequence, acceptsFrom] = [this.#nextSequence, this.#ownNote?.acceptsFrom ?? 0]
+    const begin = {
+      round,
+      newest: newest.moment === undefined ? null : nameOf(newest.moment.note),
+      sequence,
+      acceptsFrom,
+      removed: [...removed],
+    }
+    const begun = await this.#askAll(brokerIds, 'begin', begin)
+    const missed = [...begun.values()].find(({ newer }) => newer !== null)?.newer
+    if (missed != null) return void (await newest.moveTo(missed))
+    const timeMs = host.broker.env.clock.wallTime()
+    const paused = await this.#askAll(begun.keys(), 'pause', { round })
+    const withPositions = await this.#askAll(paused.keys(), 'cut', { round, of: 'positions' })
+    const withRecords = await this.#askAll(withPositions.keys(), 'cut', { round, of: 'records' })
+    const resumed = await this.#askAll(withRecords.keys(), 'resume', { round })
+    const ends = [...resumed.values()]
+    const applied = host.whenApplied(Math.max(0, ...ends.map(({ metadataOffset }) => metadataOffset)))
+    await within(host.broker.env.clock, TIME.archivePause.size, applied)
+    const image = copyImage(host.broker.image)
+    const exact = keysOf(ends.map(end => end.exact))
+    return {
+      round,
+      brokerIds: [...resumed.keys()],
+      timeMs,
+      image,
+      acceptsFrom: Math.min(sequence, ...[...begun.values()].map(({ oldestPending }) => oldestPending)),
+      wasPaused: ends.every(({ wasPaused }) => wasPaused),
+      isComplete: archivedPartitionsOf(image, removed).every(id => exact.has(keyOf(id))),
+    }
+  }
+
+  async #copy({ round, brokerIds }: Cut): Promise<Copied[]> {
+    const { clock } = this.#parts.host.broker.env
+    const until = clock.now() + TIME.archiveCopy.size
+    const copying = brokerIds.map(async brokerId => {
+      let answer: Copied | 'busy' | undefined = 'busy'
+      while (answer === 'busy' && clock.now() < until) answer = await this.#parts.ask(brokerId, 'copy', { round })
+      return answer === 'busy' || answer === undefined ? [] : [answer]
+    })
+    return (await Promise.all(copying)).flat()
+  }
+
+  /** @returns the answers by broker id */
+  async #askAll<N extends StepName>(
+    ids: Iterable<number>,
+    step: N,
+    request: Steps[N]['request'],
+  ): Promise<Map<number, Steps[N]['answer']>> {
+    const answers = await Promise.all([...ids].map(async id => [id, await this.#parts.ask(id, step, request)] as const))
+    return new Map(answers.flatMap(([id, answer]) => (answer === undefined ? [] : [[id, answer]])))
+  }
+
+  #noteOf(cut: Cut, o: { metadata: string; isConsistent: boolean; changes: CatalogueChanges }): { note: Note; bytes: Buffer } {
+    const { note: before, catalogue = new Map() } = this.#parts.newest.moment ?? {}
+    const own = this.#ownNote
+    const continued = own === undefined ? [] : [...own.chain, own.timeMs]
+    const maxChainMs = Math.min(MAX_CHAIN_MS, retentionMsOf(this.#parts.host))
+    const isLong = continued.length >= MAX_CHAIN_NOTES || Math.abs(cut.timeMs - (continued[0] ?? cut.timeMs)) >= maxChainMs
+    const chain = isLong ? [] : continued
+    const note: Note = {
+      epoch: cut.round.epoch,
+      writerId: cut.round.writerId,
+      sequence: this.#nextSequence,
+      timeMs: cut.timeMs,
+      clusterId: this.#claim.clusterId,
+      metadata: o.metadata,
+      isConsistent: o.isConsistent,
+      lastConsistent: before?.isConsistent === true ? nameOf(before) : (before?.lastConsistent ?? null),
+      chain,
+      acceptsFrom: cut.acceptsFrom,
+      ...(chain.length === 0 ? asFull(catalogue, o.changes) : o.changes),
+    }
+    return { note, bytes: encodeNote(note) }
+  }
+
+  /** Stores the unconfirmed note, if there is one. @returns false if this writer was replaced */
+  async #confirm(): Promise<boolean> {
+    if (this.#unconfirmed === undefined) return true
+    const { stores, newest } = this.#parts
+    const { note, bytes } = this.#unconfirmed
+    if (!(await isInForce(stores, this.#claim))) return false
+    await stores.store.put(noteName(note), bytes)
+    if (!(await isInForce(stores, this.#claim))) return false
+    await newest.add(note)
+    this.#unconfirmed = undefined
+    return true
+  }
+
+  /** @returns the name of the object with this image */
+  async #storeMetadata(image: MetadataImage): Promise<string> {
+    if (image.offset === this.#metadata?.offset) return this.#metadata.name
+    const { env } = this.#parts.host.broker
+    const hash = hashOf('sha256', Buffer.concat(encodeSnapshot(image))).toString('hex')
+    const origin = { epoch: this.#claim.epoch, sequence: this.#nextSequence, nonce: env.random.bytes(4).toString('hex') }
+    const name = hash === this.#metadata?.hash ? this.#metadata.name : metadataName(origin)
+    if (name !== this.#metadata?.name) await this.#parts.stores.store.put(name, encodeMetadata(image, protectionOf(this.#parts)))
+    this.#metadata = { name, offset: image.offset, hash }
+    return name
+  }
+
+  async #removedTopics(): Promise<ReadonlySet<Uuid>> {
+    const { env, config } = this.#parts.host.broker
+    const now = env.clock.now()
+    if (this.#removed === undefined || now - this.#removed.listedAt >= Math.min(LOOK_FOR_REMOVALS_MS, 3 * config['archive.interval.ms']))
+      this.#removed = { topics: await removedTopicsOf(this.#parts.stores.plain), listedAt: now }
+    return this.#removed.topics
+  }
+
+  #warnOfSkipped(catalogue: ReadonlyCatalogue, { changed }: CatalogueChanges, image: MetadataImage): void {
+    const skipped = changed.flatMap(change => {
+      const noted = partitionIn(catalogue, change)
+      const isKnown = noted !== undefined && noted.behindSinceMs !== 0
+      return isKnown && change.logStartOffset > noted.endOffset ? [{ ...change, count: change.logStartOffset - noted.endOffset }] : []
+    })
+    if (skipped.length === 0) return
+    this.#parts.host.broker.env.logger.log('warn', 'deleted records before they were archived', {
+      topics: [...new Set(skipped.map(({ topicId }) => image.topicsById.get(topicId)?.name))],
+      recordCount: skipped.reduce((sum, { count }) => sum + count, 0),
+    })
+  }
+}
+
+export function protectionOf({ host, stores }: Pick<TermParts, 'host' | 'stores'>): Protection {
+  if (stores.keyId !== null) return { by: 'key file' }
+  const { clusterSecret: secret, broker } = host
+  return secret === undefined ? { by: 'leaving out' } : { by: 'cluster secret', secret, random: broker.env.random }
+}
+
+export function retentionMsOf({ broker }: ArchiveHost): number {
+  const retentionMs = broker.config['archive.retention.ms']
+  return retentionMs === -1 ? Number.POSITIVE_INFINITY : retentionMs
+}
+
+function isNoteDue(
+  before: NoteHeader | undefined,
+  next: CatalogueChanges & Pick<NoteHeader, 'epoch' | 'timeMs' | 'metadata' | 'isConsistent'>,
+): boolean {
+  if (before?.epoch !== next.epoch || next.changed.length > 0 || next.dropped.length > 0 || next.metadata !== before.metadata) return true
+  return (next.isConsistent && !before.isConsistent) || Math.abs(next.timeMs - before.timeMs) >= IDLE_NOTE_MS
+}

@@ -1,0 +1,111 @@
+// Copies batches from the logs of this broker into objects. They pass through memory 1 MiB at a time.
+import type { ObjectStore } from '../../env/objects.ts'
+import { releaseAll } from '../../limits/read-memory.ts'
+import type { OpenTransaction } from '../../log/producers/producer-state.ts'
+import * as batch from '../../protocol/batch.ts'
+import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import { BatchSummary, readExtent } from '../format/batches.ts'
+import type { Extent } from '../format/catalogue.ts'
+import { Describer, encodeDescription, readDescription } from '../format/description.ts'
+import { descriptionName } from '../format/names.ts'
+
+const READ_BYTES = 1024 * 1024
+
+/** Records of a partition, as long as this broker leads it in this epoch. */
+export interface LogRange {
+  readonly replica: LocalReplica
+  readonly leaderEpoch: number
+  readonly baseOffset: number
+  readonly endOffset: number
+}
+
+export interface Destination {
+  readonly store: ObjectStore
+  readonly name: string
+  readonly copiedAtMs: number
+}
+
+/** @throws KafkaError if the log cannot be read, or has another leader. EnvError of the store */
+export async function uploadPart({ store, name, copiedAtMs }: Destination, range: LogRange, describer?: Describer): Promise<Extent> {
+  const summary = new BatchSummary()
+  await store.put(name, batchesOf(range, describer === undefined ? [summary] : [summary, describer]))
+  const { baseOffset, endOffset } = range
+  return { kind: 'part', name, position: 0, ...summary.facts, baseOffset, endOffset, copiedAtMs }
+}
+
+/** @param before  the archived segment that ends where this one begins @throws as `uploadPart` */
+export async function uploadSegment(destination: Destination, range: LogRange, before: Extent | undefined): Promise<Extent> {
+  const { store, name } = destination
+  const describer = new Describer(before === undefined ? [] : await openAtEndOf(store, before))
+  const extent = await uploadPart(destination, range, describer)
+  await store.put(descriptionName(name), encodeDescription(describer.finish(range.endOffset)))
+  return { ...extent, kind: 'segment' }
+}
+
+/**
+ * Packs ranges of several logs into one object. A log that cannot be read does not hold up the others.
+ * @returns for each range its extent, or why it has none
+ * @throws EnvError of the store
+ */
+export async function uploadTail({ store, name, copiedAtMs }: Destination, ranges: readonly LogRange[]): Promise<(Extent | KafkaError)[]> {
+  const results: (Extent | KafkaError)[] = []
+  async function* all(): AsyncGenerator<Buffer> {
+    let position = 0
+    for (const range of ranges) {
+      const summary = new BatchSummary()
+      const { replica, endOffset } = range
+      // Retention may have moved the start while the earlier ranges were written.
+      const baseOffset = Math.min(Math.max(range.baseOffset, replica.log.logStartOffset), endOffset)
+      try {
+        yield* batchesOf({ ...range, baseOffset }, [summary])
+        results.push({ kind: 'tail', name, position, ...summary.facts, baseOffset, endOffset, copiedAtMs })
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error
+        results.push(error)
+      }
+      position += summary.facts.sizeBytes
+    }
+  }
+  await store.put(name, all())
+  return results
+}
+
+async function* batchesOf(range: LogRange, visitors: readonly { add(b: Buffer, p: number): void }[]): AsyncGenerator<Buffer> {
+  const { replica, endOffset } = range
+  for (let offset = range.baseOffset; offset < endOffset; ) {
+    checkReadable(range, offset)
+    const slice = await replica.log.read({ offset, endOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
+    try {
+      checkReadable(range, offset)
+      // Compaction has removed the rest of the range.
+      if (slice.sizeBytes === 0) return
+      for (const chunk of slice.chunks) {
+        visitBatches(chunk, visitors)
+        yield chunk
+      }
+    } finally {
+      releaseAll(slice.leases ?? [])
+    }
+    offset = slice.nextOffset
+  }
+}
+
+function checkReadable({ replica, leaderEpoch }: LogRange, offset: number): void {
+  // A follower may cut its log at any time.
+  if (replica.leader?.leaderEpoch !== leaderEpoch) throw new KafkaError(NOT_LEADER_OR_FOLLOWER)
+  if (offset < replica.log.logStartOffset) throw new KafkaError(OFFSET_OUT_OF_RANGE)
+}
+
+function visitBatches(chunk: Buffer, visitors: readonly { add(b: Buffer, p: number): void }[]): void {
+  for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) for (const visitor of visitors) visitor.add(chunk, p)
+}
+
+async function openAtEndOf(store: ObjectStore, segment: Extent): Promise<readonly OpenTransaction[]> {
+  const { openAtStart, openAtEnd, endOffset } = await readDescription(store, segment)
+  if (endOffset === segment.endOffset) return openAtEnd
+  // An unclean election has removed the end of that segment.
+  const describer = new Describer(openAtStart)
+  for await (const chunk of readExtent(store, { ...segment, baseOffset: 0 })) visitBatches(chunk, [describer])
+  return describer.finish(segment.endOffset).openAtEnd
+}

@@ -1,0 +1,56 @@
+// All that a broker knows of an archive, and all that an archive gets of the broker. The archive itself is src/archive, which a node
+// without `archive.address` never loads.
+import type { Config } from '../../config/config.ts'
+import type { Pause } from '../../coordinators/runtime/coordinator-runtime.ts'
+import type { Env, Kv } from '../../env/env.ts'
+import type { SupportedFeature } from '../../metadata/image/records.ts'
+import type { ArchiveReport } from '../../metrics/node-report.ts'
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
+import { bytes, schema } from '../../protocol/schema.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import type { Broker } from '../broker.ts'
+
+/** A broker with an archive has it in its registration. It has no levels, so older releases store it as it is. */
+export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
+
+/** The archives of two brokers talk to each other. An answer without bytes says that the broker takes no part. */
+export const ARCHIVE_MESSAGE = codecOfSchemas(
+  schema('message to an archive', '0', { flex: 0, fields: { payload: bytes } }),
+  schema('answer of an archive', '0', { flex: 0, fields: { payload: bytes } }),
+)
+
+/** Opens the archive that the configuration names, before the logs are opened. It does not wait for the store. */
+export type OpenArchive = (env: Env, node: ArchivedNode) => Promise<BrokerArchive>
+
+export interface ArchivedNode {
+  readonly config: Config
+  readonly clusterId: Uuid
+  readonly meta: Kv
+  /** Stops the node. */
+  readonly fail: (error: Error) => void
+}
+
+export interface BrokerArchive {
+  /** The broker has registered, and leads its partitions. */
+  serve(host: ArchiveHost): void
+  answer(payload: Buffer): Promise<Buffer>
+  /** Undefined before `serve`. */
+  report(): ArchiveReport | undefined
+  /** Ends the copying. In an orderly stop it first waits a few seconds for one more note. Archived records can be read until `close`. */
+  stop(o: { readonly isOrderly: boolean }): Promise<void>
+  close(): Promise<void>
+}
+
+export interface ArchiveHost {
+  readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'ask'>
+  /** Undefined on a node alone. */
+  readonly clusterSecret: string | undefined
+  /** See `CoordinatorRuntime.pause`. */
+  pauseTransactions(maxMs: number): Pause
+  /** Settles when the image has reached this offset, or the node is closing. */
+  whenApplied(offset: number): Promise<void>
+}
+
+export async function answerArchive(archive: BrokerArchive | undefined, { payload }: { payload: Buffer }): Promise<{ payload: Buffer }> {
+  return { payload: (await archive?.answer(payload)) ?? Buffer.alloc(0) }
+}

@@ -1,0 +1,113 @@
+// The fixture for a simulated cluster with an archive, and comparisons of the two.
+import { expect } from 'vitest'
+import { readPartition } from '../../src/archive/format/batches.ts'
+import { type ArchivedPartition, partitionIn } from '../../src/archive/format/catalogue.ts'
+import { findMoment, type Moment } from '../../src/archive/format/notes.ts'
+import { openStores } from '../../src/archive/format/open.ts'
+import { sleep } from '../../src/env/env.ts'
+import type { ObjectStore } from '../../src/env/objects.ts'
+import type { SimStore } from '../../src/env/sim/objects.ts'
+import type { ArchiveReport } from '../../src/metrics/node-report.ts'
+import * as batch from '../../src/protocol/batch.ts'
+import { decodeBatch } from '../../src/protocol/records.ts'
+import { type ClusterOptions, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
+
+export const ADDRESS = 's3://bucket/shop'
+export const ONE_NODE = { voters: [1] } as const
+
+export class ArchivedCluster {
+  readonly cluster: TestCluster
+  readonly store: ObjectStore
+
+  constructor(cluster: TestCluster, store: ObjectStore) {
+    this.cluster = cluster
+    this.store = store
+  }
+
+  /** The server's side of the store. */
+  get server(): SimStore {
+    return this.cluster.world.objects.store(ADDRESS)
+  }
+
+  async names(prefix: string): Promise<string[]> {
+    return (await this.store.list({ prefix })).objects.map(({ name }) => name)
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(this.cluster.clientEnv.clock, ms)
+  }
+
+  async createTopic(
+    name: string,
+    o: { partitions?: number; replicationFactor?: number; configs?: Record<string, string> } = {},
+  ): Promise<void> {
+    const { partitions = 1, ...others } = o
+    await this.cluster.kafka.admin().createTopics([{ name, numPartitions: partitions, ...others }])
+  }
+
+  /** Sends each value as a batch of its own. */
+  async produce(topic: string, values: readonly string[], keyOf: (i: number) => string = String): Promise<void> {
+    const producer = this.cluster.kafka.producer()
+    for (const [i, value] of values.entries()) await producer.send({ topic, key: keyOf(i), value })
+    await producer.close()
+  }
+
+  async report(id: number): Promise<ArchiveReport> {
+    return (await this.cluster.node(id).broker.report()).archives[0]!
+  }
+
+  /** Waits for a newest note that fulfils the condition. */
+  async until(what: string, condition: (moment: Moment) => boolean | Promise<boolean>, timeoutMs = 120_000): Promise<Moment> {
+    for (const deadline = this.cluster.world.now + timeoutMs; this.cluster.world.now < deadline; await this.sleep(500)) {
+      const { moment } = await findMoment(this.store)
+      if (moment !== undefined && (await condition(moment))) return moment
+    }
+    const reports = await Promise.all(this.cluster.nodes.map(({ nodeId }) => this.report(nodeId)))
+    throw new Error(`not within ${timeoutMs} ms: ${what}\n${JSON.stringify(reports)}`)
+  }
+
+  /** Waits for a consistent note that ends where the logs of the leaders do. */
+  whole(): Promise<Moment> {
+    const led = () => this.cluster.nodes.flatMap(({ broker }) => broker.replicas.all()).filter(({ isServing }) => isServing)
+    return this.until(
+      'the archive has all records',
+      ({ note, catalogue }) =>
+        note.isConsistent &&
+        note.clusterId === this.cluster.nodes[0]!.clusterId &&
+        led().every(replica => partitionIn(catalogue, replica)?.endOffset === replica.log.logEndOffset),
+    )
+  }
+
+  partitionOf({ catalogue }: Moment, topic: string, partition = 0): ArchivedPartition {
+    const found = partitionIn(catalogue, { topicId: this.cluster.nodes[0]!.image.topics.get(topic)!.topicId, partition })
+    expect(found).toBeDefined()
+    return found!
+  }
+
+  async batchesOf(partition: ArchivedPartition): Promise<Buffer[]> {
+    const batches: Buffer[] = []
+    for await (const chunk of readPartition(this.store, partition))
+      for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) batches.push(chunk.subarray(p, p + batch.batchSize(chunk, p)))
+    return batches
+  }
+
+  async valuesOf(partition: ArchivedPartition): Promise<string[]> {
+    const batches = (await this.batchesOf(partition)).filter(each => !batch.isControl(each, 0))
+    return batches.flatMap(each => decodeBatch(each, 0, { maxBytes: 1 << 30 })).map(({ value }) => String(value))
+  }
+}
+
+export function withArchive(
+  body: (archived: ArchivedCluster) => Promise<void>,
+  options: ClusterOptions & { readonly starts?: boolean } = {},
+): Promise<void> {
+  const properties = { 'archive.address': ADDRESS, 'archive.interval.ms': '1000', ...options.properties }
+  return withCluster(
+    async cluster => body(new ArchivedCluster(cluster, (await openStores(cluster.clientEnv, { address: ADDRESS })).store)),
+    { ...options, properties },
+  )
+}
+
+export function numbers(count: number, from = 0): string[] {
+  return Array.from({ length: count }, (_, i) => String(from + i))
+}
