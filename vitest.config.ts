@@ -2,6 +2,8 @@ import { defineConfig } from 'vitest/config'
 
 /** Tests that start many processes or play many random rounds. `npm run exams` runs them, and CI does; `npm test` leaves them out. */
 const EXAMS = [
+  'test/archive/writing/copying.test.ts',
+  'test/cli/archive/archive.test.ts',
   'test/cli/chaos.test.ts',
   'test/cli/client.test.ts',
   'test/cli/group-types.test.ts',

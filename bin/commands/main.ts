@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
 import { VERSION } from '../../src/index/command-line/printing.ts'
+import { addArchive } from './archive/definitions.ts'
 import { addRestore } from './archive/restore-definition.ts'
 import { explain, OK, USAGE } from './failure.ts'
 import { allowHost } from './http/allowed-hosts.ts'
@@ -56,6 +57,7 @@ export function program(forked: readonly ChildProcess[] = []): Command {
   addLearn(ottla)
   addSchemaRegistry(ottla, client, logLevel())
   addSetAside(ottla)
+  addArchive(ottla)
   addChaos(ottla)
   addCompletion(ottla)
   return ottla

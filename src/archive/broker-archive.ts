@@ -11,6 +11,7 @@ import type { ArchiveReport } from '../metrics/node-report.ts'
 import type { LocalReplica } from '../replication/local-replica.ts'
 import { type ArchivedPartition, partitionIn } from './format/catalogue.ts'
 import type { PartitionId } from './format/names.ts'
+import { lastWholeOf } from './format/notes.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
 import { Copier } from './writing/copier.ts'
 import type { AskStep, HurryReason, StepRequest } from './writing/messages.ts'
@@ -117,7 +118,7 @@ export class NodeArchive implements BrokerArchive {
         const from = Math.min(highWatermark, Math.max(log.logStartOffset, this.partitionOf(replica)?.endOffset ?? 0))
         return { records: highWatermark - from, bytes: bytesBetween(log, from, highWatermark) }
       })
-    const wholeAtMs = Math.max(participant.wholeAtMs, (note?.isConsistent === true ? note : note?.lastConsistent)?.timeMs ?? 0)
+    const wholeAtMs = Math.max(participant.wholeAtMs, (note && lastWholeOf(note))?.timeMs ?? 0)
     return {
       address: this.#stores.plain.address,
       writerId: archivingBrokers(image)[0] ?? -1,

@@ -4,7 +4,7 @@ import { readPartition } from '../../src/archive/format/batches.ts'
 import { type ArchivedPartition, partitionIn } from '../../src/archive/format/catalogue.ts'
 import { findMoment, type Moment } from '../../src/archive/format/notes.ts'
 import { openStores } from '../../src/archive/format/open.ts'
-import { sleep } from '../../src/env/env.ts'
+import { type Disk, sleep } from '../../src/env/env.ts'
 import type { ObjectStore } from '../../src/env/objects.ts'
 import type { SimStore } from '../../src/env/sim/objects.ts'
 import type { ArchiveReport } from '../../src/metrics/node-report.ts'
@@ -13,6 +13,7 @@ import { decodeBatch } from '../../src/protocol/records.ts'
 import { type ClusterOptions, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
 
 export const ADDRESS = 's3://bucket/shop'
+export const SMALL_SEGMENTS = { 'internal.segment.bytes': '1024' }
 export const ONE_NODE = { voters: [1] } as const
 
 export class ArchivedCluster {
@@ -110,4 +111,10 @@ export function withArchive(
 
 export function numbers(count: number, from = 0): string[] {
   return Array.from({ length: count }, (_, i) => String(from + i))
+}
+
+export async function writeFile(disk: Disk, path: string, bytes: Buffer): Promise<void> {
+  const file = await disk.open(path, 'create')
+  await new Promise(resolve => file.write([bytes], 0, resolve))
+  await file.close()
 }

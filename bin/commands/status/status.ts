@@ -1,5 +1,6 @@
 // Derives the status of a cluster from the answers of its brokers. Does no I/O.
 
+import { type ArchiveStatus, archiveOf, archiveWarnings } from './archive.ts'
 import { type BudgetOfNode, budgetWarnings, smallestBudget } from './disk-budgets.ts'
 import type { Facts, Loads, Settings } from './facts.ts'
 import { WITHOUT_MAJORITY } from './waiting.ts'
@@ -9,6 +10,8 @@ export interface ClusterStatus {
   /** Null if not known at the moment; `quorumError` has the reason. */
   readonly quorum: QuorumStatus | null
   readonly quorumError: string | null
+  /** Undefined if no broker has one. */
+  readonly archive?: ArchiveStatus | undefined
   /** Brokers, and voters that are not brokers, sorted by id. */
   readonly nodes: readonly NodeStatus[]
   readonly topics: readonly TopicStatus[]
@@ -97,6 +100,7 @@ export function statusOf(facts: Facts, settings: Settings, loads: Loads): Cluste
       observers: facts.quorum.observers.map(({ nodeId }) => nodeId).sort(ascending),
     },
     quorumError: facts.quorumError?.message ?? null,
+    archive: archiveOf(loads),
     nodes,
     topics: topics.map(topic => ({
       ...topic,
@@ -113,6 +117,7 @@ export function statusOf(facts: Facts, settings: Settings, loads: Loads): Cluste
     warnings: [
       ...majorityWarnings(facts, loads),
       ...budgetWarnings(nodes),
+      ...archiveWarnings(loads),
       ...reportWarnings(loads),
       ...clockWarnings(facts),
       ...warningsOf(nodes, topics, settings),

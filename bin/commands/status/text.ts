@@ -3,6 +3,7 @@
 import { formatAddress } from '../../../src/index/address.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
+import { visible } from '../output.ts'
 import { budgetsText } from './disk-budgets.ts'
 import { type ClusterStatus, counted, type NodeStatus, some, type TopicStatus } from './status.ts'
 
@@ -21,7 +22,7 @@ export interface Rates {
 }
 
 export function statusText(status: ClusterStatus, options: TextOptions): string {
-  const parts = [headline(status), quorumLine(status), `\n${nodeTable(status, options)}`, budgetsText(status.nodes)]
+  const parts = [headline(status), quorumLine(status), archiveLine(status), `\n${nodeTable(status, options)}`, budgetsText(status.nodes)]
   parts.push(problems(status, options.nameCount))
   if (status.topics.length > 0) parts.push(`\n${topicTable(status, options)}`)
   for (const warning of status.warnings) parts.push(`\n${warning}\n`)
@@ -54,6 +55,14 @@ function quorumLine({ quorum, quorumError }: ClusterStatus): string {
     ...(observers.length === 0 ? [] : [`observers ${observers.join(', ')}`]),
   ]
   return `Quorum: ${facts.join(', ')}\n`
+}
+
+function archiveLine({ archive }: ClusterStatus): string {
+  if (archive === undefined) return ''
+  const { address, wholeAgeMs, missingRecords, missingBytes } = archive
+  const whole = wholeAgeMs === null ? 'no whole moment yet' : `whole up to ${durationText(wholeAgeMs)} ago`
+  const missing = `${missingRecords.toLocaleString('en-US')} newer record${missingRecords === 1 ? '' : 's'} (${sizeText(missingBytes)}) missing`
+  return `Archive: ${visible(address)}, ${whole}${missingRecords === 0 ? '' : `, ${missing}`}\n`
 }
 
 function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {

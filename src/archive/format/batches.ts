@@ -1,11 +1,10 @@
 // The record batches of an extent: their checksum, and reading them with all checks.
-import type { ObjectStore } from '../../env/objects.ts'
 import { headerFault } from '../../log/batches/walk.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { crc32c } from '../../util/crc32c.ts'
 import type { ArchivedPartition, Extent } from './catalogue.ts'
-import { damaged } from './envelope.ts'
+import { damaged, type ObjectReader } from './envelope.ts'
 
 /** Offset, length, leader epoch, magic and CRC. The CRC of a batch covers all bytes after these. */
 const UNCOVERED_BYTES = 21
@@ -34,7 +33,7 @@ export class BatchSummary {
  * Yields the batches of a partition in order, many in each buffer. The first batch may begin before `logStartOffset`.
  * @throws as `readExtent`
  */
-export async function* readPartition(store: ObjectStore, { extents, logStartOffset }: ArchivedPartition): AsyncGenerator<Buffer> {
+export async function* readPartition(store: ObjectReader, { extents, logStartOffset }: ArchivedPartition): AsyncGenerator<Buffer> {
   for (const extent of extents) yield* readExtent(store, { ...extent, baseOffset: Math.max(extent.baseOffset, logStartOffset) })
 }
 
@@ -43,7 +42,7 @@ export async function* readPartition(store: ObjectStore, { extents, logStartOffs
  * The last buffer comes only after the checksum of the whole extent was found right.
  * @throws EnvError as `get`; ECORRUPT if the bytes are not those that were written
  */
-export async function* readExtent(store: ObjectStore, extent: Extent): AsyncGenerator<Buffer> {
+export async function* readExtent(store: ObjectReader, extent: Extent): AsyncGenerator<Buffer> {
   const summary = new BatchSummary()
   let rest: Buffer = Buffer.alloc(0)
   for (let readBytes = 0; readBytes < extent.sizeBytes; ) {

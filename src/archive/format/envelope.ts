@@ -12,6 +12,8 @@ const CHECKSUM_BYTES = 4
 
 export type EnvelopeKind = keyof typeof TYPES
 
+export type ObjectReader = Pick<ObjectStore, 'address' | 'get'>
+
 export function encodeEnvelope(kind: EnvelopeKind, fields: readonly Packable[]): Buffer {
   const packed = pack(TYPES[kind], VERSION, fields)
   const checksum = Buffer.alloc(CHECKSUM_BYTES)
@@ -34,7 +36,7 @@ export async function readEnvelope<Fields>(store: ObjectStore, kind: EnvelopeKin
   return fields as Fields
 }
 
-export function damaged(store: ObjectStore, name: string, cause: string): EnvError {
+export function damaged(store: ObjectReader, name: string, cause: string): EnvError {
   return new EnvError('ECORRUPT', `${name} in ${store.address} is damaged: ${cause}`)
 }
 

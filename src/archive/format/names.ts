@@ -1,5 +1,6 @@
 // The names of the objects in an archive. Listings are sorted by name, so claims and notes count down: the newest
 // one is the first of its listing. Every other name ends with a stamp and eight random digits, and is never given to other bytes.
+import type { Random } from '../../env/env.ts'
 import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
 
 export const CLAIMS = 'writers/'
@@ -36,6 +37,11 @@ export interface PartitionId {
 const COUNT_DOWN_FROM = 9_999_999_999
 const NOTE = /^notes\/(\d{10})-(\d{10})-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)-([\da-f]{8})$/
 const STAMPED = /e(\d+)-n(\d+)-[\da-f]{8}(?:\.[a-z]+)?$/
+
+/** Returns a `writerId` or a `nonce`. */
+export function randomId(random: Random): string {
+  return random.bytes(4).toString('hex')
+}
 
 export function compareStamps(a: Stamp, b: Stamp): number {
   return a.epoch - b.epoch || a.sequence - b.sequence

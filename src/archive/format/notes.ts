@@ -5,7 +5,7 @@ import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, applyChanges, type Catalogue, type CatalogueChanges, EXTENT_KINDS, type Extent } from './catalogue.ts'
 import { encodeEnvelope, isLost, readEnvelope } from './envelope.ts'
-import { NOTES, type NoteName, noteName, parseNoteName } from './names.ts'
+import { NOTES, type NoteName, nameOf, noteName, parseNoteName } from './names.ts'
 
 export interface NoteHeader extends NoteName {
   readonly clusterId: Uuid
@@ -38,7 +38,9 @@ export interface LostNote {
   readonly cause: string
 }
 
-const PARALLEL_READS = 16
+/** An idle cluster writes a note this often, so that a reader sees that nothing is missing. */
+export const IDLE_NOTE_MS = 300_000
+export const PARALLEL_READS = 16
 
 /** Yields the names of the notes, the newest first. Their times descend too, unless a clock was set back. */
 export async function* listNotes(store: ObjectStore): AsyncGenerator<NoteName> {
@@ -71,6 +73,13 @@ export async function findMoment(
   return { moment: undefined, lost }
 }
 
+/** Returns the names of all notes, the newest first. */
+export async function noteNamesOf(store: ObjectStore): Promise<NoteName[]> {
+  const names: NoteName[] = []
+  for await (const name of listNotes(store)) names.push(name)
+  return names
+}
+
 /** @throws as `readNote`, for any note of the chain */
 export function readMoment(store: ObjectStore, name: NoteName): Promise<Moment> {
   return momentOf(each => readNote(store, each), name)
@@ -101,6 +110,11 @@ function rememberingNotes(store: ObjectStore): NoteReader {
 /** Returns the names of the earlier notes of the chain, the full one first. */
 export function chainOf({ epoch, sequence, writerId, chain }: NoteHeader): NoteName[] {
   return chain.map((timeMs, i) => ({ epoch, sequence: sequence - chain.length + i, timeMs, writerId }))
+}
+
+/** Returns the note itself if it is consistent, otherwise the last one that was; null if there is none. */
+export function lastWholeOf(note: NoteHeader): NoteName | null {
+  return note.isConsistent ? nameOf(note) : note.lastConsistent
 }
 
 export function headerOf({ changed: _, dropped: __, ...header }: Note): NoteHeader {
@@ -149,12 +163,21 @@ export function encodeNote({ clusterId, metadata, isConsistent, lastConsistent, 
 }
 
 /** @throws as `readEnvelope` */
-export async function readNote(store: ObjectStore, { epoch, sequence, timeMs, writerId }: NoteName): Promise<Note> {
-  const name = { epoch, sequence, timeMs, writerId }
+export async function readNote(store: ObjectStore, name: NoteName): Promise<Note> {
   const stored = await readEnvelope<StoredNote>(store, 'note', noteName(name))
   const [clusterId, metadata, isConsistent, consistent, chain, dropped, changed, acceptsFrom] = stored
   const lastConsistent = parseNoteName(consistent ?? '') ?? null
-  return { ...name, clusterId, metadata, isConsistent, lastConsistent, chain, acceptsFrom, dropped, changed: loadPartitions(changed) }
+  return {
+    ...nameOf(name),
+    clusterId,
+    metadata,
+    isConsistent,
+    lastConsistent,
+    chain,
+    acceptsFrom,
+    dropped,
+    changed: loadPartitions(changed),
+  }
 }
 
 function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartitions {

@@ -5,7 +5,7 @@
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import { unlessLost } from '../format/envelope.ts'
 import { compareStamps, descriptionName, METADATA, type NoteName, noteName, SEGMENTS, stampOf, TAILS } from '../format/names.ts'
-import { chainOf, listNotes, type Note, type NoteHeader, readNote } from '../format/notes.ts'
+import { chainOf, lastWholeOf, type Note, type NoteHeader, noteNamesOf, readNote } from '../format/notes.ts'
 
 export interface Deleted {
   readonly objectCount: number
@@ -21,8 +21,7 @@ const PARALLEL_DELETIONS = 8
  * @throws EnvError of the store
  */
 export async function deleteExpired(store: ObjectStore, newest: NoteHeader, keptFromMs: number): Promise<Deleted> {
-  const notes: NoteName[] = []
-  for await (const note of listNotes(store)) notes.push(note)
+  const notes = await noteNamesOf(store)
   const oldest = await oldestKept(store, expiredOf(notes, newest, keptFromMs))
   if (oldest === undefined) return { objectCount: 0, sizeBytes: 0 }
   const named = new Set(objectsOf(oldest))
@@ -54,11 +53,11 @@ export async function deleteExpired(store: ObjectStore, newest: NoteHeader, kept
  * @param notes  the newest first. Their times need not descend, because a clock may have been set back
  */
 export function expiredOf(notes: readonly NoteName[], newest: NoteHeader, keptFromMs: number): NoteName[] {
-  const lastWhole = newest.isConsistent ? newest : (newest.lastConsistent ?? newest)
+  const lastWhole = lastWholeOf(newest) ?? newest
   return notes.slice(notes.findLastIndex(note => note.timeMs > keptFromMs || compareStamps(note, lastWhole) > 0) + 1)
 }
 
-export function objectsOf(note: Note | undefined): string[] {
+function objectsOf(note: Note | undefined): string[] {
   if (note === undefined) return []
   const extents = note.changed.flatMap(partition => partition.extents)
   return [note.metadata, ...extents.flatMap(({ kind, name }) => (kind === 'segment' ? [name, descriptionName(name)] : [name]))]

@@ -7,7 +7,7 @@ import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../p
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, type Extent, segmentsOf, withChange } from '../format/catalogue.ts'
-import { type Stamp, segmentName, stampOf, tailName } from '../format/names.ts'
+import { randomId, type Stamp, segmentName, stampOf, tailName } from '../format/names.ts'
 import { leadsForCertain, type PartitionEnd } from './cut.ts'
 import { type Copied, partitionSetOf } from './messages.ts'
 import {
@@ -191,7 +191,7 @@ export class Copier {
       endOffset,
     }))
     const stored = this.#o.problems.watch('copying new records', async () => {
-      const results = await uploadTail(this.#destination(tailName(this.#o.nodeId, { ...stamp, nonce: this.#nonce() })), ranges)
+      const results = await uploadTail(this.#destination(tailName(this.#o.nodeId, { ...stamp, nonce: randomId(this.#env.random) })), ranges)
       results.forEach((result, i) => void (result instanceof KafkaError || this.#keep(backlogs[i]!.led, result)))
       const failedAt = results.findIndex(result => result instanceof KafkaError && !isOvertaken(result))
       if (failedAt !== -1) throw inPartition(ranges[failedAt]!.replica, results[failedAt] as KafkaError)
@@ -257,7 +257,7 @@ export class Copier {
   #store({ led, copy, stamp }: Upload): Promise<Extent> {
     const { replica, leaderEpoch } = led
     const range = { replica, leaderEpoch, baseOffset: copy.baseOffset, endOffset: copy.endOffset }
-    const destination = this.#destination(segmentName(replica, copy.baseOffset, { ...stamp, nonce: this.#nonce() }))
+    const destination = this.#destination(segmentName(replica, copy.baseOffset, { ...stamp, nonce: randomId(this.#env.random) }))
     if (copy.kind === 'part') return uploadPart(destination, range)
     const before = segmentsOf(this.#archivedOf(led)).find(({ endOffset }) => endOffset === copy.baseOffset)
     return uploadSegment(destination, range, before)
@@ -284,10 +284,6 @@ export class Copier {
 
   #destination(name: string): Destination {
     return { store: this.#o.store, name, copiedAtMs: this.#env.clock.wallTime() }
-  }
-
-  #nonce(): string {
-    return this.#env.random.bytes(4).toString('hex')
   }
 }
 

@@ -1,13 +1,14 @@
 // One cluster writes to an archive at a time, and in it one broker writes the notes. That broker claims the next epoch, and only then looks
 // for the newest note. A writer stores a note, and only then looks for a later claim, before anybody acts on the note. So of two writers,
 // either the new one sees the note, or the old one sees the claim.
-import { EnvError } from '../../env/env.ts'
+import { type Env, EnvError } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
+import type { Uuid } from '../../util/uuid.ts'
 import { type Claim, encodeClaim, isClaimed, newestClaim, readClaim } from '../format/claims.ts'
 import { unlessLost } from '../format/envelope.ts'
-import { claimName } from '../format/names.ts'
+import { claimName, randomId } from '../format/names.ts'
 import { listNotes } from '../format/notes.ts'
-import { type ArchiveStores, whyKeyDiffers } from '../format/open.ts'
+import { type ArchiveStores, type OpenedArchive, whyKeyDiffers } from '../format/open.ts'
 
 /**
  * Claims the archive for a broker of this cluster.
@@ -19,8 +20,13 @@ export async function claimArchive(stores: ArchiveStores, image: MetadataImage, 
   return putClaim(stores, { ...own, keyId: stores.keyId }, highestEpoch)
 }
 
-/** @throws EnvError EBUSY if another writer was faster */
-export async function putClaim({ plain }: ArchiveStores, own: Omit<Claim, 'epoch'>, highestEpoch: number): Promise<Claim> {
+/** Lets a cluster claim the archive. The writer before it stops at its next note. @throws EnvError EBUSY if another writer was faster */
+export function handOver({ clock, random }: Env, archive: OpenedArchive, clusterId: Uuid): Promise<Claim> {
+  const claim = { clusterId, writerId: randomId(random), keyId: archive.keyId, timeMs: clock.wallTime(), broker: null }
+  return putClaim(archive, claim, archive.highestEpoch)
+}
+
+async function putClaim({ plain }: ArchiveStores, own: Omit<Claim, 'epoch'>, highestEpoch: number): Promise<Claim> {
   // Somebody may have deleted the claims, and not the notes.
   const { value: newestNote } = await listNotes(plain).next()
   const claim = { ...own, epoch: Math.max(highestEpoch, newestNote?.epoch ?? 0) + 1 }

@@ -1,5 +1,6 @@
 // The newest note of this cluster, with its catalogue, as every broker keeps it in memory. Its name is also kept in `meta`: a store may
 // list a note late, and a broker must not go on from an older one after it has deleted segments that only the newer one names.
+import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
 import type { Kv } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import type { Uuid } from '../../util/uuid.ts'
@@ -7,8 +8,6 @@ import { applyChanges, type Catalogue } from '../format/catalogue.ts'
 import { unlessLost } from '../format/envelope.ts'
 import { compareStamps, type NoteName, noteName, parseNoteName } from '../format/names.ts'
 import { chainOf, findMoment, headerOf, type Moment, type Note, readMoment, readNote } from '../format/notes.ts'
-
-const KEY = Buffer.from('archive/newest-note')
 
 export class NewestNote {
   readonly #o: { readonly store: ObjectStore; readonly meta: Kv; readonly clusterId: Uuid }
@@ -39,7 +38,7 @@ export class NewestNote {
   load(): Promise<void> {
     return this.#inTurn(async () => {
       const { moment: listed } = await findMoment(this.#o.store)
-      const kept = parseNoteName(String(await this.#o.meta.get(KEY)))
+      const kept = parseNoteName(String(await this.#o.meta.get(NEWEST_NOTE_KEY)))
       const isNewer = kept !== undefined && (listed === undefined || compareStamps(kept, listed.note) > 0)
       const moment = (isNewer ? await unlessLost(readMoment(this.#o.store, kept)) : undefined) ?? listed
       await this.#set(moment?.note.clusterId === this.#o.clusterId ? moment : null)
@@ -89,7 +88,7 @@ export class NewestNote {
   }
 
   #keepName(note: NoteName): Promise<void> {
-    return this.#o.meta.batch([{ type: 'put', key: KEY, value: Buffer.from(noteName(note)) }], { sync: true })
+    return this.#o.meta.batch([{ type: 'put', key: NEWEST_NOTE_KEY, value: Buffer.from(noteName(note)) }], { sync: true })
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {

@@ -10,8 +10,8 @@ import type { Uuid } from '../../util/uuid.ts'
 import { type CatalogueChanges, partitionIn, type ReadonlyCatalogue } from '../format/catalogue.ts'
 import type { Claim } from '../format/claims.ts'
 import { encodeMetadata, type Protection } from '../format/metadata.ts'
-import { metadataName, nameOf, noteName } from '../format/names.ts'
-import { encodeNote, type Note, type NoteHeader } from '../format/notes.ts'
+import { metadataName, nameOf, noteName, randomId } from '../format/names.ts'
+import { encodeNote, IDLE_NOTE_MS, lastWholeOf, type Note, type NoteHeader } from '../format/notes.ts'
 import { type ArchiveStores, removedTopicsOf } from '../format/open.ts'
 import { isInForce } from './fencing.ts'
 import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
@@ -21,8 +21,6 @@ import { archivedPartitionsOf, asFull, changesOf, keysOf } from './next-note.ts'
 /** A reader needs all notes of a chain, and they are deleted together. */
 const MAX_CHAIN_NOTES = 180
 const MAX_CHAIN_MS = 3_600_000
-/** An idle cluster writes a note this often, so that a reader sees that nothing is missing. */
-const IDLE_NOTE_MS = 300_000
 const LOOK_FOR_REMOVALS_MS = 30_000
 
 export interface TermParts {
@@ -179,7 +177,7 @@ export class Term {
       clusterId: this.#claim.clusterId,
       metadata: o.metadata,
       isConsistent: o.isConsistent,
-      lastConsistent: before?.isConsistent === true ? nameOf(before) : (before?.lastConsistent ?? null),
+      lastConsistent: before === undefined ? null : lastWholeOf(before),
       chain,
       acceptsFrom: cut.acceptsFrom,
       ...(chain.length === 0 ? asFull(catalogue, o.changes) : o.changes),
@@ -205,7 +203,7 @@ export class Term {
     if (image.offset === this.#metadata?.offset) return this.#metadata.name
     const { env } = this.#parts.host.broker
     const hash = hashOf('sha256', Buffer.concat(encodeSnapshot(image))).toString('hex')
-    const origin = { epoch: this.#claim.epoch, sequence: this.#nextSequence, nonce: env.random.bytes(4).toString('hex') }
+    const origin = { epoch: this.#claim.epoch, sequence: this.#nextSequence, nonce: randomId(env.random) }
     const name = hash === this.#metadata?.hash ? this.#metadata.name : metadataName(origin)
     if (name !== this.#metadata?.name) await this.#parts.stores.store.put(name, encodeMetadata(image, protectionOf(this.#parts)))
     this.#metadata = { name, offset: image.offset, hash }

@@ -3,6 +3,7 @@
 import { ARCHIVE_FEATURE } from '../../broker/upkeep/archive.ts'
 import { within } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
+import { randomId } from '../format/names.ts'
 import { deleteExpired } from '../keeping/clean-up.ts'
 import { claimArchive } from './fencing.ts'
 import type { HurryReason } from './messages.ts'
@@ -85,13 +86,18 @@ export class Writer {
       this.#problems.forget('deleting old objects')
       return LOOK_MS
     }
+    // A broker that is cut off still finds itself in its image, and would claim the archive back.
+    if (!host.hasLease()) return LOOK_MS
     const end = await this.#problems.watch('writing notes', async () => {
       this.#term ??= await this.#beginTerm()
       if (this.#isClosed) return 'inexact'
       const mayTryAgain = newest.moment?.note.isConsistent !== false && this.#inexactCount < MOST_INEXACT_ROUNDS
       return this.#term.round(brokerIds, { needsExactCut: isOnlyForStop || mayTryAgain })
     })
-    if (end === 'replaced') this.#term = undefined
+    if (end === 'replaced') {
+      this.#term = undefined
+      return LOOK_MS
+    }
     if (end === 'done') void this.#cleanUp()
     const triesAgain = end === 'inexact' && !isOnlyForStop
     this.#inexactCount = triesAgain ? this.#inexactCount + 1 : 0
@@ -102,7 +108,7 @@ export class Writer {
     const { host, stores, newest } = this.#parts
     const { env, image, nodeId, clusterId } = host.broker
     const { brokerEpoch, incarnationId } = image.brokers.get(nodeId)!
-    const own = { clusterId, writerId: env.random.bytes(4).toString('hex'), timeMs: env.clock.wallTime() }
+    const own = { clusterId, writerId: randomId(env.random), timeMs: env.clock.wallTime() }
     const claim = await claimArchive(stores, image, { ...own, broker: { nodeId, brokerEpoch, incarnationId } })
     await newest.load()
     env.logger.log('info', 'became the writer of the archive', { address: stores.plain.address, epoch: claim.epoch })

@@ -13,6 +13,9 @@ import type { Broker } from '../broker.ts'
 /** A broker with an archive has it in its registration. It has no levels, so older releases store it as it is. */
 export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
 
+/** The entry of `meta` in which the archive keeps the name of its newest note. */
+export const NEWEST_NOTE_KEY = Buffer.from('archive/newest-note')
+
 /** The archives of two brokers talk to each other. An answer without bytes says that the broker takes no part. */
 export const ARCHIVE_MESSAGE = codecOfSchemas(
   schema('message to an archive', '0', { flex: 0, fields: { payload: bytes } }),
@@ -45,6 +48,8 @@ export interface ArchiveHost {
   readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'ask'>
   /** Undefined on a node alone. */
   readonly clusterSecret: string | undefined
+  /** False while the controller may have taken this broker out of service. */
+  hasLease(): boolean
   /** See `CoordinatorRuntime.pause`. */
   pauseTransactions(maxMs: number): Pause
   /** Settles when the image has reached this offset, or the node is closing. */

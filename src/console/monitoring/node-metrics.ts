@@ -2,7 +2,7 @@
 
 import { type Clock, sleep } from '../../env/env.ts'
 import { VERSION } from '../../env/version.ts'
-import type { CertificateEnd, DiskBudgetReport } from '../../metrics/node-report.ts'
+import type { ArchiveReport, CertificateEnd, DiskBudgetReport } from '../../metrics/node-report.ts'
 import { MetricsPage } from '../../metrics/page.ts'
 import type { FlushTimes } from '../../node/health/flush-times.ts'
 import type { Node } from '../../node/node.ts'
@@ -53,10 +53,11 @@ export async function metricsOf(clock: Clock, { node, requests, isr, activity, r
     const { freeBytes, totalBytes } = await broker.diskSpace.measure()
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
-    const { certificates, setAsideBytes, diskBudgets } = await broker.report()
+    const { certificates, setAsideBytes, diskBudgets, archives } = await broker.report()
     page.put('ottla_set_aside_bytes', setAsideBytes)
     putCertificates(page, certificates)
     for (const budget of diskBudgets) putBudget(page, budget)
+    for (const archive of archives) putArchive(page, archive)
     const { isEmpty, deletedUnreadCount } = broker.grants
     if (!isEmpty || deletedUnreadCount > 0) page.put('ottla_disk_budget_deleted_unread_records_total', deletedUnreadCount)
   }
@@ -101,6 +102,13 @@ function putBudget(page: MetricsPage, budget: DiskBudgetReport): void {
     page.put('ottla_disk_budget_unread_bytes', bytes, { consumergroup: groupId ?? '', topic })
   for (const { groupId: consumergroup, topic, partition, offset, logStartOffset } of budget.losses)
     page.put('ottla_disk_budget_lost_records', logStartOffset - offset, { consumergroup, topic, partition })
+}
+
+function putArchive(page: MetricsPage, { wholeAgeMs, missingRecords, missingBytes, problem }: ArchiveReport): void {
+  page.put('ottla_archive_whole_age_seconds', wholeAgeMs === -1 ? -1 : wholeAgeMs / 1000)
+  page.put('ottla_archive_missing_records', missingRecords)
+  page.put('ottla_archive_missing_bytes', missingBytes)
+  page.put('ottla_archive_failing', Number(problem !== null))
 }
 
 const FLUSH_QUANTILES = [0.5, 0.99, 1]

@@ -4,9 +4,7 @@ import { readDescription } from '../../../src/archive/format/description.ts'
 import { findMoment, readMoment } from '../../../src/archive/format/notes.ts'
 import { HEALTHY_STORE } from '../../../src/env/sim/objects.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
-import { ADDRESS, numbers, ONE_NODE, withArchive } from '../archived-cluster.ts'
-
-const SMALL_SEGMENTS = { 'internal.segment.bytes': '1024' }
+import { ADDRESS, numbers, ONE_NODE, SMALL_SEGMENTS, withArchive } from '../archived-cluster.ts'
 
 test('three nodes copy their records, and a new leader and a new writer go on where the dead one stopped', async () => {
   await withArchive(async archived => {

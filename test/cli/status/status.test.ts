@@ -9,6 +9,7 @@ import { statusOf } from '../../../bin/commands/status/status.ts'
 import { durationText, statusText } from '../../../bin/commands/status/text.ts'
 import type { QuorumDescription } from '../../../src/index.ts'
 import { sizeText } from '../../../src/limits/sizes.ts'
+import type { ArchiveReport } from '../../../src/metrics/node-report.ts'
 
 interface World {
   readonly down?: readonly number[]
@@ -91,6 +92,21 @@ TOPIC   PARTITIONS  REPLICAS  IN SYNC  LED BY (NODE:PARTITIONS)
 orders           2         3  6/6      1:1 2:1
 `,
     )
+  })
+
+  test('says how much the archive lacks, why a node cannot copy, and which node has no archive', () => {
+    const archive = { address: 's3://b/shop', writerId: 1, intervalMs: 10_000, wholeAgeMs: 4000, lacksCredentials: false, problem: null }
+    const load = (...archives: ArchiveReport[]) => {
+      const report = { releases: [], slowFlushMs: 0, certificates: [], setAsideBytes: 0, diskBudgets: [], archives }
+      return { sizeBytes: 0, usableBytes: 0, report }
+    }
+    const missing = { missingRecords: 600, missingBytes: 155_000 }
+    const loads = [load({ ...archive, ...missing }), load({ ...archive, ...missing, problem: 'it is full' }), load()]
+    const found = statusOf(facts(), settings, new Map(loads.map((each, i) => [i + 1, each])))
+    expect(statusText(found, { topicCount: 9 })).toContain(
+      'Archive: s3://b/shop, whole up to 4 s ago, 1,200 newer records (310 kB) missing\n',
+    )
+    expect(found.warnings).toEqual(['The archive on node 2: it is full', expect.stringContaining('Node 3 has no archive')])
   })
 
   test('names the problems of a cluster, and the affected partitions', () => {

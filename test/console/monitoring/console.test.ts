@@ -63,8 +63,8 @@ test('records, requests and the lag of a group are counted', async () => {
   }
   expect(Object.fromEntries(Object.keys(series).map(name => [name, found.get(name)]))).toEqual(series)
   expect(found.get('kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}')).toBeGreaterThan(0)
-  // This node has no disk budget, and only Linux tells the open files.
-  const absent = process.platform === 'linux' ? /^ottla_disk_budget_/ : /^ottla_disk_budget_|_fds$/
+  // This node has no disk budget and no archive, and only Linux tells the open files.
+  const absent = process.platform === 'linux' ? /^ottla_(disk_budget|archive)_/ : /^ottla_(disk_budget|archive)_|_fds$/
   for (const name of Object.keys(METRICS).filter(each => !absent.test(each)))
     expect(
       [...found.keys()].some(each => each.startsWith(name)),

@@ -1,0 +1,65 @@
+// Formats the results of `ottla archive`. Does no I/O.
+import type { ArchivedTopic, ArchiveSummary, Verdict } from '../../../src/index/archive/keeping.ts'
+import { sizeText } from '../../../src/index/command-line/sizes.ts'
+import { table } from '../output/table.ts'
+import { visible } from '../output.ts'
+import { counted, some } from '../status/status.ts'
+import { durationText } from '../status/text.ts'
+
+const FAULTS_SHOWN = 20
+
+export function summaryText(summary: ArchiveSummary, nowMs: number): string {
+  const { address, clusterId, keyId, objectCount, sizeBytes, noteCount, oldestNoteMs, newest } = summary
+  const ago = (timeMs: number) => `${timeText(timeMs)} (${durationText(Math.max(0, nowMs - timeMs))} ago)`
+  const key = keyId === null ? 'not encrypted' : `encrypted with the key ${keyId}`
+  const lines = [
+    `${visible(address)}  archive of cluster ${clusterId}, ${key}, ${sizeText(sizeBytes)} in ${counted(objectCount, 'object')}`,
+  ]
+  if (newest === null) return `${lines[0]}\nIt has no moment that can be restored.\n${faultsText(summary.faults)}`
+  lines.push(`${counted(noteCount, 'moment')} from ${timeText(oldestNoteMs ?? newest.timeMs)} to ${ago(newest.timeMs)}`)
+  if (newest.clusterId !== clusterId) lines.push(`The newest one is still of cluster ${newest.clusterId}.`)
+  if (newest.wholeAtMs === null) lines.push('No moment has all partitions yet.')
+  else if (newest.wholeAtMs !== newest.timeMs) lines.push(`The newest one that has all partitions is of ${ago(newest.wholeAtMs)}.`)
+  if (newest.missingUsers !== null) {
+    const { names, cause } = newest.missingUsers
+    const state =
+      cause === 'left out' ? 'are left out, because the cluster has no --archive-key-file' : 'can be restored only with the cluster secret'
+    lines.push(`The credentials of ${visible(some(names))} ${state}.`)
+  }
+  const rows = newest.topics.map(topic => [
+    topic.name,
+    String(topic.partitionCount),
+    topic.offsetCount.toLocaleString('en-US'),
+    sizeText(topic.sizeBytes),
+    stateText(topic),
+  ])
+  const topics = rows.length === 0 ? '' : `\n${table(['TOPIC', 'PARTITIONS', 'OFFSETS', 'SIZE', 'STATE'], rows)}`
+  return `${lines.join('\n')}\n${topics}${faultsText(summary.faults)}`
+}
+
+export function verdictText({ noteCount, intactCount, newestIntactMs, sizeBytes, faults }: Verdict): string {
+  if (noteCount === 0) return 'The archive has no moment yet.\n'
+  const read = `Read ${sizeText(sizeBytes)} of records for ${counted(noteCount, 'moment')}.`
+  if (faults.length === 0) return `${read} All checksums are right.\n`
+  const left =
+    newestIntactMs === null
+      ? 'None of them is intact.'
+      : `Intact: ${intactCount}, the newest of them for --at '${timeText(newestIntactMs, 'exact')}'.`
+  return `${read} ${left}\n${faultsText(faults)}`
+}
+
+function stateText({ isRemoved, behind }: ArchivedTopic): string {
+  if (isRemoved) return 'removed'
+  return behind.length === 0 ? 'whole' : `behind: ${some(behind.toSorted((a, b) => a - b).map(String), 6)}`
+}
+
+function faultsText(faults: readonly string[]): string {
+  if (faults.length === 0) return ''
+  const more = faults.length > FAULTS_SHOWN ? [`and ${faults.length - FAULTS_SHOWN} more; --json has all`] : []
+  return `\n${[...faults.slice(0, FAULTS_SHOWN).map(fault => visible(fault)), ...more].join('\n')}\n`
+}
+
+function timeText(timeMs: number, precision?: 'exact'): string {
+  const text = new Date(timeMs).toISOString()
+  return precision === 'exact' ? text : `${text.slice(0, 19).replace('T', ' ')} UTC`
+}

@@ -1,0 +1,73 @@
+// `ottla archive …`: works on the store alone, without a cluster.
+import * as archives from '../../../src/index/archive/keeping.ts'
+import { sizeText } from '../../../src/index/command-line/sizes.ts'
+import { FAILED, UsageError } from '../failure.ts'
+import { print, printJson, remark, remarkInPlace, visible } from '../output.ts'
+import { counted } from '../status/status.ts'
+import { summaryText, verdictText } from './archive-text.ts'
+
+export interface ArchiveFlags {
+  readonly archiveKeyFile?: string
+  readonly json?: true
+  readonly execute?: true
+}
+
+export async function status(address: string, flags: ArchiveFlags): Promise<void> {
+  const summary = await withArchive(address, flags, archives.summaryOf)
+  await (flags.json ? printJson(summary) : print(summaryText(summary, Date.now())))
+}
+
+export async function verify(address: string, flags: ArchiveFlags & { readonly newest?: true }): Promise<void> {
+  const verdict = await withArchive(address, flags, archive =>
+    archives.verifyArchive(archive, {
+      isNewestOnly: flags.newest === true,
+      onProgress: ({ noteCount, ofNotes, sizeBytes }) => remarkInPlace(`${noteCount} of ${ofNotes} moments, ${sizeText(sizeBytes)}  `),
+    }),
+  ).finally(() => remark('\n'))
+  if (verdict.faults.length > 0 || verdict.noteCount === 0) process.exitCode = FAILED
+  await (flags.json ? printJson(verdict) : print(verdictText(verdict)))
+}
+
+export async function removeTopic(address: string, topic: string, flags: ArchiveFlags): Promise<void> {
+  const { found, removal } = await withArchive(address, flags, async (archive, { clock }) => {
+    const found = await archives.findTopic(archive, topic)
+    if (found.topicIds.length === 0)
+      throw new UsageError(`the archive has no topic '${visible(topic)}'. To see its topics: ottla archive status ${address}`)
+    const onWait = () => remark('Waiting up to 90 s until its cluster, if it runs, has stopped copying it.\n')
+    return { found, removal: flags.execute && (await archives.removeTopic(clock, archive, { topicIds: found.topicIds, onWait })) }
+  })
+  if (flags.json) return printJson({ topic, ...found, executed: removal !== undefined, ...removal })
+  const which = found.topicIds.length === 1 ? topic : `the ${found.topicIds.length} topics that had the name ${topic}`
+  if (removal === undefined) {
+    const later = found.exists ? ' The topic exists, and would no longer be backed up.' : ''
+    return print(`This would remove the records of ${which} from every moment of the archive.${later}\nTo do it for good, add --execute.\n`)
+  }
+  await print(
+    `Removed the records of ${which}: deleted ${counted(removal.deletedCount, 'object')}, and wrote ${removal.rewrittenCount} again without them.\n`,
+  )
+  if (removal.isStillNoted)
+    await print('No cluster has confirmed it. If one is writing to this archive, run this command again in a minute.\n')
+}
+
+export async function handOver(address: string, flags: ArchiveFlags & { readonly to: string }): Promise<void> {
+  const { to } = flags
+  if (!archives.isUuid(to))
+    throw new UsageError(`--to is '${visible(to)}': expected the id of a cluster, as \`ottla cluster status\` shows it`)
+  const from = await withArchive(address, flags, async (archive, env) => {
+    if (flags.execute) await archives.handOver(env, archive, to)
+    return archive.claim.clusterId
+  })
+  if (flags.json) return printJson({ from, to, executed: flags.execute === true })
+  const others = `Cluster ${from} can then no longer write to it. Its moments, and records that it keeps only there, are deleted after archive.retention.ms.\n`
+  const effect = to === from ? '' : others
+  if (flags.execute) await print(`Cluster ${to} writes to the archive from its next attempt on.\n${effect}`)
+  else await print(`This would let cluster ${to} write to the archive.\n${effect}To do it, add --execute.\n`)
+}
+
+function withArchive<T>(address: string, { archiveKeyFile }: ArchiveFlags, work: archives.ArchiveWork<T>): Promise<T> {
+  if (address.trim() === '') throw new UsageError('the address of the archive is empty')
+  return archives.withArchive({ address, keyFile: archiveKeyFile }, work).catch((error: Error) => {
+    // The command line's advice for the codes of these errors is about data directories and brokers.
+    throw error.name === 'EnvError' ? new Error(error.message) : error
+  })
+}

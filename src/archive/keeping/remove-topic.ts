@@ -1,0 +1,146 @@
+// Removes the records of a topic from every moment of an archive. A mark in the store comes first: readers then leave the topic out, and
+// its cluster stops copying it. Then its own objects are deleted. Tails hold other topics too, so they are stored again with zeros in
+// its place, which leaves all positions as the notes have them. The work can be repeated at any time.
+import { isInternalTopic } from '../../coordinators/internal-topics.ts'
+import { type Clock, EnvError, sleep } from '../../env/env.ts'
+import { listAll, type ObjectStore } from '../../env/objects.ts'
+import { topicResource } from '../../metadata/image/image.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import { encodeEnvelope, unlessLost } from '../format/envelope.ts'
+import { readMetadata } from '../format/metadata.ts'
+import { compareStamps, removalName, type Stamp, segmentsOfTopic, stampOf, TAILS } from '../format/names.ts'
+import { findMoment, IDLE_NOTE_MS, noteNamesOf } from '../format/notes.ts'
+import type { OpenedArchive } from '../format/open.ts'
+import { deleteAll } from './clean-up.ts'
+import { readHistory } from './history.ts'
+
+/** A running cluster sees the mark within 30 s, and drops the topic with its next note. */
+const WAIT_FOR_CLUSTER_MS = 90_000
+const LOOK_MS = 1000
+
+export interface FoundTopic {
+  /** The ids of all topics that had this name. Empty if no kept note has one. */
+  readonly topicIds: readonly Uuid[]
+  /** True if one of them is in the newest note. */
+  readonly exists: boolean
+}
+
+export interface Removal {
+  readonly deletedCount: number
+  readonly rewrittenCount: number
+  /** True if the newest note still has the topic. If its cluster runs, it may have copied more meanwhile. */
+  readonly isStillNoted: boolean
+}
+
+/** @throws EnvError EINVAL if the topic cannot be removed; the errors of the store */
+export async function findTopic({ store }: OpenedArchive, name: string): Promise<FoundTopic> {
+  if (isInternalTopic(name)) throw new EnvError('EINVAL', `${name} is an internal topic, without which no cluster can be restored.`)
+  const objects = new Set<string>()
+  for await (const entries of readHistory(store, await noteNamesOf(store)))
+    for (const { note } of entries) if (note) objects.add(note.metadata)
+  const topicIds = new Set<Uuid>()
+  let newest = { exists: false, isTiered: false }
+  for (const object of objects) {
+    const { image } = (await unlessLost(readMetadata(store, object))) ?? {}
+    if (image === undefined) continue
+    const topic = image.topics.get(name)
+    if (topic !== undefined) topicIds.add(topic.topicId)
+    newest = {
+      exists: topic !== undefined,
+      isTiered: image.configs.get(topicResource(name))?.get('remote.storage.enable')?.trim().toLowerCase() === 'true',
+    }
+  }
+  if (newest.isTiered)
+    throw new EnvError('EINVAL', `${name} has remote.storage.enable, so its cluster reads old records from here. Delete the topic first.`)
+  return { topicIds: [...topicIds], exists: newest.exists }
+}
+
+/** @param o.onWait  is called if a running cluster has to drop the topic first @throws EnvError of the store */
+export async function removeTopic(
+  clock: Clock,
+  { plain, store }: OpenedArchive,
+  o: { readonly topicIds: readonly Uuid[]; readonly onWait?: () => void },
+): Promise<Removal> {
+  for (const topicId of o.topicIds) await plain.put(removalName(topicId), encodeEnvelope('removal', [clock.wallTime()]))
+  const isStillNoted = !(await untilDropped(clock, store, o))
+  const names: string[] = []
+  for (const topicId of o.topicIds) for await (const { name } of listAll(store, segmentsOfTopic(topicId))) names.push(name)
+  const { tails, settledBefore } = await tailsOf(store, new Set(o.topicIds))
+  let rewrittenCount = 0
+  for await (const { name, sizeBytes } of listAll(store, TAILS)) {
+    const { own, others } = tails.get(name) ?? { own: [], others: [] }
+    // Bytes that no note names are those of failed rounds, and may be records of the topic.
+    const stamp = stampOf(name)
+    const isSettled = stamp !== undefined && settledBefore !== undefined && compareStamps(stamp, settledBefore) < 0
+    if (isSettled && others.length === 0) names.push(name)
+    else if (await blank(store, name, isSettled ? between(others, sizeBytes) : own)) rewrittenCount++
+  }
+  await deleteAll(store, names)
+  return { deletedCount: names.length, rewrittenCount, isStillNoted }
+}
+
+async function untilDropped(clock: Clock, store: ObjectStore, o: Parameters<typeof removeTopic>[2]): Promise<boolean> {
+  const until = clock.now() + WAIT_FOR_CLUSTER_MS
+  for (let lookCount = 0; ; lookCount++) {
+    const { moment } = await findMoment(store)
+    if (moment === undefined || !o.topicIds.some(topicId => moment.catalogue.has(topicId))) return true
+    const mayBeRunning = clock.wallTime() - moment.note.timeMs < 2 * IDLE_NOTE_MS
+    if (!mayBeRunning || clock.now() >= until) return false
+    if (lookCount === 0) o.onWait?.()
+    await sleep(clock, Math.min(5, lookCount + 1) * LOOK_MS)
+  }
+}
+
+/** From the first byte to the one after the last. */
+type Range = readonly [start: number, end: number]
+
+interface Tails {
+  /** The bytes that notes name, by object; ascending and joined where they touch. */
+  readonly tails: ReadonlyMap<string, { readonly own: Range[]; readonly others: Range[] }>
+  /** No later note names a tail with an earlier stamp. Undefined if some notes cannot be read. */
+  readonly settledBefore: Stamp | undefined
+}
+
+async function tailsOf(store: ObjectStore, topicIds: ReadonlySet<Uuid>): Promise<Tails> {
+  const tails = new Map<string, { own: Range[]; others: Range[] }>()
+  let [settledBefore, isComplete]: [Stamp | undefined, boolean] = [undefined, true]
+  for await (const entries of readHistory(store, await noteNamesOf(store))) {
+    for (const { note } of entries) {
+      isComplete &&= note !== undefined
+      settledBefore = note && { epoch: note.epoch, sequence: note.acceptsFrom }
+      for (const { topicId, extents } of note?.changed ?? []) {
+        const whose = topicIds.has(topicId) ? 'own' : 'others'
+        for (const { name, position, sizeBytes } of extents.filter(({ kind }) => kind === 'tail')) {
+          const ranges = tails.get(name) ?? { own: [], others: [] }
+          tails.set(name, { ...ranges, [whose]: joined([...ranges[whose], [position, position + sizeBytes]]) })
+        }
+      }
+    }
+  }
+  return { tails, settledBefore: isComplete ? settledBefore : undefined }
+}
+
+function joined(ranges: Range[]): Range[] {
+  const result: Range[] = []
+  for (const [start, end] of ranges.sort((a, b) => a[0] - b[0])) {
+    const last = result.at(-1)
+    if (last === undefined || start > last[1]) result.push([start, end])
+    else result[result.length - 1] = [last[0], Math.max(last[1], end)]
+  }
+  return result
+}
+
+function between(ranges: readonly Range[], sizeBytes: number): Range[] {
+  const gaps = [...ranges, [sizeBytes, sizeBytes] as const].map(([start], i): Range => [ranges[i - 1]?.[1] ?? 0, start])
+  return gaps.filter(([start, end]) => start < end)
+}
+
+/** @returns false if the ranges had only zeros */
+async function blank(store: ObjectStore, name: string, ranges: readonly Range[]): Promise<boolean> {
+  const bytes = ranges.length === 0 ? undefined : await unlessLost(store.get(name))
+  const parts = ranges.flatMap(([start, end]) => bytes?.subarray(start, end) ?? [])
+  if (bytes === undefined || parts.every(part => part.every(byte => byte === 0))) return false
+  for (const part of parts) part.fill(0)
+  await store.put(name, bytes)
+  return true
+}

@@ -1,0 +1,148 @@
+import { describe, expect, test } from 'vitest'
+import { partitionsIn } from '../../../src/archive/format/catalogue.ts'
+import { descriptionName, noteName } from '../../../src/archive/format/names.ts'
+import { findMoment, type NoteHeader, noteNamesOf } from '../../../src/archive/format/notes.ts'
+import { openArchive } from '../../../src/archive/format/open.ts'
+import { expiredOf } from '../../../src/archive/keeping/clean-up.ts'
+import { findTopic, removeTopic } from '../../../src/archive/keeping/remove-topic.ts'
+import { summaryOf } from '../../../src/archive/keeping/summary.ts'
+import { type Verdict, verifyArchive } from '../../../src/archive/keeping/verify.ts'
+import { HEALTHY_STORE } from '../../../src/env/sim/objects.ts'
+import { ADDRESS, type ArchivedCluster, numbers, ONE_NODE, SMALL_SEGMENTS, withArchive } from '../archived-cluster.ts'
+
+const open = ({ cluster }: ArchivedCluster) => openArchive(cluster.clientEnv, { address: ADDRESS })
+
+async function verify(archived: ArchivedCluster, isNewestOnly = false): Promise<Verdict> {
+  return verifyArchive(await open(archived), { isNewestOnly })
+}
+
+async function holds(archived: ArchivedCluster, text: string): Promise<boolean> {
+  const objects = await Promise.all((await archived.names('')).map(name => archived.store.get(name).catch(() => Buffer.alloc(0))))
+  return objects.some(bytes => bytes.includes(text))
+}
+
+describe('how long things are kept', () => {
+  test('the records of a deleted topic stay for archive.retention.ms, and then no byte of them', async () => {
+    await withArchive(
+      async archived => {
+        await archived.createTopic('gone', { configs: SMALL_SEGMENTS })
+        await archived.produce('gone', Array(40).fill('a record of the deleted topic'))
+        const before = await archived.whole()
+        const partition = archived.partitionOf(before, 'gone')
+        await archived.cluster.kafka.admin().deleteTopics(['gone'])
+        await archived.sleep(100_000)
+        expect((await findMoment(archived.store, before.note.timeMs)).moment).toBeDefined()
+        expect(await archived.valuesOf(partition)).toHaveLength(40)
+        await archived.sleep(470_000)
+        expect(await holds(archived, 'deleted topic')).toBe(false)
+      },
+      { ...ONE_NODE, properties: { 'archive.retention.ms': '120000', 'archive.interval.ms': '10000' } },
+    )
+  })
+
+  test('under load, with changing writers and late listings, every kept moment stays intact and old ones go', async () => {
+    await withArchive(
+      async archived => {
+        const { cluster } = archived
+        archived.server.faults = { ...HEALTHY_STORE, latencyMs: [5, 150], listingDelayMs: 2000 }
+        await archived.createTopic('t', { configs: SMALL_SEGMENTS })
+        for (let round = 0; round < 16; round++) {
+          await archived.produce('t', numbers(10, 10 * round))
+          await archived.sleep(1500)
+          if (round % 6 === 2) cluster.kill(1)
+          if (round % 6 === 4) await cluster.start(1)
+        }
+        archived.server.faults = HEALTHY_STORE
+        const newest = await archived.whole()
+        expect(await archived.valuesOf(archived.partitionOf(newest, 't'))).toEqual(numbers(160))
+        await cluster.stopAll()
+        await archived.sleep(2000)
+        expect(await verify(archived)).toMatchObject({ faults: [] })
+        const ageMs = newest.note.timeMs - (await noteNamesOf(archived.store)).at(-1)!.timeMs
+        expect([ageMs >= 3000, ageMs < 20_000]).toEqual([true, true])
+      },
+      { properties: { 'archive.retention.ms': '3000' } },
+    )
+  })
+
+  const notes = (...times: number[]) => times.map((timeMs, i) => ({ epoch: 1, sequence: times.length - i, timeMs, writerId: '' }))
+  const expiredTimes = (all: ReturnType<typeof notes>, newest: Partial<NoteHeader>) =>
+    expiredOf(all, { ...all[0], isConsistent: true, ...newest } as NoteHeader, 50).map(({ timeMs }) => timeMs)
+
+  test('a note with a clock that was set back is kept as long as an older one is', () => {
+    expect(expiredTimes(notes(70, 10, 60, 40, 30), {})).toEqual([40, 30])
+  })
+
+  test('the last consistent note is kept however old it is', () => {
+    const all = notes(70, 40, 30, 20)
+    expect(expiredTimes(all, { isConsistent: false, lastConsistent: all[2]! })).toEqual([30, 20])
+  })
+})
+
+describe('verify', () => {
+  test('it finds a changed byte in every kind of object, and a missing one, and names the newest intact moment', async () => {
+    await withArchive(async archived => {
+      const { store } = archived
+      const first = await archived.whole()
+      await archived.createTopic('t', { configs: SMALL_SEGMENTS })
+      await archived.produce('t', numbers(20))
+      await archived.sleep(3000)
+      const { note, catalogue } = await archived.whole()
+      await archived.cluster.stop(1)
+      const intact = await verify(archived)
+      expect(intact).toMatchObject({ faults: [], intactCount: intact.noteCount, newestIntactMs: note.timeMs })
+      const { extents } = [...partitionsIn(catalogue)][0]!
+      expect([extents[0]!.kind, extents.at(-1)!.kind]).toEqual(['segment', 'tail'])
+      const second = (await noteNamesOf(store)).at(-2)!
+      for (const name of [extents[0]!.name, descriptionName(extents[0]!.name), extents.at(-1)!.name, note.metadata, noteName(second)]) {
+        const bytes = await store.get(name)
+        const changes = [
+          () =>
+            store.put(
+              name,
+              bytes.map((byte, i) => (i === bytes.length - 9 ? byte ^ 1 : byte)),
+            ),
+          () => store.delete(name),
+        ]
+        for (const change of changes) {
+          await change()
+          const verdict = await verify(archived)
+          expect(verdict.faults).toEqual([expect.stringContaining(name)])
+          expect(verdict.newestIntactMs).toBeGreaterThanOrEqual(first.note.timeMs)
+          expect(verdict.newestIntactMs).toBeLessThan(note.timeMs)
+          expect(await verify(archived, true)).toMatchObject({ noteCount: 1, intactCount: 0, faults: verdict.faults })
+        }
+        await store.put(name, bytes)
+      }
+    }, ONE_NODE)
+  })
+})
+
+describe('removing a topic', () => {
+  test('no byte of its records is left, it is not copied again, and all moments of the others are intact', async () => {
+    await withArchive(async archived => {
+      for (const name of ['kept', 'private', 'too']) await archived.createTopic(name, { configs: SMALL_SEGMENTS })
+      const produceAll = async () => {
+        await Promise.all(['kept', 'private', 'too'].map(topic => archived.produce(topic, Array(20).fill(`a record of ${topic}`))))
+        await archived.sleep(3000)
+      }
+      await produceAll()
+      await produceAll()
+      const archive = await open(archived)
+      const { topicIds, exists } = await findTopic(archive, 'private')
+      const removal = await removeTopic(archived.cluster.clientEnv.clock, archive, { topicIds })
+      expect([exists, removal.isStillNoted, removal.rewrittenCount > 0]).toEqual([true, false, true])
+      await produceAll()
+      expect(await holds(archived, 'record of private')).toBe(false)
+      expect(await verify(archived)).toMatchObject({ faults: [] })
+      const { newest } = await summaryOf(await open(archived))
+      expect(newest!.wholeAtMs).toBe(newest!.timeMs)
+      expect(newest!.topics.map(({ name, offsetCount, isRemoved }) => [name, offsetCount, isRemoved])).toEqual([
+        ['kept', 60, false],
+        ['private', 0, true],
+        ['too', 60, false],
+      ])
+      await expect(findTopic(archive, '__consumer_offsets')).rejects.toThrow('internal topic')
+    }, ONE_NODE)
+  })
+})

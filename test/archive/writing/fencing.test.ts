@@ -1,0 +1,132 @@
+import { expect, test } from 'vitest'
+import { openBrokerArchive } from '../../../src/archive/broker-archive.ts'
+import { encodeClaim, newestClaim } from '../../../src/archive/format/claims.ts'
+import { claimName } from '../../../src/archive/format/names.ts'
+import { findMoment } from '../../../src/archive/format/notes.ts'
+import { openArchive } from '../../../src/archive/format/open.ts'
+import { handOver } from '../../../src/archive/writing/fencing.ts'
+import { parseConfig } from '../../../src/config/config.ts'
+import { Node } from '../../../src/node/node.ts'
+import { hostOf } from '../../node/cluster/test-cluster.ts'
+import { ADDRESS, type ArchivedCluster, numbers, ONE_NODE, withArchive, writeFile } from '../archived-cluster.ts'
+
+const KEY = 'a key of at least thirty-two characters'
+
+/** Starts a node alone on a host of its own, with the same archive. */
+function startOther({ cluster }: ArchivedCluster, host: string): Promise<Node> {
+  const config = parseConfig({ listeners: `PLAINTEXT://${host}:9092`, 'archive.address': ADDRESS, 'archive.interval.ms': '1000' })
+  return Node.open(cluster.world.env(host), { config, directory: '/data', archive: openBrokerArchive })
+}
+
+async function problemOf(node: Node): Promise<string | null> {
+  return (await node.broker.report()).archives[0]!.problem
+}
+
+test('another cluster writes nothing until the archive is handed over, and then the first one stops', async () => {
+  await withArchive(async archived => {
+    const { cluster } = archived
+    await archived.createTopic('t')
+    const first = await archived.whole()
+    const names = await archived.names('')
+    const other = await startOther(archived, 'other')
+    await archived.sleep(5000)
+    expect(await problemOf(other)).toContain(`ottla archive hand-over ${ADDRESS} --to ${other.clusterId}`)
+    expect(await archived.names('')).toEqual(names)
+
+    await handOver(cluster.clientEnv, await openArchive(cluster.clientEnv, { address: ADDRESS }), other.clusterId)
+    await archived.until('the other cluster writes', ({ note }) => note.clusterId === other.clusterId)
+    await archived.produce('t', numbers(3))
+    await archived.sleep(5000)
+    expect(await problemOf(cluster.node(1))).toContain(`is the archive of another cluster, ${other.clusterId}`)
+    const { moment } = await findMoment(archived.store)
+    expect([moment!.note.clusterId, moment!.catalogue.size]).toEqual([other.clusterId, 0])
+    expect((await findMoment(archived.store, first.note.timeMs)).moment).toEqual(first)
+    await other.close()
+  }, ONE_NODE)
+})
+
+test('a writer that was cut off from its cluster cannot replace the notes of the next one', async () => {
+  await withArchive(async archived => {
+    await archived.createTopic('t')
+    await archived.whole()
+    archived.cluster.isolate(1)
+    await archived.produce('t', numbers(20))
+    await archived.sleep(20_000)
+    const { highestEpoch } = await newestClaim(archived.store)
+    await archived.sleep(20_000)
+    expect((await newestClaim(archived.store)).highestEpoch).toBe(highestEpoch)
+    const { moment } = await findMoment(archived.store)
+    expect([moment!.note.isConsistent, [...moment!.catalogue.values()][0]!.get(0)!.endOffset]).toEqual([true, 20])
+    archived.cluster.heal()
+    await archived.produce('t', numbers(20, 20))
+    expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(40))
+  })
+})
+
+test('a node writes nothing after a registration that its metadata do not have, as with a copy of its directory', async () => {
+  await withArchive(async archived => {
+    await archived.createTopic('t')
+    const { note } = await archived.whole()
+    const claim = (await newestClaim(archived.store)).claim!
+    const broker = { ...claim.broker!, incarnationId: 'of the copy' }
+    await archived.store.put(claimName(claim.epoch + 1), encodeClaim({ ...claim, writerId: '00000000', broker }))
+    await archived.produce('t', numbers(3))
+    await archived.sleep(5000)
+    expect((await archived.report(1)).problem).toContain("another copy of this cluster's data directories")
+    expect((await findMoment(archived.store)).moment!.note).toEqual(note)
+  }, ONE_NODE)
+})
+
+test('a node whose archive was emptied fills it again', async () => {
+  await withArchive(async archived => {
+    await archived.createTopic('t')
+    await archived.produce('t', numbers(5))
+    await archived.whole()
+    for (const name of await archived.names('')) await archived.store.delete(name)
+    await archived.produce('t', numbers(5, 5))
+    expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(10))
+  })
+})
+
+test('a node with another address, or another key, says so and copies nothing', async () => {
+  await withArchive(
+    async archived => {
+      const { cluster } = archived
+      await writeFile(cluster.world.env(hostOf(3)).disk, '/key', Buffer.from(KEY))
+      await Promise.all([
+        cluster.start(1),
+        cluster.start(2, { 'archive.address': 's3://other' }),
+        cluster.start(3, { 'archive.key.file': '/key' }),
+      ])
+      await archived.createTopic('t', { partitions: 3 })
+      await archived.produce('t', numbers(20))
+      await archived.sleep(10_000)
+      expect((await archived.report(2)).problem).toContain('All need the same bucket or folder')
+      expect((await archived.report(3)).problem).toContain('is not encrypted')
+      expect((await archived.names('tails/')).filter(name => !name.startsWith('tails/node1-'))).toEqual([])
+    },
+    { starts: false },
+  )
+})
+
+test('with a key file nothing but the claims can be read, and a reader is told which key it lacks', async () => {
+  await withArchive(
+    async archived => {
+      const { cluster } = archived
+      const { clientEnv } = cluster
+      for (const { disk } of [cluster.world.env(hostOf(1)), clientEnv]) await writeFile(disk, '/key', Buffer.from(KEY))
+      await writeFile(clientEnv.disk, '/other-key', Buffer.from(`not ${KEY}`))
+      await cluster.start(1, { 'archive.key.file': '/key' })
+      await archived.createTopic('secret-name')
+      await archived.produce('secret-name', ['secret value'])
+      await cluster.stop(1)
+      for (const name of await archived.names('')) expect((await archived.store.get(name)).includes('secret')).toBe(false)
+      const { store, keyId } = await openArchive(clientEnv, { address: ADDRESS, keyFile: '/key' })
+      expect([...(await findMoment(store)).moment!.catalogue.values()][0]!.get(0)!.endOffset).toBe(1)
+      await expect(openArchive(clientEnv, { address: ADDRESS })).rejects.toThrow(`encrypted with the key ${keyId}. Name its file`)
+      await expect(openArchive(clientEnv, { address: ADDRESS, keyFile: '/other-key' })).rejects.toThrow('but the key file holds the key')
+      await expect(cluster.start(1, { 'archive.key.file': '/missing' })).rejects.toThrow('/missing does not exist')
+    },
+    { ...ONE_NODE, starts: false },
+  )
+})
