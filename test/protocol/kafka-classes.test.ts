@@ -59,6 +59,6 @@ function ofField(layout: Layout, value: unknown, version: number): unknown {
   if (layout.kind === 'array') return (value as unknown[]).map(element => ofField(layout.element!.layout, element, version))
   if (layout.kind === 'records') return ''
   if (layout.kind === 'bytes') return (value as Buffer).toString('base64')
-  if (layout.kind === 'big') return Number(value)
+  if (typeof value === 'bigint') return Number(value)
   return value
 }

@@ -177,7 +177,8 @@ function randomOf(layout: Layout, version: number, path: string, depth: number, 
       return random.pick([0, 1, 2 ** 32 - 1, random.uint32()])
     case 'i64': {
       const wide = random.below(2 ** 21) * 2 ** 32 + random.uint32()
-      return random.pick([0, 1, -1, 2 ** 53 - 1, 1 - 2 ** 53, 2 ** 63, -(2 ** 63), 2 ** 32, -(2 ** 32), random.below(1000), wide, -wide])
+      const [max, min] = layout.wide === 'exact' ? [2n ** 63n - 1n, -(2n ** 63n)] : [2 ** 63, -(2 ** 63)]
+      return random.pick([0, 1, -1, 2 ** 53 - 1, 1 - 2 ** 53, max, min, 2 ** 32, -(2 ** 32), random.below(1000), wide, -wide])
     }
     case 'big':
       return BigInt.asIntN(64, (BigInt(random.uint32()) << 32n) + BigInt(random.uint32()))
