@@ -52,6 +52,26 @@ describe('pool', () => {
     expect(data.names()).toEqual(['d0', 'd1', 'r'])
   })
 
+  test('a write starts at once, however many flushes wait for the disk, and those start in order', () => {
+    const { add, names, finish } = bench(8)
+    for (let i = 0; i < 20; i++) add('flush', `f${i}`)
+    add('data', 'write')
+    expect(names()).toEqual(['f0', 'f1', 'f2', 'f3', 'write'])
+    finish('f1')
+    expect(names()).toEqual(['f0', 'f2', 'f3', 'write', 'f4'])
+  })
+
+  test('in a small pool, a write waits for one flush only, and flushes go on between writes', () => {
+    const { add, names, finish } = bench(4)
+    for (let i = 0; i < 20; i++) add('flush', `f${i}`)
+    add('data', 'w0')
+    finish('f0')
+    expect(names()).toEqual(['f1', 'w0'])
+    add('data', 'w1')
+    finish('w0')
+    expect(names()).toEqual(['f1', 'f2'])
+  })
+
   test('an urgent job starts at once', () => {
     const { add, names } = bench(4)
     for (let i = 0; i < 5; i++) add('data', `d${i}`)

@@ -97,7 +97,7 @@ export class RealFile implements DiskFile {
     this.#flushWaiters.push(done)
     if (this.#flushQueued) return
     this.#flushQueued = true
-    this.#world.pool.run('data', finished => {
+    this.#world.pool.run('flush', finished => {
       const waiters = this.#flushWaiters
       this.#flushWaiters = []
       this.#flushQueued = false

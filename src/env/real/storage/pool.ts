@@ -4,12 +4,14 @@
 //
 // With a pool of N threads, the lanes have these limits:
 // - `urgent` starts at once.
-// - `data` (write, flush, index) and `unlink` together use at most N − 2 threads, and `unlink` only one of them.
+// - `data` (write, index) and `unlink` together use at most N − 2 threads, and `unlink` only one of them.
+// - `flush` joins the queue of `data`, but with at most N − 4 jobs at a time (2 in a small pool). Partitions that fill evenly are all
+//   flushed at the same moment, and a write must not wait until the disk has taken their bytes.
 // - `read` uses at most N − 2 threads.
 // - `data`, `unlink` and `read` together use at most N − 1 threads. So reads from disk and flushes cannot block each other,
 //   and `urgent` always finds a free thread.
 
-export type Lane = 'urgent' | 'read' | 'data' | 'unlink'
+export type Lane = 'urgent' | 'read' | 'data' | 'flush' | 'unlink'
 
 /** Starts the work. It must call `finished` once, later, when its thread is free again. */
 export type Job = (finished: () => void) => void
@@ -18,17 +20,22 @@ export class Pool {
   /** Limit for `data` and `unlink` together, and for `read`. */
   readonly #laneLimit: number
   readonly #totalLimit: number
+  readonly #flushLimit: number
+  /** Flushes that run, or wait in the queue of `data`. */
+  #flushesAdmitted = 0
   #dataRunning = 0
   #readsRunning = 0
   #totalRunning = 0
   #unlinkRunning = 0
   readonly #reads = new Fifo<Job>()
   readonly #data = new Fifo<Job>()
+  readonly #flushes = new Fifo<Job>()
   readonly #unlinks = new Fifo<Job>()
 
   constructor(options: { readonly threads: number }) {
     this.#laneLimit = Math.max(1, options.threads - 2)
     this.#totalLimit = Math.max(2, options.threads - 1)
+    this.#flushLimit = Math.max(2, options.threads - 4)
   }
 
   run(lane: Lane, job: Job): void {
@@ -41,6 +48,10 @@ export class Pool {
         break
       case 'data':
         this.#data.push(job)
+        break
+      case 'flush':
+        this.#flushes.push(job)
+        this.#admitFlush()
         break
       case 'unlink':
         this.#unlinks.push(job)
@@ -66,6 +77,19 @@ export class Pool {
         )
       })
     })
+  }
+
+  #admitFlush(): void {
+    const flush = this.#flushesAdmitted < this.#flushLimit ? this.#flushes.shift() : undefined
+    if (flush === undefined) return
+    this.#flushesAdmitted++
+    this.#data.push(finished =>
+      flush(() => {
+        this.#flushesAdmitted--
+        this.#admitFlush()
+        finished()
+      }),
+    )
   }
 
   #start(): void {
