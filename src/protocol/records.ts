@@ -445,8 +445,19 @@ export class RecordWalk implements RecordView {
     return headers
   }
 
-  /** Reads a zig-zag varint of at most 5 bytes. */
+  /** Reads a zig-zag varint. Nearly all have one or two bytes, and this function is small enough for V8 to inline it. */
   #varint(): number {
+    const bytes = this.#bytes
+    let p = this.#position
+    let value = bytes[p++]!
+    if (value > 0x7f) value = (value & 0x7f) | (bytes[p++]! << 7)
+    if (value > 0x3fff || p > this.#limit) return this.#longVarint()
+    this.#position = p
+    return (value >>> 1) ^ -(value & 1)
+  }
+
+  /** Reads a zig-zag varint of at most 5 bytes. */
+  #longVarint(): number {
     const bytes = this.#bytes
     let p = this.#position
     if (p >= this.#limit) this.#damaged('ends inside a field')
@@ -497,8 +508,12 @@ export class RecordWalk implements RecordView {
   }
 
   #skip(size: number, what: string): void {
-    if (size < -1 || size > this.#limit - this.#position) this.#damaged(`${what} of ${size} bytes, ${this.#limit - this.#position} left`)
+    if (size < -1 || size > this.#limit - this.#position) this.#wrongSize(size, what)
     if (size > 0) this.#position += size
+  }
+
+  #wrongSize(size: number, what: string): never {
+    this.#damaged(`${what} of ${size} bytes, ${this.#limit - this.#position} left`)
   }
 
   #skipHeaders(): void {
