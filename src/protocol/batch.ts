@@ -116,8 +116,11 @@ function int32(b: Uint8Array, p: number): number {
   return (b[p]! << 24) | (b[p + 1]! << 16) | (b[p + 2]! << 8) | b[p + 3]!
 }
 
+/** A number that fits 32 bits is not multiplied: V8 would keep it as a float, and change the shape of every object that gets it. */
 function int64(b: Uint8Array, p: number): number {
-  return int32(b, p) * TWO_TO_32 + (int32(b, p + 4) >>> 0)
+  const high = int32(b, p)
+  const low = int32(b, p + 4) >>> 0
+  return high === low >> 31 ? low | 0 : high * TWO_TO_32 + low
 }
 
 function setInt16(b: Uint8Array, p: number, value: number): void {

@@ -135,8 +135,9 @@ class DecoderSource {
         return `${variable} = ${INLINE[layout.kind]}`
       case 'i64': {
         const [high, low] = [this.#name('h'), this.#name('l')]
+        // The first case keeps a number of 32 bits an integer for V8, as `int64` in batch.ts does.
         return `const ${high} = ${I32}, ${low} = ${I32} >>> 0
-${variable} = ${high} > 2097151 || ${high} < -2097152 ? ${WIDE[layout.wide]}(${high}, ${low}) : ${high} * 4294967296 + ${low}`
+${variable} = ${high} === ${low} >> 31 ? ${low} | 0 : ${high} > 2097151 || ${high} < -2097152 ? ${WIDE[layout.wide]}(${high}, ${low}) : ${high} * 4294967296 + ${low}`
       }
       case 'big':
         return `${variable} = bigInt64(b, p, end); p += 8`

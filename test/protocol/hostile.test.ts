@@ -1,6 +1,8 @@
 // Damaged and hostile bytes: a decoder returns a value or throws a ProtocolError, and allocates memory in proportion to its input.
+
 import { describe, expect, test } from 'vitest'
 import { DeleteGroups, Fetch, Metadata, Produce } from '../../src/protocol/api-table.ts'
+import { baseOffset } from '../../src/protocol/batch.ts'
 import { ProtocolError } from '../../src/protocol/errors.ts'
 import { budget, MAX_ARRAY_LENGTH, MAX_DECODED_BYTES, MAX_TAGGED_FIELDS } from '../../src/protocol/reading.ts'
 import { arr, type Codec, i8, i32, i64, receivedProducerId, records, schema, str, struct, uuid } from '../../src/protocol/schema.ts'
@@ -127,6 +129,13 @@ describe('checks of a decoder', () => {
     const bytes = Buffer.alloc(8)
     bytes.writeBigInt64BE(BigInt(a))
     expect(decode(codec, [...bytes])).toEqual({ a })
+  })
+
+  test.each([0, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, -(2 ** 31), -(2 ** 31) - 1, -(2 ** 32)])('the int64 %d keeps its sign', a => {
+    const bytes = Buffer.alloc(8)
+    bytes.writeBigInt64BE(BigInt(a))
+    expect(decode(message({ a: i64 }, 1), [...bytes])).toEqual({ a })
+    expect(baseOffset(bytes, 0)).toBe(a)
   })
 
   test('a clamped int64 beyond 2^53 becomes the largest or smallest int64', () => {

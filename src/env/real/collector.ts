@@ -98,4 +98,7 @@ export function stayLean(): void {
   isLean = true
   keepYoungSmall()
   process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=50')
+  // When the first Buffer of a process is freed by `free`, V8 discards all optimised code that reads Buffers. Now there is none yet.
+  const first = new ArrayBuffer(1)
+  structuredClone(first, { transfer: [first] })
 }
