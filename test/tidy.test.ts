@@ -328,6 +328,7 @@ describe('state of the process', () => {
     'src/protocol/writer.ts: arena',
     'src/util/crc32c.ts: native',
     'src/util/crc32c.ts: beforeNativeBytes',
+    'src/util/crc32c.ts: fold',
     // Memory of native libraries belongs to the process. Environments set the collector and publish the total.
     'src/util/native/memory.ts: collector',
     'src/util/native/memory.ts: sinceBytes',

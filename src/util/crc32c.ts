@@ -1,10 +1,15 @@
 // CRC-32C (Castagnoli), the checksum of record batches. @node-rs/crc32 computes it with the processor's own instruction. JavaScript
 // (slicing by 8) computes it for short inputs, where calling native code costs more than the checksum, and on platforms without the binary.
+// Long inputs are shortened first, at twice the speed of the binary (crc32c-fold.ts).
 
+import { compileFold, type Fold } from './crc32c-fold.ts'
 import { loadNativePackage } from './native/package.ts'
 
 /** Up to this many bytes, JavaScript is as fast as native code (measured; see bench/parts/records.ts). */
 const NATIVE_FROM_BYTES = 200
+
+/** From this many bytes on, shortening an input is faster than the binary alone (measured). */
+const FOLD_FROM_BYTES = 32 * 1024
 
 /**
  * The binary is loaded after this many bytes. Loading takes 17 ms of CPU, as much as this takes in JavaScript, and it would delay the first
@@ -18,14 +23,24 @@ type NativeCrc32c = (input: Uint8Array) => number
 let native: NativeCrc32c | null | undefined
 /** Bytes that JavaScript has checked in the place of the binary. */
 let beforeNativeBytes = 0
+/** undefined: not compiled yet. null: this process cannot run it. */
+let fold: Fold | null | undefined
 
 /** The CRC-32C of bytes start…end (exclusive), as an unsigned 32-bit number. */
 export function crc32c(buffer: Uint8Array, start: number, end: number): number {
-  if (end - start >= NATIVE_FROM_BYTES) {
-    if (native === undefined && (beforeNativeBytes += end - start) > LOAD_AFTER_BYTES) native = loadNative()
-    if (native != null) return native(buffer.subarray(start, end))
+  if (end - start < NATIVE_FROM_BYTES) return crc32cInJavaScript(buffer, start, end)
+  if (native === undefined) {
+    if ((beforeNativeBytes += end - start) <= LOAD_AFTER_BYTES) return crc32cInJavaScript(buffer, start, end)
+    native = loadNative()
   }
-  return crc32cInJavaScript(buffer, start, end)
+  const bytes = shortened(buffer.subarray(start, end))
+  return native === null ? crc32cInJavaScript(bytes, 0, bytes.length) : native(bytes)
+}
+
+function shortened(bytes: Uint8Array): Uint8Array {
+  if (bytes.length < FOLD_FROM_BYTES) return bytes
+  if (fold === undefined) fold = compileFold()
+  return fold === null ? bytes : fold(bytes)
 }
 
 /** The native function, or null if this platform has no binary. Exported for tests; other code calls `crc32c`. */

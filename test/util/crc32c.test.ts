@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { crc32c, crc32cInJavaScript, loadNative } from '../../src/util/crc32c.ts'
+import { compileFold } from '../../src/util/crc32c-fold.ts'
 
 // RFC 3720 appendix B.4, and the check value of the Castagnoli polynomial.
 const KNOWN: [name: string, bytes: Buffer, crc: number][] = [
@@ -33,5 +34,26 @@ describe('crc32c', () => {
         expect(crc32c(bytes, start, end)).toBe(expected)
       }
     }
+  })
+
+  const long = Buffer.from(Array.from({ length: 300_000 }, (_, i) => Math.imul(i * i + i, 0x9e3779b1) >>> 24))
+
+  test('a shortened input has the checksum of the whole, at every length around the ends of rounds and chunks', () => {
+    const fold = compileFold()!
+    for (const around of [5470, 5275 + 8192, 5275 + 32_768, 5275 + 65_536, 290_000]) {
+      for (let length = around - 70; length <= around + 70; length++) {
+        const input = long.subarray(length % 17, (length % 17) + length)
+        const short = fold(input)
+        expect(short.length).toBeLessThan(5400)
+        expect(crc32cInJavaScript(short, 0, short.length)).toBe(crc32cInJavaScript(input, 0, length))
+      }
+    }
+  })
+
+  test('long inputs keep their checksum and their bytes when the faster ways take over', () => {
+    const copy = Buffer.from(long)
+    const expected = crc32cInJavaScript(long, 21, 299_000)
+    for (let i = 0; i < 10; i++) expect(crc32c(long, 21, 299_000)).toBe(expected)
+    expect(long.equals(copy)).toBe(true)
   })
 })
