@@ -1,9 +1,11 @@
 // In the tab, this module stands for all those that need Node (site.ts lists them). It has what three brokers and their clients call.
-// The other names exist only to be imported: the playground has no logins, no certificates, no streams, no patterns of topics and no compression.
+// The other names exist only to be imported: the playground has no logins, no certificates, no streams and no patterns of topics,
+// and its only compression is gzip.
 import { hmac } from '@noble/hashes/hmac'
 import { md5 } from '@noble/hashes/legacy'
 import { pbkdf2 } from '@noble/hashes/pbkdf2'
 import { sha256, sha512 } from '@noble/hashes/sha2'
+import * as fflate from 'fflate'
 
 const HASHES = { md5, sha256, sha512 }
 
@@ -36,6 +38,11 @@ export function isUtf8(bytes: Uint8Array): boolean {
   return Buffer.from(Buffer.from(bytes).toString()).equals(bytes)
 }
 
+/** Without the time in its header, so that a seed gives the same bytes in each run. */
+export const gzipSync = (bytes: Uint8Array): Buffer => Buffer.from(fflate.gzipSync(bytes, { mtime: 0 }))
+/** It needs no limit, because only the playground's own producer writes here. */
+export const gunzipSync = (bytes: Uint8Array): Buffer => Buffer.from(fflate.gunzipSync(bytes))
+
 const tasks = new MessageChannel()
 const callbacks: (() => void)[] = []
 Object.assign(tasks.port1, { onmessage: () => callbacks.shift()!() })
@@ -55,8 +62,6 @@ export {
   unavailable as default,
   unavailable as createDecipheriv,
   unavailable as createPrivateKey,
-  unavailable as gunzipSync,
-  unavailable as gzipSync,
   unavailable as loadNativePackage,
   unavailable as Readable,
   unavailable as RE2JSSyntaxException,

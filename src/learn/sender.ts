@@ -11,6 +11,8 @@ export const TOPIC = 'orders'
 export const KEYS: readonly string[] = ['alice', 'ben', 'carol', 'dev', 'emma', 'fay']
 
 const ACKS = { all: -1, '1': 1, '0': 0 } as const
+/** A change of these settings takes a new producer. */
+const OF_PRODUCER = ['acks', 'isIdempotent', 'compression'] as const
 /** An answer that takes longer is drawn as overdue. */
 const OVERDUE_MS = 350
 const SHOWN_WAITING = 4
@@ -60,7 +62,7 @@ export class Sender {
   change(changes: Partial<SenderSettings>): void {
     const before = this.#settings
     this.#settings = { ...before, ...changes }
-    if (this.#settings.acks !== before.acks || this.#settings.isIdempotent !== before.isIdempotent) {
+    if (OF_PRODUCER.some(name => this.#settings[name] !== before[name])) {
       // Each record that it cannot deliver any more is counted as failed.
       this.#producer.close().catch(() => {})
       this.#producer = this.#newProducer()
@@ -120,8 +122,8 @@ export class Sender {
   }
 
   #newProducer(): Producer {
-    const { acks, isIdempotent } = this.#settings
-    return this.#program.kafka.producer({ acks: ACKS[acks], idempotent: isIdempotent && acks === 'all' })
+    const { acks, isIdempotent, compression } = this.#settings
+    return this.#program.kafka.producer({ acks: ACKS[acks], idempotent: isIdempotent && acks === 'all', compression })
   }
 
   #flowOn(): void {

@@ -17,6 +17,7 @@ const SETTINGS: Readonly<Record<keyof SenderSettings, Allowed>> = {
   acks: ['all', '1', '0'],
   isIdempotent: [true, false],
   keys: ['six', 'one', 'none'],
+  compression: ['none', 'gzip'],
   recordsPerSecond: [0, 1, 3, 10],
 }
 

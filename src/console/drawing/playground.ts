@@ -45,6 +45,7 @@ export interface SenderSettings {
   /** Counts only with acks=all. */
   readonly isIdempotent: boolean
   readonly keys: 'six' | 'one' | 'none'
+  readonly compression: 'none' | 'gzip'
   readonly recordsPerSecond: 0 | 1 | 3 | 10
 }
 

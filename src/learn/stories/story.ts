@@ -25,7 +25,7 @@ export interface Step {
 }
 
 export function setupOf({ setup }: Story): Setup {
-  const { acks = 'all', isIdempotent = true, keys = 'six', recordsPerSecond = 0, ...others } = setup
+  const { acks = 'all', isIdempotent = true, keys = 'six', compression = 'none', recordsPerSecond = 0, ...others } = setup
   return {
     partitionCount: 3,
     consumerCount: 1,
@@ -34,7 +34,7 @@ export function setupOf({ setup }: Story): Setup {
     workMs: 120,
     hasTransactions: false,
     ...others,
-    settings: { acks, isIdempotent, keys, recordsPerSecond },
+    settings: { acks, isIdempotent, keys, compression, recordsPerSecond },
   }
 }
 

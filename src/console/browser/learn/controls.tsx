@@ -127,6 +127,10 @@ export function Settings({ settings, send }: { readonly settings: SenderSettings
         ['one', 'only alice'],
         ['none', 'none'],
       ])}
+      {choice('compression', 'Compression', [
+        ['none', 'off'],
+        ['gzip', 'gzip'],
+      ])}
       {choice('acks', 'acks', [
         ['all', 'all'],
         ['1', '1'],
