@@ -114,7 +114,7 @@ export class Scene {
   #look(): void {
     const atMs = this.#elapsedMs()
     const seen = this.#stage.look()
-    const lost = this.sender.findLost(seen)
+    const lost = this.sender.findLost(seen, this.#stage)
     const moment = this.#withPrograms(seen)
     this.#tell(changesBetween(this.#moment, moment, atMs))
     for (const { key, value } of lost)

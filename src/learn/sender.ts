@@ -4,7 +4,7 @@ import type { DrawnProducer, DrawnRecord, Moment, WaitingRecord } from '../conso
 import type { PlaygroundView, SenderSettings } from '../console/drawing/playground.ts'
 import type { Timer } from '../env/env.ts'
 import { murmur2 } from '../util/murmur2.ts'
-import type { Program } from './stages/stage.ts'
+import type { Program, Stage } from './stages/stage.ts'
 
 export const TOPIC = 'orders'
 /** In a topic with three partitions, their hashes are partitions 0, 1, 2, 0, 1, 2. */
@@ -38,7 +38,8 @@ export class Sender {
   /** The number of orders by key. */
   readonly #orders = new Map<string | null, number>()
   readonly #pending = new Set<Pending>()
-  #watched: Acknowledged[] = []
+  /** Each record with the leader on which it was last found. It is watched until it is below the high watermark and no longer drawn. */
+  readonly #watched = new Map<Acknowledged, number | null>()
   #transactional: Producer | undefined
   /** `end` is undefined once it was called. */
   #transaction: { end: ((commits: boolean) => void) | undefined } | undefined
@@ -96,20 +97,25 @@ export class Sender {
   }
 
   /** @returns the acknowledged records that are missing for the first time */
-  findLost({ topics }: Moment): Acknowledged[] {
+  findLost({ topics }: Moment, disks: Pick<Stage, 'recordAt'>): Acknowledged[] {
     const partitions = topics.find(({ name }) => name === TOPIC)?.partitions ?? []
     const lost: Acknowledged[] = []
-    this.#watched = this.#watched.filter(record => {
+    for (const [record, foundOn] of this.#watched) {
       const state = partitions[record.partition]
-      const { endOffset = null, records = [] } = state?.replicas.find(({ nodeId }) => nodeId === state.leaderId) ?? {}
-      if (endOffset === null) return true
-      const stored = records.find(({ offset }) => offset === record.offset)
-      // A record before the last ones cannot be compared any more.
-      if (stored === undefined && record.offset < endOffset) return false
-      const isThere = stored?.key === record.key && stored.value === record.value
-      if (!isThere) lost.push(record)
-      return isThere
-    })
+      const leader = state?.replicas.find(({ nodeId }) => nodeId === state.leaderId)
+      if (leader?.endOffset == null) continue
+      const { nodeId, endOffset, records = [] } = leader
+      const drawn = records.find(({ offset }) => offset === record.offset)
+      const isOlder = drawn === undefined && record.offset < endOffset
+      if (isOlder && foundOn === nodeId) {
+        if (record.offset < (state?.highWatermark ?? 0)) this.#watched.delete(record)
+        continue
+      }
+      const stored = isOlder ? disks.recordAt({ ...record, topic: TOPIC, nodeId }) : drawn
+      if (stored?.key === record.key && stored.value === record.value) this.#watched.set(record, nodeId)
+      // Retention may have deleted an older one.
+      else if (this.#watched.delete(record) && (stored !== undefined || !isOlder)) lost.push(record)
+    }
     this.#counts.lost += lost.length
     return lost
   }
@@ -150,7 +156,7 @@ export class Sender {
       // With acks=0 there is no answer, and so no offset.
       if (offset < 0) return
       this.#counts.acknowledged++
-      this.#watched.push({ ...record, partition, offset })
+      this.#watched.set({ ...record, partition, offset }, null)
     } catch {
       // The client has given up after its retries.
       this.#counts.failed++

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { Playground } from '../../src/learn/playground.ts'
 import { SimulatedStage } from '../../src/learn/stages/simulated.ts'
 import { STORIES } from '../../src/learn/stories/stories.ts'
+import { untilInSync, untilLeaderIsNot } from '../../src/learn/stories/story.ts'
 import { CLAIMS, Visitor } from './claims.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
@@ -13,4 +14,19 @@ test.each(STORIES.slice(1).map(({ title, id }) => [title, id]))('the cluster doe
   await stage.world.run(() => CLAIMS[id]!(new Visitor(playground)), { maxMs: 60_000 })
   expect(playground.view.story).toMatchObject({ button: null, question: { text: expect.stringContaining('?') } })
   expect(stage.world.failures).toEqual([])
+})
+
+test('each acknowledged record that a new leader lacks is counted as lost, also if it is no longer drawn', async () => {
+  const stage = await SimulatedStage.open(SEED)
+  const { scene } = await stage.world.run(() => Playground.open(stage, 'acks'))
+  const burst = (key: string) => Promise.all(Array.from({ length: 25 }, () => scene.sender.send(key)))
+  const play = async () => {
+    await burst('alice')
+    await untilInSync(scene, 3)
+    await scene.apply(1, 'cut')
+    await burst('ben')
+    await untilLeaderIsNot(scene, 1)
+  }
+  await stage.world.run(play, { maxMs: 60_000 })
+  expect(scene.moment.producer).toMatchObject({ acknowledged: 50, lost: 25 })
 })

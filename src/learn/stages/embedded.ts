@@ -1,6 +1,6 @@
 // A stage in this process: the nodes of the test kit, in memory, on real ports of 127.0.0.1.
 import { Kafka } from '../../client/kafka.ts'
-import type { Condition, Moment } from '../../console/drawing/moment.ts'
+import type { Condition, Moment, StoredRecord } from '../../console/drawing/moment.ts'
 import type { NodeFault } from '../../console/drawing/playground.ts'
 import type { Clock, Logger } from '../../env/env.ts'
 import { doorsOf } from '../../testing/embedded/doors.ts'
@@ -9,7 +9,7 @@ import type { EmbeddedNode } from '../../testing/embedded/node.ts'
 import { NodeProcess } from '../../testing/embedded/node-process.ts'
 import { NodeSet } from '../../testing/embedded/node-set.ts'
 import { Links } from '../../testing/faults.ts'
-import { ClusterObserver } from '../../testing/moments/observer.ts'
+import { ClusterObserver, type RecordPlace } from '../../testing/moments/observer.ts'
 import type { RequestFaults } from '../../testing/requests/request-faults.ts'
 import { formatAddress } from '../../util/address.ts'
 import { CLIENT_SETTINGS, NODE_IDS, NODE_SETTINGS, type Program, type Stage } from './stage.ts'
@@ -47,6 +47,10 @@ export class EmbeddedStage implements Stage {
 
   look(): Moment {
     return this.#observer.look()
+  }
+
+  recordAt(place: RecordPlace): StoredRecord | undefined {
+    return this.#observer.recordAt(place)
   }
 
   async apply(nodeId: number, fault: NodeFault): Promise<void> {

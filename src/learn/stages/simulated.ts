@@ -1,12 +1,12 @@
 // A stage on virtual time. The seed and the actions decide the whole run. It needs nothing but the globals of a page.
 import { Kafka } from '../../client/kafka.ts'
-import type { Moment } from '../../console/drawing/moment.ts'
+import type { Moment, StoredRecord } from '../../console/drawing/moment.ts'
 import type { NodeFault } from '../../console/drawing/playground.ts'
 import type { Clock } from '../../env/env.ts'
 import { SimWorld } from '../../env/sim/world.ts'
 import { SimulatedCluster } from '../../simulation/cluster/cluster.ts'
 import { observerOf } from '../../simulation/cluster/moments.ts'
-import type { ClusterObserver } from '../../testing/moments/observer.ts'
+import type { ClusterObserver, RecordPlace } from '../../testing/moments/observer.ts'
 import { RequestFaults } from '../../testing/requests/request-faults.ts'
 import { CLIENT_SETTINGS, NODE_IDS, NODE_SETTINGS, type Program, type Stage } from './stage.ts'
 
@@ -47,6 +47,10 @@ export class SimulatedStage implements Stage {
 
   look(): Moment {
     return this.#observer.look()
+  }
+
+  recordAt(place: RecordPlace): StoredRecord | undefined {
+    return this.#observer.recordAt(place)
   }
 
   apply(nodeId: number, fault: NodeFault): Promise<void> {

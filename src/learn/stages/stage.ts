@@ -1,8 +1,9 @@
 // The place where a playground runs: three brokers, and machines for programs. embedded.ts has real ports, simulated.ts virtual time.
 import type { Kafka, KafkaSettings } from '../../client/kafka.ts'
-import type { Moment } from '../../console/drawing/moment.ts'
+import type { Moment, StoredRecord } from '../../console/drawing/moment.ts'
 import type { NodeFault } from '../../console/drawing/playground.ts'
 import type { Clock } from '../../env/env.ts'
+import type { RecordPlace } from '../../testing/moments/observer.ts'
 import type { RequestFaults } from '../../testing/requests/request-faults.ts'
 
 export const NODE_IDS: readonly number[] = [1, 2, 3]
@@ -13,6 +14,7 @@ export interface Stage {
   readonly address: string | null
   readonly requestFaults: RequestFaults
   look(): Moment
+  recordAt(place: RecordPlace): StoredRecord | undefined
   /** Resolves when the fault has begun. A fault that the node's condition does not allow has no effect. */
   apply(nodeId: number, fault: NodeFault): Promise<void>
   startProgram(clientId: string): Program

@@ -32,7 +32,7 @@ export class LogTail {
 
   /** @param folder  the directory of the partition */
   read(folder: DirectoryNode): Tail {
-    const names = [...folder.entries.keys()].filter(name => SEGMENT.test(name)).sort()
+    const names = segmentNames(folder)
     const files = names.map(name => folder.entries.get(name)!).filter(entry => entry.kind === 'file')
     const last = this.#batches.at(-1)
     // A log that was truncated or replaced is read again from its start.
@@ -51,6 +51,21 @@ export class LogTail {
     else if (newest !== last) this.#tail = { endOffset: batch.lastOffset(newest.header, 0) + 1, records: lastRecords(batches) }
     return this.#tail
   }
+}
+
+/** Finds any record of the copy. It reads the headers of one segment. */
+export function recordAt(folder: DirectoryNode, offset: number): StoredRecord | undefined {
+  const file = folder.entries.get(segmentNames(folder).findLast(name => Number.parseInt(name, 10) <= offset) ?? '')
+  if (file?.kind !== 'file') return undefined
+  for (let position = 0, header = headerAt(file, 0); header !== undefined; header = headerAt(file, position)) {
+    if (batch.lastOffset(header, 0) >= offset) return decode({ file, position, header }, offset).at(-1)
+    position += batch.batchSize(header, 0)
+  }
+  return undefined
+}
+
+function segmentNames(folder: DirectoryNode): string[] {
+  return [...folder.entries.keys()].filter(name => SEGMENT.test(name)).sort()
 }
 
 export function shownText(bytes: Buffer | null): string | null {
@@ -81,10 +96,12 @@ function lastRecords(batches: readonly Batch[]): StoredRecord[] {
   return found.slice(-KEPT_RECORDS)
 }
 
-function decode({ file, position, header }: Batch): StoredRecord[] {
+/** Returns the last records of a batch, up to an offset. */
+function decode({ file, position, header }: Batch, lastOffset = Number.POSITIVE_INFINITY): StoredRecord[] {
   try {
     const bytes = file.bytes.read(position, batch.batchSize(header, 0))
     return decodeBatch(bytes, 0, { maxBytes: MAX_UNPACKED_BYTES })
+      .filter(({ offset }) => offset <= lastOffset)
       .slice(-KEPT_RECORDS)
       .map(({ offset, key, value }) =>
         batch.isControl(header, 0)

@@ -1,14 +1,22 @@
 // Builds the moments of a cluster whose nodes run in this process, embedded or simulated.
 // It only reads their memory and their disks, so a look sends no request and does not change a simulated run.
 import type { Broker } from '../../broker/broker.ts'
-import type { Condition, DrawnGroup, DrawnPartition, DrawnQuorum, DrawnReplica, Moment } from '../../console/drawing/moment.ts'
+import type {
+  Condition,
+  DrawnGroup,
+  DrawnPartition,
+  DrawnQuorum,
+  DrawnReplica,
+  Moment,
+  StoredRecord,
+} from '../../console/drawing/moment.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
-import type { FileTree } from '../../env/memory/tree.ts'
+import type { DirectoryNode, FileTree } from '../../env/memory/tree.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/image/image.ts'
 import type { Node } from '../../node/node.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { ClusterView, type GroupView } from '../fixtures/cluster-view.ts'
-import { LogTail } from './log-tail.ts'
+import { LogTail, recordAt } from './log-tail.ts'
 
 /** A drawing with more cannot be taken in. The oldest topics come first. */
 const MAX_PARTITIONS = 9
@@ -22,6 +30,13 @@ export interface ObservedNode {
   /** Its disk, and its data directory there. */
   readonly tree: FileTree
   readonly directory: string
+}
+
+export interface RecordPlace {
+  readonly nodeId: number
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
 }
 
 /** The facts about a partition that outlast its leader. */
@@ -76,6 +91,16 @@ export class ClusterObserver {
     }
   }
 
+  /** Finds a record on a node's disk, also one that is too old for a moment. */
+  recordAt({ nodeId, topic, partition, offset }: RecordPlace): StoredRecord | undefined {
+    const folder = folderOf(
+      this.#nodes().find(({ id }) => id === nodeId),
+      topic,
+      partition,
+    )
+    return folder && recordAt(folder, offset)
+  }
+
   #quorum(nodes: readonly ObservedNode[]): DrawnQuorum {
     const awake = nodes.flatMap(({ node, condition }) => (node === undefined || condition === 'paused' ? [] : [node]))
     this.#epoch = Math.max(this.#epoch, ...awake.map(({ quorum }) => quorum.epoch))
@@ -122,14 +147,19 @@ function partitionOf(
       remembered.lastStableOffset = Math.min(leading.log.firstUnstableOffset ?? Number.POSITIVE_INFINITY, remembered.highWatermark)
       remembered.hasMinIsr = leading.hasMinIsr
     }
-    const folder = observed?.tree.find(`${observed.directory}/logs/${topic.name}-${partition}`)
+    const folder = folderOf(observed, topic.name, partition)
     if (!remembered.tails.has(nodeId)) remembered.tails.set(nodeId, new LogTail())
-    const tail = folder?.kind === 'directory' ? remembered.tails.get(nodeId)!.read(folder) : { endOffset: 0, records: [] }
+    const tail = folder !== undefined ? remembered.tails.get(nodeId)!.read(folder) : { endOffset: 0, records: [] }
     return { nodeId, isInSync: isr.includes(nodeId), isFormerLeader: leading !== undefined && nodeId !== leader, ...tail }
   })
   const { highWatermark, lastStableOffset, hasMinIsr } = remembered
   const health = leader === -1 ? 'offline' : !hasMinIsr ? 'under-min-isr' : isr.length < replicas.length ? 'under-replicated' : 'healthy'
   return { partition, health, leaderId: leader === -1 ? null : leader, highWatermark, lastStableOffset, replicas }
+}
+
+function folderOf(observed: ObservedNode | undefined, topic: string, partition: number): DirectoryNode | undefined {
+  const found = observed?.tree.find(`${observed.directory}/logs/${topic}-${partition}`)
+  return found?.kind === 'directory' ? found : undefined
 }
 
 function leadingReplica(observed: ObservedNode, { topicId }: TopicImage, partition: number): LocalReplica | undefined {
