@@ -16,6 +16,8 @@ declare function addEventListener(type: string, listener: (event: { readonly por
 const MAX_TICKS_AT_ONCE = 8
 /** While only the time changes, the page hears of it this often. */
 const CLOCK_MS = 200
+/** The run is repeated in advance only when the slider has rested for so long. */
+const RESTING_MS = 300
 
 class Session {
   readonly #port: Port
@@ -26,6 +28,7 @@ class Session {
   #shown = { view: '', clock: '' }
   /** The real time at which the next tick is due. */
   #dueAtMs = 0
+  #commandAtMs = 0
   #timer: ReturnType<typeof setTimeout> | undefined
   /** Commands and ticks run one after another. After a failure none runs. */
   #queue: Promise<void> = Promise.resolve()
@@ -57,10 +60,11 @@ class Session {
       await this.#timeline.act(command, percent => this.#port.postMessage({ type: 'replaying', percent }))
       if (isStopped) await this.#timeline.step()
     }
-    this.#dueAtMs = performance.now()
+    this.#dueAtMs = this.#commandAtMs = performance.now()
   }
 
   async #catchUp(): Promise<void> {
+    if (performance.now() >= this.#preparingAtMs) await this.#timeline.prepare()
     if (!this.#isRunning) return
     const realTickMs = TICK_MS / this.#play.speed
     const now = performance.now()
@@ -72,6 +76,11 @@ class Session {
     return this.#isVisible && !this.#play.isStopped
   }
 
+  /** The real time from which an action in the past is prepared; infinite if there is nothing to prepare. */
+  get #preparingAtMs(): number {
+    return this.#isVisible && !this.#timeline.isPrepared ? this.#commandAtMs + RESTING_MS : Number.POSITIVE_INFINITY
+  }
+
   #show(): void {
     const { view, times } = this.#timeline
     const clock = JSON.stringify([this.#play, this.#isRunning ? Math.floor(times.atMs / (CLOCK_MS * this.#play.speed)) : times])
@@ -80,7 +89,9 @@ class Session {
       this.#port.postMessage({ type: 'shown', time: { ...times, ...this.#play }, ...(isNew && { view }) })
     this.#shown = { view, clock }
     clearTimeout(this.#timer)
-    if (this.#isRunning) this.#timer = setTimeout(() => this.#enqueue(() => this.#catchUp()), Math.ceil(this.#dueAtMs - performance.now()))
+    const nextAtMs = Math.min(this.#preparingAtMs, this.#isRunning ? this.#dueAtMs : Number.POSITIVE_INFINITY)
+    if (Number.isFinite(nextAtMs))
+      this.#timer = setTimeout(() => this.#enqueue(() => this.#catchUp()), Math.ceil(nextAtMs - performance.now()))
   }
 }
 

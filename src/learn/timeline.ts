@@ -1,6 +1,6 @@
 // A playground on virtual time, with a past. Time moves in ticks, and actions happen between two ticks, so the seed and the actions with
 // their ticks decide the whole run. The views of the last two minutes are kept, so going back and watching again costs nothing.
-// An action in the past repeats the run up to there, and drops what came after.
+// An action in the past repeats the run up to there, and drops what came after. While the past is shown, `prepare` begins with that.
 import type { Action } from '../console/drawing/playground.ts'
 import { Playground } from './playground.ts'
 import { LOOK_MS } from './scene.ts'
@@ -11,6 +11,8 @@ const KEPT_TICKS = 120_000 / TICK_MS
 /** One step ends after this time even if nothing has changed. */
 const MAX_STEP_TICKS = 3000 / TICK_MS
 const PROGRESS_TICKS = 40
+/** One call of `prepare` repeats so many ticks. */
+const PREPARED_TICKS = 8
 
 interface Run {
   readonly stage: SimulatedStage
@@ -24,6 +26,8 @@ export class Timeline {
   readonly seed: number
   readonly #storyId: string
   #run: Run
+  /** A repetition of the run that has not passed the time that is shown. */
+  #repetition: Run | undefined
   #actions: { readonly tick: number; readonly action: Action }[] = []
   /** Each view as JSON, with the tick from which it holds. */
   #views: { readonly tick: number; readonly text: string }[] = []
@@ -53,6 +57,11 @@ export class Timeline {
     return this.#shownTick < this.#run.tick
   }
 
+  /** False while an action would first have to repeat a part of the run. */
+  get isPrepared(): boolean {
+    return !this.isInPast || this.#repetition?.tick === this.#shownTick
+  }
+
   get #firstTick(): number {
     return Math.max(this.#views[0]!.tick, this.#run.tick - KEPT_TICKS)
   }
@@ -74,25 +83,40 @@ export class Timeline {
 
   seek(atMs: number): void {
     this.#shownTick = Math.min(this.#run.tick, Math.max(this.#firstTick, Math.round(atMs / TICK_MS)))
+    if (this.#repetition !== undefined && this.#repetition.tick > this.#shownTick) this.#repetition = undefined
+  }
+
+  /** Does a small part of the work that an action at the time that is shown would take. */
+  async prepare(): Promise<void> {
+    if (!this.isPrepared) await this.#repeat(PREPARED_TICKS)
   }
 
   /** @param onProgress  called now and then while the run is repeated */
   async act(action: Exclude<Action, { type: 'story' }>, onProgress?: (percent: number) => void): Promise<void> {
-    if (this.isInPast) await this.#repeatUpTo(this.#shownTick, onProgress)
+    if (this.isInPast) await this.#goOnFromPast(onProgress)
     this.#actions.push({ tick: this.#run.tick, action })
     await perform(this.#run, action)
   }
 
-  async #repeatUpTo(end: number, onProgress?: (percent: number) => void): Promise<void> {
+  async #goOnFromPast(onProgress?: (percent: number) => void): Promise<void> {
+    const end = this.#shownTick
+    while (!this.isPrepared) {
+      onProgress?.(Math.floor((100 * (this.#repetition?.tick ?? 0)) / Math.max(1, end)))
+      await this.#repeat(PROGRESS_TICKS)
+    }
     this.#actions = this.#actions.filter(({ tick }) => tick < end)
     this.#views = this.#views.filter(({ tick }) => tick <= end)
-    const run = await newRun(this.seed, this.#storyId)
+    this.#run = this.#repetition!
+    this.#repetition = undefined
+  }
+
+  async #repeat(tickCount: number): Promise<void> {
+    const run = (this.#repetition ??= await newRun(this.seed, this.#storyId))
+    const end = Math.min(this.#shownTick, run.tick + tickCount)
     while (run.tick < end) {
-      if (run.tick % PROGRESS_TICKS === 0) onProgress?.(Math.floor((100 * run.tick) / end))
       for (const { tick, action } of this.#actions) if (tick === run.tick) await perform(run, action)
       await runTick(run)
     }
-    this.#run = run
   }
 
   #keepView(): void {

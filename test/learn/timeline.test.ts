@@ -26,8 +26,12 @@ test('the past is shown as it was; the same click there gives the same run, and 
   expect(conditionsIn(timeline.view)).toEqual(['running', 'running', 'running'])
   expect(await runTo(timeline, 2000)).toEqual(first)
 
-  timeline.seek(600)
-  await timeline.act({ type: 'node', nodeId: 1, fault: 'kill' })
+  // The run is prepared beyond the click, so it is prepared anew.
+  for (const atMs of [700, 600]) {
+    timeline.seek(atMs)
+    while (!timeline.isPrepared) await timeline.prepare()
+  }
+  await timeline.act({ type: 'node', nodeId: 1, fault: 'kill' }, () => expect.unreachable('nothing is left to repeat'))
   expect(timeline.times.toMs).toBe(600)
   expect(await runTo(timeline, 2000)).toEqual(first)
 
