@@ -15,6 +15,8 @@ import { formatAddress } from '../../util/address.ts'
 import { CLIENT_SETTINGS, NODE_IDS, NODE_SETTINGS, type Program, type Stage } from './stage.ts'
 
 const SLOW_DISK_MS = 200
+/** The disks are in memory, and a person's own client may write to any number of topics. */
+const DISK_BUDGET = { 'disk.budget': '100MB', 'disk.budget.policy': 'delete' }
 /** The faults that people cause would fill their terminal with warnings. */
 const SILENT: Logger = { log: () => {} }
 
@@ -29,7 +31,9 @@ export class EmbeddedStage implements Stage {
   readonly #programs = new Set<NodeProcess>()
 
   static async open(): Promise<EmbeddedStage> {
-    return new EmbeddedStage(await NodeSet.open(readOptions({ nodes: NODE_IDS.length, config: NODE_SETTINGS, logger: SILENT })))
+    return new EmbeddedStage(
+      await NodeSet.open(readOptions({ nodes: NODE_IDS.length, config: { ...NODE_SETTINGS, ...DISK_BUDGET }, logger: SILENT })),
+    )
   }
 
   private constructor(nodes: NodeSet) {
