@@ -94,15 +94,16 @@ export function hostsOf(listening: string, allowed: readonly string[]): readonly
  *
  * A form cannot send JSON, so a handler that changes something must also refuse bodies of other types, and send no CORS headers.
  * @param hosts  public names by which the interface may be called; undefined: any
+ * @param o.takesNames  false if the server's command has no option for such names
  * @returns the reason for an answer with status 403; undefined if the request may be served
  */
-export function whyForeign(request: HttpRequest, hosts: readonly string[] | undefined): string | undefined {
+export function whyForeign(request: HttpRequest, hosts: readonly string[] | undefined, { takesNames = true } = {}): string | undefined {
   const { method, headers } = request
   const host = String(headers['host'] ?? '').toLowerCase()
   const name = host.replace(/:\d+$/, '')
   const isAllowed = hosts === undefined || isPrivateName(name) || (name !== '' && hosts.some(each => each.toLowerCase() === name))
   if (!isAllowed && !isProgramBehindProxy(request, host))
-    return `The Host ${plainText(host)} is not allowed: call this API by its IP address, or allow the name with --allow-host.`
+    return `The Host ${plainText(host)} is not allowed: call this API by its IP address${takesNames ? ', or allow the name with --allow-host' : ''}.`
   const { origin, 'sec-fetch-site': site, 'sec-fetch-mode': mode } = headers
   const isLink = method === 'GET' && mode === 'navigate'
   const isOwn = origin === `http://${host}` || origin === `https://${host}`

@@ -35,7 +35,7 @@ const ACTIONS: Readonly<Record<Action['type'], Readonly<Record<string, Allowed>>
 
 export function learnHandler(clock: Clock, playground: Playground, files: PageFiles): HttpHandler {
   const answer = (request: HttpRequest): HttpAnswer => {
-    const foreign = whyForeign(request, [])
+    const foreign = whyForeign(request, [], { takesNames: false })
     if (foreign !== undefined) throw new Refusal(403, foreign)
     const name = request.url.replace(/\?.*/s, '').slice(1) || 'index.html'
     const file = own(files, name)

@@ -31,6 +31,10 @@ test.each([
   expect(stage.look().nodes[0]!.condition).toBe('running')
 })
 
+test('the refusal of a public name names no option that the command lacks', async () => {
+  expect((await post(KILL, { host: 'rebound.example:1' })).body).toContain('call this API by its IP address.')
+})
+
 test('the page may load only its own files, and no other page can embed it', async () => {
   const { body, headers } = await handler({ method: 'GET', url: '/?seed=1', headers: { host: '127.0.0.1:1' }, body: '' })
   expect([body, headers['content-security-policy']]).toEqual([
