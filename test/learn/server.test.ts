@@ -59,3 +59,16 @@ test("the records, topics and groups of a person's own client are drawn like the
   await expect.poll(() => lastOf(1, 2)).toEqual(Array(3).fill({ offset: 0, key: null, value: null, kind: 'record' }))
   await expect.poll(() => playground.view.moment.groups[1]).toMatchObject({ groupId: 'own', partitions: [{ topic: 'orders', offset: 30 }] })
 })
+
+test('a client cannot fill the memory: the oldest records are deleted, and do not count as lost', { timeout: 120_000 }, async () => {
+  await using kafka = new Kafka({ bootstrapServers: playground.view.address! })
+  const { scene } = playground
+  await scene.send('alice')
+  await kafka.admin().createTopics([{ name: 'flood', numPartitions: 1, configs: { 'retention.bytes': '-1' } }])
+  const [producer, value] = [kafka.producer(), Buffer.alloc(1_000_000)]
+  for (let count = 0; count < 70; count++) await producer.send({ topic: 'flood', value })
+  const copies = () =>
+    scene.partitions[0]!.replicas.map(({ endOffset, records }) => [endOffset === scene.partitions[0]!.highWatermark, records])
+  await expect.poll(copies).toEqual(Array(3).fill([true, []]))
+  expect(scene.moment.producer).toMatchObject({ acknowledged: 1, lost: 0 })
+})

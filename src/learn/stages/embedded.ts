@@ -16,7 +16,7 @@ import { CLIENT_SETTINGS, NODE_IDS, NODE_SETTINGS, type Program, type Stage } fr
 
 const SLOW_DISK_MS = 200
 /** The disks are in memory, and a person's own client may write to any number of topics. */
-const DISK_BUDGET = { 'disk.budget': '100MB', 'disk.budget.policy': 'delete' }
+const DISK_BUDGET = { 'disk.budget': '64MB', 'disk.budget.policy': 'delete' }
 /** The faults that people cause would fill their terminal with warnings. */
 const SILENT: Logger = { log: () => {} }
 

@@ -41,6 +41,7 @@ export interface RecordPlace {
 
 /** The facts about a partition that outlast its leader. */
 interface Remembered {
+  logStartOffset: number
   highWatermark: number
   lastStableOffset: number
   hasMinIsr: boolean
@@ -81,7 +82,13 @@ export class ClusterObserver {
         name: topic.name,
         partitions: topic.partitions.map(state => {
           const key = `${topic.topicId} ${state.partition}`
-          const remembered = before.get(key) ?? { highWatermark: 0, lastStableOffset: 0, hasMinIsr: true, tails: new Map() }
+          const remembered = before.get(key) ?? {
+            logStartOffset: 0,
+            highWatermark: 0,
+            lastStableOffset: 0,
+            hasMinIsr: true,
+            tails: new Map(),
+          }
           this.#partitions.set(key, remembered)
           return partitionOf(nodes, { topic, state, remembered })
         }),
@@ -142,6 +149,7 @@ function partitionOf(
     const observed = nodes.find(({ id }) => id === nodeId)
     const leading = observed && leadingReplica(observed, topic, partition)
     if (leading !== undefined && nodeId === leader) {
+      remembered.logStartOffset = leading.log.logStartOffset
       // A new leader knows a lower value until its followers have fetched.
       remembered.highWatermark = Math.min(Math.max(remembered.highWatermark, leading.highWatermark), leading.log.logEndOffset)
       remembered.lastStableOffset = Math.min(leading.log.firstUnstableOffset ?? Number.POSITIVE_INFINITY, remembered.highWatermark)
@@ -150,7 +158,9 @@ function partitionOf(
     const folder = folderOf(observed, topic.name, partition)
     if (!remembered.tails.has(nodeId)) remembered.tails.set(nodeId, new LogTail())
     const tail = folder !== undefined ? remembered.tails.get(nodeId)!.read(folder) : { endOffset: 0, records: [] }
-    return { nodeId, isInSync: isr.includes(nodeId), isFormerLeader: leading !== undefined && nodeId !== leader, ...tail }
+    // A log whose records were all deleted has no file that tells its end.
+    const endOffset = tail.endOffset === 0 ? remembered.logStartOffset : tail.endOffset
+    return { nodeId, isInSync: isr.includes(nodeId), isFormerLeader: leading !== undefined && nodeId !== leader, ...tail, endOffset }
   })
   const { highWatermark, lastStableOffset, hasMinIsr } = remembered
   const health = leader === -1 ? 'offline' : !hasMinIsr ? 'under-min-isr' : isr.length < replicas.length ? 'under-replicated' : 'healthy'
