@@ -48,11 +48,11 @@ const count = async (page: Page, name: string) => Number(await page.locator(`[da
 /** Afterwards the leaders hold as many records as were acknowledged. The last ones are compressed. */
 async function killTheLeader(page: Page): Promise<void> {
   const leader = '[data-node]:has([data-partition="0"][data-role="leader"])'
+  await page.getByRole('button', { name: 'gzip' }).click()
+  await page.getByRole('button', { name: 'gzip', pressed: true }).waitFor()
   await page.locator(`${leader}[data-node="1"][data-state="running"]`).getByRole('button', { name: 'Kill' }).click()
   await page.locator('[data-node="1"][data-state="killed"]').waitFor()
   await page.locator(`${leader}[data-state="running"]`).waitFor()
-  await page.getByRole('button', { name: 'gzip' }).click()
-  await page.getByRole('button', { name: 'gzip', pressed: true }).waitFor()
   const before = await count(page, 'acknowledged')
   await expect.poll(() => count(page, 'acknowledged'), { timeout: 60_000 }).toBeGreaterThan(before + 2)
   await page.getByRole('group', { name: 'Records a second' }).getByRole('button', { name: '0', exact: true }).click()
