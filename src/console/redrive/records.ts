@@ -9,6 +9,7 @@ import { decodePosition, type Position, redriveGroupOf } from './position.ts'
 
 /** A partition of the dead letter topic, as it was when the reading began. */
 export interface Unsent extends TopicPartition {
+  readonly startOffset: number
   readonly position: Position
   /** Records that fail again come after it, so that a redrive never meets its own records. */
   readonly endOffset: number
@@ -53,7 +54,12 @@ export class DeadLetterReader {
       const stored = committed.find(each => each?.partition === place.partition)
       // An offset after the end belongs to an earlier topic with this name.
       const position = decodePosition(stored === undefined || stored.offset > ends[i]! ? { offset: 0, metadata: '' } : stored)
-      return { ...place, position: { ...position, offset: Math.max(position.offset, starts[i]!) }, endOffset: ends[i]! }
+      return {
+        ...place,
+        position: { ...position, offset: Math.max(position.offset, starts[i]!) },
+        startOffset: starts[i]!,
+        endOffset: ends[i]!,
+      }
     })
   }
 

@@ -40,6 +40,8 @@ export interface RedrivePlan {
   readonly selected: number
   /** The records that pass the selection, but were sent back before. Only those after the first waiting record are counted. */
   readonly alreadySent: number
+  /** The number of offsets before the first waiting record: records that were sent back or passed over, and markers of transactions. */
+  readonly passed: number
   /** The selected records by error, origin and group, the most frequent first. At most 1,000 kinds. */
   readonly kinds: readonly DeadLetterKind[]
   /** The records that pass the selection, but cannot be sent. */
@@ -94,11 +96,12 @@ const MAX_REQUEST_BYTES = 100 * 1024 * 1024
  */
 export async function planRedrive(_env: Env, kafka: Client, { topic, select = {}, signal }: PlanOptions): Promise<RedrivePlan> {
   const reader = new DeadLetterReader(kafka, signal)
-  const counts = { waiting: 0, selected: 0, alreadySent: 0 }
+  const counts = { waiting: 0, selected: 0, alreadySent: 0, passed: 0 }
   const kinds = new Map<string, DeadLetterKind>()
   const reasons = new Map<string, number>()
   try {
     for (const partition of await reader.partitions(topic)) {
+      counts.passed += partition.position.offset - partition.startOffset
       for await (const { records } of reader.chunks(partition)) {
         for (const record of records) {
           const isFull = counts.selected >= (select.max ?? Number.POSITIVE_INFINITY)

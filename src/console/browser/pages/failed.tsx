@@ -68,7 +68,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }): VNode {
 }
 
 function Errors({ topic, deadLetters }: { readonly topic: string; readonly deadLetters: DeadLetters }): VNode {
-  const { waiting, alreadySent, kinds, unsendable, run } = deadLetters
+  const { waiting, alreadySent, passed, kinds, unsendable, run } = deadLetters
   const sendBack = ({ error, origin }: DeadLetterKind): VNode => (
     <ChangeButton
       route="/api/redrive"
@@ -89,7 +89,7 @@ function Errors({ topic, deadLetters }: { readonly topic: string; readonly deadL
   ]
   return (
     <>
-      <Facts facts={{ 'Not sent back': count(waiting), 'Sent back': count(alreadySent) }} />
+      <Facts facts={{ 'Not sent back': count(waiting), 'Sent back': `${passed > 0 ? 'about ' : ''}${count(alreadySent + passed)}` }} />
       {run !== null && <Run run={run} />}
       {unsendable.map(({ reason, count: records }) => (
         <Notice key={reason} severity="warning">

@@ -84,8 +84,8 @@ export async function describeDeadLetters({ client }: Context, { topic }: { read
   const ends = state.topics.find(({ name }) => name === topic)?.partitions.map(each => [each.logStartOffset, each.lastStableOffset])
   const run = client.redrives.runOf(topic)
   const version = JSON.stringify([ends, state.deadLetterTopics.find(each => each.topic === topic)?.waiting, run])
-  const { waiting, alreadySent, kinds, unsendable } = await client.redrives.planOf(topic, version)
-  return { waiting, alreadySent, kinds: kinds.slice(0, MOST_KINDS), unsendable, run }
+  const { waiting, alreadySent, passed, kinds, unsendable } = await client.redrives.planOf(topic, version)
+  return { waiting, alreadySent, passed, kinds: kinds.slice(0, MOST_KINDS), unsendable, run }
 }
 
 export async function sendBack({ env, client, setup, signal }: Context, { topic, rate, ...select }: Redrive): Promise<Plan> {

@@ -141,7 +141,10 @@ export interface DeadLetterTopicList extends Drawn, Page<DeadLetterTopic> {}
 /** The records of a dead letter topic that were not sent back. It takes a read of the topic, so ask every 5 seconds at most. */
 export interface DeadLetters {
   readonly waiting: number
+  /** The records after the first waiting one that were sent back. */
   readonly alreadySent: number
+  /** The number of offsets before it: records that were sent back or passed over, and markers of transactions. */
+  readonly passed: number
   /** By error and origin, the most frequent first. */
   readonly kinds: readonly DeadLetterKind[]
   readonly unsendable: readonly { readonly reason: string; readonly count: number }[]

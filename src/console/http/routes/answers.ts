@@ -224,6 +224,7 @@ export const DEAD_LETTER_TOPIC_LIST = object<contract.DeadLetterTopicList>({ ...
 export const DEAD_LETTERS = object<contract.DeadLetters>({
   waiting: COUNT,
   alreadySent: COUNT,
+  passed: COUNT,
   kinds: list(DEAD_LETTER_KIND),
   unsendable: list(object({ reason: TEXT, count: COUNT })),
   run: orNull(
