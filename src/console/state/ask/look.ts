@@ -19,6 +19,8 @@ export interface Look {
 
 /** Brokers log each refusal, so a request that was refused is repeated only after this time. */
 const REFUSED_MS = 25_000
+/** The same for a topic that the user may describe but not read. There may be hundreds, each with a line of its own in the log. */
+const UNREADABLE_MS = 900_000
 
 /** Returns undefined if the request failed. */
 export async function ask<T>(look: Look, part: PartName, nodeId: number, request: Request<T>, lane?: Lane): Promise<T | undefined> {
@@ -48,11 +50,12 @@ export function isOver(look: Look, since: number, durationMs: number): boolean {
 
 /** False for a while after the brokers have refused it. */
 export function mayAsk(look: Look, problem: Problem | null, triedAt: number): boolean {
-  return (problem?.kind !== 'denied' && problem?.kind !== 'unsupported') || mayAskAgain(look, triedAt)
+  return (problem?.kind !== 'denied' && problem?.kind !== 'unsupported') || isOver(look, triedAt, REFUSED_MS)
 }
 
+/** For the records and producers of a topic. `refusedAt` is 0 if they were never refused. */
 export function mayAskAgain(look: Look, refusedAt: number): boolean {
-  return isOver(look, refusedAt, REFUSED_MS)
+  return refusedAt === 0 || isOver(look, refusedAt, UNREADABLE_MS)
 }
 
 /** @param who  the subject of the sentence, such as "Broker 3" */
