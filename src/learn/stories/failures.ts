@@ -39,7 +39,7 @@ export const THE_LEADER_DIES: Story = {
     text: 'Pause a leader, so that it does not die but only falls silent. Is it replaced too?',
     answer: 'Yes. Nobody can tell a silent broker from a dead one, so after a time limit it counts as dead.',
   },
-  difference: 'Ottla replaces a dead leader in about a second. Apache Kafka, with its default settings, waits 9 s first.',
+  difference: 'Ottla replaces a dead leader in about a second. Apache Kafka, with its default settings, takes 9 s or more.',
 }
 
 export const TWO_DIE: Story = {
