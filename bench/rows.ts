@@ -33,6 +33,7 @@ function latency(cell: string, what: string): Row[] {
     { id: `${cell}.${mode}.p50`, what: `${what}, ${how}`, unit: 'p50 ms', better: 'lower', ratio: 0.5 },
     { id: `${cell}.${mode}.p99`, what: `${what}, ${how}`, unit: 'p99 ms', better: 'lower', ratio: 0.33 },
     { id: `${cell}.${mode}.p999`, what: `${what}, ${how}`, unit: 'p99.9 ms', better: 'lower' },
+    { id: `${cell}.${mode}.first-p99`, what: `${what}, ${how}`, unit: 'p99 ms, first 1,500 records', better: 'lower' },
   ])
 }
 

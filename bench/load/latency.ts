@@ -3,6 +3,9 @@
 import { type Bench, withAdmin } from '../bench.ts'
 import { MODES } from '../peers.ts'
 
+/** Records that a new broker is measured with while it still compiles its code. The probe sends 200 others before them. */
+const FIRST_RECORDS = 1500
+
 export function benchLatency(bench: Bench): Promise<void> {
   return latency(bench, 'latency', 1)
 }
@@ -17,6 +20,12 @@ async function latency(bench: Bench, cell: string, nodeCount: number): Promise<v
   const probe = await bench.probe()
   for (const mode of MODES) {
     await bench.withPeers({ ...mode, nodeCount }, async peers => {
+      for (const peer of peers) {
+        await withAdmin(peer, admin => admin.createTopics([{ name: 'first', numPartitions: 1 }]))
+        const { p99 } = await probe.latency({ bootstrap: peer.bootstrap, topic: 'first', count: FIRST_RECORDS, bytes: 100 })
+        bench.say(`${mode.id}, first records, ${peer.name}: p99 ${(p99 / 1000).toFixed(2)} ms`)
+        bench.results.add(`${cell}.${mode.id}.first-p99`, peer.name, p99 / 1000)
+      }
       // Round 0 is a warm-up for both brokers.
       for (let round = 0; round <= bench.rounds(3); round++) {
         for (const peer of peers) {
