@@ -69,6 +69,12 @@ const LARGEST_REUSED_BYTES = 32 * 1024 * 1024 - 64 * 1024
 /** Other systems have no glibc. */
 let isReusing = process.platform !== 'linux'
 
+/**
+ * A full collection on demand, unlike most of V8's own, frees the shapes of classes that have no object at the moment. V8 then discards
+ * the optimised code for requests, and compiles it again after the pause. That does not pay in a process whose objects take less than this.
+ */
+const FULL_COLLECTION_FROM_BYTES = 48 * 1024 * 1024
+
 export const collector = {
   busy: (isBusy: boolean): void => {
     if (!isLean) return
@@ -76,7 +82,11 @@ export const collector = {
     else keepYoungSmall()
   },
   young: (): void => exposed()({ type: 'minor' }),
-  all: (): void => exposed()(),
+  all: (): void => {
+    collector.young()
+    const { used_heap_size, external_memory } = process.getBuiltinModule('node:v8').getHeapStatistics()
+    if (used_heap_size + external_memory >= FULL_COLLECTION_FROM_BYTES) exposed()()
+  },
   free: (bytes: Buffer): void => {
     nowhere ??= openNowhere()
     nowhere.postMessage(null, [bytes.buffer as ArrayBuffer])

@@ -16,7 +16,7 @@ interface Collector {
   busy(isBusy: boolean): void
   /** Frees objects that died young. */
   young(): void
-  /** Frees all dead objects. */
+  /** Frees all dead objects, or only the young ones if the process uses little memory. */
   all(): void
   /** Frees the memory of this Buffer at once. The Buffer is empty afterwards. */
   free(bytes: Buffer): void
@@ -57,7 +57,7 @@ export function setBusy(isBusy: boolean): void {
   collector?.busy(isBusy)
 }
 
-/** Runs a full collection. It takes tens of milliseconds, so call it only when no request is waiting. */
+/** Runs a full collection if it can free much. It takes tens of milliseconds, so call it only when no request is waiting. */
 export function collectAll(): void {
   sinceBytes = 0
   collector?.all()

@@ -83,6 +83,17 @@ test('a lean process gets more space for young objects only while it is busy', a
   expect(busy).toBeGreaterThanOrEqual(16)
 })
 
+test('a collection in an idle period frees a large Buffer that has grown old', async () => {
+  const held = [Buffer.allocUnsafeSlow(64 * MIB)]
+  const reference = new WeakRef(held[0]!)
+  for (let i = 0; i < 3; i++) collector.young()
+  held.length = 0
+  // A WeakRef keeps its object until the end of the turn.
+  await new Promise(resolve => setImmediate(resolve))
+  collector.all()
+  expect(reference.deref() === undefined).toBe(true)
+})
+
 test('the real environment can run collections, and globalThis.gc stays undefined', () => {
   collector.young()
   collector.all()
