@@ -14,6 +14,7 @@ import type { PartitionId } from './format/names.ts'
 import { lastWholeOf } from './format/notes.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
 import { Copier } from './writing/copier.ts'
+import { checkKey } from './writing/fencing.ts'
 import type { AskStep, HurryReason, StepRequest } from './writing/messages.ts'
 import { NewestNote } from './writing/newest-note.ts'
 import { Participant } from './writing/participant.ts'
@@ -151,7 +152,7 @@ export class NodeArchive implements BrokerArchive {
 
   #lookIn(delayMs: number): void {
     this.#look = this.#env.clock.setTimer(delayMs, async () => {
-      if (!this.#newest.isLoaded) await this.#problems.watch('reading notes', () => this.#newest.load())
+      if (!this.#newest.isLoaded) await this.#problems.watch('reading notes', () => checkKey(this.#stores).then(() => this.#newest.load()))
       this.#serving?.copier.lookForClosedSegments()
       if (this.#look !== undefined) this.#lookIn(LOOK_MS)
     })

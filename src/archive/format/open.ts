@@ -49,8 +49,7 @@ export async function openArchive(env: Env, place: ArchivePlace): Promise<Opened
     if (highestEpoch === 0)
       throw new EnvError('ENOENT', `There is no archive at ${plain.address}. Name the address that its cluster has as --archive.`)
     if (claim === undefined) throw new EnvError('ECORRUPT', `All objects under writers/ in ${plain.address} are damaged.`)
-    const difference = whyKeyDiffers(stores, claim)
-    if (difference !== undefined) throw new EnvError('ENOKEY', difference)
+    checkKeyOf(stores, claim)
     return { ...stores, claim, highestEpoch, removedTopics: await removedTopicsOf(plain) }
   } catch (error) {
     await plain.close()
@@ -58,13 +57,19 @@ export async function openArchive(env: Env, place: ArchivePlace): Promise<Opened
   }
 }
 
-/** Returns undefined if the stores have the key of the claim, or both have none. */
-export function whyKeyDiffers({ plain: { address }, keyId }: ArchiveStores, claim: Claim): string | undefined {
-  if (keyId === claim.keyId) return undefined
+/** @throws EnvError ENOKEY unless the stores have the key of the claim, or both have none */
+export function checkKeyOf({ plain: { address }, keyId }: ArchiveStores, claim: Claim): void {
+  if (keyId === claim.keyId) return
   if (claim.keyId === null)
-    return `${address} is not encrypted. Leave out --archive-key-file, or begin an encrypted archive at another address.`
+    throw new EnvError(
+      'ENOKEY',
+      `${address} is not encrypted. Leave out --archive-key-file, or begin an encrypted archive at another address.`,
+    )
   const needed = `${address} is encrypted with the key ${claim.keyId}`
-  return keyId === null ? `${needed}. Name its file with --archive-key-file.` : `${needed}, but the key file holds the key ${keyId}.`
+  throw new EnvError(
+    'ENOKEY',
+    keyId === null ? `${needed}. Name its file with --archive-key-file.` : `${needed}, but the key file holds the key ${keyId}.`,
+  )
 }
 
 export async function removedTopicsOf(plain: ObjectStore): Promise<Set<Uuid>> {

@@ -54,7 +54,13 @@ export async function deleteExpired(store: ObjectStore, newest: NoteHeader, kept
  */
 export function expiredOf(notes: readonly NoteName[], newest: NoteHeader, keptFromMs: number): NoteName[] {
   const lastWhole = lastWholeOf(newest) ?? newest
-  return notes.slice(notes.findLastIndex(note => note.timeMs > keptFromMs || compareStamps(note, lastWhole) > 0) + 1)
+  let [timeMs, keptCount] = [newest.timeMs, 0]
+  for (const [i, note] of notes.entries()) {
+    // A note from the future counts as being as old as the one after it. Otherwise it would keep all later ones until its time comes.
+    if (note.timeMs <= newest.timeMs) timeMs = note.timeMs
+    if (timeMs > keptFromMs || compareStamps(note, lastWhole) > 0) keptCount = i + 1
+  }
+  return notes.slice(keptCount)
 }
 
 function objectsOf(note: Note | undefined): string[] {

@@ -28,6 +28,8 @@ import { type Destination, uploadPart, uploadSegment, uploadTail } from './uploa
 /** Limits for the tails of one partition, between which they share `COUNTS.archiveTails`. */
 const LEAST_TAILS = 30
 const MOST_TAILS = 360
+/** Replacements also become due by age and by compaction, in partitions without new records. */
+const CHECK_ALL_MS = 60_000
 
 export interface CopierOptions {
   readonly nodeId: number
@@ -44,6 +46,8 @@ interface Led {
   readonly leaderEpoch: number
   /** Stored, and not in the newest note. */
   copies: Extent[]
+  /** The partition of a note, once it was found to agree with the log. It lets a round pass over an idle partition. */
+  agreed: ArchivedPartition | undefined
   /** The base offset of the open segment at the last look. */
   openBaseOffset: number
   /** The offset up to which the segments of a compacted log are copied anew; undefined if they are not being copied. */
@@ -71,6 +75,7 @@ export class Copier {
   /** As in the newest note. */
   #acceptsFrom = 0
   #tail: { readonly stamp: Stamp; readonly stored: Promise<unknown> } | undefined
+  #checkAllAt = 0
   #backlogsEnded: (() => void) | undefined
 
   constructor(env: Env, options: CopierOptions) {
@@ -85,19 +90,16 @@ export class Copier {
   begin(stamp: Stamp, acceptsFrom: number, removed: ReadonlySet<Uuid>): number {
     this.#stamp = stamp
     this.#acceptsFrom = acceptsFrom
-    const isAccepted = (each: Stamp) => this.#isAccepted(each)
-    const pending = [...this.#uploads, ...(this.#tail === undefined ? [] : [this.#tail])].map(upload => upload.stamp).filter(isAccepted)
-    for (const led of this.#led.values()) {
-      if (!isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
-    }
+    const pending = [...this.#uploads, ...(this.#tail === undefined ? [] : [this.#tail])].map(upload => upload.stamp)
+    for (const led of this.#led.values()) if (!isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
     for (const led of this.#led.values()) {
       if (led.copies.length === 0) continue
       const noted = new Set(this.#o.notedOf(led.replica)?.extents.map(({ name }) => name))
-      led.copies = led.copies.filter(({ name }) => !noted.has(name) && isAccepted(stampOf(name)!))
+      led.copies = led.copies.filter(({ name }) => !noted.has(name) && this.#isAccepted(stampOf(name)!))
       led.copies = [...this.#changeOf(led).extents]
       pending.push(...led.copies.map(({ name }) => stampOf(name)!))
     }
-    return pending.reduce((least, { sequence }) => Math.min(least, sequence), stamp.sequence)
+    return pending.filter(each => this.#isAccepted(each)).reduce((least, { sequence }) => Math.min(least, sequence), stamp.sequence)
   }
 
   /** Stores the records up to the ends of a cut. Never rejects: a partition that could not be copied is not `whole`. */
@@ -105,19 +107,23 @@ export class Copier {
     while (this.#tail !== undefined) await this.#tail.stored
     const cut = ends.filter(end => this.#mayCopy(end)).map(end => ({ ...end, led: this.#ledOf(end) }))
     const backlogs = cut.flatMap(({ led, endOffset }) => {
-      const baseOffset = this.#changeOf(led, endOffset).endOffset
+      const baseOffset = this.#isNoted(led, endOffset) ? endOffset : this.#changeOf(led, endOffset).endOffset
       return baseOffset >= endOffset
         ? []
         : [{ led, baseOffset, endOffset, sizeBytes: bytesBetween(led.replica.log, baseOffset, endOffset) }]
     })
     const small = new Set(fitForTail(backlogs))
     for (const backlog of backlogs) if (!small.has(backlog)) this.#backlogs.set(backlog.led, backlog.endOffset)
+    if (this.#backlogs.size === 0) this.#o.problems.forget('copying a backlog')
     const backlogsEnded = new Promise<void>(resolve => void (this.#backlogsEnded = resolve))
     this.#startUploads()
     await Promise.all([this.#storeTail([...small]), within(this.#env.clock, TIME.archiveBacklog.size, backlogsEnded)])
     const copied = this.#resultOf(cut.filter(end => this.#mayCopy(end)))
-    for (const { led } of cut) this.#unchecked.add(led)
+    const now = this.#env.clock.now()
+    for (const { led } of now >= this.#checkAllAt ? cut : backlogs) this.#unchecked.add(led)
+    if (now >= this.#checkAllAt) this.#checkAllAt = now + CHECK_ALL_MS
     this.#startUploads()
+    if (this.#uploads.size === 0) this.#o.problems.forget('copying segments')
     return copied
   }
 
@@ -148,7 +154,7 @@ export class Copier {
     const known = this.#led.get(replica)
     if (known?.leaderEpoch === leaderEpoch) return known
     if (known !== undefined) this.#forget(known)
-    const led: Led = { replica, leaderEpoch, copies: [], openBaseOffset: -1, copiedAnewTo: undefined }
+    const led: Led = { replica, leaderEpoch, copies: [], agreed: undefined, openBaseOffset: -1, copiedAnewTo: undefined }
     this.#led.set(replica, led)
     return led
   }
@@ -157,6 +163,12 @@ export class Copier {
     this.#led.delete(led.replica)
     this.#backlogs.delete(led)
     this.#unchecked.delete(led)
+  }
+
+  /** Returns true if the newest note is known to have the partition as it is up to this offset. */
+  #isNoted({ replica, copies, agreed }: Led, endOffset: number): boolean {
+    const isSame = agreed?.endOffset === endOffset && agreed.logStartOffset >= replica.log.logStartOffset
+    return isSame && copies.length === 0 && agreed === this.#o.notedOf(replica)
   }
 
   #changeOf(led: Led, maxEndOffset?: number): ArchivedPartition {
@@ -172,9 +184,14 @@ export class Copier {
     const changed: ArchivedPartition[] = []
     const whole: LocalReplica[] = []
     for (const { led, replica, endOffset, isExact, compactedCount } of cut) {
+      if (this.#isNoted(led, endOffset)) {
+        if (isExact) whole.push(replica)
+        continue
+      }
       const [noted, change] = [this.#o.notedOf(replica), this.#changeOf(led, endOffset)]
       const hasCopies = change.extents.length > 0
       if (hasCopies || change.logStartOffset !== noted?.logStartOffset || change.endOffset !== noted.endOffset) changed.push(change)
+      else led.agreed = noted
       const mayLackRecords = hasCopies && replica.log.compaction.replacedCount !== compactedCount
       if (isExact && change.endOffset >= endOffset && !mayLackRecords) whole.push(replica)
     }
@@ -192,7 +209,7 @@ export class Copier {
     }))
     const stored = this.#o.problems.watch('copying new records', async () => {
       const results = await uploadTail(this.#destination(tailName(this.#o.nodeId, { ...stamp, nonce: randomId(this.#env.random) })), ranges)
-      results.forEach((result, i) => void (result instanceof KafkaError || this.#keep(backlogs[i]!.led, result)))
+      for (const [i, result] of results.entries()) if (!(result instanceof KafkaError)) this.#keep(backlogs[i]!.led, result)
       const failedAt = results.findIndex(result => result instanceof KafkaError && !isOvertaken(result))
       if (failedAt !== -1) throw inPartition(ranges[failedAt]!.replica, results[failedAt] as KafkaError)
     })
@@ -235,7 +252,7 @@ export class Copier {
   async #upload(upload: Upload): Promise<void> {
     const { led, copy, purpose } = upload
     this.#uploads.add(upload)
-    const extent = await this.#o.problems.watch(purpose === 'backlog' ? 'copying new records' : 'copying segments', () =>
+    const extent = await this.#o.problems.watch(purpose === 'backlog' ? 'copying a backlog' : 'copying segments', () =>
       this.#store(upload).catch((error: unknown) => {
         if (!(error instanceof KafkaError)) throw error
         if (!isOvertaken(error)) throw inPartition(led.replica, error)
@@ -246,6 +263,7 @@ export class Copier {
     // After a failure, the next round tries again.
     if (extent === undefined || !this.#keep(led, extent)) {
       if (purpose === 'backlog') this.#backlogs.delete(led)
+      this.#checkAllAt = 0
     } else {
       if (led.copiedAnewTo !== undefined && purpose === 'replacement') led.copiedAnewTo = copy.endOffset
       this.#unchecked.add(led)

@@ -8,7 +8,7 @@ import { type Claim, encodeClaim, isClaimed, newestClaim, readClaim } from '../f
 import { unlessLost } from '../format/envelope.ts'
 import { claimName, randomId } from '../format/names.ts'
 import { listNotes } from '../format/notes.ts'
-import { type ArchiveStores, type OpenedArchive, whyKeyDiffers } from '../format/open.ts'
+import { type ArchiveStores, checkKeyOf, type OpenedArchive } from '../format/open.ts'
 
 /**
  * Claims the archive for a broker of this cluster.
@@ -53,9 +53,14 @@ export async function checkWriter(stores: ArchiveStores, writer: Pick<Claim, 'ep
       'ENOENT',
       `the other nodes do not write to ${plain.address} as this node sees it. All need the same bucket or folder`,
     )
-  const difference = whyKeyDiffers(stores, await readClaim(plain, writer.epoch))
-  if (difference !== undefined) throw new EnvError('ENOKEY', difference)
+  checkKeyOf(stores, await readClaim(plain, writer.epoch))
   return !(await isClaimed(plain, writer.epoch + 1))
+}
+
+/** With another key, every note would look damaged. @throws EnvError ENOKEY */
+export async function checkKey(stores: ArchiveStores): Promise<void> {
+  const { claim } = await newestClaim(stores.plain)
+  if (claim !== undefined) checkKeyOf(stores, claim)
 }
 
 function checkOwner(stores: ArchiveStores, { clusterId, brokers }: MetadataImage, claim: Claim): void {
@@ -63,8 +68,7 @@ function checkOwner(stores: ArchiveStores, { clusterId, brokers }: MetadataImage
   const advice = `Name another archive, or let this cluster continue it: ottla archive hand-over ${address} --to ${clusterId}`
   if (claim.clusterId !== clusterId)
     throw new EnvError('EEXIST', `${address} is the archive of another cluster, ${claim.clusterId}, so nothing is written. ${advice}`)
-  const difference = whyKeyDiffers(stores, claim)
-  if (difference !== undefined) throw new EnvError('ENOKEY', difference)
+  checkKeyOf(stores, claim)
   const { broker } = claim
   const known = broker && brokers.get(broker.nodeId)
   // The metadata log of this cluster has every registration that came before the claim.

@@ -4,7 +4,14 @@ import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import { PackError } from '../../util/pack.ts'
 
 /** The work that has failed. The status shows the problem of the first one that has any. */
-const WORKS = ['writing notes', 'reading notes', 'copying new records', 'copying segments', 'deleting old objects'] as const
+const WORKS = [
+  'writing notes',
+  'reading notes',
+  'copying new records',
+  'copying a backlog',
+  'copying segments',
+  'deleting old objects',
+] as const
 export type Work = (typeof WORKS)[number]
 
 /** While a problem lasts, its text may change with each attempt. */
@@ -39,7 +46,7 @@ export class Problems {
     }
   }
 
-  /** The work is no longer that of this node. */
+  /** This node has no such work now. */
   forget(work: Work): void {
     this.#open.delete(work)
   }

@@ -85,7 +85,7 @@ export class Term {
     }
     this.#lastCutMs = cut.timeMs
     const newest = this.#parts.newest.moment!.note
-    this.#wholeAtMs = isWhole ? cut.timeMs : Math.max(this.#wholeAtMs, newest.lastConsistent?.timeMs ?? 0)
+    this.#wholeAtMs = isWhole && newest.isConsistent ? cut.timeMs : Math.max(this.#wholeAtMs, newest.lastConsistent?.timeMs ?? 0)
     await this.#askAll(cut.brokerIds, 'noted', { round: cut.round, newest: nameOf(newest), wholeAtMs: this.#wholeAtMs })
     return 'done'
   }

@@ -8,6 +8,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { BatchSummary, readExtent } from '../format/batches.ts'
 import type { Extent } from '../format/catalogue.ts'
 import { Describer, encodeDescription, readDescription } from '../format/description.ts'
+import { unlessLost } from '../format/envelope.ts'
 import { descriptionName } from '../format/names.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -37,7 +38,8 @@ export async function uploadPart({ store, name, copiedAtMs }: Destination, range
 /** @param before  the archived segment that ends where this one begins @throws as `uploadPart` */
 export async function uploadSegment(destination: Destination, range: LogRange, before: Extent | undefined): Promise<Extent> {
   const { store, name } = destination
-  const describer = new Describer(before === undefined ? [] : await openAtEndOf(store, before))
+  // If the segment before is lost, so are the records of the transactions that were open in it.
+  const describer = new Describer((before && (await unlessLost(openAtEndOf(store, before)))) ?? [])
   const extent = await uploadPart(destination, range, describer)
   await store.put(descriptionName(name), encodeDescription(describer.finish(range.endOffset)))
   return { ...extent, kind: 'segment' }

@@ -14,8 +14,8 @@ import { retentionMsOf, Term, type TermParts } from './term.ts'
 const LOOK_MS = 1000
 /** The least time between two rounds, because each one lets transactions wait for a moment. */
 const LEAST_GAP_MS = 250
-/** Leaders are elected within this many rounds. After them, the partitions that have one are noted without the others. */
-const MOST_INEXACT_ROUNDS = 6
+/** Leaders are usually elected within this time. After it, the partitions that have one are noted without the others. */
+const WAIT_FOR_EXACT_CUT_MS = 3000
 const CLEAN_UP_MS = 3_600_000
 
 /** Returns the ids of the live brokers that have an archive, the writer first. */
@@ -34,7 +34,8 @@ export class Writer {
   #hurried: { readonly reason: HurryReason; readonly done: () => void }[] = []
   /** Ends the wait for the next round. */
   #wake: () => void = () => {}
-  #inexactCount = 0
+  /** When the first of the rounds began that have all ended at an inexact cut; undefined if the last one has not. */
+  #inexactSince: number | undefined
   /** Infinity while old objects are being deleted. */
   #cleanUpAt = 0
   #isClosed = false
@@ -88,11 +89,13 @@ export class Writer {
     }
     // A broker that is cut off still finds itself in its image, and would claim the archive back.
     if (!host.hasLease()) return LOOK_MS
+    const now = host.broker.env.clock.now()
+    const inexactSince = this.#inexactSince ?? now
     const end = await this.#problems.watch('writing notes', async () => {
       this.#term ??= await this.#beginTerm()
       if (this.#isClosed) return 'inexact'
-      const mayTryAgain = newest.moment?.note.isConsistent !== false && this.#inexactCount < MOST_INEXACT_ROUNDS
-      return this.#term.round(brokerIds, { needsExactCut: isOnlyForStop || mayTryAgain })
+      const wasConsistent = newest.moment?.note.isConsistent !== false
+      return this.#term.round(brokerIds, { needsExactCut: wasConsistent && (isOnlyForStop || now - inexactSince < WAIT_FOR_EXACT_CUT_MS) })
     })
     if (end === 'replaced') {
       this.#term = undefined
@@ -100,7 +103,7 @@ export class Writer {
     }
     if (end === 'done') void this.#cleanUp()
     const triesAgain = end === 'inexact' && !isOnlyForStop
-    this.#inexactCount = triesAgain ? this.#inexactCount + 1 : 0
+    this.#inexactSince = triesAgain ? inexactSince : undefined
     return triesAgain ? 2 * LEAST_GAP_MS : Number.POSITIVE_INFINITY
   }
 

@@ -73,6 +73,10 @@ describe('how long things are kept', () => {
     expect(expiredTimes(notes(70, 10, 60, 40, 30), {})).toEqual([40, 30])
   })
 
+  test('a note with a clock that was far ahead is kept as long as the next one', () => {
+    expect(expiredTimes(notes(70, 60, 9000, 40, 9000, 30), {})).toEqual([40, 9000, 30])
+  })
+
   test('the last consistent note is kept however old it is', () => {
     const all = notes(70, 40, 30, 20)
     expect(expiredTimes(all, { isConsistent: false, lastConsistent: all[2]! })).toEqual([30, 20])

@@ -49,6 +49,26 @@ test('closed segments replace the tails, byte for byte, and are described with t
   }, ONE_NODE)
 })
 
+test('a backlog that is too large for a tail is copied once, as segments and a part', async () => {
+  await withArchive(
+    async archived => {
+      const { cluster } = archived
+      await cluster.start(1, { 'archive.address': '' })
+      await archived.createTopic('t', { configs: { 'segment.bytes': '15000000' } })
+      await archived.produce('t', Array(36).fill('x'.repeat(1_000_000)))
+      await cluster.stop(1)
+      await cluster.start(1)
+      const { extents } = archived.partitionOf(await archived.whole(), 't')
+      expect(extents.map(({ kind, endOffset }) => `${kind} ${endOffset}`)).toEqual(['segment 14', 'segment 28', 'part 36'])
+      expect([await archived.names('tails/'), (await archived.names('segments/')).length]).toEqual([[], 5])
+      await cluster.stop(1)
+      await cluster.start(1, { 'archive.address': '' })
+      expect(cluster.world.host(hostOf(1)).lines.join()).toContain('started without the archive that this node had')
+    },
+    { ...ONE_NODE, starts: false },
+  )
+})
+
 test('an idle cluster writes nothing for minutes, and its status says that nothing is missing', async () => {
   await withArchive(async archived => {
     await archived.createTopic('t')
