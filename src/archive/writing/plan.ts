@@ -132,8 +132,9 @@ export function closedSegmentFrom({ segments }: LedLog, baseOffset: number, maxE
 
 /** Returns whether compaction has removed so much, or so long ago, that the segments of the log are copied anew. */
 export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, nowMs: number): boolean {
-  const copies = segmentsOf(archived)
-  const endOffset = segmentsEndOf(archived)
+  // A segment of an earlier leader may reach into the open one here. Copying anew would not replace it.
+  const copies = segmentsOf(archived).filter(copy => copy.endOffset <= (log.segments.at(-1)?.baseOffset ?? 0))
+  const endOffset = copies.at(-1)?.endOffset ?? 0
   const localBytes = log.segments.reduce((sum, segment) => sum + (segment.baseOffset < endOffset ? segment.sizeBytes : 0), 0)
   const isOld = copies.some(({ copiedAtMs }) => nowMs - copiedAtMs > MAX_UNCOMPACTED_MS)
   return sizeOf(copies) > (isOld ? localBytes : 2 * localBytes + MIB)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ArchivedPartition, Extent, ExtentKind } from '../../../src/archive/format/catalogue.ts'
-import { changeOf, fitForTail, type LedLog, nextOfBacklog, nextReplacement } from '../../../src/archive/writing/plan.ts'
+import { changeOf, fitForTail, isWorthCopyingAnew, type LedLog, nextOfBacklog, nextReplacement } from '../../../src/archive/writing/plan.ts'
 import { grown } from '../small-archive.ts'
 
 const ID = { topicId: 't', partition: 0 }
@@ -72,6 +72,16 @@ test.each([
   ['so does an old one', 'segment 0-300, part 300-310, tail 310-320, part 320-330', 3_600_000, 'part 310-320'],
 ])('%s', (_, noted, nowMs, expected) => {
   expect(textOf([nextReplacement(archived(noted), LOG, { highWatermark: 350, nowMs, maxTails: 3 })])).toBe(expected)
+})
+
+test.each([
+  ['when compaction has removed most of it', 'segment 0-300', 2 * MIB, 0, true],
+  ['not for a few bytes', 'segment 0-300', 301, 0, false],
+  ['but also for these after a week', 'segment 0-300', 301, 8 * 86_400_000, true],
+  ['not when nothing was removed', 'segment 0-300', 300, 8 * 86_400_000, false],
+  ['not for a segment that reaches into the open one', 'segment 0-320', 2 * MIB, 0, false],
+])('a compacted log is copied anew %s', (_, noted, sizeBytes, nowMs, expected) => {
+  expect(isWorthCopyingAnew(grown(ID, [{ ...extents(noted)[0]!, sizeBytes }]), LOG, nowMs)).toBe(expected)
 })
 
 test('a tail takes the small backlogs, and at most 256 MiB', () => {
