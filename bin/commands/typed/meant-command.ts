@@ -58,8 +58,9 @@ export function aboutUnknownCommand(ottla: Command, args: readonly string[]): st
   return undefined
 }
 
-/** `ottla status` is `ottla cluster status`. */
+/** `ottla describe` may be that of several parents. `ottla status` is `ottla cluster status`, because few clusters have an archive. */
 function aboutMissingParent(ottla: Command, word: string): string | undefined {
+  if (word === 'status') return '(Did you mean cluster status?)'
   const parents = ottla.commands.filter(({ commands }) => commands.some(command => command.name() === word))
   return parents.length === 0 ? undefined : `(Did you mean ${parents.map(parent => `${parent.name()} ${word}`).join(' or ')}?)`
 }
