@@ -3,8 +3,13 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { openArchive } from '../../src/archive/format/open.ts'
+import { summaryOf } from '../../src/archive/keeping/summary.ts'
+import { verifyArchive } from '../../src/archive/keeping/verify.ts'
 import type { Env, Logger } from '../../src/env/env.ts'
+import { MemoryObjects } from '../../src/env/memory/objects.ts'
+import { realEnv } from '../../src/env/real/env.ts'
 import { startNodeBehind } from '../../src/index/start-node.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
 import { unpackDirectory } from './archive.ts'
@@ -77,6 +82,24 @@ describe.each(RELEASES)('release %s', release => {
         }
         expect(complaints).toEqual([])
         expect(existsSync(join(dataDirectory, 'logs/set-aside'))).toBe(false)
+      })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'the directory of a node gains an archive, which then has all its partitions',
+    async () => {
+      await withCopy(release, 'one-node-killed', async (dataDirectory, facts) => {
+        const [address, memory] = ['memory', new MemoryObjects(realEnv().clock)]
+        const inFront = (env: Env): Env => ({ ...onTheDay(facts)(env), objects: memory })
+        const config = { ...KEEP, 'archive.address': address, 'archive.interval.ms': '200' }
+        await using _ = await startNodeBehind(inFront, { dataDirectory, port: 0, config })
+        const open = () => openArchive(inFront(realEnv()), { address })
+        const wholeAtMs = async () => (await summaryOf(await open())).newest?.wholeAtMs
+        await vi.waitFor(async () => expect(await wholeAtMs()).toBeGreaterThan(0), { timeout: TIMEOUT_MS - 10_000 })
+        const { faults, sizeBytes } = await verifyArchive(await open(), { isNewestOnly: true })
+        expect([faults, sizeBytes > 0]).toEqual([[], true])
       })
     },
     TIMEOUT_MS,

@@ -6,6 +6,7 @@ import { findMoment } from '../../../src/archive/format/notes.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
 import { handOver } from '../../../src/archive/writing/fencing.ts'
 import { parseConfig } from '../../../src/config/config.ts'
+import { HEALTHY_STORE } from '../../../src/env/sim/objects.ts'
 import { Node } from '../../../src/node/node.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { ADDRESS, type ArchivedCluster, numbers, ONE_NODE, withArchive, writeFile } from '../archived-cluster.ts'
@@ -74,6 +75,20 @@ test('a node writes nothing after a registration that its metadata do not have, 
     await archived.sleep(5000)
     expect((await archived.report(1)).problem).toContain("another copy of this cluster's data directories")
     expect((await findMoment(archived.store)).moment!.note).toEqual(note)
+  }, ONE_NODE)
+})
+
+test('a restarted node goes on from its newest note and claim, also if the store does not list them yet', async () => {
+  await withArchive(async archived => {
+    archived.server.faults = { ...HEALTHY_STORE, listingDelayMs: 100_000 }
+    await archived.createTopic('t')
+    await archived.produce('t', numbers(5))
+    await archived.sleep(2000)
+    archived.cluster.kill(1)
+    await archived.cluster.start(1)
+    await archived.sleep(100_000)
+    const moment = await archived.whole()
+    expect([moment.note.epoch, archived.partitionOf(moment, 't').extents[0]!.name]).toEqual([2, expect.stringContaining('-e1-')])
   }, ONE_NODE)
 })
 
