@@ -82,7 +82,7 @@ class Progress {
     this.#faultCount += verdict.faultCount
     this.#virtualMs += verdict.virtualMs
     if (verdict.faultCount === 0) this.withoutFault++
-    this.#show()
+    if (this.#passed < this.#count) this.#show()
     return true
   }
 
