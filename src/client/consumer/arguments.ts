@@ -75,7 +75,7 @@ export const CONSUMER_CALLS = {
   poll: lenient({ options: optionsOf(POLL_OPTIONS, { expected: 'options such as { maxWaitMs: 1000 }' }) }),
   run: strict({ options: runOptions }),
   close: lenient({ options: CLOSING }),
-} satisfies Calls<Consumer>
+} satisfies Calls<Omit<Consumer, 'metadataForTransaction'>>
 
 /** True for regular expressions, also those of another realm, which `instanceof` does not recognize. */
 function isPattern(value: unknown): boolean {

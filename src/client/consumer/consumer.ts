@@ -88,10 +88,11 @@ export class Consumer {
   /**
    * As `groupMetadata`, for a transaction that takes offsets.
    * @internal
-   * @throws KafkaError REBALANCE_IN_PROGRESS if the consumer has subscribed and is not a member of its group at the moment
+   * @throws KafkaError REBALANCE_IN_PROGRESS if the consumer has subscribed and is not a member of its group at the moment, or has lost
+   * one of the partitions while `run` processed its records
    */
-  get metadataForTransaction(): ConsumerGroupMetadata {
-    return this.#group().metadataForTransaction()
+  metadataForTransaction(targets: readonly TopicPartition[] | undefined): ConsumerGroupMetadata {
+    return this.#group().metadataForTransaction(targets)
   }
 
   /**

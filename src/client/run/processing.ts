@@ -1,7 +1,7 @@
 // Processes the records of one job: decodes them, calls the program's function, retries it, and puts aside records that fail for good.
 
 import type { Logger } from '../../env/env.ts'
-import { KafkaError } from '../../protocol/errors.ts'
+import { KafkaError, REBALANCE_IN_PROGRESS } from '../../protocol/errors.ts'
 import { shown } from '../../util/quote.ts'
 import type { ConsumedRecord } from '../api.ts'
 import { backoffMs } from '../engine.ts'
@@ -20,6 +20,8 @@ export interface Processing<R> {
   readonly groupId: string | undefined
   /** Waits before a retry. Returns false if there should be none, because the run ends or the partition is given up. */
   pause(record: ConsumedRecord, waitMs: number): Promise<boolean>
+  /** True if the record's partition was given up while it was processed. Absent in share groups. */
+  isStale?(record: ConsumedRecord): boolean
   /** The producer for the dead-letter topic. */
   producer(): Producer
 }
@@ -55,6 +57,8 @@ async function attempt<R>(processing: Processing<R>, decoded: readonly Decoded<R
       await call(processing, decoded)
       return true
     } catch (error) {
+      // A transaction has refused its offsets. The record is not to blame, and comes again.
+      if (error instanceof KafkaError && error.code === REBALANCE_IN_PROGRESS && processing.isStale?.(record)) return false
       // Records that cannot be decoded would fail in the same way again.
       if (attempts > retries || error instanceof DecodeError) {
         if (decoded.length === 1 || (onError === undefined && deadLetterTopic === undefined)) {

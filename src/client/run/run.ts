@@ -40,6 +40,8 @@ export class Run<R> implements Running {
   readonly #jobs = new Map<Job, Promise<void>>()
   /** Records whose next try has not begun. */
   readonly #retrying = new Set<ConsumedRecord>()
+  /** Records of jobs that were running when their partition was given up. */
+  readonly #stale = new WeakSet<ConsumedRecord>()
   /** Limits of partitions that are about to be given up. */
   readonly #limits = new Map<string, Limit>()
   /** 'all' until the run ends. */
@@ -64,6 +66,7 @@ export class Run<R> implements Running {
       observation: reader.cluster.observation,
       groupId: reader.options.group?.groupId,
       pause: (record, waitMs) => this.#pause(record, waitMs),
+      isStale: record => this.#stale.has(record),
       producer: () => (this.#producer ??= openProducer()),
     }
   }
@@ -104,6 +107,15 @@ export class Run<R> implements Running {
 
   get unfinished(): Map<string, ConsumedRecord> {
     return firstUnfinished(this.#lanes)
+  }
+
+  get stale(): TopicPartition[] {
+    return [...this.#jobs.keys()].map(({ records }) => records[0]!).filter(record => this.#stale.has(record))
+  }
+
+  disown(target: TopicPartition): void {
+    const jobs = [...this.#jobs.keys()].filter(({ lane }) => lane.partition.name === keyOf(target))
+    for (const record of jobs.flatMap(({ records }) => records)) this.#stale.add(record)
   }
 
   drop(target: TopicPartition): void {

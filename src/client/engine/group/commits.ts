@@ -92,6 +92,19 @@ export function requireMembership({ options, member }: GroupSession): void {
   if (member.isSubscribed && member.identity.generationId < 0) throw notAMember(options.groupId)
 }
 
+/**
+ * `run` goes on to join the group while a call for lost partitions still works. The coordinator would take that call's offsets from the
+ * new member, which reads the same records again.
+ * @param targets  default: all partitions
+ * @throws KafkaError REBALANCE_IN_PROGRESS
+ */
+export function refuseStaleCalls({ options, reading }: GroupSession, targets: readonly TopicPartition[] | undefined): void {
+  const stale = reading.running?.stale.find(each => targets?.some(target => keyOf(target) === keyOf(each)) ?? true)
+  if (stale === undefined) return
+  const message = `group '${options.groupId}': this consumer lost ${stale.topic}-${stale.partition} while its records were processed; they come again`
+  throw new KafkaError(errors.REBALANCE_IN_PROGRESS, message)
+}
+
 function notAMember(groupId: string): KafkaError {
   const message = `group '${groupId}': this consumer is not a member of the group at the moment; call poll to join, then commit`
   return new KafkaError(errors.REBALANCE_IN_PROGRESS, message)

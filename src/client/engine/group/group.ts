@@ -1,7 +1,7 @@
 // The operations of a consumer on its group. The state is in session.ts; rebalances are in rebalance.ts, and commits in commits.ts.
 import type { TopicPartition } from '../../../protocol/assignment/topic-partition.ts'
 import { isGivingUp } from '../reading/closing.ts'
-import { commitByHand, fetchOffsets, requireMembership } from './commits.ts'
+import { commitByHand, fetchOffsets, refuseStaleCalls, requireMembership } from './commits.ts'
 import type { CommittedOffset, OffsetToCommit } from './offsets.ts'
 import { attend, unsubscribe } from './rebalance.ts'
 import type { GroupOptions, GroupSession, RebalanceListener } from './session.ts'
@@ -93,10 +93,13 @@ export class Group {
 
   /**
    * As `metadata`, for a transaction that takes offsets.
-   * @throws KafkaError REBALANCE_IN_PROGRESS if the consumer has subscribed and is not a member at the moment
+   * @param targets  the partitions of the offsets. Default: all
+   * @throws KafkaError REBALANCE_IN_PROGRESS if the consumer has subscribed and is not a member at the moment, or if `run` still
+   * processes records of a partition that it has lost since
    */
-  metadataForTransaction(): ConsumerGroupMetadata {
+  metadataForTransaction(targets?: readonly TopicPartition[]): ConsumerGroupMetadata {
     requireMembership(this.#session)
+    refuseStaleCalls(this.#session, targets)
     return this.metadata
   }
 }

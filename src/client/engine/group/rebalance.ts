@@ -165,6 +165,7 @@ async function handOver(
   } finally {
     group.leaving = []
     for (const target of partitions) {
+      reading.running?.disown(target)
       dropPartition(reading, target)
       commits.committed.delete(keyOf(target))
       commits.overruled.delete(keyOf(target))

@@ -65,6 +65,10 @@ export interface Running {
   start(): void
   /** The partition was given up or moved to another position. */
   drop(target: TopicPartition): void
+  /** The partition was given up. Its calls that still run are stale: their records come again, to this member or to another. */
+  disown(target: TopicPartition): void
+  /** The partitions that have stale calls. */
+  readonly stale: readonly TopicPartition[]
   /** Waits for the calls of these partitions, which are about to be given up. */
   settle(partitions: readonly TopicPartition[], timeoutMs: number): Promise<void>
   /** The settled partitions are given up, or stay after all. */

@@ -43,7 +43,7 @@ export class Transaction {
     return this.#during(async () => {
       const given = offsets ?? consumer.offsetsForTransaction
       // Also without offsets, a consumer that the group has removed is refused.
-      await this.#work.commitOffsets(consumer.metadataForTransaction, given)
+      await this.#work.commitOffsets(consumer.metadataForTransaction(offsets), given)
     })
   }
 

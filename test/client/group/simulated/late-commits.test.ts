@@ -68,6 +68,37 @@ test('a transaction takes no offsets from a consumer that the group has removed'
   })
 })
 
+test.each([
+  ['given', [{ ...target, offset: 1 }]],
+  ['default', undefined],
+])('a transaction takes no %s offsets from a call of run whose partition was lost and has come back', async (_, offsets) => {
+  await withNode(async (scene: Scene) => {
+    const producing = await withTopic(scene, 't', 1)
+    await fill(producing, 't', 1, 0, 1)
+    const { clock } = scene.world.env('client')
+    const kafka = new Kafka(scene.world.env('client'), { bootstrapServers: BOOTSTRAP, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+    const consumer = kafka.consumer({ groupId: 'group', autoOffsetReset: 'earliest', autoCommit: false, sessionTimeoutMs: 6000 })
+    const producer = kafka.producer({ transactionalId: 'writer' })
+    const seen = { assignments: 0, calls: 0, commits: 0 }
+    consumer.subscribe(['t'], { onPartitionsAssigned: () => void seen.assignments++ })
+    const running = consumer.run({
+      async each() {
+        if (++seen.calls === 1) {
+          scene.world.network.partition(['client'], ['broker'])
+          await sleep(clock, 7000)
+          scene.world.network.healAll()
+          while (seen.assignments < 2) await sleep(clock, 100)
+        }
+        await producer.transaction(transaction => transaction.commitOffsets(consumer, offsets))
+        seen.commits++
+      },
+    })
+    await sleep(clock, 30_000)
+    expect(seen).toEqual({ assignments: 2, calls: 2, commits: 1 })
+    await Promise.all([kafka.close(), producing.close(), running])
+  })
+})
+
 test('a retried commit belongs to the generation in which it was made', async () => {
   const begin = async (consumer: Consumer) => {
     consumer.subscribe(['t'])
