@@ -12,8 +12,7 @@ import {
 } from '../client/kafka.ts'
 import type { Env, Logger } from '../env/env.ts'
 import { holdProcess } from '../env/real/hold.ts'
-import { realLogger } from '../env/real/logger.ts'
-import { realNetworkEnv } from '../env/real/network-env.ts'
+import { clientLogger, realNetworkEnv } from '../env/real/network-env.ts'
 import { type Given, option, optionsOf } from '../util/input/options.ts'
 import { logger, matching, readInput, type TellUnknown } from '../util/input/shape.ts'
 import { tellUnknownTo } from '../util/input/tell-unknown.ts'
@@ -50,7 +49,7 @@ export class Kafka implements AsyncDisposable {
     const tell: TellUnknown = (call, field) => tellUnknownTo(options.logger ?? options.env?.logger)(call, field)
     const { env, logger, ...settings } = readInput({ call: 'new Kafka' }, OPTIONS, options, tell)
     if (env !== undefined) this.#client = new KafkaClient(env, settings, undefined, tell)
-    else this.#client = new KafkaClient(realNetworkEnv({ logger: logger ?? realLogger({ level: 'warn' }) }), settings, holdProcess, tell)
+    else this.#client = new KafkaClient(realNetworkEnv({ logger: logger ?? clientLogger() }), settings, holdProcess, tell)
   }
 
   /**

@@ -150,6 +150,16 @@ test.each(['toHaveEachOnce', 'toHaveRecords'] as const)(
   },
 )
 
+test("the warnings of Ottla's client have virtual time", async () => {
+  const body: SimulationBody = async ({ run, kafka, fault, sleep }) => {
+    await fault({ type: 'kill', target: 'node-1', ms: 60_000 })
+    run('app', () => new Kafka({ bootstrapServers: kafka.brokers }).producer().send({ topic: 'orders', value: 'apples' }))
+    await sleep(30_000)
+  }
+  const { failure, output } = await runPlan(testOf('warns', {}, body), { seed: 0, faults: [] }, { seeksEarlyFunctions: true })
+  expect([failure, output[0]?.text]).toEqual([undefined, expect.stringMatching(/^app-1: 00:00:\S+ WARN/)])
+})
+
 test('the judge does not take a leader that stands still for the present one', async () => {
   const body: SimulationBody = async ({ run, kafka, fault }) => {
     await kafka.createTopic({ name: 'orders', partitions: 3 })

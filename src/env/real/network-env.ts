@@ -19,6 +19,12 @@ export const realObservers: Observers = {
   telemetry: () => Reflect.get(globalThis, PROVIDERS) as Telemetry | undefined,
 }
 
+/** The default logger of a client. In a process of `ottla/simulation`, its lines have the time of that process. */
+export function clientLogger(): Logger {
+  const clock = SIMULATION.current?.()?.env.clock
+  return realLogger({ level: 'warn', ...(clock && { wallTime: () => clock.wallTime() }) })
+}
+
 /**
  * The production environment without storage: Node's timers and sockets. Clients need no more, and load less.
  * In a process of `ottla/simulation`, it has the clock and the network of that process.
