@@ -7,6 +7,7 @@ import type { SeededRandom } from '../../src/env/sim/random.ts'
 import { SimWorld } from '../../src/env/sim/world.ts'
 import { CLIENT_PORT, ClusterNode, hostOf } from '../../src/simulation/cluster/node.ts'
 import { BUSY_UPKEEP } from '../plan.ts'
+import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
 import { commit, deleteRecords, produce, READER, readAll, type Scene, wander } from './clients.ts'
 import { BudgetJudge, nameOf, replicasOf } from './judge.ts'
 
@@ -15,30 +16,19 @@ const RUN_MS = 30_000
 /** After the last fault, all clients must finish and all copies be equal within this time. */
 const HEAL_MS = 90_000
 const LOOK_MS = 50
-const LINES = 15
 const PROPERTIES = { 'message.max.bytes': '8192', 'offsets.topic.replication.factor': '3', 'min.insync.replicas': '2' }
 const TOPICS = [
   { name: 'orders', numPartitions: 2, replicationFactor: 3 },
   { name: 'events', numPartitions: 1, replicationFactor: 3 },
 ]
 
-export interface BudgetResult {
-  readonly hash: string
-  readonly counts: Readonly<Record<string, number>>
-  /** Undefined: all promises held. */
-  readonly failure: string | undefined
-}
-
-export async function simulateBudget(seed: number, o: { readonly trace?: (line: string) => void } = {}): Promise<BudgetResult> {
+export async function simulateBudget(seed: number, o: SeedOptions = {}): Promise<SeedResult> {
   const world = new SimWorld(seed)
   world.trace.sink = o.trace
   const simulation = new BudgetSimulation(world, { hasFaults: seed % 3 !== 0 })
   const thrown = await world.run(() => simulation.run(), { maxMs: RUN_MS + HEAL_MS }).catch((error: unknown) => error)
   world.afterEvent = undefined
-  const error = thrown ?? world.failures[0]?.error
-  const lines = simulation.nodes.flatMap(({ name, host }) => host.lines.slice(-LINES).map(line => `${name} ${line.trimEnd()}`))
-  const failure = error === undefined ? undefined : [error instanceof Error ? error.stack : String(error), ...lines].join('\n')
-  return { hash: world.trace.hash, counts: simulation.counts, failure }
+  return resultOf(world, { thrown, hosts: IDS.map(hostOf), counts: simulation.counts })
 }
 
 class BudgetSimulation {
