@@ -115,6 +115,11 @@ test('a range is cut from the whole object if the server ignores it', async () =
   expect(String(await store.get('a', { position: 3, length: 2 }))).toBe('34')
 })
 
+test('a response is not read far beyond the range', async () => {
+  const { store, requests } = await scripted([ok(Buffer.alloc(17 * 1024 * 1024))])
+  expect([await codeOf(store.get('a', { position: 3, length: 2 })), requests.length]).toEqual(['ENXIO', 1])
+})
+
 test('a name that was taken after the look is not overwritten', async () => {
   const { store, requests } = await scripted([absent, refusal(412, 'PreconditionFailed')])
   expect([await store.put('a', BYTES, { onlyIfAbsent: true }), requests[1]!.headers['if-none-match']]).toEqual([false, '*'])

@@ -23,6 +23,8 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string | undefined>>
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
+  /** The most bytes of an object that the response may have. */
+  readonly objectBytes?: number
   /** Says which refusals the caller handles itself. */
   readonly expects?: (response: S3Response) => boolean
 }
@@ -49,6 +51,8 @@ export interface BucketOptions {
 const CREDENTIALS_MS = 5 * 60_000
 /** A body is hashed in slices of this size, so that other work goes on between them. */
 const SLICE_BYTES = 256 * 1024
+/** Limit for responses that are no object. A full page of a listing has about 1 MB. */
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 /** Node's names for a certificate that is not trusted. */
 const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/
 
@@ -131,7 +135,7 @@ export class S3Bucket {
     return current.found
   }
 
-  #exchange({ method, key, query = {}, headers, body }: S3Request, credentials: AwsCredentials): Promise<S3Response> {
+  #exchange({ method, key, query = {}, headers, body, objectBytes = 0 }: S3Request, credentials: AwsCredentials): Promise<S3Response> {
     const { silenceMs } = this.#options.limits
     const url = new URL(key === undefined ? this.#url() : `${this.#url()}/${key.split('/').map(encode).join('/')}`)
     const search = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${encode(value)}`]))
@@ -141,7 +145,12 @@ export class S3Bucket {
       const options = { method, path, headers: signed.headers, agent: this.#agent, signal: this.#closing.signal, timeout: silenceMs }
       const outgoing = this.#transport.request(url, options, incoming => {
         const chunks: Buffer[] = []
-        incoming.on('data', chunk => chunks.push(chunk))
+        let leftBytes = Math.max(objectBytes, MAX_RESPONSE_BYTES)
+        incoming.on('data', (chunk: Buffer) => {
+          leftBytes -= chunk.length
+          if (leftBytes >= 0) chunks.push(chunk)
+          else incoming.destroy(new EnvError('EFBIG', 'the server sends far more than was asked for'))
+        })
         incoming.on('error', reject)
         incoming.on('end', () => {
           resolve({ status: incoming.statusCode!, headers: incoming.headers, body: Buffer.concat(chunks) })
@@ -179,6 +188,7 @@ async function checksumsOf(body: Uint8Array | undefined, { isEncrypted }: { isEn
 function failureOf(error: unknown): Refusal {
   const code = codeOf(error) ?? 'EIO'
   const message = messageOf(error)
+  if (code === 'EFBIG') return { code: 'ENXIO', reason: message, isTransient: false }
   if (UNTRUSTED.test(code))
     return {
       code: 'EACCES',

@@ -3,6 +3,7 @@
 //
 // Facts about servers:
 // - Some ignore `If-None-Match`, and some refuse it with 501. So `onlyIfAbsent` looks first, and sends the header while it is accepted.
+// - SeaweedFS lists the folder `a/` before the name `a-1`, unlike S3. No names of an archive differ in that way.
 // - The parts of an upload whose process has died stay until a lifecycle rule of the bucket removes them.
 
 import { shown } from '../../../util/quote.ts'
@@ -28,6 +29,8 @@ import { elementsOf, errorOf, escapeXml, textOf } from './s3-responses.ts'
 
 /** Larger objects are sent in parts of this size, one at a time. S3 takes up to 10,000 parts of at least 5 MiB. */
 export const PART_BYTES = 8 * 1024 * 1024
+/** The same limit as Node has for reading a file. */
+const MAX_READ_BYTES = 2 ** 31 - 1
 const MAX_PREFIX_BYTES = 300
 
 /** @throws EnvError EINVAL if the address or a setting is not valid */
@@ -143,6 +146,7 @@ class S3Store implements ObjectStore {
       doing: `read ${name}`,
       key: this.#prefix + name,
       headers,
+      objectBytes: Math.min(range?.length ?? MAX_READ_BYTES, MAX_READ_BYTES),
       expects: response => response.status === 416 || (response.status === 404 && errorOf(response) === 'NoSuchKey'),
     })
     if (status === 404) return undefined
