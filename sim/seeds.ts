@@ -22,7 +22,12 @@ export function resultOf(
   { thrown, hosts, counts }: { readonly thrown: unknown; readonly hosts: readonly string[]; readonly counts: SeedResult['counts'] },
 ): SeedResult {
   const error = thrown ?? world.failures[0]?.error
-  const lines = hosts.flatMap(name => world.host(name).lines.slice(-LINES).map(line => `${name} ${line.trimEnd()}`))
+  const lines = hosts.flatMap(name =>
+    world
+      .host(name)
+      .lines.slice(-LINES)
+      .map(line => `${name} ${line.trimEnd()}`),
+  )
   const failure = error === undefined ? undefined : [error instanceof Error ? error.stack : String(error), ...lines].join('\n')
   return { hash: world.trace.hash, counts, failure }
 }

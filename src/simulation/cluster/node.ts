@@ -1,6 +1,7 @@
 // One node of a simulation: it can be started, killed and closed, and started again with the data on its disk.
 
 import type { Interceptor } from '../../broker/handler.ts'
+import type { OpenArchive } from '../../broker/upkeep/archive.ts'
 import { type Config, parseConfig } from '../../config/config.ts'
 import type { SimHost } from '../../env/sim/host.ts'
 import type { FolderCopy } from '../../env/sim/storage.ts'
@@ -38,6 +39,8 @@ export interface ClusterNodeOptions {
   readonly release?: () => Release
   /** Returns the function that receives the requests of clients, for a new process of this node. */
   readonly intercept?: (id: number) => Interceptor
+  /** Opens the archive that `properties` name. Default: nodes have none. */
+  readonly archive?: OpenArchive
   /** Called when the node stops or cannot start for a reason that no fault explains. */
   readonly fail: (reason: string) => void
   /** Called at each power loss. */
@@ -148,7 +151,9 @@ export class ClusterNode {
     // Earlier releases keep no copy of `meta`, like a node in memory.
     const ofRelease = this.release === RELEASE_BEFORE ? { ...env, isInMemory: true } : env
     const intercept = this.#o.intercept?.(this.id)
-    Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release, ...(intercept && { intercept }) }).then(
+    const { archive } = this.#o
+    const parts = { ...(intercept && { intercept }), ...(archive && { archive }) }
+    Node.open(ofRelease, { config: this.#config, directory: this.directory, release: this.release, ...parts }).then(
       node => {
         if (this.processNumber !== processNumber || !this.host.running) return
         this.#node = node
