@@ -104,7 +104,7 @@ export class Replicas {
     const self = () => ({ brokerId: options.nodeId, brokerEpoch: this.#brokerEpoch })
     this.#followers = new FollowerFetches(env, {
       image: world.image,
-      replicaOf: (topicId, partition) => this.#replicaOf(topicId, partition),
+      replicaOf: (topicId, partition) => this.replicaOf(topicId, partition),
       throttle: new CatchUpThrottle(env.clock, throttledRates?.leader ?? unlimited),
       isThrottled: isThrottled('leader'),
     })
@@ -222,7 +222,7 @@ export class Replicas {
   readableOf(topic: TopicImage, partition: number, knownEpoch = -1): LocalReplica | number {
     const replica = this.leaderOf(topic, partition, knownEpoch)
     if (typeof replica !== 'number') return replica
-    const followed = this.#replicaOf(topic.topicId, partition)
+    const followed = this.replicaOf(topic.topicId, partition)
     return followed?.following === undefined || followed.errorOfEpoch(knownEpoch) !== NONE ? replica : followed
   }
 
@@ -237,7 +237,7 @@ export class Replicas {
   promised(payload: Buffer, { nodeId: brokerId }: Pick<FollowerPeer, 'nodeId'>): void {
     const { brokerEpoch, promises } = decodePromises(payload)
     for (const { topicId, partition, leaderEpoch, ackableOffset } of promises) {
-      this.#replicaOf(topicId, partition)?.followerPromised({ brokerId, brokerEpoch, leaderEpoch, ackableOffset })
+      this.replicaOf(topicId, partition)?.followerPromised({ brokerId, brokerEpoch, leaderEpoch, ackableOffset })
     }
   }
 
@@ -262,7 +262,8 @@ export class Replicas {
     })
   }
 
-  #replicaOf(topicId: Uuid, partition: number): LocalReplica | undefined {
+  /** Undefined if this broker has no open log of the partition. */
+  replicaOf(topicId: Uuid, partition: number): LocalReplica | undefined {
     return this.#slots.get(topicId)?.[partition]?.replica
   }
 

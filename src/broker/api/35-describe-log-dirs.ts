@@ -7,9 +7,12 @@
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
 import { requireOnCluster } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler } from '../handler.ts'
+
+type Topics = NonNullable<RequestOf<typeof DescribeLogDirs>['topics']>
 
 export const describeLogDirs = handler(DescribeLogDirs, {
   async answer(broker, { topics, wantsReport }, context) {
@@ -29,15 +32,25 @@ export const describeLogDirs = handler(DescribeLogDirs, {
 })
 
 /** @param asked  null: all */
-function sizesOf(broker: Broker, asked: RequestOf<typeof DescribeLogDirs>['topics']) {
-  const wanted = asked && new Set(asked.flatMap(({ topic, partitions }) => partitions.map(partition => `${topic}/${partition}`)))
-  const names = new Set(asked?.map(({ topic }) => topic))
+function sizesOf(broker: Broker, asked: Topics | null) {
   const topics = new Map<string, { partitionIndex: number; partitionSize: number; offsetLag: number; isFutureKey: boolean }[]>()
-  for (const { topic, partition, log } of broker.replicas.all()) {
-    if (wanted !== null && !(names.has(topic) && wanted.has(`${topic}/${partition}`))) continue
+  for (const { topic, partition, log } of asked === null ? broker.replicas.all() : replicasAmong(broker, asked)) {
     let partitions = topics.get(topic)
     if (partitions === undefined) topics.set(topic, (partitions = []))
     partitions.push({ partitionIndex: partition, partitionSize: log.sizeBytes, offsetLag: 0, isFutureKey: false })
   }
   return [...topics].map(([name, partitions]) => ({ name, partitions }))
+}
+
+function replicasAmong({ image, replicas }: Broker, asked: Topics): Set<LocalReplica> {
+  const found = new Set<LocalReplica>()
+  for (const { topic, partitions } of asked) {
+    const topicId = image.topics.get(topic)?.topicId
+    if (topicId === undefined) continue
+    for (const partition of partitions) {
+      const replica = replicas.replicaOf(topicId, partition)
+      if (replica !== undefined) found.add(replica)
+    }
+  }
+  return found
 }
