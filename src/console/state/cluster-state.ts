@@ -16,6 +16,8 @@ export interface ClusterState {
   readonly quorum: QuorumState | null
   /** Sorted by name. Only the topics that the user may describe. */
   readonly topics: readonly TopicState[]
+  /** The topics that are not internal, and their partitions. */
+  readonly counts: { readonly topics: number; readonly partitions: number }
   /** The gravest first, then by id. Only the groups that the user may describe. */
   readonly groups: readonly GroupState[]
   /** The oldest first. */

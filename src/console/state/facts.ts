@@ -185,7 +185,12 @@ export function partitionOf(facts: Facts, { topic, partition }: TopicPartition):
 
 /** The entries with these names, each once. */
 export function named<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): T[] {
-  return [...new Set(names)].flatMap(name => all.get(name) ?? [])
+  const found = new Set<T>()
+  for (const name of names) {
+    const entry = all.get(name)
+    if (entry !== undefined) found.add(entry)
+  }
+  return [...found]
 }
 
 /** The brokers that are in service. */
@@ -197,9 +202,12 @@ export function liveBrokerIds(facts: Facts): number[] {
  * Adds a sample, and drops those that are older than `spanMs`. The newest one is always kept; the others are at least `stepMs` apart.
  */
 export function withSample(samples: readonly Sample[], sample: Sample, o: { readonly stepMs: number; readonly spanMs: number }): Sample[] {
-  const kept = samples.filter(({ at }) => at < sample.at && sample.at - at <= o.spanMs)
-  if (kept.length > 1 && kept.at(-1)!.at - kept.at(-2)!.at < o.stepMs) kept.pop()
-  return [...kept, sample]
+  let [start, end] = [0, samples.length]
+  while (start < end && sample.at - samples[start]!.at > o.spanMs) start++
+  while (start < end && samples[end - 1]!.at >= sample.at) end--
+  if (end - start > 1 && samples[end - 1]!.at - samples[end - 2]!.at < o.stepMs) end--
+  // Unlike a spread, this makes an array without spare capacity. Each topic and group keeps some.
+  return samples.slice(start, end).concat(sample)
 }
 
 /** The change in a second, from the newest sample that is at least `spanMs` old, or else the oldest one; null without two samples. */
@@ -212,5 +220,10 @@ export function changePerSecond(samples: readonly Sample[], spanMs: number): num
 
 /** Null if one of the numbers is not known. */
 export function sumOfAll(numbers: readonly (number | null | undefined)[]): number | null {
-  return numbers.reduce<number | null>((sum, each) => (sum === null || each == null ? null : sum + each), 0)
+  return numbers.reduce<number | null>(plus, 0)
+}
+
+/** Null if one of the two is not known. */
+export function plus(sum: number | null, each: number | null | undefined): number | null {
+  return sum === null || each == null ? null : sum + each
 }

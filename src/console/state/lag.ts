@@ -5,6 +5,8 @@ import { shareLag } from '../../metrics/lag.ts'
 import { type GroupHistory, noHistory } from '../why/history.ts'
 import { type Backlog, type Facts, type GroupFacts, type PartitionFacts, partitionOf, type ReadPartition } from './facts.ts'
 
+const NO_HISTORY = noHistory()
+
 /** The first offset that the group has yet to read. Without a committed offset it is the start of the log. */
 export function startOf({ times }: ReadPartition, { logStartOffset }: PartitionFacts): number {
   return Math.max(times.offset ?? 0, logStartOffset ?? 0)
@@ -33,5 +35,5 @@ export function logPartitionOf(facts: Facts, groupId: string): PartitionFacts | 
 export function historyOf(facts: Facts, { groupId, kind }: GroupFacts): GroupHistory | null {
   const log = facts.groupLogs.get(logPartitionOf(facts, groupId)?.partition ?? -1)
   if (log?.isCurrent !== true || (kind !== 'classic' && kind !== 'consumer')) return null
-  return log.histories.get(groupId) ?? noHistory()
+  return log.histories.get(groupId) ?? NO_HISTORY
 }

@@ -5,7 +5,7 @@ import { type NetworkEnv, sleep, type Timer } from '../../env/env.ts'
 import { STANDSTILL_MS } from '../why/causes.ts'
 import { Brokers } from './ask/brokers.ts'
 import type { ReadLimits } from './ask/records.ts'
-import { lookAt } from './ask/round.ts'
+import { lookAt, maybeListEarly } from './ask/round.ts'
 import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
 import type { ClusterState, ClusterWatcher, Focus, Viewer } from './cluster-state.ts'
@@ -23,14 +23,26 @@ type Env = Pick<NetworkEnv, 'clock' | 'logger'>
 interface View {
   focus: Focus
   readonly onState: (state: ClusterState) => void
-  /** Called if the watcher closes, or fails by a bug. */
+  /** Only a call of `state` has it. Called if the watcher closes, or fails by a bug. */
   readonly onError?: (error: Error) => void
 }
+
+/** A look that has ended. */
+interface Looked {
+  readonly state: ClusterState
+  readonly focus: Focus
+  /** By the monotonic clock. */
+  readonly startedMs: number
+  readonly reason: Reason
+}
+
+/** `focus`: a look comes early because the focus has new names, and `lists` because long lists are soon due. */
+type Reason = 'time' | 'focus' | 'lists'
 
 /** From the beginning of one look to that of the next. With the time of a look, the focus of a state is at most 1 s old. */
 const LOOK_EVERY_MS = 750
 /** The slices of this time cover all topics and groups. */
-const CYCLE_MS = 24_000
+const CYCLE_MS = 27_000
 /** A new focus is looked at sooner, but not with each key of a search. */
 const LEAST_PAUSE_MS = 50
 /** After a longer pause all facts are too old to be shown. */
@@ -58,8 +70,7 @@ class Watcher implements ClusterWatcher {
   #facts = noFacts()
   #index = noRows()
   #brokers: Brokers | undefined
-  /** The last state, with the focus and the start of its look by the monotonic clock. */
-  #last: { readonly state: ClusterState; readonly focus: Focus; readonly startedMs: number } | undefined
+  #last: Looked | undefined
   #phase: 'resting' | 'looking' | 'closed' = 'resting'
   /** While resting: until the next look, or until the connections are closed. */
   #timer: Timer | undefined
@@ -139,14 +150,24 @@ class Watcher implements ClusterWatcher {
       })
       return
     }
-    const pauseMs = covers(this.#last?.focus ?? NO_FOCUS, this.#focus()) ? LOOK_EVERY_MS : LEAST_PAUSE_MS
-    this.#timer = clock.setTimer(Math.max(0, pauseMs - this.#sinceLastMs()), () => void this.#run())
+    const reason = this.#nextReason()
+    const pauseMs = reason === 'time' ? LOOK_EVERY_MS : LEAST_PAUSE_MS
+    this.#timer = clock.setTimer(Math.max(0, pauseMs - this.#sinceLastMs()), () => void this.#run(reason))
   }
 
-  async #run(): Promise<void> {
+  #nextReason(): Reason {
+    const last = this.#last
+    if (last === undefined) return 'time'
+    // Each state may bring new rows into a sorted list, and so a new focus. Only a call of `state` may hurry two looks in a row.
+    const mayHurry = ({ onError }: View) => last.reason !== 'focus' || onError !== undefined
+    if ([...this.#views].some(view => mayHurry(view) && !covers(last.focus, view.focus))) return 'focus'
+    return last.reason !== 'lists' && maybeListEarly(this.#facts, last.state.builtAt + LOOK_EVERY_MS) ? 'lists' : 'time'
+  }
+
+  async #run(reason: Reason): Promise<void> {
     this.#phase = 'looking'
     try {
-      const state = await this.#look()
+      const state = await this.#look(reason)
       for (const view of [...this.#views]) if (this.#views.has(view)) view.onState(state)
     } catch (error) {
       // The console runs inside a broker, which a bug here must not stop. The next look begins anew.
@@ -162,7 +183,7 @@ class Watcher implements ClusterWatcher {
     this.#plan()
   }
 
-  async #look(): Promise<ClusterState> {
+  async #look(reason: Reason): Promise<ClusterState> {
     const { clock } = this.#env
     const { isFocusOnly = false, standstillMs = STANDSTILL_MS } = this.#options
     const [focus, startedMs] = [this.#focus(), clock.now()]
@@ -175,10 +196,12 @@ class Watcher implements ClusterWatcher {
       focus,
       share: isFocusOnly ? 0 : Math.min(1, this.#sinceLastMs() / CYCLE_MS),
       isAfterPause,
+      // Not twice in a row, or a script that describes one topic after the other would keep the rest unseen.
+      isAwaited: isAfterPause || (reason !== 'time' && this.#last?.reason === 'time'),
       limits: isFocusOnly ? DEEP_READS : REPEATED_READS,
     })
     const state = nextState(before, this.#facts, this.#index, { ...changed, now: clock.wallTime(), standstillMs })
-    this.#last = { state, focus, startedMs }
+    this.#last = { state, focus, startedMs, reason }
     return state
   }
 }

@@ -1,9 +1,10 @@
 // The watcher at a live cluster.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { ClusterState } from '../../../src/console/state/cluster-state.ts'
 import { watchCluster } from '../../../src/console/state/watcher.ts'
 import { startCluster } from '../../../src/index/testing.ts'
 import { Kafka } from '../../../src/index.ts'
+import { HandClock } from '../../net/fake-world.ts'
 import { innerClient, watched } from './watched.ts'
 
 const SLOW = { timeout: 120_000 }
@@ -153,4 +154,33 @@ test('nothing is asked before the first viewer and after the last one, and a loo
   await expect.poll(() => timers.at(-1)).toBe(30_000)
   await watcher.close()
   await expect(watcher.state({ topics: ['other'], groups: [] })).rejects.toThrow('the watcher is closed')
+})
+
+test('a large cluster is first shown by its names, and a focus that changes with each state hurries every second look', SLOW, async () => {
+  await using cluster = await startCluster({ nodes: 1, config })
+  await using client = innerClient({ bootstrapServers: cluster.bootstrapServers })
+  const topics = Array.from({ length: 1001 }, (_, i) => ({ name: `t${i}` }))
+  await client.kafka.admin().createTopics(topics, { timeoutMs: SLOW.timeout })
+  // Time passes only between two looks. No request of a look is waited for as briefly as that.
+  const clock = new HandClock()
+  clock.setTimer = (delayMs, callback) => {
+    if (delayMs >= 1000) return { cancel: () => {} }
+    return client.env.clock.setTimer(0, () => {
+      clock.advance(delayMs)
+      callback()
+    })
+  }
+  const watcher = watchCluster({ ...client.env, clock }, client.kafka)
+  onTestFinished(() => watcher.close())
+  const looks: { readonly atMs: number; readonly unseenCount: number; readonly listedCount: number }[] = []
+  const viewer = watcher.view({ topics: [], groups: [] }, ({ topics: rows }) => {
+    looks.push({ atMs: clock.now(), unseenCount: rows.filter(({ updatedAt }) => updatedAt === null).length, listedCount: rows.length })
+    if (looks.length < 4) viewer.setFocus({ topics: [`t${looks.length}`], groups: [] })
+  })
+  // The seventh look is early, because the lists would be due in it.
+  await expect.poll(() => looks.slice(0, 8).map(({ atMs }) => atMs)).toEqual([0, 50, 800, 850, 1600, 2350, 2400, 3150])
+  expect(looks[0]!.listedCount).toBe(1001)
+  expect(looks[0]!.unseenCount).toBeGreaterThan(900)
+  await expect.poll(() => looks.at(-1)!.unseenCount).toBe(0)
+  await watcher.close()
 })

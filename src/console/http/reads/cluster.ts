@@ -22,7 +22,6 @@ export async function clusterStatus(
 ): Promise<contract.ClusterStatus> {
   const [state, localNodes = []] = await Promise.all([client.states.latest(), setup.localCluster?.nodes()])
   const { clusterId, summary, concerns, nodes, quorum } = state
-  const topics = state.topics.filter(({ isInternal }) => !isInternal)
   if (!brief) client.states.show({ groups: concerns.flatMap(({ subject }) => (subject.type === 'group' ? [subject.groupId] : [])) })
   return {
     ...drawn(state),
@@ -35,8 +34,7 @@ export async function clusterStatus(
     events: brief ? [] : state.events.slice(0, MOST_EVENTS),
     rates: brief ? { ...state.rates, recordsPerSecond: [] } : client.earlierRates.complete(state),
     counts: {
-      topics: topics.length,
-      partitions: sum(topics.map(({ partitions }) => partitions.length)),
+      ...state.counts,
       groups: state.groups.length,
       transactions: state.transactions.length,
       deadLetters: sum(state.deadLetterTopics.map(({ waiting }) => waiting ?? 0)),
@@ -59,12 +57,18 @@ const ORDERS: Readonly<Record<NonNullable<contract.TopicListRequest['sort']>, Ra
 export async function listTopics({ client }: Context, request: contract.TopicListRequest): Promise<contract.TopicList> {
   const state = await client.states.latest()
   const found = matching(state.topics, request, ({ name }) => name)
-  const rank = ORDERS[request.sort ?? 'name']
-  const topics = found.filter(({ isInternal }) => request.internal === true || !isInternal)
-  if (rank !== undefined) topics.sort((a, b) => (rank(b) ?? -1) - (rank(a) ?? -1))
-  const { rows, total } = cut(topics, request)
-  client.states.show({ topics: rows.map(({ name }) => name) })
-  return { ...drawn(state), rows: rows.map(topicRow), total, internalCount: found.filter(({ isInternal }) => isInternal).length }
+  const own = found.filter(({ isInternal }) => !isInternal)
+  const { rows, total } = cut(ordered(request.internal === true ? found : own, ORDERS[request.sort ?? 'name']), request)
+  // A row also shows the lag of its groups.
+  client.states.show({ topics: rows.map(({ name }) => name), groups: rows.flatMap(({ groups }) => groups.map(({ groupId }) => groupId)) })
+  return { ...drawn(state), rows: rows.map(topicRow), total, internalCount: found.length - own.length }
+}
+
+/** The greatest rank first. */
+function ordered(topics: readonly TopicState[], rank: Rank | undefined): readonly TopicState[] {
+  if (rank === undefined) return topics
+  const ranked = topics.map(topic => ({ topic, value: rank(topic) ?? -1 }))
+  return ranked.sort((a, b) => b.value - a.value).map(({ topic }) => topic)
 }
 
 export async function describeTopic(
@@ -88,10 +92,17 @@ export async function describeTopic(
   }
 }
 
+/** Rows name each field: with a rest pattern they take several times as long. */
 function topicRow(topic: TopicState): contract.TopicRow {
-  const { partitions, groups, ...row } = topic
+  const { name, isInternal, health, recordCount, recordsPerSecond, sizeBytes, updatedAt, partitions, groups } = topic
   return {
-    ...row,
+    name,
+    isInternal,
+    health,
+    recordCount,
+    recordsPerSecond,
+    sizeBytes,
+    updatedAt,
     partitionCount: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     groupCount: groups.length,
@@ -106,10 +117,8 @@ function greatestLag({ groups }: TopicState): number | null {
 
 export async function listGroups({ client }: Context, request: contract.GroupListRequest): Promise<contract.GroupList> {
   const state = await client.states.latest()
-  const groups = state.groups.filter(
-    ({ partitions }) => request.topic === undefined || partitions.some(({ topic }) => topic === request.topic),
-  )
-  const { rows, total } = pageOf(groups, request, ({ groupId }) => groupId)
+  const reads = ({ partitions }: GroupState) => partitions.some(({ topic }) => topic === request.topic)
+  const { rows, total } = pageOf(request.topic === undefined ? state.groups : state.groups.filter(reads), request, ({ groupId }) => groupId)
   client.states.show({ groups: rows.map(({ groupId }) => groupId) })
   return { ...drawn(state), rows: rows.map(groupRow), total }
 }
@@ -136,9 +145,26 @@ export async function requireGroup({ client }: Context, groupId: string): Promis
   return group.members.length
 }
 
-function groupRow({ members, partitions, causes: _, ...row }: GroupState): contract.GroupRow {
+function groupRow(group: GroupState): contract.GroupRow {
+  const { groupId, kind, state, coordinatorId, severity, sentence, lag, lagSeconds, trend, recordsPerSecond, members, partitions } = group
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...members.flatMap(member => member.topics)])]
-  return { ...row, memberCount: members.length, topicCount: topics.length, topics: topics.slice(0, MOST_TOPICS_OF_GROUP) }
+  return {
+    groupId,
+    kind,
+    state,
+    coordinatorId,
+    severity,
+    sentence,
+    lag,
+    lagSeconds,
+    trend,
+    recordsPerSecond,
+    updatedAt: group.updatedAt,
+    problem: group.problem,
+    memberCount: members.length,
+    topicCount: topics.length,
+    topics: topics.slice(0, MOST_TOPICS_OF_GROUP),
+  }
 }
 
 interface Wanted<T> {

@@ -33,7 +33,9 @@ export class EarlierRates {
     const countedFrom = counted.length === 0 ? builtAt : startAt + (counted.lastIndexOf(null) + 1) * stepMs
     const knownUntil = Math.max(builtAt - SPAN_MS, this.#lookup?.until ?? 0)
     const { updatedAt, problem } = state.parts.offsets
-    if (countedFrom > knownUntil + AGAIN_MS && updatedAt !== null && problem === null) {
+    const isDue = countedFrom > knownUntil + AGAIN_MS && updatedAt !== null && problem === null
+    // The first looks at a large cluster see only some of its topics.
+    if (isDue && state.topics.every(topic => topic.updatedAt !== null)) {
       const lookup: Lookup = { until: builtAt, series: undefined }
       this.#lookup = lookup
       this.#lookUp(state).then(

@@ -50,12 +50,24 @@ export async function listGroups(look: Look): Promise<void> {
   for (const [i, groups = []] of lists.entries()) {
     for (const { groupId, protocolType, groupState: state, groupType } of groups) {
       listed.add(groupId)
-      const heard = { kind: kindOf(groupType, protocolType), coordinatorId: live[i]! }
+      const [kind, coordinatorId] = [kindOf(groupType, protocolType), live[i]!]
       const known = facts.groups.get(groupId)
-      if (known !== undefined) Object.assign(known, heard)
+      if (known !== undefined) Object.assign(known, { kind, coordinatorId })
       else {
-        const unknown = { members: [], unchangedSince: look.at, lags: [], offsets: [], askedAt: 0, updatedAt: 0, problem: null }
-        facts.groups.set(groupId, { groupId, state, partitions: new Map(), ...unknown, ...heard })
+        facts.groups.set(groupId, {
+          groupId,
+          kind,
+          coordinatorId,
+          state,
+          members: [],
+          unchangedSince: look.at,
+          partitions: new Map(),
+          lags: [],
+          offsets: [],
+          askedAt: 0,
+          updatedAt: 0,
+          problem: null,
+        })
         look.changed.groups.add(groupId)
       }
     }
@@ -145,7 +157,9 @@ function takePartitions(look: Look, group: GroupFacts, offsets: Committed['offse
   }
   for (const each of offsets) take(each, each.offset < 0 ? null : each.offset, each.metadata, each.reportedLag)
   for (const each of uncommitted) take(each, null)
-  group.partitions = partitions
+  // A new map for each look would be work for the garbage collector, long after the look.
+  if (partitions.size !== group.partitions.size || [...partitions.keys()].some(key => !group.partitions.has(key)))
+    group.partitions = partitions
 }
 
 /** Members that never commit leave no other trace of their partitions. */
@@ -173,7 +187,7 @@ const describeClassic: Describe = groups => async (connection, options) => {
       topics: decoded(decodeTopics, member.memberMetadata),
       assignment: decoded(decodeAssignment, member.memberAssignment),
     }))
-    return { ...group, members }
+    return { groupId: group.groupId, errorCode: group.errorCode, groupState: group.groupState, members }
   })
 }
 

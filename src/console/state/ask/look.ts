@@ -44,7 +44,7 @@ export function failed({ outcomes }: Look, part: PartName, problem: Problem): vo
 }
 
 /** Also true if the wall clock was set back. */
-export function isOver(look: Look, since: number, durationMs: number): boolean {
+export function isOver(look: Pick<Look, 'at'>, since: number, durationMs: number): boolean {
   return Math.abs(look.at - since) >= durationMs
 }
 

@@ -58,7 +58,9 @@ function takeTopics(look: Look, { topics }: MetadataAnswer, { isAll }: { readonl
     for (const names of [look.facts.heldTopics, look.facts.deadLetterTopics]) names.delete(name)
     if (look.facts.topics.delete(name)) look.changed.topics.add(name)
   }
+  let knownCount = 0
   for (const { errorCode, topic } of topics) {
+    if (!GONE.has(errorCode) && topic.partitions.length > 0) knownCount++
     if (errorCode === TOPIC_AUTHORIZATION_FAILED)
       failed(look, 'topics', denied({ operation: 'describe', resourceType: 'topic', name: topic.name }))
     if (GONE.has(errorCode)) remove(topic.name)
@@ -67,7 +69,7 @@ function takeTopics(look: Look, { topics }: MetadataAnswer, { isAll }: { readonl
       if (!isAll) look.facts.isListStale = true
     }
   }
-  if (!isAll) return
+  if (!isAll || look.facts.topics.size === knownCount) return
   const listed = new Set(topics.map(({ topic }) => topic.name))
   for (const name of look.facts.topics.keys()) if (!listed.has(name)) remove(name)
 }
@@ -76,19 +78,42 @@ function takeTopics(look: Look, { topics }: MetadataAnswer, { isAll }: { readonl
 function takeTopic({ facts }: Look, { name, topicId, isInternal, partitions }: TopicMetadata): boolean {
   let topic = facts.topics.get(name)
   if (topic?.topicId !== topicId) {
-    const unknown = { minIsr: null, askedAt: 0, updatedAt: 0, ends: [], deniedAt: 0, lastRecord: null, unread: [] }
-    topic = { name, topicId, isInternal, partitions: [], ...unknown }
+    topic = {
+      name,
+      topicId,
+      isInternal,
+      partitions: [],
+      minIsr: null,
+      askedAt: 0,
+      updatedAt: 0,
+      ends: [],
+      deniedAt: 0,
+      lastRecord: null,
+      unread: [],
+    }
     facts.topics.set(name, topic)
   }
   let hasChanged = false
   for (const { partition, leaderId, leaderEpoch, replicas, isr } of partitions) {
     const known = topic.partitions[partition]
-    const heard = { leaderId, leaderEpoch, replicas, isr }
     if (known?.leaderId === leaderId && known.leaderEpoch === leaderEpoch && isSame(known.replicas, replicas) && isSame(known.isr, isr))
       continue
     hasChanged = true
-    const unknown = { logStartOffset: null, highWatermark: null, lastStableOffset: null, openProducers: [] }
-    topic.partitions[partition] = { topic: name, partition, ...unknown, copies: new Map(), ...known, ...heard }
+    if (known !== undefined) Object.assign(known, { leaderId, leaderEpoch, replicas, isr })
+    else
+      topic.partitions[partition] = {
+        topic: name,
+        partition,
+        leaderId,
+        leaderEpoch,
+        replicas,
+        isr,
+        logStartOffset: null,
+        highWatermark: null,
+        lastStableOffset: null,
+        copies: new Map(),
+        openProducers: [],
+      }
   }
   return hasChanged
 }

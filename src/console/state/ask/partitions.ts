@@ -4,7 +4,7 @@
 import type { DiskBudgetReport } from '../../../metrics/node-report.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
-import { byTopic } from '../../../protocol/assignment/topic-partition.ts'
+import { byTopic, groupByTopic } from '../../../protocol/assignment/topic-partition.ts'
 import { errorName, NONE } from '../../../protocol/errors.ts'
 import { liveBrokerIds, type PartitionFacts, partitionOf, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
 import type { Request } from './brokers.ts'
@@ -31,7 +31,7 @@ export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Pro
   const fresh = new Set<PartitionFacts>()
   const ofLeader = async (nodeId: number, led: readonly PartitionFacts[]) => {
     const answers = await ask(look, 'offsets', nodeId, async (connection, options) => {
-      const list = (some: readonly PartitionFacts[], question: Question) => listOffsets(look, some, question)(connection, options)
+      const list = (some: readonly PartitionFacts[], question: Question) => listOffsets(some, question)(connection, options)
       const ends = await list(led, END)
       // Neither of the other two offsets goes back or passes the end. So one that is at the end need not be asked for.
       const apart = (offset: 'logStartOffset' | 'lastStableOffset') => led.filter(each => each[offset] !== ends.get(each))
@@ -50,7 +50,7 @@ export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Pro
     }
   }
   const ofFollower = async (nodeId: number, followed: readonly PartitionFacts[]) => {
-    for (const [partition, end] of (await ask(look, 'offsets', nodeId, listOffsets(look, followed, END_OF_COPY))) ?? [])
+    for (const [partition, end] of (await ask(look, 'offsets', nodeId, listOffsets(followed, END_OF_COPY))) ?? [])
       copyOf(partition, nodeId).endOffset = end
   }
   const live = liveBrokerIds(look.facts)
@@ -67,19 +67,22 @@ export async function askOffsets(look: Look, topics: readonly TopicFacts[]): Pro
 }
 
 /** Partitions with an error are left out. Their leader has changed, which the next look finds out. */
-function listOffsets({ facts }: Look, partitions: readonly PartitionFacts[], question: Question): Request<Map<PartitionFacts, number>> {
+function listOffsets(partitions: readonly PartitionFacts[], question: Question): Request<Map<PartitionFacts, number>> {
   const { replicaId, isolationLevel, timestamp } = question
   return async (connection, options) => {
     if (partitions.length === 0) return new Map()
-    const topics = byTopic(partitions).map(({ topic: name, partitions: indexes }) => ({
+    const asked = groupByTopic(partitions)
+    const topics = [...asked].map(([name, own]) => ({
       name,
-      partitions: indexes.map(partitionIndex => ({ partitionIndex, currentLeaderEpoch: -1, timestamp })),
+      partitions: own.map(({ partition }) => ({ partitionIndex: partition, currentLeaderEpoch: -1, timestamp })),
     }))
     const answer = await connection.request(ListOffsets, { replicaId, isolationLevel, topics, timeoutMs: options.timeoutMs }, options)
     const offsets = new Map<PartitionFacts, number>()
-    for (const { name: topic, partitions: answers } of answer.topics) {
-      for (const { partitionIndex, errorCode, offset } of answers) {
-        const partition = partitionOf(facts, { topic, partition: partitionIndex })
+    for (const { name, partitions: answers } of answer.topics) {
+      const own = asked.get(name) ?? []
+      for (const [i, { partitionIndex, errorCode, offset }] of answers.entries()) {
+        // Brokers mostly answer in the order of the request.
+        const partition = own[i]?.partition === partitionIndex ? own[i] : own.find(each => each.partition === partitionIndex)
         if (partition !== undefined && errorCode === NONE && offset >= 0) offsets.set(partition, offset)
       }
     }

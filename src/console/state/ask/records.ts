@@ -39,6 +39,8 @@ const RECOUNT_MS = 2000
 /** The last record may be followed by markers of transactions. */
 const TAIL_OFFSETS = 4
 const MOST_LIKELY_TOPICS = 50
+/** Each read opens a file on the broker. With more topics than this the reading goes on for minutes, so a look reads fewer. */
+const MANY_TOPICS = { count: 500, lastRecords: 2 }
 const DEAD_LETTER_NAME = /dlq|dlt|dead|fail|error/i
 
 export async function readBacklogs(look: Look, reads: readonly ReadPartition[], limits: ReadLimits): Promise<void> {
@@ -129,7 +131,8 @@ export async function readLastRecords(look: Look, topics: readonly TopicFacts[],
   }
   const rank = ({ name, lastRecord }: TopicFacts) => (lastRecord?.isDeadLetter || DEAD_LETTER_NAME.test(name) ? 0 : 1)
   const due = topics.filter(isDue).sort((a, b) => rank(a) - rank(b))
-  const count = Math.min(MOST_LIKELY_TOPICS, due.filter(topic => rank(topic) === 0).length) + limits.lastRecords
+  const otherCount = look.facts.topics.size > MANY_TOPICS.count ? MANY_TOPICS.lastRecords : limits.lastRecords
+  const count = Math.min(MOST_LIKELY_TOPICS, due.filter(topic => rank(topic) === 0).length) + otherCount
   await inTurns(limits.lastRecords === 0 ? [] : due.slice(0, count), async topic => {
     const filled = topic.partitions.filter(hasRecords)
     const records = []

@@ -20,14 +20,18 @@ export interface RoundOptions {
   readonly share: number
   /** True if all facts are old. The next slices are larger then. */
   readonly isAfterPause: boolean
+  /** True if somebody waits for this look. It then leaves the larger slices to the next ones. */
+  readonly isAwaited: boolean
   readonly limits: ReadLimits
 }
 
 const LEAST_SLICE = 50
 /** After a pause a slice has so many entries, and ten slices cover any cluster. One look at all would keep the first page waiting. */
 const CATCH_UP = { count: 500, share: 0.1 }
-/** The lists of all topics and groups are asked for after 3 ms for each entry, and at least every 20 s. */
-const LIST_MS = { perEntry: 3, most: 20_000 }
+/** The lists of all topics and groups are asked for after 3 ms for each entry, and at least every 25 s. */
+const LIST_MS = { perEntry: 3, most: 25_000 }
+/** With more topics and groups, their lists take a part of a second that the rows on a screen must not wait for. */
+const LONG_LISTS = 1000
 const GROUP_SAMPLES = { stepMs: 5000, spanMs: 75_000 }
 
 /** Brings the facts up to date. Failures of the cluster end up in `facts.parts`. */
@@ -36,7 +40,7 @@ export async function lookAt(brokers: Brokers, facts: Facts, options: RoundOptio
   facts.readableBytes = Math.min(0, facts.readableBytes) + options.limits.bytes
   if (options.isAfterPause) Object.assign(facts, { listedAt: 0, unseenShare: options.share === 0 ? 0 : 1 })
   let taken: Slice | undefined
-  const slice: Slice = all => (taken ??= nextSlice(facts, options.share))(all)
+  const slice: Slice = all => (taken ??= nextSlice(facts, options))(all)
   if (await askNames(look, options, slice)) await Promise.all([askQuorum(look), askBudgets(look), askDetails(look, options, slice)])
   for (const broker of facts.brokers.values()) broker.isSilent = !broker.isFenced && brokers.isSilent(broker.nodeId)
   for (const [part, { isAnswered, problem }] of look.outcomes)
@@ -44,12 +48,23 @@ export async function lookAt(brokers: Brokers, facts: Facts, options: RoundOptio
   return look.changed
 }
 
+/** If long lists are due at this time, they are due from now on. Returns true then, and the caller looks at once. */
+export function maybeListEarly(facts: Facts, at: number): boolean {
+  if (facts.topics.size + facts.groups.size <= LONG_LISTS || facts.parts.nodes.problem !== null || !isListDue(facts, at)) return false
+  facts.listedAt = 0
+  return true
+}
+
+function isListDue(facts: Facts, at: number): boolean {
+  const periodMs = Math.min(LIST_MS.most, LIST_MS.perEntry * (facts.topics.size + facts.groups.size))
+  // After a change the lists are asked for sooner, but not with each look at a large cluster.
+  return isOver({ at }, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
+}
+
 /** Returns false if no broker answers. */
 async function askNames(look: Look, { focus }: RoundOptions, slice: Slice): Promise<boolean> {
   const { facts } = look
-  const periodMs = Math.min(LIST_MS.most, LIST_MS.perEntry * (facts.topics.size + facts.groups.size))
-  // After a change the lists are asked for sooner, but not with each look at a large cluster.
-  const isDue = () => isOver(look, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
+  const isDue = () => isListDue(facts, look.at)
   if (!isDue()) {
     // The list has the leaders of all topics. Between two lists, a few topics show whether it is stale.
     const names = new Set([...focus.topics, ...slice(facts.topics).slice(0, LEAST_SLICE)])
@@ -76,14 +91,17 @@ async function askDetails(look: Look, { focus, share, limits }: RoundOptions, sl
     ...focus.topics,
     ...some(changed.topics),
     ...slice(facts.topics),
-    ...topicsOf(groups),
+    ...(share === 0 ? [...topicsOf(groups), OFFSETS_TOPIC] : []),
     ...facts.transactions.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)),
     ...some(facts.heldTopics),
     ...some(facts.deadLetterTopics),
-    OFFSETS_TOPIC,
   ])
   for (const topic of topics) touch(look, topic)
-  await Promise.all([askOffsets(look, topics), askDisks(look, topics), askMinIsr(look, named(facts.topics, changed.topics))])
+  // The groups need only the offsets of these topics. Their rows are made in their own slices.
+  const ofGroups = named(facts.topics, [...topicsOf(groups), OFFSETS_TOPIC]).filter(({ askedAt }) => askedAt !== look.at)
+  for (const topic of ofGroups) topic.askedAt = look.at
+  const asked = [...topics, ...ofGroups]
+  await Promise.all([askOffsets(look, asked), askDisks(look, topics), askMinIsr(look, named(facts.topics, changed.topics))])
   const readDeadLetters = async () => {
     await readLastRecords(look, topics, limits)
     await readBacklogs(
@@ -102,16 +120,17 @@ async function askDetails(look: Look, { focus, share, limits }: RoundOptions, sl
     const reads = groups.flatMap(({ partitions }) => [...partitions.values()])
     await Promise.all([readBacklogs(look, reads, limits), readDeadLetters()])
   }
-  await Promise.all([askTransactions(look, topics), readGroups()])
+  await Promise.all([askTransactions(look, asked), readGroups()])
   for (const group of groups) sample(look, group)
 }
 
 /** Returns the names of one slice of the topics or groups. */
 type Slice = (all: ReadonlyMap<string, unknown>) => string[]
 
-function nextSlice(facts: Facts, usualShare: number): Slice {
+function nextSlice(facts: Facts, { share: usualShare, isAwaited }: RoundOptions): Slice {
   const largest = Math.max(facts.topics.size, facts.groups.size)
-  const share = facts.unseenShare > 0 ? Math.min(1, Math.max(CATCH_UP.share, CATCH_UP.count / largest)) : usualShare
+  const catchUpShare = largest <= CATCH_UP.count ? 1 : isAwaited ? 0 : Math.max(CATCH_UP.share, CATCH_UP.count / largest)
+  const share = facts.unseenShare > 0 ? catchUpShare : usualShare
   const start = facts.sliceStart
   facts.unseenShare = Math.max(0, facts.unseenShare - share)
   facts.sliceStart = (start + share) % 1

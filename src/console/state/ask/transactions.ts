@@ -25,7 +25,7 @@ async function askProducers(look: Look, topics: readonly TopicFacts[]): Promise<
   const { facts } = look
   const held = topics.flatMap(({ name, partitions, deniedAt }) => {
     facts.heldTopics.delete(name)
-    for (const partition of partitions) partition.openProducers = []
+    for (const partition of partitions) if (partition.openProducers.length > 0) partition.openProducers = []
     return mayAskAgain(look, deniedAt) ? partitions.filter(each => (each.lastStableOffset ?? 0) < (each.highWatermark ?? 0)) : []
   })
   await perBroker(

@@ -36,7 +36,9 @@ export function judge(
   const { problem } = rows.parts.nodes
   if (problem !== null) return { summary: { severity: 'critical', sentence: problem.sentence }, concerns: [] }
   const unhealthy = unhealthyOf(rows)
-  const groups = rows.groups.filter(({ severity }) => severity !== 'ok')
+  // The groups that need somebody come first.
+  const firstOk = rows.groups.findIndex(({ severity }) => severity === 'ok')
+  const groups = firstOk === -1 ? rows.groups : rows.groups.slice(0, firstOk)
   const all = [
     ...quorumConcerns(rows),
     ...rows.nodes.flatMap(node => nodeConcerns(node, brokers.get(node.nodeId)?.budget.report ?? null, rows.builtAt)),

@@ -31,27 +31,30 @@ export function groupRow(context: GroupContext, group: GroupFacts): GroupState {
   const evidence = evidenceOf(context, group)
   const isJudged = problem === null && !isRedriveGroup(groupId)
   const standstills = isJudged ? findCauses(evidence, context.standstillMs) : []
-  const causeIndexes = new Map(standstills.flatMap(({ partitions }, i) => partitions.map(partition => [partition, i])))
+  const causeIndexes = new Map<PartitionEvidence, number>()
+  for (const [i, standstill] of standstills.entries()) for (const partition of standstill.partitions) causeIndexes.set(partition, i)
   const partitions = evidence.partitions.map(each => partitionRow(context, group, each, causeIndexes.get(each) ?? null))
-  const lags = partitions.flatMap(({ lag }) => lag ?? [])
-  const ages = partitions.flatMap(({ lagSeconds }) => lagSeconds ?? [])
-  const pace = changePerSecond(group.offsets, TREND_MS)
-  const figures = {
-    lag: lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0),
-    lagSeconds: ages.length === 0 ? null : ages.reduce((oldest, age) => Math.max(oldest, age)),
-    trend: trendOf(group.lags),
-    recordsPerSecond: pace === null ? null : rounded(Math.max(0, pace)),
+  let lag: number | null = null
+  let lagSeconds: number | null = null
+  for (const each of partitions) {
+    if (each.lag !== null) lag = (lag ?? 0) + each.lag
+    if (each.lagSeconds !== null) lagSeconds = Math.max(lagSeconds ?? 0, each.lagSeconds)
   }
+  const trend = trendOf(group.lags)
+  const pace = changePerSecond(group.offsets, TREND_MS)
   const causes = standstills.map(standstill => causeOf(evidence, standstill))
-  const fallsBehind = isJudged && figures.trend === 'growing' && (figures.lagSeconds ?? Number.POSITIVE_INFINITY) * 1000 >= SLOW_COMMITS_MS
+  const fallsBehind = isJudged && trend === 'growing' && (lagSeconds ?? Number.POSITIVE_INFINITY) * 1000 >= SLOW_COMMITS_MS
   return {
     groupId,
     kind,
     state,
     coordinatorId,
     severity: fallsBehind || standstills.some(each => needsSomebody(context, each)) ? 'warning' : 'ok',
-    sentence: causes[0]?.sentence ?? `Group ${plainText(groupId)} ${conditionOf(group, figures)}`,
-    ...figures,
+    sentence: causes[0]?.sentence ?? `Group ${plainText(groupId)} ${conditionOf(group, { lag, lagSeconds, trend })}`,
+    lag,
+    lagSeconds,
+    trend,
+    recordsPerSecond: pace === null ? null : rounded(Math.max(0, pace)),
     causes,
     members: group.members.map(({ assignment, ...member }) => member),
     partitions,
@@ -63,9 +66,12 @@ export function groupRow(context: GroupContext, group: GroupFacts): GroupState {
 /** Those that need somebody first: by their cause, then by their lag. */
 export function compareGroups(a: GroupState, b: GroupState): number {
   if (a.severity !== b.severity) return a.severity === 'ok' ? 1 : -1
-  const gravity = ({ causes: [cause] }: GroupState) => gravityOf(cause?.kind ?? 'slow-poll')
-  const byHarm = a.severity === 'ok' ? 0 : gravity(a) - gravity(b) || (b.lag ?? 0) - (a.lag ?? 0)
+  const byHarm = a.severity === 'ok' ? 0 : gravityOfGroup(a) - gravityOfGroup(b) || (b.lag ?? 0) - (a.lag ?? 0)
   return byHarm || compareNames(a.groupId, b.groupId)
+}
+
+function gravityOfGroup({ causes }: GroupState): number {
+  return gravityOf(causes[0]?.kind ?? 'slow-poll')
 }
 
 function needsSomebody({ now }: GroupContext, { finding, partitions, standingMs }: Standstill): boolean {
@@ -119,7 +125,9 @@ function partitionEvidence(
     {
       topic: read.topic,
       partition: read.partition,
-      ...times,
+      offset: times.offset,
+      unchangedSince: times.unchangedSince,
+      movedAt: times.movedAt,
       hasLeader: leaderId >= 0,
       logStartOffset,
       endOffset: highWatermark,

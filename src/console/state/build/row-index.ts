@@ -51,16 +51,15 @@ export function putGroup({ groups, readers }: RowIndex, groupId: string, is: Gro
 }
 
 export function putTopic(index: RowIndex, name: string, facts: TopicFacts | undefined, is: TopicState | undefined): Change<TopicState> {
-  const copies = facts?.partitions.flatMap(({ leaderId, replicas, copies: known }) =>
-    replicas.map(nodeId => ({
-      nodeId,
-      isLeader: nodeId === leaderId,
-      path: known.get(nodeId)?.path,
-      sizeBytes: known.get(nodeId)?.sizeBytes ?? 0,
-    })),
-  )
-  for (const copy of copies ?? []) count(index.loads, copy, 1)
-  for (const copy of put(index.copies, name, copies) ?? []) count(index.loads, copy, -1)
+  const copies: Copy[] = []
+  for (const { leaderId, replicas, copies: known } of facts?.partitions ?? []) {
+    for (const nodeId of replicas) {
+      const copy = known.get(nodeId)
+      copies.push({ nodeId, isLeader: nodeId === leaderId, path: copy?.path, sizeBytes: copy?.sizeBytes ?? 0 })
+    }
+  }
+  for (const copy of copies) count(index.loads, copy, 1)
+  for (const copy of put(index.copies, name, facts && copies) ?? []) count(index.loads, copy, -1)
   return { was: put(index.topics, name, is), is }
 }
 

@@ -1,13 +1,13 @@
 // Makes the next state of a cluster from the facts. Does no I/O. Only the rows whose facts have changed are made anew.
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
-import type { ClusterState, GroupState, RateSeries, TransactionState } from '../cluster-state.ts'
+import type { ClusterState, GroupState, RateSeries, TopicState, TransactionState } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
 import { compareNames } from '../words.ts'
 import { judge, type Rows } from './concerns.ts'
 import { eventsBetween } from './events.ts'
 import { compareGroups, groupRow } from './groups.ts'
 import { nodeRows, quorumRow } from './nodes.ts'
-import { putGroup, putTopic, type RowIndex, withChanges } from './row-index.ts'
+import { type Change, putGroup, putTopic, type RowIndex, withChanges } from './row-index.ts'
 import { deadLetterRows, rounded, topicRow } from './topics.ts'
 import { transactionRows } from './transactions.ts'
 
@@ -34,29 +34,23 @@ export function nextState(before: ClusterState | undefined, facts: Facts, index:
     const group = facts.groups.get(groupId)
     return putGroup(index, groupId, group && groupRow(context, group))
   })
-  const changedTopics = [...changes.topics].map(name => {
+  const changedTopics = [...new Set([...changes.topics, ...changedGroups.flatMap(topicsOfNewLag)])].map(name => {
     const topic = facts.topics.get(name)
     const readers = [...(index.readers.get(name) ?? [])].map(([groupId, lag]) => ({ groupId, lag }))
-    return putTopic(
-      index,
-      name,
-      topic,
-      topic &&
-        topicRow(
-          topic,
-          readers.sort((a, b) => compareNames(a.groupId, b.groupId)),
-        ),
-    )
+    readers.sort((a, b) => compareNames(a.groupId, b.groupId))
+    return putTopic(index, name, topic, topic && topicRow(topic, readers))
   })
   const groups = withChanges(before?.groups ?? [], changedGroups, compareGroups)
   const topics = withChanges(before?.topics ?? [], changedTopics, (a, b) => compareNames(a.name, b.name))
   const parts = Object.entries(facts.parts).map(([part, { updatedAt, problem }]) => [part, { updatedAt, problem }])
+  const { counts, rate } = totalsOf(topics)
   const rows: Rows = {
     builtAt: now,
     clusterId: facts.clusterId,
     nodes: nodeRows(facts, index.loads, before?.nodes ?? [], now),
     quorum: quorumRow(facts),
     topics,
+    counts,
     groups,
     transactions: withHeldGroups(open, groups),
     deadLetterTopics: deadLetterRows(facts),
@@ -71,7 +65,14 @@ export function nextState(before: ClusterState | undefined, facts: Facts, index:
     }),
   )
   const events = happened.length === 0 ? (before?.events ?? []) : [...happened.reverse(), ...before!.events].slice(0, MOST_EVENTS)
-  return { ...rows, ...judge(rows, facts), events, rates: withRate(before?.rates, now, rateOf(rows)) }
+  return { ...rows, ...judge(rows, facts), events, rates: withRate(before?.rates, now, rows.parts.nodes.problem === null ? rate : null) }
+}
+
+/** The row of a topic has the lags of its groups. */
+function topicsOfNewLag({ was, is }: Change<GroupState>): string[] {
+  const [before, after] = [was?.partitions ?? [], is?.partitions ?? []]
+  const isSame = before.length === after.length && before.every(({ topic, lag }, i) => topic === after[i]!.topic && lag === after[i]!.lag)
+  return isSame ? [] : [...before, ...after].map(({ topic }) => topic)
 }
 
 function withHeldGroups(transactions: readonly TransactionState[], groups: readonly GroupState[]): TransactionState[] {
@@ -91,16 +92,18 @@ function withHeldGroups(transactions: readonly TransactionState[], groups: reado
   })
 }
 
-/** Null before the second look, and while the cluster does not answer. */
-function rateOf({ topics, parts }: Rows): number | null {
-  let [sum, isKnown, isEmpty] = [0, false, true]
-  for (const { isInternal, recordsPerSecond } of topics) {
+/** Leaves out internal topics. The rate is null before the second look. */
+function totalsOf(topics: readonly TopicState[]): { readonly counts: Rows['counts']; readonly rate: number | null } {
+  const counts = { topics: 0, partitions: 0 }
+  let [sum, isKnown] = [0, false]
+  for (const { isInternal, recordsPerSecond, partitions } of topics) {
     if (isInternal) continue
+    counts.topics++
+    counts.partitions += partitions.length
     sum += recordsPerSecond ?? 0
     isKnown ||= recordsPerSecond !== null
-    isEmpty = false
   }
-  return parts.nodes.problem === null && (isKnown || isEmpty) ? rounded(sum) : null
+  return { counts, rate: isKnown || counts.topics === 0 ? rounded(sum) : null }
 }
 
 /** Sets the rate of the present second. Seconds without a look stay null, but for a single one that a slow look has skipped. */

@@ -1,7 +1,7 @@
 // Makes the rows of topics and dead letter topics from the facts. Pure.
 import { decodePosition, redriveGroupOf } from '../../redrive/position.ts'
 import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
-import { changePerSecond, type Facts, named, type PartitionFacts, sumOfAll, type TopicFacts } from '../facts.ts'
+import { changePerSecond, type Facts, named, type PartitionFacts, plus, sumOfAll, type TopicFacts } from '../facts.ts'
 import { waitingIn } from '../lag.ts'
 
 /** The worst first. */
@@ -12,13 +12,21 @@ const RATE_MS = 2000
 export function topicRow(topic: TopicFacts, groups: TopicState['groups']): TopicState {
   const partitions = topic.partitions.map(partition => partitionRow(partition, topic.minIsr?.value ?? 1))
   const rate = changePerSecond(topic.ends, RATE_MS)
+  let health: Health = 'healthy'
+  let recordCount: number | null = 0
+  let sizeBytes: number | null = 0
+  for (const partition of partitions) {
+    if (HEALTH.indexOf(partition.health) < HEALTH.indexOf(health)) health = partition.health
+    recordCount = plus(recordCount, offsetCountOf(partition))
+    sizeBytes = plus(sizeBytes, sizeOf(partition))
+  }
   return {
     name: topic.name,
     isInternal: topic.isInternal || topic.name === SCHEMAS_TOPIC,
-    health: HEALTH.find(health => partitions.some(partition => partition.health === health)) ?? 'healthy',
-    recordCount: sumOfAll(topic.partitions.map(offsetCountOf)),
+    health,
+    recordCount,
     recordsPerSecond: rate === null ? null : rounded(Math.max(0, rate)),
-    sizeBytes: sumOfAll(partitions.map(sizeOf)),
+    sizeBytes,
     groups,
     partitions,
     updatedAt: topic.updatedAt === 0 ? null : topic.updatedAt,
@@ -49,13 +57,15 @@ function partitionRow(facts: PartitionFacts, minIsr: number): PartitionState {
   }
 }
 
-function offsetCountOf({ logStartOffset, highWatermark }: PartitionFacts): number | null {
+function offsetCountOf({ logStartOffset, highWatermark }: PartitionState): number | null {
   return logStartOffset === null || highWatermark === null ? null : highWatermark - logStartOffset
 }
 
+/** That of the leader's copy, or else of the first one that is known. */
 function sizeOf({ leaderId, replicas }: PartitionState): number | null {
-  const known = replicas.filter(({ sizeBytes }) => sizeBytes !== null)
-  return (known.find(({ nodeId }) => nodeId === leaderId) ?? known[0])?.sizeBytes ?? null
+  let size: number | null = null
+  for (const { nodeId, sizeBytes } of replicas) if (size === null || nodeId === leaderId) size = sizeBytes ?? size
+  return size
 }
 
 export function deadLetterRows(facts: Facts): DeadLetterTopic[] {
