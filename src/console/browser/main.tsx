@@ -9,6 +9,7 @@ import { AddressContext, useAddress } from './data/address.ts'
 import { LiveContext, useVisibility } from './data/live.ts'
 import { placeOf } from './data/places.ts'
 import { usePreference, ZoneContext } from './data/preferences.ts'
+import { PushedReads } from './data/pushed.ts'
 import { Frame } from './frame/frame.tsx'
 import { WithSession } from './frame/login.tsx'
 import { pageAt, pageKeyOf } from './pages/page-at.tsx'
@@ -34,6 +35,7 @@ function Console(): VNode {
   const [theme, setTheme] = usePreference('theme', ['system', 'light', 'dark'])
   const [isPaused, setPaused] = useState(false)
   const [changeCount, setChangeCount] = useState(0)
+  const [pushed] = useState(() => new PushedReads())
   const [dialog, show] = useState<VNode | null>(null)
   useLayoutEffect(() => {
     document.documentElement.dataset['theme'] = theme
@@ -43,7 +45,7 @@ function Console(): VNode {
     setPaused(false)
     show(null)
   }, [pageKey])
-  const live = useMemo(() => ({ isPaused, isVisible, changeCount, setPaused }), [isPaused, isVisible, changeCount])
+  const live = useMemo(() => ({ isPaused, isVisible, changeCount, pushed, setPaused }), [isPaused, isVisible, changeCount])
   const host = useMemo((): DialogHost => ({ show, onChanged: () => setChangeCount(count => count + 1) }), [])
   const preferences = (
     <div class="fields">

@@ -34,6 +34,7 @@ function openNowhere(): MessagePort {
 }
 
 let isLean = false
+let busyHoldCount = 0
 /** Runs while the space for young objects may grow. */
 let growth: NodeJS.Timeout | undefined
 
@@ -78,8 +79,17 @@ const FULL_COLLECTION_FROM_BYTES = 48 * 1024 * 1024
 export const collector = {
   busy: (isBusy: boolean): void => {
     if (!isLean) return
-    if (isBusy) letYoungGrow()
+    if (isBusy || busyHoldCount > 0) letYoungGrow()
     else keepYoungSmall()
+  },
+  holdBusy: (): (() => void) => {
+    busyHoldCount++
+    collector.busy(true)
+    return () => {
+      busyHoldCount--
+      // A server with many requests says so again within seconds.
+      collector.busy(false)
+    }
   },
   young: (): void => exposed()({ type: 'minor' }),
   all: (): void => {

@@ -14,6 +14,8 @@ const COLLECT_RECEIVED_BYTES = 16 * 1024 * 1024
 interface Collector {
   /** A busy process may use more memory for young objects. */
   busy(isBusy: boolean): void
+  /** The same, until the result is called. */
+  holdBusy(): () => void
   /** Frees objects that died young. */
   young(): void
   /** Frees all dead objects, or only the young ones if the process uses little memory. */
@@ -55,6 +57,11 @@ export function unpackedBytes(): number {
 /** Says whether many requests came in the last seconds. */
 export function setBusy(isBusy: boolean): void {
   collector?.busy(isBusy)
+}
+
+/** The process counts as busy, also with few requests, until the result is called. Call it once. */
+export function holdBusy(): () => void {
+  return collector?.holdBusy() ?? (() => {})
 }
 
 /** Runs a full collection if it can free much. It takes tens of milliseconds, so call it only when no request is waiting. */

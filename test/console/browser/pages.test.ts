@@ -316,6 +316,14 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await expectText()
   })
 
+  test('a page whose stream of events is refused goes on by asking', async () => {
+    const write = await createTopic('unpushed', ['one'])
+    await page.route('**/api/events?*', route => route.abort())
+    await Promise.all([page.waitForRequest('**/api/events?*'), page.goto('/topics?search=unpushed')])
+    await write('two')
+    await sees(page.locator('td[data-title=Records]'), /^2$/)
+  })
+
   test('a part that fails says so and comes back by itself, while the rest of the page goes on', async () => {
     await page.route('**/api/config/describe?*', route => route.fulfill({ status: 500, json: { kind: 'internal', error: 'It broke.' } }))
     await page.goto('/topics/payments/settings')

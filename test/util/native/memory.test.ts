@@ -8,9 +8,12 @@ import { frameOf, HandWorld } from '../../net/fake-world.ts'
 
 const MIB = 1024 * 1024
 
+const nothing = () => undefined
+const IDLE = { busy: nothing, holdBusy: () => nothing, young: nothing, all: nothing, free: nothing, reuse: nothing }
+
 test('memory of native libraries is collected every 8 MiB, not at each allocation', () => {
   let collections = 0
-  collectBy({ busy: () => undefined, young: () => collections++, all: () => undefined, free: () => undefined, reuse: () => undefined })
+  collectBy({ ...IDLE, young: () => collections++ })
   for (let i = 0; i < 128; i++) handedOutNatively(MIB)
   expect(collections).toBe(16)
 })
@@ -18,7 +21,7 @@ test('memory of native libraries is collected every 8 MiB, not at each allocatio
 test('the memory of large answers is collected every 16 MiB', () => {
   let collections = 0
   let reused = 0
-  collectBy({ busy: () => undefined, young: () => collections++, all: () => undefined, free: () => undefined, reuse: () => reused++ })
+  collectBy({ ...IDLE, young: () => collections++, reuse: () => reused++ })
   for (let i = 0; i < 128; i++) receivesLarge(MIB)
   expect([collections, reused]).toEqual([8, 128])
 })
@@ -27,11 +30,9 @@ test('a full collection runs once in the idle time after a busy one', async () =
   let collections = 0
   const busy = new Set<boolean>()
   collectBy({
+    ...IDLE,
     busy: isBusy => void busy.add(isBusy),
-    young: () => undefined,
     all: () => collections++,
-    free: () => undefined,
-    reuse: () => undefined,
   })
   const world = new HandWorld()
   await Server.open(world.env, {

@@ -25,6 +25,10 @@ export const DISCONNECTED: CallFailure = {
 /** The event on `window` that says that the server asks for a login. */
 export const LOGIN_NEEDED = 'login-needed'
 
+/** The event on `window` that says that a call has had no answer for SLOW_MS. */
+export const CALL_IS_SLOW = 'call-is-slow'
+const SLOW_MS = 1500
+
 /** A server that hangs, or a connection that was lost in silence, must not end the polling. */
 const READ_TIMEOUT_MS = 30_000
 
@@ -57,6 +61,7 @@ export function isPassing({ kind }: CallFailure): boolean {
 /** Never rejects. */
 async function call<Answer>(url: string, options: RequestInit & { readonly headers?: Record<string, string> }): Promise<Outcome<Answer>> {
   const token = stored('token')
+  const slow = setTimeout(() => dispatchEvent(new Event(CALL_IS_SLOW)), SLOW_MS)
   try {
     const response = await fetch(url, { ...options, headers: { ...options.headers, ...(token ? { 'x-ottla-token': token } : {}) } })
     const body: unknown = await response.json()
@@ -67,5 +72,7 @@ async function call<Answer>(url: string, options: RequestInit & { readonly heade
   } catch {
     // The connection failed, the call was aborted, or a proxy answered with a page of its own.
     return { failure: DISCONNECTED }
+  } finally {
+    clearTimeout(slow)
   }
 }

@@ -3,18 +3,21 @@ import { createContext } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import type { Reads } from '../../http/contract.ts'
 import { type CallFailure, get, isPassing, type Outcome, type Request, urlOf } from './api.ts'
+import type { PushedReads } from './pushed.ts'
 
 export interface Live {
   readonly isPaused: boolean
   readonly isVisible: boolean
   /** Number of changes that were made from this page. */
   readonly changeCount: number
+  /** Without it, answers are only asked for. */
+  readonly pushed?: PushedReads
   setPaused(isPaused: boolean): void
 }
 
 export const LiveContext = createContext<Live>({ isPaused: false, isVisible: true, changeCount: 0, setPaused: () => {} })
 
-/** For answers from the server's memory. Its state is up to 750 ms old, so a screen can be 1.25 s behind the cluster. */
+/** For answers from the state of the cluster. The server pushes them, and they are asked for at this pace only while that fails. */
 export const OFTEN_MS = 500
 /** For answers that cost the cluster a request. */
 export const SELDOM_MS = 5000
@@ -41,7 +44,7 @@ export function useRead<Path extends keyof Reads>(
   everyMs: number,
 ): Read<Reads[Path]['answer']> {
   type Answer = Reads[Path]['answer']
-  const { isPaused, isVisible, changeCount } = useContext(LiveContext)
+  const { isPaused, isVisible, changeCount, pushed } = useContext(LiveContext)
   const [received, setReceived] = useState<Received<Answer>>({ question: '', answer: undefined, failure: undefined, receivedAt: 0 })
   const answered = useRef('')
   const url = urlOf(path, request)
@@ -55,6 +58,8 @@ export function useRead<Path extends keyof Reads>(
       if (outcome.failure !== undefined && isPassing(outcome.failure)) return RETRY_MS
       answered.current = question
       if (isPaused) return undefined
+      if (outcome.failure === undefined && everyMs === OFTEN_MS)
+        await pushed?.watch<Answer>(url, signal, answer => setReceived(before => nextReceived(before, url, { answer })))
       return outcome.failure === undefined ? everyMs : Math.max(everyMs, RETRY_MS)
     })
   }, [url, everyMs, isPaused, isVisible, changeCount])

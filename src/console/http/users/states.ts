@@ -1,9 +1,12 @@
 // Keeps the state of the cluster at hand for requests that come and go. The names that recent answers have shown are the watcher's focus.
 import { type Clock, type Timer, within } from '../../../env/env.ts'
+import { holdBusy } from '../../../util/native/memory.ts'
 import type { ClusterState, ClusterWatcher, Focus, Viewer } from '../../state/cluster-state.ts'
 
-/** A page asks every second. */
+/** Names stay in focus for at least so long after they were shown. */
 const SHOWN_MS = 3000
+/** While the cluster is slow, a stream still shows its names again in time. */
+const NEXT_STATE_MS = 1500
 /** The cluster is watched for so long after the last request, because rates and causes need several looks. */
 const WATCHED_MS = 120_000
 /** If a fresh state takes longer, the last one is used. Its `parts` say how old it is. */
@@ -14,8 +17,10 @@ export class States {
   readonly #watcher: ClusterWatcher
   /** The time at which each name was last shown, the oldest first. */
   readonly #shown = { topics: new Map<string, number>(), groups: new Map<string, number>() }
-  #watch: { readonly viewer: Viewer; timer: Timer; askedAtMs: number } | undefined
+  #watch: { readonly viewer: Viewer; readonly releaseBusy: () => void; timer: Timer; askedAtMs: number } | undefined
   #latest: ClusterState | undefined
+  /** Each is called with the next state. */
+  readonly #waiting = new Set<() => void>()
 
   constructor(clock: Clock, watcher: ClusterWatcher) {
     this.#clock = clock
@@ -38,13 +43,20 @@ export class States {
     return this.#latest ?? fresh
   }
 
+  /** Resolves when the latest state is another one than that of this time, or after a while without one. */
+  async after(builtAt: number): Promise<void> {
+    if (this.#latest !== undefined && this.#latest.builtAt !== builtAt) return
+    await within(this.#clock, NEXT_STATE_MS, new Promise<void>(resolve => this.#waiting.add(resolve)))
+  }
+
   /** Keeps these topics and groups fresh for the next requests. */
   show(focus: Partial<Focus>): void {
     const nowMs = this.#clock.now()
     const isWider = this.#note(focus, nowMs)
     if (this.#watch === undefined) {
       const viewer = this.#watcher.view(this.#focus, state => this.#keep(state))
-      this.#watch = { viewer, timer: this.#tidyLater(), askedAtMs: nowMs }
+      // In a lean process, the answers of a look would outlast the space for young objects, and be copied to that for old ones.
+      this.#watch = { viewer, releaseBusy: holdBusy(), timer: this.#tidyLater(), askedAtMs: nowMs }
     } else if (isWider) this.#watch.viewer.setFocus(this.#focus)
     this.#watch.askedAtMs = nowMs
   }
@@ -72,7 +84,10 @@ export class States {
   }
 
   #keep(state: ClusterState): ClusterState {
+    if (state === this.#latest) return state
     this.#latest = state
+    for (const resolve of this.#waiting) resolve()
+    this.#waiting.clear()
     return state
   }
 
@@ -89,6 +104,7 @@ export class States {
   #stop(): void {
     this.#watch?.timer.cancel()
     this.#watch?.viewer.close()
+    this.#watch?.releaseBusy()
     this.#watch = undefined
     this.#latest = undefined
   }
