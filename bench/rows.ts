@@ -93,11 +93,13 @@ function scale(name: string, what: string): Row[] {
 }
 
 function consolePage(id: string, page: string): Row[] {
+  const time = consoleTime(id, page)
+  return [{ id: `console.${id}.cpu`, what: time.what, unit: 'added CPU, of a core in %', better: 'lower', limit: 5 }, time]
+}
+
+function consoleTime(id: string, page: string): Row {
   const what = `console, 5,000 topics and 2,000 groups: the page ${page}`
-  return [
-    { id: `console.${id}.cpu`, what, unit: 'added CPU, of a core in %', better: 'lower', limit: 5 },
-    { id: `console.${id}.time`, what, unit: 'slowest answer ms', better: 'lower', limit: 300 },
-  ]
+  return { id: `console.${id}.time`, what, unit: 'until it is drawn, ms', better: 'lower', limit: 300 }
 }
 
 function consoleAge(id: string, rows: string, limit: number): Row {
@@ -162,9 +164,10 @@ export const ROWS: readonly Row[] = [
   ...scale('connections', '9,000 connections instead of 900'),
   { id: 'idle.rss', what: 'idle, no topic', unit: 'RSS MB', better: 'lower', limit: 80 },
   { id: 'idle.cpu', what: 'idle, no topic', unit: 'CPU % of a core', better: 'lower' },
-  ...consolePage('first', 'Topics in the first 30 s'),
+  ...consolePage('first', 'Topics as the first one, for 30 s'),
   ...consolePage('topics', 'Topics'),
   ...consolePage('groups', 'Groups'),
+  consoleTime('records', 'of the records of a topic'),
   consoleAge('topics', 'topics on the screen', 1000),
   consoleAge('groups', 'groups on the screen', 1000),
   consoleAge('rest', 'all topics and groups', 30_000),

@@ -1,50 +1,71 @@
-// Measures the processor time of an open page of the console with 5,000 topics and 2,000 groups, and the age of its rows.
-// It asks as the browser program does: each address again, a pause after its answer.
+// Measures the console in Chromium, with 5,000 topics and 2,000 groups: the time until a page is drawn, the processor time of the node
+// while the page is open, and the age of the figures on it.
+import type { Page } from 'playwright-core'
 import type { GroupList, TopicList } from '../../src/console/http/contract.ts'
 import { Kafka } from '../../src/index.ts'
+import { HAS_CHROMIUM, launchChromium, openTab } from '../../test/console/browser/chromium.ts'
 import type { Bench } from '../bench.ts'
 import { cpuSeconds, type Peer, pause, startOttla } from '../peers.ts'
 
 const COUNTS = { topics: 5000, groups: 2000 }
 const AT_ONCE = 250
-/** OFTEN_MS of the browser program. */
-const ASK_EVERY_MS = 500
 /** Longer than the time in which all topics and groups are looked at once. */
 const MEASURE_MS = 30_000
 const SETTLE_MS = 5000
+const LOADS = 5
+const WRITE_EVERY_MS = 20
 const LARGEST_PAGE = 1000
 
-/** The head of each page asks for this. */
-const HEAD = 'cluster/status?brief=true'
+/** The first row of each list has a figure that grows with each record of this topic. */
+const WRITTEN_TOPIC = 'topic-0'
+const FIGURES = { topics: 'td[data-title=Records]', groups: 'td[data-title=Lag]' }
+const ROW = 'main :is(tbody > tr, ol > li)'
 
-interface Asked {
-  /** The slowest answer. */
-  readonly answerMs: number
-  /** The age of the oldest row at the moment when the next answer replaces it. */
-  readonly ageMs: number
+/** Runs in each page. It notes the end of the frame that has the first row, and of each frame in which the first figure has changed. */
+const OBSERVER = `
+  const afterFrame = note => requestAnimationFrame(() => setTimeout(note))
+  let text
+  window.figures = []
+  window.drawn = new Promise(resolve => {
+    new MutationObserver(() => {
+      if (document.querySelector('${ROW}')) afterFrame(() => resolve(performance.now()))
+      const shown = document.querySelector('${Object.values(FIGURES)}')?.textContent
+      if (shown !== text) afterFrame(() => figures.push({ value: Number(shown.replace(/\\D/g, '')), at: Date.now() }))
+      text = shown
+    }).observe(document, { subtree: true, childList: true, characterData: true })
+  })`
+
+interface Figure {
+  readonly value: number
+  /** The time at which it came on the screen. */
+  readonly at: number
 }
 
 export async function benchConsole(bench: Bench): Promise<void> {
+  if (!HAS_CHROMIUM) return bench.say('skipped: no Chromium in PATH or CHROMIUM')
+  await using browser = await launchChromium()
   const peer = await startOttla()
   const add = (id: string, value: number) => bench.results.add(`console.${id}`, 'ottla', value)
   try {
     await fill(peer, bench.quick ? 0.1 : 1)
+    const { page } = await openTab(browser, peer.console!)
+    // A browser that has just been started has yet to load its fonts.
+    await page.setContent('<p style="font-family: system-ui">Ottla <b>Ottla</b> <code>Ottla</code></p>')
+    await page.addInitScript(OBSERVER)
     await pause(SETTLE_MS)
     const [idle] = await withCpu(peer, () => pause(SETTLE_MS))
     bench.say(`without a page: ${idle.toFixed(1)} % of a core`)
-    const open = (list: string, forMs = MEASURE_MS) =>
-      withCpu(peer, () => Promise.all([keepAsking(peer, `${list}/list`, forMs), keepAsking(peer, HEAD, forMs)]))
-    const [opening, [first]] = await open('topic')
-    add('first.time', first.answerMs)
+    const [opening, [firstMs]] = await withCpu(peer, () => Promise.all([load(page, '/topics'), pause(MEASURE_MS)]))
+    add('first.time', firstMs)
     add('first.cpu', opening - idle)
-    for (const list of ['topic', 'group']) {
-      // Not counted: the rows of a page that has just been opened may be 30 s old.
-      await open(list, SETTLE_MS)
-      const [percent, [{ answerMs, ageMs }]] = await open(list)
-      add(`${list}s.cpu`, percent - idle)
-      add(`${list}s.time`, answerMs)
-      add(`${list}s.age`, ageMs)
+    for (const list of Object.keys(FIGURES)) {
+      add(`${list}.time`, await slowestLoad(page, `/${list}`))
+      await pause(SETTLE_MS)
+      const [percent] = await withCpu(peer, () => pause(MEASURE_MS))
+      add(`${list}.cpu`, percent - idle)
+      add(`${list}.age`, await oldestFigureMs(peer, page))
     }
+    add('records.time', await slowestLoad(page, `/topics/${WRITTEN_TOPIC}`))
     add('rest.age', await oldestRowMs(peer))
   } finally {
     await peer.stop()
@@ -81,16 +102,34 @@ async function withCpu<T>({ pid }: Peer, work: () => Promise<T>): Promise<[numbe
   return [((cpuSeconds(pid) - seconds) / ((performance.now() - startedMs) / 1000)) * 100, result]
 }
 
-async function keepAsking(peer: Peer, address: string, forMs: number): Promise<Asked> {
-  let [answerMs, ageMs, shownAt] = [0, 0, Date.now()]
-  for (const endAt = Date.now() + forMs; Date.now() < endAt; await pause(ASK_EVERY_MS)) {
-    const askedAt = Date.now()
-    const updatedAt = await oldestUpdate(peer, address)
-    answerMs = Math.max(answerMs, Date.now() - askedAt)
-    ageMs = Math.max(ageMs, Date.now() - shownAt)
-    shownAt = updatedAt
+/** Returns the milliseconds from the entering of an address to the first frame with rows. */
+async function load(page: Page, address: string): Promise<number> {
+  await page.goto(address, { waitUntil: 'commit' })
+  return page.evaluate('drawn')
+}
+
+async function slowestLoad(page: Page, address: string): Promise<number> {
+  let slowestMs = 0
+  for (let i = 0; i < LOADS; i++) {
+    slowestMs = Math.max(slowestMs, await load(page, address))
+    await pause(1000)
   }
-  return { answerMs, ageMs }
+  return slowestMs
+}
+
+/** Writes records, and returns the longest time for which the screen has lacked one that was acknowledged. */
+async function oldestFigureMs(peer: Peer, page: Page): Promise<number> {
+  await using kafka = new Kafka({ bootstrapServers: peer.bootstrap })
+  const producer = kafka.producer()
+  await page.evaluate('figures.splice(0, figures.length - 1)')
+  const writtenAt: number[] = []
+  for (const endAt = Date.now() + MEASURE_MS; Date.now() < endAt; await pause(WRITE_EVERY_MS)) {
+    await producer.send({ topic: WRITTEN_TOPIC, value: 'more' })
+    writtenAt.push(Date.now())
+  }
+  const figures: Figure[] = await page.evaluate('figures')
+  const lackingSince = ({ value }: Figure) => writtenAt[value - figures[0]!.value] ?? Number.POSITIVE_INFINITY
+  return Math.max(...figures.map((figure, i) => (figures[i + 1]?.at ?? writtenAt.at(-1)!) - lackingSince(figure)))
 }
 
 /** Asks for all pages of both lists at once, before their rows are looked at again. */
