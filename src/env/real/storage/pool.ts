@@ -131,7 +131,7 @@ export class Pool {
 
 /** A queue whose `shift` takes constant time, however long the queue is. */
 export class Fifo<T> {
-  #items: T[] = []
+  #items: (T | undefined)[] = []
   #head = 0
 
   get length(): number {
@@ -148,7 +148,9 @@ export class Fifo<T> {
 
   shift(): T | undefined {
     if (this.#head === this.#items.length) return undefined
-    const item = this.#items[this.#head++]
+    const item = this.#items[this.#head]
+    // A finished write would else keep its bytes in memory for as long as the queue is never empty.
+    this.#items[this.#head++] = undefined
     if (this.#head === this.#items.length) {
       this.#items = []
       this.#head = 0
