@@ -1,0 +1,56 @@
+// An operator's way after a loss: look at the archive, restore a topic beside the old one, and start a whole cluster from it.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test, vi } from 'vitest'
+import { restore } from '../../../src/index.ts'
+import { ottla, whileServing } from '../processes.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'ottla-restore-'))
+const [archive, keyFile, dataDirectory] = [join(root, 'archive'), join(root, 'archive.key'), join(root, 'again')]
+const KEY = ['--archive-key-file', keyFile]
+
+interface Ready {
+  readonly bootstrap: string
+}
+
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+
+test('a topic comes back into its cluster, and the whole cluster into three nodes', { timeout: 240_000 }, async () => {
+  writeFileSync(keyFile, 'a key of at least thirty-two characters\n')
+  const first = ['start', '--memory', '-p', '0', '--json', '--archive', archive, ...KEY, '-X', 'archive.interval.ms=200']
+  await whileServing<Ready>(first, async ({ bootstrap }) => {
+    const broker = ['-b', bootstrap]
+    await ottla(['produce', 'orders', ...broker], { stdin: 'a\nb\n' })
+    await ottla(['user', 'add', 'alice:her secret', ...broker])
+    const whole = { topics: [{ name: 'orders', partitions: [{ endOffset: 2 }] }], users: ['alice'] }
+    await vi.waitFor(async () => expect(await restore({ archive, keyFile, dataDirectory })).toMatchObject(whole), { timeout: 60_000 })
+    expect((await ottla(['restore', archive, ...KEY, ...broker, '--prefix', 'old.', '--execute'])).out).toMatch(/^old\.orders +1 +1 +2 /m)
+    expect((await ottla(['consume', 'old.orders', '--from-beginning', '-e', ...broker])).out).toBe('a\nb\n')
+  })
+
+  const into = ['restore', archive, '--data', dataDirectory, '-n', '3', '-t', 'orders']
+  expect(await ottla(into)).toMatchObject({ code: 1, err: expect.stringMatching(/is encrypted with the key \w+\. Name its file/) })
+  expect((await ottla([...into, ...KEY])).out).toMatch(/^Would restore .*1 user: alice.*Nothing was changed/s)
+  expect((await ottla([...into, ...KEY, '--execute'])).out).toContain('To start the new cluster: ottla start --data')
+  await whileServing<Ready>(['start', '--data', dataDirectory, '-n', '3', '-p', '0', '--json'], async ({ bootstrap }) => {
+    expect((await ottla(['consume', 'orders', '--from-beginning', '-e', '-b', bootstrap])).out).toBe('a\nb\n')
+  })
+})
+
+test.each([
+  [[], 'say where to restore'],
+  [['--data', 'again', '-b', 'localhost:1'], 'give one of the two'],
+  [['--data', 'again', '--at', '1700000000'], 'expected a time such as'],
+])('restore %j is wrong usage', async (args, message) => {
+  expect(await ottla(['restore', archive, ...args])).toMatchObject({ code: 2, err: expect.stringContaining(message) })
+})
+
+test.each([
+  [{}, 'give either dataDirectory or cluster'],
+  [{ cluster: { bootstrapServers: 'localhost:1' } }, 'cluster needs a prefix'],
+  [{ dataDirectory: 'again', replicationFactor: 2 }, 'cannot be more than nodes'],
+  [{ dataDirectory: 'again', topic: 'orders' }, /\btopic\b/],
+])('the library refuses %j', async (options, message) => {
+  await expect(restore({ archive, ...options })).rejects.toThrow(message)
+})
