@@ -1,6 +1,7 @@
 // A restore from its beginning to its end: it opens the archive, makes a plan (plan.ts), and writes it to the target.
 // The archive is only read, so its cluster may go on writing to it.
 import type { KafkaSettings } from '../../client/kafka.ts'
+import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { type Env, EnvError } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import { openArchive } from '../format/open.ts'
@@ -10,6 +11,7 @@ import { type PlanOptions, planRestore } from './plan.ts'
 import type { ProgressOptions } from './progress.ts'
 import { type RestoreReport, reportOf } from './report.ts'
 import { restoreIntoCluster } from './running-cluster.ts'
+import type { Source } from './source.ts'
 
 export type RestoreTarget =
   /** The directory of `ottla start --data`, with `-n` if there are several nodes. */
@@ -50,6 +52,7 @@ export async function restoreArchive(env: Env, options: ArchiveRestore): Promise
 async function restoreFrom(env: Env, store: ObjectStore, options: ArchiveRestore): Promise<RestoreReport> {
   const { target } = options
   const plan = await planRestore(env.clock, store, { ...options, withSchemas: !('cluster' in target) })
+  if (options.executes && options.acceptsInconsistent !== true) refuseHalfTransactions(plan.source)
   if ('cluster' in target) return restoreIntoCluster(env, plan, { ...options, ...target })
   if (plan.source.missingUsers?.cause === 'wrong cluster secret')
     throw new EnvError('ENOKEY', 'The cluster secret is not that of the archived cluster. Without one, the restore leaves its users out.')
@@ -60,4 +63,13 @@ async function restoreFrom(env: Env, store: ObjectStore, options: ArchiveRestore
   const written =
     'nodes' in target ? restoreNodes(env, plan, { ...options, ...target }) : restoreDirectory(env, plan, { ...options, ...target })
   return { ...report, executed: true, clusterId: await written }
+}
+
+function refuseHalfTransactions({ consistent, image }: Source): void {
+  if (consistent !== undefined || !image.topics.has(TRANSACTIONS_TOPIC)) return
+  throw new EnvError(
+    'ENOENT',
+    'The archive has no consistent moment up to this time, so transactions could come back in half. ' +
+      'Name a later time, or take that risk with --accept-inconsistent.',
+  )
 }

@@ -1,6 +1,6 @@
 // A whole cluster is restored from an archive, and started (src/archive/restore).
 import { describe, expect, test } from 'vitest'
-import { noteName } from '../../../src/archive/format/names.ts'
+import { noteName, removalName } from '../../../src/archive/format/names.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/api/68-consumer-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../src/protocol/api/88-streams-group-heartbeat.ts'
@@ -52,20 +52,22 @@ describe('records and metadata', () => {
 
   test('a time brings back the topics, settings, users, ACLs and quotas of then', () =>
     inRestoreLab({}, async lab => {
+      await lab.authorize({ isOpen: true })
       const admin = lab.kafka.admin()
+      await admin.createAcls([{ principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'private' }])
       await admin.createTopics([{ name: 'gone', numPartitions: 1, configs: { 'max.message.bytes': '5000' } }])
       await admin.addUser({ name: 'alice', password: 'her secret' })
       await admin.alterClientQuotas([{ user: 'alice', quotas: { producer_byte_rate: 1000 } }])
       await lab.write('gone', 'a')
       const { timeMs } = await lab.note()
-      const { scramCredentials, clientQuotas, configs } = structuredClone(lab.cluster.node(1).image)
+      const { acls, scramCredentials, clientQuotas, configs } = structuredClone(lab.cluster.node(1).image)
       await admin.deleteTopics(['gone'])
       await admin.removeUser('alice')
       await lab.note()
 
-      expect(await lab.replace(1, { atMs: timeMs + 999 })).toMatchObject({ timeMs, users: ['alice'] })
+      expect(await lab.replace(1, { atMs: timeMs + 999 })).toMatchObject({ timeMs, users: ['alice'], aclCount: 1 })
       expect(await lab.read('gone')).toEqual(['0:a'])
-      expect(structuredClone(lab.cluster.node(1).image)).toMatchObject({ scramCredentials, clientQuotas, configs })
+      expect(structuredClone(lab.cluster.node(1).image)).toMatchObject({ acls, scramCredentials, clientQuotas, configs })
     }))
 
   test('chosen topics come with the schemas, and with the groups that read them', () =>
@@ -80,6 +82,13 @@ describe('records and metadata', () => {
         ['both'],
       ])
       expect(await lab.positions('both')).toEqual(['orders@0'])
+    }))
+
+  test('a topic that was removed from the archive is named and left out', () =>
+    inRestoreLab({ topics: ['orders', 'private'] }, async lab => {
+      await lab.note()
+      lab.objects.contents(ADDRESS).set(removalName(lab.cluster.node(1).image.topics.get('private')!.topicId), Buffer.alloc(0))
+      expect(await lab.restore(PREVIEW)).toMatchObject({ topics: [{ name: 'orders' }], removedTopics: ['private'] })
     }))
 
   test('records that retention would delete at once are named, and can be kept', () =>
@@ -225,7 +234,14 @@ describe('transactions', () => {
       expect(await outcome(lab)).toEqual([[...BOTH[0]!, '6:plain'], BOTH[1], BOTH[2]])
     }))
 
-  test('the transactions and positions of such a note are taken only if that is accepted', () =>
+  test('without any consistent note, a cluster with transactions is not restored unasked', () =>
+    withFirstCommitted(async lab => {
+      await lab.note({ isConsistent: false })
+      expect((await lab.restore(PREVIEW)).consistentTimeMs).toBe(null)
+      await expect(lab.restore({ ...PREVIEW, executes: true })).rejects.toThrow('--accept-inconsistent')
+    }))
+
+  test('the transactions and positions of a note that is not consistent are taken only if that is accepted', () =>
     withFirstCommitted(async lab => {
       await lab.note()
       await transact(lab, 'second', 2)

@@ -52,6 +52,13 @@ export class RestoreLab {
     return { ...(host.running ? host.env : this.world.restart(name)), objects: this.objects }
   }
 
+  /** Starts a cluster of one node again, with an authorizer. Resources without an ACL are open to everybody if `isOpen`. */
+  async authorize({ isOpen }: { readonly isOpen: boolean }): Promise<void> {
+    await this.cluster.stopAll()
+    const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+    await this.cluster.start(1, { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': `${isOpen}` })
+  }
+
   pass(ms: number): Promise<void> {
     return sleep(this.cluster.clientEnv.clock, ms)
   }

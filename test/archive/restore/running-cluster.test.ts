@@ -134,6 +134,26 @@ test('a group with members keeps its positions, and the report says so', () =>
     expect((await restoreInto(lab, '', { topics: ['orders'] })).groups).toMatchObject([{ refusal: 'the group has members' }])
   }))
 
+test('the permissions that the docs name are enough', () =>
+  inRestoreLab({}, async lab => {
+    await lab.write('orders', 'a', 'b')
+    const admin = lab.kafka.admin()
+    await admin.deleteRecords([{ ...ORDERS, beforeOffset: 1 }])
+    await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 2 }])
+    await lab.share('jobs', 'orders')
+    await lab.note()
+    await lab.authorize({ isOpen: true })
+    const principal = 'User:ANONYMOUS'
+    await admin.createAcls([
+      { principal, operation: 'ALTER', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' },
+      { principal, operation: 'ALL', resourceType: 'TOPIC', resourceName: 'old.', patternType: 'PREFIXED' },
+      { principal, operation: 'READ', resourceType: 'GROUP', resourceName: 'old.', patternType: 'PREFIXED' },
+    ])
+    await lab.authorize({ isOpen: false })
+    expect((await restoreInto(lab, 'old.')).groups).toMatchObject([{ refusal: null }, { refusal: null }])
+    expect(await lab.read('old.orders')).toEqual(['1:b'])
+  }))
+
 describe('a broker', () => {
   test('takes restored batches all or none, and only at free offsets', () =>
     inRestoreLab({}, async lab => {
@@ -154,9 +174,7 @@ describe('a broker', () => {
 
   test('takes them only from a client that may alter the cluster', () =>
     inRestoreLab({}, async lab => {
-      await lab.cluster.stopAll()
-      const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
-      await lab.cluster.start(1, { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' })
+      await lab.authorize({ isOpen: true })
       expect(await sendRestored(lab, batchAt(0))).toBe('NONE')
       await lab.kafka
         .admin()
