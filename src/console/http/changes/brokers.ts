@@ -16,7 +16,10 @@ export async function electLeaders({ client, setup }: Context, { topic, partitio
   const ready = others.filter(({ isr, replicas }) => isr.includes(replicas[0]!))
   const waiting = others.filter(({ isr, replicas }) => !isr.includes(replicas[0]!)).map(each => each.partition)
   return {
-    text: `${counted(ready.length, 'partition')} of topic ${topic} ${verb(ready.length, 'gets its', 'get their')} preferred leader back.`,
+    text:
+      others.length === 0
+        ? `Nothing changes in topic ${topic}: the preferred leaders lead already.`
+        : `${counted(ready.length, 'partition')} of topic ${topic} ${verb(ready.length, 'gets its', 'get their')} preferred leader back.`,
     details: ready.map(each => `Partition ${each.partition}: broker ${each.replicas[0]}`),
     warnings:
       waiting.length === 0 ? [] : [`The preferred leader is not in sync for partition ${listed(waiting)}, so nothing changes there.`],
