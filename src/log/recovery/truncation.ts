@@ -103,13 +103,16 @@ export async function emptyLog(log: LogState, offset: number): Promise<void> {
   checkpoints.drop([...segments].reverse())
   changeEpochs(log, epochs => epochs.clear())
   await epochsStored(log)
-  if (segments.length > 0) {
-    await checkpoints.removeSegments(segments)
-    for (const gone of [...segments].reverse()) await gone.remove()
-    await home.disk.syncDirectory(home.directory)
-  }
+  await removeFiles(log, segments)
   await checkpoints.reset()
   if (goesBack) await home.durable.setLogStartOffset(offset)
+}
+
+async function removeFiles({ home, checkpoints }: LogState, segments: readonly Segment[]): Promise<void> {
+  if (segments.length === 0) return
+  await checkpoints.removeSegments(segments)
+  for (const gone of segments.toReversed()) await gone.remove()
+  await home.disk.syncDirectory(home.directory)
 }
 
 /** Where a log begins, and what it must know of the records before its local start. */
@@ -129,9 +132,12 @@ export async function restartLog(log: LogState, start: LocalStart): Promise<void
   const { home, checkpoints } = log
   const { logStartOffset, localStartOffset: offset, epochs } = start
   await cutLog(log, log.localStartOffset)
-  // A segment stays if the log starts inside of it.
-  if (log.segments.length > 0) await emptyLog(log, log.logEndOffset)
-  checkpoints.drop()
+  await atRest(log)
+  // Segments that the cut has left hold no record from the local start on.
+  const { segments } = log
+  become(log, { segments: [], logEndOffset: log.logEndOffset, producers: log.producers })
+  checkpoints.drop(segments)
+  await removeFiles(log, segments)
   await checkpoints.reset({ offset, bytes: start.producers })
   const remove = log.epochs.entries.map(({ epoch }) => epoch).filter(epoch => !epochs.some(kept => kept.epoch === epoch))
   await home.durable.setStart(start, { put: epochs, remove })

@@ -327,7 +327,7 @@ export class Fetcher {
   async #saveAndTruncate(replica: LocalReplica, { partition, offset }: Effect<'saveAndTruncate'>): Promise<void> {
     const { log } = replica
     const { logEndOffset } = log
-    const to = log.segments.length === 0 ? 'nowhere: they are in the archive' : await log.keepTail(offset)
+    const to = log.localStartOffset === logEndOffset ? 'nowhere: they have left the disk' : await log.keepTail(offset)
     if (typeof to !== 'string') throw to
     const fields = { ...nameOf(replica), leaderId: this.leaderId, leaderEpoch: partition.leaderEpoch, from: offset, logEndOffset, to }
     this.#env.logger.log('error', 'set aside acknowledged records that the leader does not have', fields)
