@@ -1,18 +1,20 @@
 // The archive as a part of one broker (src/broker/upkeep/archive.ts). Every broker copies the records of the partitions that it leads, and
 // knows the newest note. One of them writes the notes. While the store is away the broker goes on, and holds nothing back in memory:
 // the records wait in its logs.
+import { TieringTask } from '../broker/tiering/tiering-task.ts'
 import type { ArchivedNode, ArchiveHost, BrokerArchive } from '../broker/upkeep/archive.ts'
 import { ConfigError } from '../config/config.ts'
 import { type Env, EnvError, type Timer, within } from '../env/env.ts'
 import type { ObjectStore } from '../env/objects.ts'
-import { TIME } from '../limits/budgets.ts'
-import { topicResource } from '../metadata/image/image.ts'
+import { memoryFor, TIME } from '../limits/budgets.ts'
+import { RemoteStorage } from '../log/remote/remote-storage.ts'
 import type { ArchiveReport } from '../metrics/node-report.ts'
 import type { LocalReplica } from '../replication/local-replica.ts'
 import { type ArchivedPartition, partitionIn } from './format/catalogue.ts'
 import type { PartitionId } from './format/names.ts'
 import { lastWholeOf } from './format/notes.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
+import { RemoteSegments } from './remote-segments.ts'
 import { Copier } from './writing/copier.ts'
 import { checkKey } from './writing/fencing.ts'
 import type { AskStep, HurryReason, StepRequest } from './writing/messages.ts'
@@ -43,24 +45,31 @@ interface Serving {
   readonly copier: Copier
   readonly participant: Participant
   readonly writer: Writer
+  readonly tiering: TieringTask | undefined
 }
 
 export class NodeArchive implements BrokerArchive {
+  readonly remote: RemoteStorage | undefined
   readonly #env: Env
   readonly #stores: ArchiveStores
   readonly #newest: NewestNote
   readonly #problems: Problems
+  readonly #fail: (error: Error) => void
   #serving: Serving | undefined
   /** Undefined after `close`. */
   #look: Timer | undefined
   /** Requests for an early note since the last one that has ended. They are sent one at a time. */
   #hurryCount = 0
 
-  constructor(env: Env, { clusterId, meta, fail }: ArchivedNode, stores: ArchiveStores) {
+  constructor(env: Env, { config, clusterId, meta, fail }: ArchivedNode, stores: ArchiveStores) {
     this.#env = env
     this.#stores = stores
     this.#newest = new NewestNote({ store: stores.store, meta, clusterId })
     this.#problems = new Problems({ logger: env.logger, now: () => env.clock.now(), fail })
+    this.#fail = fail
+    if (config['remote.log.storage.system.enable'])
+      this.remote = new RemoteStorage(env, { source: new RemoteSegments(this), maxBytes: memoryFor(env, 'remoteRecords') })
+    this.#newest.onChange(() => this.#serving?.tiering?.runSoon())
     this.#lookIn(0)
   }
 
@@ -80,11 +89,6 @@ export class NodeArchive implements BrokerArchive {
     return moment && partitionIn(moment.catalogue, id)
   }
 
-  /** Calls the listener after each new note. */
-  onChange(listener: () => void): void {
-    this.#newest.onChange(listener)
-  }
-
   serve(host: ArchiveHost): void {
     if (this.#look === undefined) return
     const [stores, newest, problems] = [this.#stores, this.#newest, this.#problems]
@@ -93,10 +97,11 @@ export class NodeArchive implements BrokerArchive {
       store: stores.store,
       problems,
       notedOf: replica => this.partitionOf(replica),
-      copiedSegment: replica => void (isTiered(host, replica) && this.#hurryForSegments(host)),
+      triedSegment: (replica, sizeBytes) => this.#triedSegment(host, replica, sizeBytes),
     })
     const participant = new Participant({ host, stores, newest, copier, problems })
-    this.#serving = { host, copier, participant, writer: new Writer({ host, stores, newest, ask: askerOf(host) }, problems) }
+    const tiering = this.remote && new TieringTask(host.broker, { counts: this.remote.counts, fail: this.#fail })
+    this.#serving = { host, copier, participant, tiering, writer: new Writer({ host, stores, newest, ask: askerOf(host) }, problems) }
   }
 
   async answer(payload: Buffer): Promise<Buffer> {
@@ -134,7 +139,8 @@ export class NodeArchive implements BrokerArchive {
 
   async stop({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
     if (this.#serving === undefined) return
-    const { host, writer, participant, copier } = this.#serving
+    const { host, writer, participant, copier, tiering } = this.#serving
+    tiering?.close()
     if (isOrderly) await within(this.#env.clock, TIME.archiveAtEnd.size, hurry(host, 'stop'))
     this.#serving = undefined
     this.#problems.close()
@@ -158,6 +164,13 @@ export class NodeArchive implements BrokerArchive {
     })
   }
 
+  /** A segment of a topic with tiered storage may leave the disk once a note names it. */
+  #triedSegment(host: ArchiveHost, { topic, log }: LocalReplica, sizeBytes: number | undefined): void {
+    if (log.config.tiering === undefined) return
+    this.remote?.counts.note('copy', topic, sizeBytes)
+    if (sizeBytes !== undefined) void this.#hurryForSegments(host)
+  }
+
   async #hurryForSegments(host: ArchiveHost): Promise<void> {
     if (this.#hurryCount++ > 0) return
     while (this.#hurryCount > 0) {
@@ -178,9 +191,4 @@ function askerOf({ broker }: ArchiveHost): AskStep {
 async function hurry(host: ArchiveHost, reason: HurryReason): Promise<void> {
   const [writerId] = archivingBrokers(host.broker.image)
   if (writerId !== undefined) await askerOf(host)(writerId, 'hurry', { reason })
-}
-
-/** A segment of such a topic may leave the disk once a note names it. */
-function isTiered({ broker }: ArchiveHost, { topic }: LocalReplica): boolean {
-  return broker.image.configs.get(topicResource(topic))?.get('remote.storage.enable') === 'true'
 }

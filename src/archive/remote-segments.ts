@@ -2,14 +2,14 @@
 // that a note names: a record that has left the disks can always be restored.
 import type { ObjectStore } from '../env/objects.ts'
 import type { RemoteRecords, RemoteSegment, RemoteSource, SourcedLog } from '../log/remote/source.ts'
-import type { Uuid } from '../util/uuid.ts'
 import { type ArchivedPartition, agreedEndOffset, type Extent, segmentsOf } from './format/catalogue.ts'
 import { readDescription } from './format/description.ts'
+import type { PartitionId } from './format/names.ts'
 
 /** The newest catalogue that a node knows, and the store with its objects. */
 export interface KnownArchive {
   readonly store: ObjectStore
-  partitionOf(topicId: Uuid, partition: number): ArchivedPartition | undefined
+  partitionOf(id: PartitionId): ArchivedPartition | undefined
 }
 
 export class RemoteSegments implements RemoteSource {
@@ -22,7 +22,7 @@ export class RemoteSegments implements RemoteSource {
   }
 
   find({ topicId, partition, epochs, logEndOffset }: SourcedLog): RemoteRecords | undefined {
-    const archived = this.#archive.partitionOf(topicId, partition)
+    const archived = this.#archive.partitionOf({ topicId, partition })
     if (archived === undefined) return undefined
     const endOffset = agreedEndOffset(archived, epochs.entries, logEndOffset)
     const known = this.#found.get(archived)

@@ -6,6 +6,7 @@ import type { TransactionCoordinator } from '../coordinators/transaction/coordin
 import type { Env } from '../env/env.ts'
 import type { DiskSpace } from '../limits/disk-space.ts'
 import type { ReadMemory } from '../limits/read-memory.ts'
+import type { RemoteStorage } from '../log/remote/remote-storage.ts'
 import type { Answer, ControllerOperations } from '../metadata/controller/controller.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { SupportedFeature } from '../metadata/image/records.ts'
@@ -54,6 +55,8 @@ export interface Broker {
   readonly deadLetters: DeadLetters
   readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
+  /** Undefined: this broker has no tiered storage. */
+  readonly remote: RemoteStorage | undefined
   readonly diskSpace: DiskSpace
   /** The disk budgets of this node and of its followers. */
   readonly grants: Grants

@@ -58,7 +58,7 @@ export const MEMORY = {
   /** Older records that fast consumers have not asked for yet. */
   readAhead: { size: 24 * MIB, shrinks: true, per: 'node', whenUsedUp: 'older records are read when consumers ask for them' },
   /** Records from the archive that consumers read or are about to, and the indexes of their segments. Only with tiered storage. */
-  remoteRecords: { size: 64 * MIB, shrinks: true, per: 'node', whenUsedUp: 'consumers of archived records take turns' },
+  remoteRecords: { size: 40 * MIB, shrinks: true, per: 'node', whenUsedUp: 'consumers of archived records take turns' },
   /** Members of all groups. */
   groupMembers: { size: 128 * MIB, per: 'node', whenUsedUp: 'new members get COORDINATOR_NOT_AVAILABLE, and clients ask again' },
   /** Fetched records that a follower has not written yet. */

@@ -152,11 +152,11 @@ export class LogTiers {
   }
 
   /**
-   * Deletes the archived segments that are past the local retention. As in Kafka, the leader closes an active segment that is past it,
-   * so that it is copied.
+   * Deletes the archived segments that are past the local retention.
+   * @param o.mayRoll  an active segment that is past it is closed, so that it is copied. As in Kafka, leaders do that
    * @returns the number of deleted segments
    */
-  expireLocal(o: { readonly lastStableOffset: number; readonly nowMs: number; readonly leads: boolean }): Promise<number> {
+  expireLocal(o: { readonly lastStableOffset: number; readonly nowMs: number; readonly mayRoll: boolean }): Promise<number> {
     const log = this.#log
     return alone(log, async () => {
       const { tiering } = log.config
@@ -166,7 +166,7 @@ export class LogTiers {
       const count = expiredCount(log.segments, { ...limits, ...bounds, cleanupPolicy: ['delete'] })
       if (count === 0) return 0
       const { endOffset } = log.segments[count - 1]!
-      if (o.leads && count === log.segments.length) {
+      if (o.mayRoll && count === log.segments.length) {
         rollSegment(log)
         log.checkpoints.flushed(flushedOffset(log))
       }

@@ -37,7 +37,8 @@ export interface CopierOptions {
   readonly problems: Problems
   /** Returns the partition as the newest note has it. */
   readonly notedOf: (replica: LocalReplica) => ArchivedPartition | undefined
-  readonly copiedSegment: (replica: LocalReplica) => void
+  /** @param sizeBytes  undefined if the segment was not stored */
+  readonly triedSegment: (replica: LocalReplica, sizeBytes: number | undefined) => void
 }
 
 /** One leadership of a partition. */
@@ -267,8 +268,8 @@ export class Copier {
     } else {
       if (led.copiedAnewTo !== undefined && purpose === 'replacement') led.copiedAnewTo = copy.endOffset
       this.#unchecked.add(led)
-      if (copy.kind === 'segment') this.#o.copiedSegment(led.replica)
     }
+    if (copy.kind === 'segment') this.#o.triedSegment(led.replica, extent?.sizeBytes)
     this.#startUploads()
   }
 

@@ -2,22 +2,33 @@
 // an interval, and when more was archived. Retention of both tiers together is that of all topics (../upkeep/retention.ts).
 
 import type { Timer } from '../../env/env.ts'
+import type { RemoteCounts } from '../../log/remote/counts.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
 /** Partitions that wait for the store at the same time. */
 const AT_ONCE = 8
 
+type TieringBroker = Pick<Broker, 'env' | 'config' | 'image' | 'replicas' | 'grants'>
+
+interface TieringOptions {
+  readonly counts: RemoteCounts
+  /** Stops the node. */
+  readonly fail: (error: Error) => void
+}
+
 export class TieringTask {
-  readonly #broker: Broker
-  readonly #fail: (error: Error) => void
+  readonly #broker: TieringBroker
+  readonly #o: TieringOptions
   #timer: Timer | undefined
   /** again: more was archived during the run. */
   #phase: 'waiting' | 'running' | 'again' | 'closed' = 'waiting'
+  /** The time of the next run at the interval. */
+  #dueMs = 0
 
-  constructor(broker: Broker, fail: (error: Error) => void) {
+  constructor(broker: TieringBroker, o: TieringOptions) {
     this.#broker = broker
-    this.#fail = fail
+    this.#o = o
     this.#runIn(0)
   }
 
@@ -38,26 +49,30 @@ export class TieringTask {
     this.#timer?.cancel()
     this.#timer = this.#broker.env.clock.setTimer(delayMs, () => {
       this.#phase = 'running'
-      this.#run().then(() => this.#ended(), this.#fail)
+      this.#run().then(() => this.#ended(), this.#o.fail)
     })
   }
 
   #ended(): void {
-    if (this.#phase === 'closed') return
-    const { config } = this.#broker
-    const intervalMs = Math.min(config['remote.log.manager.task.interval.ms'], config['log.retention.check.interval.ms'])
-    this.#runIn(this.#phase === 'again' ? 0 : intervalMs)
+    if (this.#phase !== 'closed') this.#runIn(this.#phase === 'again' ? 0 : Math.max(0, this.#dueMs - this.#broker.env.clock.now()))
   }
 
   async #run(): Promise<void> {
-    const queue = this.#broker.replicas.all().filter(({ log }) => log.config.tiering !== undefined)
+    const { env, config, image, replicas } = this.#broker
+    // Only runs at the interval close segments. Each closed segment leads to a note, and so to another run.
+    const isDue = env.clock.now() >= this.#dueMs
+    if (isDue)
+      this.#dueMs = env.clock.now() + Math.min(config['remote.log.manager.task.interval.ms'], config['log.retention.check.interval.ms'])
+    this.#o.counts.keepOnly(image.topics)
+    const queue = replicas.all().filter(({ log }) => log.config.tiering !== undefined)
     const work = async () => {
-      for (let replica = queue.pop(); replica !== undefined && this.#phase !== 'closed'; replica = queue.pop()) await this.#tend(replica)
+      for (let replica = queue.pop(); replica !== undefined && this.#phase !== 'closed'; replica = queue.pop())
+        await this.#tend(replica, isDue)
     }
     await Promise.all(Array.from({ length: AT_ONCE }, work))
   }
 
-  async #tend(replica: LocalReplica): Promise<void> {
+  async #tend(replica: LocalReplica, mayRoll: boolean): Promise<void> {
     const { log } = replica
     const { copies } = log.tiers
     if (copies === undefined) return
@@ -65,10 +80,12 @@ export class TieringTask {
     await copies.refresh()
     if (this.#phase === 'closed' || log.refusal !== undefined) return
     if (copies.archivedOffset > archivedOffset) this.#broker.grants.own?.decideSoon()
-    const { lastStableOffset, isServing: leads } = replica
+    const { lastStableOffset, isServing } = replica
     // No error needs handling here: a failing disk has already stopped the node, and a deleted log is done.
-    if (leads) await followDeletion(replica, copies.deletedOffset).catch(() => {})
-    await log.tiers.expireLocal({ lastStableOffset, leads, nowMs: this.#broker.env.clock.wallTime() }).catch(() => 0)
+    if (isServing) await followDeletion(replica, copies.deletedOffset).catch(() => {})
+    await log.tiers
+      .expireLocal({ lastStableOffset, mayRoll: mayRoll && isServing, nowMs: this.#broker.env.clock.wallTime() })
+      .catch(() => 0)
   }
 }
 

@@ -3,6 +3,7 @@
 import type { Config } from '../../config/config.ts'
 import type { Pause } from '../../coordinators/runtime/coordinator-runtime.ts'
 import type { Env, Kv } from '../../env/env.ts'
+import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
 import type { ArchiveReport } from '../../metrics/node-report.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
@@ -34,6 +35,8 @@ export interface ArchivedNode {
 }
 
 export interface BrokerArchive {
+  /** The archived segments as logs read them. Undefined without remote.log.storage.system.enable. */
+  readonly remote: RemoteStorage | undefined
   /** The broker has registered, and leads its partitions. */
   serve(host: ArchiveHost): void
   answer(payload: Buffer): Promise<Buffer>
@@ -45,7 +48,7 @@ export interface BrokerArchive {
 }
 
 export interface ArchiveHost {
-  readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'ask'>
+  readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'grants' | 'ask'>
   /** Undefined on a node alone. */
   readonly clusterSecret: string | undefined
   /** False while the controller may have taken this broker out of service. */

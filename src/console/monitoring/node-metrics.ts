@@ -12,6 +12,7 @@ import type { IsrCounters } from './isr-counters.ts'
 import { putPartitions } from './partition-metrics.ts'
 import type { QuorumActivity } from './quorum-activity.ts'
 import type { RequestCounters } from './request-counters.ts'
+import { putTiering } from './tiering-metrics.ts'
 
 /** Usage of this process, as its operating system and Node report it. */
 export interface ProcessReading {
@@ -48,6 +49,7 @@ export async function metricsOf(clock: Clock, { node, requests, isr, activity, r
     page.put('kafka_server_socket_server_metrics_connection_count', node.traffic!.connections)
     page.put('kafka_server_kafkaserver_brokerstate', BROKER_STATES[serviceOf(node)])
     await putPartitions(page, broker, pause)
+    await putTiering(page, broker, pause)
     isr.putLed(page)
     await putGroups(page, broker, pause)
     const { freeBytes, totalBytes } = await broker.diskSpace.measure()

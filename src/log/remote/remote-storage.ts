@@ -3,30 +3,23 @@
 
 import type { Env } from '../../env/env.ts'
 import { BlockCache } from './block-cache.ts'
+import { RemoteCounts } from './counts.ts'
 import { type LocalLog, RemoteLog, type RemoteWorld } from './remote-log.ts'
 import type { RemoteSegment, RemoteSource, SegmentDescription } from './source.ts'
 
 /** Large enough to hide the latency of a bucket, and small enough for many readers. */
-const BLOCK_BYTES = { least: 64 * 1024, most: 2 * 1024 * 1024, inCache: 32 }
+const BLOCK_BYTES = { least: 64 * 1024, most: 2 * 1024 * 1024, inCache: 20 }
 /** Descriptions get one part in this many of the memory. */
 const DESCRIPTIONS_PART = 8
 /** Approximate memory of an entry of a description, and of the description itself. */
 const DESCRIPTION_BYTES = { entry: 64, own: 512 }
-
-/** Requests for the records of one topic since the node began. */
-export interface RemoteCounts {
-  requestCount: number
-  errorCount: number
-  bytes: number
-}
 
 export class RemoteStorage implements RemoteWorld {
   readonly env: Pick<Env, 'clock' | 'logger'>
   readonly source: RemoteSource
   readonly blocks: BlockCache
   readonly blockBytes: number
-  /** By topic name. */
-  readonly counts = new Map<string, RemoteCounts>()
+  readonly counts = new RemoteCounts()
   /** By the segment's key; the one that was used longest ago first. */
   readonly #descriptions = new Map<string, { readonly loaded: Promise<SegmentDescription>; sizeBytes: number }>()
   readonly #maxDescriptionBytes: number
@@ -45,10 +38,8 @@ export class RemoteStorage implements RemoteWorld {
     return new RemoteLog(this, log)
   }
 
-  async read(topic: string, segment: RemoteSegment, range: { readonly position: number; readonly sizeBytes: number }): Promise<Buffer> {
-    const bytes = await this.#request(topic, () => segment.read(range.position, range.sizeBytes))
-    this.#countsOf(topic).bytes += bytes.length
-    return bytes
+  read(topic: string, segment: RemoteSegment, range: { readonly position: number; readonly sizeBytes: number }): Promise<Buffer> {
+    return this.#request(topic, () => segment.read(range.position, range.sizeBytes))
   }
 
   async describe(topic: string, segment: RemoteSegment): Promise<SegmentDescription> {
@@ -79,20 +70,14 @@ export class RemoteStorage implements RemoteWorld {
     }
   }
 
-  async #request<T>(topic: string, request: () => Promise<T>): Promise<T> {
-    const counts = this.#countsOf(topic)
-    counts.requestCount++
+  async #request<T extends Buffer | SegmentDescription>(topic: string, request: () => Promise<T>): Promise<T> {
     try {
-      return await request()
+      const answer = await request()
+      this.counts.note('fetch', topic, 'length' in answer ? answer.length : 0)
+      return answer
     } catch (error) {
-      counts.errorCount++
+      this.counts.note('fetch', topic, undefined)
       throw error
     }
-  }
-
-  #countsOf(topic: string): RemoteCounts {
-    let counts = this.counts.get(topic)
-    if (counts === undefined) this.counts.set(topic, (counts = { requestCount: 0, errorCount: 0, bytes: 0 }))
-    return counts
   }
 }

@@ -35,7 +35,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { isSealed } from '../../security/sealed.ts'
 import { brokerResource, configsAfter, groupResource, type MetadataImage, topicOfResource, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { formatLevel, RELEASE_PREFIX, tooEarly } from '../image/release.ts'
+import { formatLevel, RELEASE_PREFIX, TIERING_FEATURE, tooEarly } from '../image/release.ts'
 import {
   type ApiError,
   apiError,
@@ -160,8 +160,11 @@ function whyNotTiering(
       'remote.log.delete.on.disable=true too. To keep them, leave it on and set remote.log.copy.disable=true.'
     )
   }
-  if (!wasOn && !config['remote.log.storage.system.enable'])
-    return 'Tiered storage is disabled: remote.storage.enable needs nodes with --archive and remote.log.storage.system.enable=true'
+  const without = [...image.brokers.values()].find(({ features }) => !features.some(({ name }) => name === TIERING_FEATURE.name))
+  if (!wasOn && without !== undefined) {
+    const advice = 'remote.storage.enable needs all brokers started with --archive and remote.log.storage.system.enable=true'
+    return `Tiered storage is disabled on broker ${without.brokerId}: ${advice}`
+  }
   if (formatLevel(image) < TIERING_LEVEL) return tooEarly('Tiered storage needs', TIERING_LEVEL)
   if (topicValue(config, layers, 'cleanup.policy').includes('compact'))
     return 'remote.storage.enable is not for compacted topics: cleanup.policy must be delete, or empty'

@@ -13,6 +13,9 @@ export const OTTLA_VERSION = 'ottla.version'
 /** From 0.3.0 on, a broker's registration has a feature whose name is this, followed by its release. */
 export const RELEASE_PREFIX = 'ottla.release:'
 
+/** A broker that can read remote records has it in its registration. It has no levels, so older releases store it as it is. */
+export const TIERING_FEATURE: SupportedFeature = { name: 'ottla.tiered.storage', minVersion: 0, maxVersion: 0 }
+
 /** Features and record formats of a node's release. Tests use other values to simulate other releases. */
 export interface Release {
   readonly features: readonly SupportedFeature[]

@@ -1,9 +1,11 @@
 // Opens the archive of a broker, and gives it the parts that it needs (src/broker/upkeep/archive.ts).
 import type { Broker } from '../../broker/broker.ts'
-import { type BrokerArchive, NEWEST_NOTE_KEY, type OpenArchive } from '../../broker/upkeep/archive.ts'
+import { ARCHIVE_FEATURE, type BrokerArchive, NEWEST_NOTE_KEY, type OpenArchive } from '../../broker/upkeep/archive.ts'
 import { type Config, ConfigError } from '../../config/config.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
+import type { SupportedFeature } from '../../metadata/image/records.ts'
+import { TIERING_FEATURE } from '../../metadata/image/release.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import type { Registration } from './registration.ts'
@@ -28,11 +30,21 @@ export async function openArchive(
   env: Env,
   { config, meta, lifetime, member, archive: open }: NodeParts,
 ): Promise<BrokerArchive | undefined> {
-  if (!config['archive.address']) return void (await warnOfFormerArchive(env, meta))
+  if (!config['archive.address']) {
+    if (config['remote.log.storage.system.enable'])
+      env.logger.log('warn', 'ignored remote.log.storage.system.enable', { cause: 'tiered storage needs an archive (--archive)' })
+    return void (await warnOfFormerArchive(env, meta))
+  }
   if (open === undefined) throw new ConfigError('archive.address', 'Nodes that are started in this way cannot have an archive')
   const archive = await open(env, { config, clusterId: member.identity.clusterId, meta, fail: lifetime.fail })
   lifetime.owns('archive', () => archive.close())
   return archive
+}
+
+/** The features by which a broker's registration tells of its archive. */
+export function featuresOf(archive: BrokerArchive | undefined): SupportedFeature[] {
+  if (archive === undefined) return []
+  return archive.remote === undefined ? [ARCHIVE_FEATURE] : [ARCHIVE_FEATURE, TIERING_FEATURE]
 }
 
 /** Call it after the registration, so that the last round comes before the broker gives up its leaderships. */

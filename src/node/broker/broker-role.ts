@@ -14,7 +14,7 @@ import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
-import { ARCHIVE_FEATURE, type BrokerArchive, type OpenArchive } from '../../broker/upkeep/archive.ts'
+import type { BrokerArchive, OpenArchive } from '../../broker/upkeep/archive.ts'
 import { CompactionTask } from '../../broker/upkeep/compaction.ts'
 import { RetentionTask } from '../../broker/upkeep/retention.ts'
 import { type Config, certificateUsers, type ListenerConfig, topicConfig, topicValue } from '../../config/config.ts'
@@ -43,7 +43,7 @@ import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
-import { openArchive, serveArchive } from './archive.ts'
+import { featuresOf, openArchive, serveArchive } from './archive.ts'
 import { openAuthorizer } from './authorizer.ts'
 import { NodeCertificates } from './certificates.ts'
 import { openLogins } from './client-logins.ts'
@@ -159,7 +159,7 @@ async function openStorage(
   )
   const whenFull = diskSpace.indexRefused
   const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
-  const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, ...limits, fail })
+  const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, remote: archive?.remote, ...limits, fail })
   lifetime.owns('log store', () => store.close())
   return { registration, store, archive }
 }
@@ -371,7 +371,7 @@ async function register(
     previousBrokerEpoch: identity.previousBrokerEpoch,
     rack: config['broker.rack'],
     listeners: advertised(listeners, server),
-    features: [...release.features, RELEASE_FEATURE, ...(archive === undefined ? [] : [ARCHIVE_FEATURE])],
+    features: [...release.features, RELEASE_FEATURE, ...featuresOf(archive)],
     internalListener: member.internalListener,
     partitions: verdicts,
   })

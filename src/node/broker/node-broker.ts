@@ -22,6 +22,7 @@ import type { Env } from '../../env/env.ts'
 import { memoryFor } from '../../limits/budgets.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { ReadMemory } from '../../limits/read-memory.ts'
+import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
 import type { Answer, ControllerOperations } from '../../metadata/controller/controller.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
@@ -51,6 +52,7 @@ export class NodeBroker implements Broker {
   readonly deadLetters: DeadLetters
   readonly answerMemory: AnswerMemory
   readonly readMemory: ReadMemory
+  readonly remote: RemoteStorage | undefined
   readonly diskSpace: DiskSpace
   readonly grants: Grants
   readonly departures: Departures
@@ -99,6 +101,7 @@ export class NodeBroker implements Broker {
     this.controller = o.controller
     this.replicas = o.replicas
     this.groups = o.groups
+    this.remote = o.archive?.remote
     this.#transactions = o.transactions
     const { transactions, shareStates, archive } = o
     this.#messenger = new Messenger({ broker: this, transactions, shareStates, archive }, o.network)

@@ -235,7 +235,8 @@ export const ALLOWED: readonly Allowed[] = [
     step: /^describe configs: a broker v/,
     path: /^keys\.(add\.partitions|alter|authorizer|background|client\.quota|config\.providers|connection|controll|cordoned|create\.topic\.policy|delegation|delete\.records|early|follower\.fetch|group|initial\.broker|leader\.imbalance|log\.remote|auto\.leader|broker\.(heartbeat|session)|kafka\.metrics|metric|metadata|num\.replica|offset|password|principal|quota|remote|replica|sasl|security|share|ssl|telemetry|transaction)/,
     when: (_kafka, ottla) => ottla === 'nothing',
-    reason: 'Broker keys for features that Ottla does not have: Kerberos, delegation tokens, policies, tiered storage, JMX and others.',
+    reason:
+      'Broker keys for features that Ottla does not have: Kerberos, delegation tokens, policies, plugins of tiered storage, JMX and others.',
   },
   {
     step: /^describe configs: a broker v/,

@@ -64,7 +64,7 @@ test('records, requests and the lag of a group are counted', async () => {
   expect(Object.fromEntries(Object.keys(series).map(name => [name, found.get(name)]))).toEqual(series)
   expect(found.get('kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}')).toBeGreaterThan(0)
   // This node has no disk budget and no archive, and only Linux tells the open files.
-  const absent = process.platform === 'linux' ? /^ottla_(disk_budget|archive)_/ : /^ottla_(disk_budget|archive)_|_fds$/
+  const absent = process.platform === 'linux' ? /^ottla_(disk_budget|archive)_|_remote/ : /^ottla_(disk_budget|archive)_|_remote|_fds$/
   for (const name of Object.keys(METRICS).filter(each => !absent.test(each)))
     expect(
       [...found.keys()].some(each => each.startsWith(name)),
@@ -156,8 +156,18 @@ const BY_STRIMZI = [
   'kafka_network_socketserver_networkprocessoravgidle_percent',
 ]
 
+/** Kafka has these MBeans only with tiered storage (RemoteStorageMetrics of 4.3.1). */
+const OF_TIERING = [
+  ...['fetch', 'copy'].flatMap(what => ['requests', 'errors', 'bytes'].map(count => `${what}${count}_total`)),
+  ...['copylagsegments', 'copylagbytes', 'logmetadatacount', 'logsizebytes'],
+].map(name => `kafka_server_brokertopicmetrics_remote${name}{topic}`)
+
 test("metrics of Kafka's own have its names and labels", () => {
-  const kafkas = new Set([...readFileSync(new URL('kafka-4.4-metrics.txt', import.meta.url), 'utf8').split('\n'), ...BY_STRIMZI])
+  const kafkas = new Set([
+    ...readFileSync(new URL('kafka-4.4-metrics.txt', import.meta.url), 'utf8').split('\n'),
+    ...BY_STRIMZI,
+    ...OF_TIERING,
+  ])
   // Kafka counts connections for each listener, and we count all together.
   const own = Object.entries(METRICS).filter(([name]) =>
     /^kafka_(cluster|controller|coordinator|log|network|server)_(?!socket_)/.test(name),

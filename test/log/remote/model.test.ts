@@ -81,7 +81,7 @@ class History {
 
   async archive(): Promise<void> {
     if (this.#copies) await this.#lab.copy()
-    await this.#lab.expireLocal({ leads: this.#random.chance(0.3) })
+    await this.#lab.expireLocal({ mayRoll: this.#random.chance(0.3) })
   }
 
   async deleteRecords(): Promise<void> {

@@ -48,12 +48,12 @@ export class TieredLab extends Lab {
   }
 
   /** Applies the local retention. @returns the number of segments that left the disk */
-  async expireLocal(o: { leads?: boolean } = {}): Promise<number> {
+  async expireLocal(o: { mayRoll?: boolean } = {}): Promise<number> {
     const { log } = this
     log.replicatedUpTo(log.logEndOffset)
     await log.tiers.remote.refresh()
     const lastStableOffset = log.firstUnstableOffset ?? log.logEndOffset
-    return log.tiers.expireLocal({ lastStableOffset, leads: o.leads ?? false, nowMs: this.env.clock.wallTime() })
+    return log.tiers.expireLocal({ lastStableOffset, mayRoll: o.mayRoll ?? false, nowMs: this.env.clock.wallTime() })
   }
 
   async #answer<T>(value: T): Promise<T> {

@@ -81,9 +81,9 @@ describe('local retention', () => {
 
   test('a leader closes an active segment that is past it, so that a quiet partition leaves the disk', () =>
     withRemote(async lab => {
-      await lab.expireLocal({ leads: true })
+      await lab.expireLocal({ mayRoll: true })
       await lab.copy()
-      await lab.expireLocal({ leads: true })
+      await lab.expireLocal({ mayRoll: true })
       await lab.reopen()
       expect([lab.log.localStartOffset, await lab.segmentFiles()]).toEqual([30, []])
       expect(values(await lab.readAll())).toEqual(ALL)
@@ -206,17 +206,26 @@ test('a cut among the remote records empties both tiers, and keeps the log start
     expect([logStartOffset, localStartOffset, logEndOffset, epochs.entries, lab.verdict]).toEqual([3, 3, 3, [], 'clean'])
   }))
 
-test('after a power cut at any moment, a follower that begins at the local start has not lost its log start', async () => {
-  for (let delayMs = 0, isDone = false; !isDone; delayMs += 1) {
-    await withRemote(async lab => {
-      const epochs = [{ epoch: 4, startOffset: 0 }]
-      void lab.log.tiers
-        .beginAt({ logStartOffset: 0, localStartOffset: 90, epochs, producers: Buffer.alloc(0) })
-        .then(() => (isDone = true))
-      await sleep(lab.env.clock, delayMs)
-      const log = await lab.crash({ power: true })
-      expect([log.logStartOffset, lab.verdict === 'corrupt']).toEqual([0, false])
-      if (isDone || log.localStartOffset > 0) expect([log.localStartOffset, log.logEndOffset, log.epochs.entries]).toEqual([90, 90, epochs])
-    })
-  }
-})
+test.each(['all', 'none'])(
+  'a follower with %s of its records on the disk begins at the local start, and no power cut moves its log start',
+  async local => {
+    for (let delayMs = 0, isDone = false; !isDone; delayMs += 1) {
+      await withRemote(async lab => {
+        if (local === 'none') {
+          await lab.expireLocal({ mayRoll: true })
+          await lab.copy()
+          await lab.expireLocal()
+        }
+        const epochs = [{ epoch: 4, startOffset: 0 }]
+        void lab.log.tiers
+          .beginAt({ logStartOffset: 0, localStartOffset: 90, epochs, producers: Buffer.alloc(0) })
+          .then(() => (isDone = true))
+        await sleep(lab.env.clock, delayMs)
+        const log = await lab.crash({ power: true })
+        expect([log.logStartOffset, lab.verdict === 'corrupt']).toEqual([0, false])
+        if (isDone || log.localStartOffset > 30)
+          expect([log.localStartOffset, log.logEndOffset, log.epochs.entries]).toEqual([90, 90, epochs])
+      })
+    }
+  },
+)
