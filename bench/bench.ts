@@ -18,19 +18,27 @@ export interface BenchOptions {
   readonly quick: boolean
   /** Number of measured rounds for each cell. Default: what the cell needs. */
   readonly rounds: number | undefined
+  /** Size of the topic with tiered storage. Default: 10, or 0.3 in a trial. */
+  readonly tieredGigabytes?: number | undefined
+  /** Address below which the cells with tiered storage leave their archives. Default: a folder that is deleted afterwards. */
+  readonly archive?: string | undefined
 }
 
 export class Bench {
   readonly results: Results
   readonly quick: boolean
+  readonly tieredGigabytes: number
+  readonly archive: string | undefined
   readonly #rounds: number | undefined
   readonly #begun = performance.now()
   #probe: Probe | undefined
   #cell = ''
 
-  constructor({ quick, rounds }: BenchOptions) {
+  constructor({ quick, rounds, tieredGigabytes, archive }: BenchOptions) {
     this.results = new Results()
     this.quick = quick
+    this.tieredGigabytes = tieredGigabytes ?? (quick ? 0.3 : 10)
+    this.archive = archive
     this.#rounds = rounds
   }
 

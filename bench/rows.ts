@@ -53,6 +53,27 @@ function catchUp(id: string, what: string): Row[] {
   ]
 }
 
+function tiered(id: string, what: string): Row[] {
+  const clients = { librdkafka: 'librdkafka', java: "Java's consumer", ottla: 'our client' }
+  return [
+    ...Object.entries(clients).map(
+      ([key, name]): Row => ({ id: `tiered.${id}.${key}`, what: `${what}, ${name}`, unit: 'MB/s', better: 'higher' }),
+    ),
+    { id: `tiered.${id}.cpu`, what: `${what}, librdkafka`, unit: 'broker CPU-s/GB', better: 'lower' },
+    { id: `tiered.${id}.rss`, what: `${what}, librdkafka`, unit: 'RSS MB at most', better: 'lower' },
+    { id: `tiered.${id}.requests`, what: `${what}, librdkafka`, unit: 'requests to the store/GB', better: 'lower' },
+  ]
+}
+
+function tieredTail(id: string): Row[] {
+  const what = `write → read at the end, beside 20 MB/s, ${id} an archive`
+  return [
+    { id: `tiered-tail.${id}.p50`, what, unit: 'p50 ms', better: 'lower' },
+    { id: `tiered-tail.${id}.p99`, what, unit: 'p99 ms', better: 'lower' },
+    { id: `tiered-tail.${id}.cpu`, what, unit: 'broker CPU-s/GB', better: 'lower' },
+  ]
+}
+
 /**
  * The first start and later ones, with the Node of all rows and with the newest one.
  * @param id  the cell, and what the row is about in it
@@ -134,6 +155,10 @@ export const ROWS: readonly Row[] = [
   ...catchUp('cold', 'catch-up read, 1 KiB × 16 partitions, page cache cold'),
   { id: 'tail.without', what: 'produce at 40 MB/s, nobody reads', unit: 'broker CPU-s/GB', better: 'lower' },
   { id: 'tail.with', what: 'produce at 40 MB/s, one consumer at the tail', unit: 'broker CPU-s/GB', better: 'lower' },
+  ...tiered('archive', 'read a topic of which 9 tenths are only in the archive'),
+  ...tiered('local', 'read a topic on the disk of the same node'),
+  ...tieredTail('without'),
+  ...tieredTail('with'),
   { id: 'sessions.incremental', what: 'fetch of 1,000 partitions, one with data, in a session', unit: 'broker CPU µs', better: 'lower' },
   { id: 'sessions.full', what: 'fetch of 1,000 partitions, one with data, without a session', unit: 'broker CPU µs', better: 'lower' },
   { id: 'consume.rate', what: 'consume in a group, 1 KiB × 16 partitions', unit: 'MB/s', better: 'higher', ratio: 0.9 },

@@ -1,6 +1,7 @@
 // npm run bench: measures the figures in the documentation.
 // Ottla and Apache Kafka run in turns (A B A B …), so that changes of the machine affect both. Quote only medians and ratios.
 import { parseArgs } from 'node:util'
+import { benchTiered, benchTieredTail } from './archive/tiered.ts'
 import { Bench } from './bench.ts'
 import { benchClients } from './clients/clients.ts'
 import { benchCatchUp } from './load/catch-up.ts'
@@ -37,6 +38,8 @@ const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   transactions: benchTransactions,
   'catch-up': benchCatchUp,
   tail: benchTail,
+  tiered: benchTiered,
+  'tiered-tail': benchTieredTail,
   sessions: benchSessions,
   consume: benchConsume,
   tls: benchTls,
@@ -64,10 +67,12 @@ const HELP = `npm run bench [-- options]
   --only CELL,CELL   these alone: ${NAMES.join(', ')}
   --rounds N         counted rounds of each cell (default: as many as it needs)
   --quick            one short round of each: a trial, kept out of the report
+  --tiered-gb N      size of the topic in the cell tiered, of which a tenth is on the disk (default: 10)
+  --archive ADDRESS  a bucket for the cells with tiered storage (default: a temporary folder)
   --report           afterwards, write docs/PERFORMANCE.md and its picture from the newest figures
   --report-only      the same without measuring
 Results are printed, and written to bench/results/, which the report is made from. All of it takes an hour. Apache Kafka needs kafka-local (KAFKA_LOCAL_TOOL, default
-../shared/tools/kafka-local) and java; clean-tests, latency, catch-up and tail need gcc and librdkafka. clients
+../shared/tools/kafka-local) and java; clean-tests, latency, catch-up, tail and tiered need gcc and librdkafka. clients
 installs the other clients from npm into ~/.cache/ottla-compat.
 `
 
@@ -75,6 +80,8 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', default: NAMES.join(',') },
     rounds: { type: 'string' },
+    'tiered-gb': { type: 'string' },
+    archive: { type: 'string' },
     quick: { type: 'boolean', default: false },
     report: { type: 'boolean', default: false },
     'report-only': { type: 'boolean', default: false },
@@ -96,12 +103,17 @@ if (rounds !== undefined && !(Number.isInteger(rounds) && rounds > 0)) {
   process.stderr.write(`--rounds ${values.rounds}: a number from 1 on\n`)
   process.exit(2)
 }
+const tieredGigabytes = values['tiered-gb'] === undefined ? undefined : Number(values['tiered-gb'])
+if (tieredGigabytes !== undefined && !(tieredGigabytes >= 0.1)) {
+  process.stderr.write(`--tiered-gb ${values['tiered-gb']}: a number from 0.1 on\n`)
+  process.exit(2)
+}
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stopAll().finally(() => process.exit(130)))
 
 let failures = 0
 if (!values['report-only']) {
-  const bench = new Bench({ quick: values.quick, rounds })
+  const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive })
   for (const name of NAMES.filter(name => wanted.includes(name))) {
     bench.enter(name)
     try {
