@@ -50,6 +50,7 @@ const EXAMS = [
   'test/sim/budget.test.ts',
   'test/sim/cluster.test.ts',
   'test/sim/simulation.test.ts',
+  'test/sim/tiered.test.ts',
   'test/simulation/faults.test.ts',
   'test/simulation/mistakes/mistakes.test.ts',
   'test/simulation/simulation.test.ts',

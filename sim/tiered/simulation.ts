@@ -1,0 +1,206 @@
+// Simulates four nodes with tiered storage for one seed. Records leave the disks by local retention, or in every other seed by disk
+// budgets. Meanwhile nodes are killed and cut off, partitions move to nodes that have none of their records, and the store is slow, away
+// or faulty. No log may start later than an administrator has said, no directory may exceed its budget, and clients must find every
+// record (clients.ts).
+import { openBrokerArchive } from '../../src/archive/broker-archive.ts'
+import { Kafka } from '../../src/client/kafka.ts'
+import { sleep } from '../../src/env/env.ts'
+import { HEALTHY_STORE, type StoreFaults } from '../../src/env/sim/objects.ts'
+import type { SeededRandom } from '../../src/env/sim/random.ts'
+import { SimWorld } from '../../src/env/sim/world.ts'
+import { CLIENT_PORT, ClusterNode, hostOf } from '../../src/simulation/cluster/node.ts'
+import { nameOf, replicasOf } from '../budget/judge.ts'
+import { BUSY_UPKEEP } from '../plan.ts'
+import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
+import {
+  browse,
+  deleteRecords,
+  ORDERS,
+  PAYMENTS,
+  produce,
+  readOrders,
+  readPayments,
+  type Scene,
+  transact,
+  unlessOfCluster,
+} from './clients.ts'
+
+const IDS = [1, 2, 3, 4]
+const VOTERS = [1, 2, 3]
+const ADDRESS = 's3://bucket/tiered'
+const RUN_MS = 30_000
+/** After the last fault, all clients must finish and all records be read within this time. */
+const HEAL_MS = 120_000
+const CHECKED_EVERY = 16
+const PROPERTIES = {
+  ...BUSY_UPKEEP,
+  'archive.address': ADDRESS,
+  'archive.interval.ms': '1000',
+  'remote.log.storage.system.enable': 'true',
+  'message.max.bytes': '8192',
+  'offsets.topic.replication.factor': '3',
+  'transaction.state.log.num.partitions': '2',
+  'min.insync.replicas': '2',
+}
+const STORE_FAULTS: readonly Partial<StoreFaults>[] = [
+  { refusalChance: 1 },
+  { latencyMs: [100, 800] },
+  { refusalChance: 0.1, lostResponseChance: 0.1, lateEffectChance: 0.05, halfWriteChance: 0.1, listingDelayMs: 5000 },
+  {},
+  {},
+]
+
+export async function simulateTiered(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
+  const world = new SimWorld(seed)
+  world.trace.sink = options.trace
+  const simulation = new TieredSimulation(world, { hasBudgets: seed % 2 === 0 })
+  const thrown = await world.run(() => simulation.run(), { maxMs: RUN_MS + HEAL_MS }).catch((error: unknown) => error)
+  world.afterEvent = undefined
+  return resultOf(world, { thrown, hosts: IDS.map(hostOf), counts: simulation.counts })
+}
+
+class TieredSimulation {
+  readonly counts = {
+    records: 0,
+    'records read again': 0,
+    'searches by time': 0,
+    DeleteRecords: 0,
+    'faults of nodes': 0,
+    'faults of the store': 0,
+    moves: 0,
+    'followers that began at a local start': 0,
+    'offsets that are only in the archive': 0,
+  }
+  readonly #world: SimWorld
+  readonly #random: SeededRandom
+  /** All nodes with their budget in bytes; Infinity: none. */
+  readonly #budgets: ReadonlyMap<ClusterNode, number>
+  readonly #scene: Scene
+  readonly #failed: Promise<never>
+  #fail!: (error: unknown) => void
+  #eventCount = 0
+
+  constructor(world: SimWorld, { hasBudgets }: { readonly hasBudgets: boolean }) {
+    const random = (this.#random = world.stream('tiering'))
+    this.#world = world
+    this.#failed = new Promise((_, reject) => (this.#fail = reject))
+    const fail = (reason: string) => this.#fail(new Error(reason))
+    this.#budgets = new Map(
+      IDS.map(id => {
+        const bytes = hasBudgets ? random.integerBetween(800_000, 1_500_000) : Number.POSITIVE_INFINITY
+        const limit = hasBudgets ? { 'disk.budget': String(bytes) } : { 'log.local.retention.bytes': String(random.pick([0, 30_000])) }
+        const properties = { ...PROPERTIES, ...limit, 'follower.fetch.last.tiered.offset.enable': String(random.chance(0.5)) }
+        return [new ClusterNode({ world, id, name: hostOf(id), voters: VOTERS, properties, archive: openBrokerArchive, fail }), bytes]
+      }),
+    )
+    const env = world.env('clients')
+    this.#scene = {
+      kafka: new Kafka(env, { bootstrapServers: IDS.map(id => `${hostOf(id)}:${CLIENT_PORT}`).join() }, () => () => {}),
+      clock: env.clock,
+      acked: new Map(),
+      deletedBefore: new Map(),
+      transactions: new Map(),
+      counts: this.counts,
+      isRunning: () => world.now < RUN_MS,
+    }
+  }
+
+  get #nodes(): ClusterNode[] {
+    return [...this.#budgets.keys()]
+  }
+
+  run(): Promise<void> {
+    return Promise.race([this.#failed, this.#play()])
+  }
+
+  async #play(): Promise<void> {
+    const [world, scene] = [this.#world, this.#scene]
+    world.afterEvent = () => this.#afterEvent()
+    for (const node of this.#nodes) node.start()
+    await Promise.all(this.#nodes.map(node => node.up()))
+    const configs = { 'remote.storage.enable': true, 'retention.ms': -1, 'internal.segment.bytes': 16_384 }
+    await scene.kafka.admin().createTopics([
+      { name: 'orders', numPartitions: ORDERS.length, replicationFactor: 3, configs },
+      { name: PAYMENTS.topic, numPartitions: 1, replicationFactor: 3, configs },
+    ])
+    const clients = Promise.all([
+      produce(scene, world.stream('producer')),
+      ...['a', 'b'].map(id => transact(scene, id, world.stream(id))),
+      browse(scene, world.stream('browser')),
+      deleteRecords(scene, world.stream('deletions')),
+      sleep(scene.clock, RUN_MS / 2).then(() => readPayments(scene)),
+    ])
+    clients.catch(this.#fail)
+    await Promise.all([this.#troubleNodes(), this.#troubleStore()])
+    await clients
+    await Promise.all(this.#nodes.map(node => node.up()))
+    await this.#readAll()
+    await scene.kafka.close()
+    await Promise.all(this.#nodes.map(node => node.stop()))
+  }
+
+  async #troubleNodes(): Promise<void> {
+    const [random, { clock, kafka, isRunning }] = [this.#random, this.#scene]
+    for (; isRunning(); await sleep(clock, random.integerBetween(1000, 4000))) {
+      if (!this.#nodes.every(node => node.serves)) continue
+      const node = random.pick(this.#nodes)
+      const others = this.#nodes.filter(other => other !== node)
+      const fault = random.pick(['kill', 'kill', 'restart', 'cut off', 'move', 'move'] as const)
+      this.counts[fault === 'move' ? 'moves' : 'faults of nodes']++
+      if (fault === 'kill') node.kill({ power: random.chance(0.5), silent: random.chance(0.3), downMs: random.integer(7000) })
+      if (fault === 'restart') await node.restart(random.integer(2000))
+      if (fault === 'move') {
+        const move = { ...random.pick([...ORDERS, PAYMENTS]), replicas: others.map(({ id }) => id) }
+        await kafka.admin().alterPartitionReassignments([move]).catch(unlessOfCluster)
+      }
+      if (fault !== 'cut off') continue
+      this.#world.network.partition(
+        [node.name],
+        others.map(({ name }) => name),
+      )
+      await sleep(clock, random.integer(5000))
+      this.#world.network.healAll()
+    }
+  }
+
+  async #troubleStore(): Promise<void> {
+    const [random, { clock, isRunning }] = [this.#world.stream('store'), this.#scene]
+    const store = this.#world.objects.store(ADDRESS)
+    while (isRunning()) {
+      await sleep(clock, random.integerBetween(2000, 6000))
+      const faults = random.pick(STORE_FAULTS)
+      if (Object.keys(faults).length > 0) this.counts['faults of the store']++
+      store.faults = { ...HEALTHY_STORE, ...faults }
+    }
+    store.faults = HEALTHY_STORE
+  }
+
+  async #readAll(): Promise<void> {
+    const scene = this.#scene
+    for (const target of ORDERS) {
+      const name = nameOf(target)
+      await readOrders(scene, target, { offset: scene.deletedBefore.get(name) ?? 0, endOffset: scene.acked.get(name) ?? 0 })
+    }
+    await readPayments(scene)
+    for (const node of this.#nodes) {
+      this.counts['followers that began at a local start'] += node.host.lines.filter(line =>
+        line.includes('after the remote records'),
+      ).length
+      for (const { log } of replicasOf(node).filter(({ isServing }) => isServing))
+        this.counts['offsets that are only in the archive'] += log.localStartOffset - log.logStartOffset
+    }
+  }
+
+  #afterEvent(): void {
+    if (this.#eventCount++ % CHECKED_EVERY !== 0) return
+    for (const [node, budgetBytes] of this.#budgets) {
+      const usedBytes = budgetBytes === Number.POSITIVE_INFINITY ? 0 : node.host.storage.tree.usedBytes()
+      if (usedBytes > budgetBytes) this.#fail(new Error(`node ${node.id} holds ${usedBytes} bytes, and its budget is ${budgetBytes}`))
+      for (const replica of replicasOf(node).filter(({ log }) => log.config.tiering !== undefined)) {
+        const { logStartOffset } = replica.log
+        if (logStartOffset > (this.#scene.deletedBefore.get(nameOf(replica)) ?? 0))
+          this.#fail(new Error(`records are gone: ${nameOf(replica)} starts at ${logStartOffset} on node ${node.id}`))
+      }
+    }
+  }
+}
