@@ -193,14 +193,14 @@ export class ClusterInvariants {
       if (copy === undefined && !this.#flushesFirst(topic)) continue
       const theirs = storedBatches(diskOf(member), topic, partition)
       if (theirs === undefined) {
-        if (endOffset > log.logStartOffset) broken(`broker ${id} is in sync for ${topic}-${partition} and has no log of it`)
+        if (endOffset > log.localStartOffset) broken(`broker ${id} is in sync for ${topic}-${partition} and has no log of it`)
         continue
       }
       // As a leader it would make the others delete the records before its start.
       if (copy !== undefined && copy.log.logStartOffset > 0 && this.#topics.some(({ name, keepsAll }) => name === topic && keepsAll))
         broken(`broker ${id} is in sync for ${topic}-${partition}, but its log starts at ${copy.log.logStartOffset}`)
-      const logStartOffset = copy?.log.logStartOffset ?? firstOffset(storedBatches(diskOf(member), topic, partition)!)
-      const difference = firstDifference({ batches, logStartOffset: log.logStartOffset }, { batches: theirs, logStartOffset }, endOffset)
+      const logStartOffset = copy?.log.localStartOffset ?? firstOffset(storedBatches(diskOf(member), topic, partition)!)
+      const difference = firstDifference({ batches, logStartOffset: log.localStartOffset }, { batches: theirs, logStartOffset }, endOffset)
       if (difference !== undefined)
         broken(`${topic}-${partition}, leader ${leading.id} and broker ${id}, which is in sync, differ below ${endOffset}: ${difference}`)
     }

@@ -181,18 +181,18 @@ async function differenceOf(
 
 /**
  * Returns the range that all in-sync replicas must have in common:
- * from the latest log start offset to the highest high watermark that a node reports.
+ * from the latest start on a disk to the highest high watermark that a node reports.
  */
 function agreedRange(copies: NonNullable<ReturnType<Copies['get']>>, { isr, leaderEpoch }: PartitionImage) {
   const range = { from: 0, to: 0, compacts: false, flushesFirst: true }
   for (const { nodeId, replica } of copies) {
     const { log } = replica
-    const { config, logStartOffset } = log
+    const { config, localStartOffset } = log
     // Ignores the high watermark of another leader epoch, which may belong to another in-sync set.
     if (replica.leaderEpoch === leaderEpoch) range.to = Math.max(range.to, replica.highWatermark)
-    if (isr.includes(nodeId)) range.from = Math.max(range.from, logStartOffset)
+    if (isr.includes(nodeId)) range.from = Math.max(range.from, localStartOffset)
     // A log that was compacted stays so when its cleanup policy changes.
-    range.compacts ||= config.cleanupPolicy.includes('compact') || log.compaction.dirtiness(0).firstDirtyOffset > logStartOffset
+    range.compacts ||= config.cleanupPolicy.includes('compact') || log.compaction.dirtiness(0).firstDirtyOffset > localStartOffset
     range.flushesFirst &&= config.flushMessages === 1
   }
   return range
