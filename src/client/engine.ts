@@ -8,7 +8,7 @@
 export { askMetadata } from './engine/cluster/ask-metadata.ts'
 export { Cluster, type ClusterOptions } from './engine/cluster/cluster.ts'
 export { GroupCoordinator } from './engine/group/coordinator.ts'
-export { lookUpOffsets, lookUpPositions } from './engine/reading/offsets.ts'
+export { lookUpOffsets, lookUpPositions, NAMED_SPECS } from './engine/reading/offsets.ts'
 
 // Reading, alone or in a group; reading in a share group; writing.
 

@@ -15,7 +15,17 @@ const OPTIONS = {
   'command-config': 'value',
 } as const
 
-type Spec = 'latest' | 'earliest' | 'maxTimestamp' | { readonly timestamp: number }
+/** The times that have a name, from -1 down. */
+const NAMED_TIMES = [
+  ['latest', 'latest'],
+  ['earliest', 'earliest'],
+  ['max-timestamp', 'maxTimestamp'],
+  ['earliest-local', 'earliestLocal'],
+  ['latest-tiered', 'latestTiered'],
+  ['earliest-pending-upload', 'earliestPendingUpload'],
+] as const
+
+type Spec = (typeof NAMED_TIMES)[number][1] | { readonly timestamp: number }
 
 export async function getOffsets(args: readonly string[]): Promise<void> {
   const given = new Arguments(args, OPTIONS)
@@ -44,13 +54,11 @@ export async function getOffsets(args: readonly string[]): Promise<void> {
 }
 
 function specOf(time: string): Spec {
-  if (time === '-1' || time === 'latest') return 'latest'
-  if (time === '-2' || time === 'earliest') return 'earliest'
-  if (time === '-3' || time === 'max-timestamp') return 'maxTimestamp'
+  const named = NAMED_TIMES.find(([name], i) => time === name || time === `-${i + 1}`)
+  if (named !== undefined) return named[1]
   if (/^\d+$/.test(time)) return { timestamp: Number(time) }
-  throw new ToolError(
-    `Malformed time argument ${time}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp, or a specified long format timestamp`,
-  )
+  const names = NAMED_TIMES.map(([name], i) => `-${i + 1} or ${name}`).join(' / ')
+  throw new ToolError(`Malformed time argument ${time}. Please use ${names}, or a specified long format timestamp`)
 }
 
 /** Parses `TOPIC:PARTITION` or `TOPIC:FROM-TO`, both parts optional. */

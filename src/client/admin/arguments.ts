@@ -19,6 +19,7 @@ import {
   whole,
 } from '../../util/input/shape.ts'
 import type { OffsetSpec } from '../api.ts'
+import { NAMED_SPECS } from '../engine.ts'
 import { INT16_MAX, NODE_ID, OF_RESULTS, OFFSETS_TO_COMMIT, PARTITION_FIELDS, TOPIC_PARTITIONS } from '../input.ts'
 import { WAIT_OPTIONS } from '../signal.ts'
 import { ACL_WORDS, type AclFilter, type NewAcl } from './access/acls.ts'
@@ -64,7 +65,7 @@ const newPartitions = listOf(
 const SPEC = "'earliest', 'latest', 'maxTimestamp' or { timestamp }"
 const spec = either(
   SPEC,
-  matching(SPEC, value => ['earliest', 'latest', 'maxTimestamp'].includes(value as string)),
+  matching(SPEC, value => Object.keys(NAMED_SPECS).includes(value as string)),
   objectOf<Extract<OffsetSpec, object>>({ timestamp: time }, { tolerated: OF_RESULTS }),
 )
 const offsetQuery = objectOf<OffsetQuery>({ ...PARTITION_FIELDS, spec }, { tolerated: OF_RESULTS })

@@ -6,7 +6,7 @@ import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import * as errors from '../../protocol/errors.ts'
 import { type Given, option } from '../../util/input/options.ts'
-import type { FoundOffset, OffsetSpec } from '../api.ts'
+import type { FoundOffset, OffsetSpec, TierSpec } from '../api.ts'
 import { ANSWER_MARGIN_MS, type Cluster, type Deadline, lookUpOffsets, refusal, UNKNOWN_GRACE_MS } from '../engine.ts'
 import { ISOLATION_LEVEL } from '../input.ts'
 import type { Arguments } from './arguments.ts'
@@ -29,8 +29,9 @@ export interface OffsetQuery extends TopicPartition {
   /**
    * 'earliest', 'latest', 'maxTimestamp' (the record with the highest timestamp),
    * or `{ timestamp }` in milliseconds since 1970 (the first record that is not older).
+   * For tiered storage also 'earliestLocal', 'latestTiered' and 'earliestPendingUpload'.
    */
-  readonly spec: OffsetSpec
+  readonly spec: OffsetSpec | TierSpec
 }
 
 export const LIST_OFFSETS_OPTIONS = {

@@ -82,6 +82,9 @@ test('ListOffsets knows both tiers', () =>
     const { localStartOffset, segments } = tiered.log(1)!
     const openOffset = segments.at(-1)!.baseOffset
     expect(await all()).toEqual([0, localStartOffset, openOffset - 1, openOffset])
+    const specs = ['earliest', 'earliestLocal', 'latestTiered', 'earliestPendingUpload'] as const
+    const found = await tiered.admin.listOffsets(specs.map(spec => ({ topic: 't', partition: 0, spec })))
+    expect(found.map(({ offset }) => offset)).toEqual(await all())
     tiered.setStore({ latencyMs: [1000, 1000] })
     expect([await list(client, 0, 500), await list(client, 0)]).toEqual(['REQUEST_TIMED_OUT', 0])
     tiered.setStore({})

@@ -17,10 +17,26 @@ export type IsolationLevel = 'read_uncommitted' | 'read_committed'
 /** `latest`: the offset the next record will get. A timestamp: the first record at or after it, in milliseconds since 1970. */
 export type OffsetSpec = 'earliest' | 'latest' | 'maxTimestamp' | { readonly timestamp: number }
 
+/**
+ * Offsets of a partition with tiered storage. `earliestLocal`: the first one on the leader's disk. `latestTiered`: the last one that is
+ * copied to the remote store. `earliestPendingUpload`: the first one that is not.
+ */
+export type TierSpec = 'earliestLocal' | 'latestTiered' | 'earliestPendingUpload'
+
+/** The timestamp that stands for each name, and the first version of ListOffsets that knows it. */
+export const NAMED_SPECS: Readonly<Record<Extract<OffsetSpec, string> | TierSpec, { timestamp: number; since: number; what: string }>> = {
+  latest: { timestamp: -1, since: 0, what: 'the end' },
+  earliest: { timestamp: -2, since: 0, what: 'the start' },
+  maxTimestamp: { timestamp: -3, since: 7, what: 'the largest timestamp' },
+  earliestLocal: { timestamp: -4, since: 8, what: 'the first local offset' },
+  latestTiered: { timestamp: -5, since: 9, what: 'the last tiered offset' },
+  earliestPendingUpload: { timestamp: -6, since: 11, what: 'the first offset that is not tiered' },
+}
+
 export interface OffsetQuery {
   readonly topic: string
   readonly partition: number
-  readonly spec: OffsetSpec
+  readonly spec: OffsetSpec | TierSpec
 }
 
 export interface FoundOffset {
@@ -140,9 +156,9 @@ async function askLeader(
   }
   try {
     const connection = await cluster.inTime(options.deadline, cluster.connection(nodeId))
-    if (group.some(({ entry }) => entry.query.spec === 'maxTimestamp') && (connection.versionOf(ListOffsets) ?? 0) < 7) {
-      throw new KafkaError(UNSUPPORTED_VERSION, `${formatAddress(connection)} is too old to look up the largest timestamp`)
-    }
+    const named = group.flatMap(({ entry: { query } }) => (typeof query.spec === 'string' ? [NAMED_SPECS[query.spec]] : []))
+    const tooNew = named.find(({ since }) => (connection.versionOf(ListOffsets) ?? 0) < since)
+    if (tooNew !== undefined) throw new KafkaError(UNSUPPORTED_VERSION, `${formatAddress(connection)} is too old to look up ${tooNew.what}`)
     const timeoutMs = Math.ceil(Math.min(cluster.options.requestTimeoutMs, options.deadline.leftMs))
     const answer = await connection.request(
       ListOffsets,
@@ -177,10 +193,8 @@ async function askLeader(
   }
 }
 
-function timestampOf(spec: OffsetSpec): number {
-  if (spec === 'latest') return -1
-  if (spec === 'earliest') return -2
-  return spec === 'maxTimestamp' ? -3 : spec.timestamp
+function timestampOf(spec: OffsetQuery['spec']): number {
+  return (typeof spec === 'string' ? NAMED_SPECS[spec] : spec).timestamp
 }
 
 /** The error of a query whose partition will get no leader, however long one waits. */
