@@ -135,7 +135,7 @@ async function look(reading: Reading): Promise<Pass> {
 }
 
 /**
- * While the remote store is away a partition has no records, and no error: Kafka's share consumer throws the error that fits.
+ * While the remote store is away a partition has no records, and no error: an error would end the wait, and the member would ask in a loop.
  * @returns the offset from which the partition is to be read; undefined: it has no records now, or the budget is used up
  */
 function beginRead({ isCommitted, budget }: Reading, { slices, loads }: Pass, partition: SharePartition): number | undefined {

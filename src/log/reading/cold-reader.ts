@@ -3,6 +3,7 @@
 import { isMissing } from '../../env/files.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import * as batch from '../../protocol/batch.ts'
+import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
 import { soundPart } from '../batches/verify.ts'
 import { DamagedLogError, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import { type ReadAhead, SOON_MS } from '../segments/read-ahead.ts'
@@ -13,14 +14,14 @@ import type { LogState, ReadCursor } from '../state/state.ts'
 /** How many sequential readers are remembered. */
 const MAX_CURSORS = 16
 
-/** @throws DamagedLogError, EnvError */
+/** @throws DamagedLogError, EnvError, KafkaError KAFKA_STORAGE_ERROR */
 export async function readCold(log: LogState, bounds: ReadBounds): Promise<LogSlice> {
   try {
     return await readWithRecords(log, bounds)
   } catch (error) {
-    // The segment has left the disk meanwhile. The reader asks again, and gets the remote copy.
+    // The reader asks again, and gets the remote copy. An empty slice would say that compaction has removed the records.
     const isRemote = log.logStartOffset <= bounds.offset && bounds.offset < log.localStartOffset
-    if (isRemote && isMissing(error)) return { chunks: [], sizeBytes: 0, nextOffset: bounds.offset }
+    if (isRemote && isMissing(error)) throw new KafkaError(KAFKA_STORAGE_ERROR, 'The segment has just left the disk')
     throw error
   }
 }

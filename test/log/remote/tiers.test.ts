@@ -144,6 +144,26 @@ describe('reading remote records', () => {
     }),
   )
 
+  test('a read whose segment leaves the disk meanwhile gets its records or a retriable error, and never nothing', async () => {
+    const outcomes = new Set<unknown>()
+    for (let delayMs = 0; delayMs < 12; delayMs++) {
+      await withRemote(async lab => {
+        await lab.reopen()
+        await lab.log.tiers.remote.refresh()
+        const deleted = lab.log.tiers.deleteLocal(30)
+        await sleep(lab.env.clock, delayMs / 4)
+        outcomes.add(
+          await readAt(lab, 2).then(
+            ({ nextOffset }) => nextOffset,
+            (error: KafkaError) => error.name,
+          ),
+        )
+        await deleted
+      })
+    }
+    expect([...outcomes].filter(outcome => outcome !== 'KafkaError')).toEqual([3])
+  })
+
   test('a node without tiered storage keeps the log start, and says what it lacks', () =>
     withRemote(async lab => {
       await lab.expireLocal()
