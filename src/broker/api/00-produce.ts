@@ -155,9 +155,10 @@ function needsSpace({ grants, image, replicas, closing }: Broker, { topicData }:
 const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()
 
 /** The batches that begin a transaction in their partition. Batches that are refused anyway, or stored already, are left out. */
-function firstBatches(broker: Broker, { transactionalId, topicData }: Request, { version }: RequestContext): FirstBatch[] {
+function firstBatches(broker: Broker, { transactionalId, topicData }: Request, { version, clientId }: RequestContext): FirstBatch[] {
   const found: FirstBatch[] = []
-  if (transactionalId === null) return found
+  // Restored batches belong to no transaction of this cluster, and their sender's right to the transactional id was not checked.
+  if (transactionalId === null || clientId === RESTORE_CLIENT_ID) return found
   for (const { name, topicId, partitionData } of topicData) {
     const topic = version >= 13 ? broker.image.topicsById.get(topicId) : broker.image.topics.get(name)
     if (topic === undefined) continue
