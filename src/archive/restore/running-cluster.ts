@@ -1,6 +1,7 @@
 // Restores topics into a cluster that runs, as its client. Topics and groups get a prefix before their names, and keep their offsets.
 // Only new topics are written, and only positions in these. Users, ACLs, schemas and the settings of brokers stay as they are.
-// A topic gets its retention and compaction only when it is whole. After a failure the new topics are deleted.
+// A topic gets its retention and compaction only when it is whole. After a failure the new topics are deleted, unless another
+// client has written to them.
 import type { Admin } from '../../client/api.ts'
 import { type Cluster, Deadline } from '../../client/engine.ts'
 import { alterShareOffsets } from '../../client/internal.ts'
@@ -14,7 +15,7 @@ import { forEachAtOnce } from '../../util/at-once.ts'
 import { LOGS_AT_ONCE, type PlannedTopic, type RestorePlan } from './plan.ts'
 import { Progress, type ProgressOptions } from './progress.ts'
 import { type RestoredGroup, type RestoreReport, reportOf } from './report.ts'
-import { ForeignWriteError, LogSender } from './send-log.ts'
+import { LogSender } from './send-log.ts'
 
 /** The settings of a topic while it is written. */
 const WHILE_WRITTEN: ReadonlyMap<string, string> = new Map([
@@ -92,17 +93,21 @@ function newTopic({ name, logs, replicationFactor }: PlannedTopic, configs: Iter
 }
 
 async function writeTopics({ admin, cluster }: Target, topics: readonly PlannedTopic[], options: ProgressOptions): Promise<void> {
-  const created: string[] = []
+  const created = new Set<string>()
   const progress = new Progress(topics, options)
+  const copies = topics.flatMap(({ name: topic, logs }) =>
+    logs.map(log => {
+      const place = { topic, partition: log.partition }
+      return { ...place, log, sender: new LogSender(cluster, place, options.signal) }
+    }),
+  )
   try {
     for (const topic of topics) {
       await admin.createTopics([newTopic(topic, [...topic.configs, ...WHILE_WRITTEN])])
-      created.push(topic.name)
+      created.add(topic.name)
     }
-    const logs = topics.flatMap(({ name, logs }) => logs.map(log => ({ topic: name, log })))
-    await forEachAtOnce(logs, LOGS_AT_ONCE, async ({ topic, log }) => {
-      const { partition, logStartOffset } = log
-      const sender = new LogSender(cluster, { topic, partition }, options.signal)
+    await forEachAtOnce(copies, LOGS_AT_ONCE, async ({ topic, partition, log, sender }) => {
+      const { logStartOffset } = log
       await progress.copy(log, chunk => sender.send(chunk))
       await sender.skipTo(logStartOffset)
       if (logStartOffset > 0) await admin.deleteRecords([{ topic, partition, beforeOffset: logStartOffset }])
@@ -116,19 +121,28 @@ async function writeTopics({ admin, cluster }: Target, topics: readonly PlannedT
       await admin.incrementalAlterConfigs([{ type: 'topic', name, operations }])
     }
   } catch (error) {
-    // The records of another client are not ours to delete.
-    const unfinished = created.filter(name => !(error instanceof ForeignWriteError && error.topic === name))
-    await deleteTopics(admin, unfinished, error)
-    throw error
+    const unfinished = copies.filter(({ topic }) => created.has(topic))
+    const left = unfinished.length === 0 ? undefined : await deleteUnfinished(admin, unfinished)
+    throw left === undefined ? error : new Error(`${(error as Error).message}\n${left}`, { cause: error })
   }
 }
 
-async function deleteTopics(admin: Admin, names: readonly string[], cause: unknown): Promise<void> {
+interface Copy extends TopicPartition {
+  readonly sender: LogSender
+}
+
+/** Deletes the topics of these partitions, but none with records of another client. @returns which topics stay and why, if any does */
+async function deleteUnfinished(admin: Admin, copies: readonly Copy[]): Promise<string | undefined> {
+  const names = [...new Set(copies.map(({ topic }) => topic))]
   try {
-    if (names.length > 0) await admin.deleteTopics(names)
+    const ends = await admin.listOffsets(copies.map(({ topic, partition }) => ({ topic, partition, spec: 'latest' })))
+    const kept = new Set(copies.filter(({ sender }, i) => sender.hasForeignRecords(ends[i]!.offset)).map(({ topic }) => topic))
+    if (kept.size < names.length) await admin.deleteTopics(names.filter(name => !kept.has(name)))
+    if (kept.size === 0) return undefined
+    const advice = 'Stop that client and delete them, or choose another prefix.'
+    return `These topics are not whole, and stay because they have records of another client: ${[...kept].join(', ')}. ${advice}`
   } catch (error) {
-    const left = `These topics are not whole, and could not be deleted (${(error as Error).message}): ${names.join(', ')}`
-    throw new Error(`${(cause as Error).message}\n${left}`, { cause })
+    return `These topics are not whole, and could not be deleted (${(error as Error).message}): ${names.join(', ')}`
   }
 }
 

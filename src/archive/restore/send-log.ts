@@ -17,26 +17,15 @@ const REQUEST_TIMEOUT_MS = 30_000
 /** For one request with all its attempts. */
 const RETRY_FOR_MS = 120_000
 
-/** Another client has taken offsets that belong to restored records. */
-export class ForeignWriteError extends Error {
-  override readonly name = 'ForeignWriteError'
-  readonly topic: string
-
-  constructor({ topic, partition }: TopicPartition) {
-    super(
-      `Another client wrote to ${topic}-${partition} during the restore. The topic is not whole, and stays because of that client's records. ` +
-        'Stop the client and delete the topic, or choose another prefix.',
-    )
-    this.topic = topic
-  }
-}
-
 export class LogSender {
   readonly #cluster: Cluster
   readonly #place: TopicPartition
   readonly #signal: AbortSignal | undefined
   /** All batches below this offset are in the log, and acknowledged by its in-sync replicas. */
   #endOffset = 0
+  /** This sender has sent nothing from this offset on. Some batches below it may not have arrived. */
+  #sentEndOffset = 0
+  #isOvertaken = false
 
   constructor(cluster: Cluster, place: TopicPartition, signal: AbortSignal | undefined) {
     this.#cluster = cluster
@@ -58,10 +47,16 @@ export class LogSender {
     }
   }
 
+  /** Whether another client has written to a log that ends at this offset. */
+  hasForeignRecords(logEndOffset: number): boolean {
+    return this.#isOvertaken || logEndOffset > this.#sentEndOffset
+  }
+
   async #deliver(batches: readonly Buffer[]): Promise<void> {
     const cluster = this.#cluster
     const { topic, partition } = this.#place
     const endOffset = batch.lastOffset(batches.at(-1)!, 0) + 1
+    this.#sentEndOffset = endOffset
     const deadline = new Deadline(cluster.env.clock, RETRY_FOR_MS, this.#signal)
     while (this.#endOffset < endOffset) {
       const left = batches.filter(b => batch.baseOffset(b, 0) >= this.#endOffset)
@@ -85,7 +80,7 @@ export class LogSender {
     const { errorCode = errors.UNKNOWN_SERVER_ERROR, errorMessage = null, baseOffset } = responses[0]?.partitionResponses[0] ?? {}
     if (errorCode === errors.OFFSET_OUT_OF_RANGE) return false
     if (errorCode !== errors.NONE) throw refusal(errorCode, `restoring ${topic}-${partition}`, errorMessage)
-    if (baseOffset !== this.#endOffset) throw new ForeignWriteError(this.#place)
+    if (baseOffset !== this.#endOffset) throw this.#overtaken()
     return true
   }
 
@@ -96,12 +91,19 @@ export class LogSender {
     const checksums = new Map(batches.map(b => [batch.baseOffset(b, 0), batch.crc(b, 0)]))
     let endOffset = this.#endOffset
     for (let p = 0; p + batch.BATCH_HEADER_BYTES <= bytes.length; p += batch.batchSize(bytes, p)) {
-      if (checksums.get(batch.baseOffset(bytes, p)) !== batch.crc(bytes, p)) throw new ForeignWriteError(this.#place)
+      if (checksums.get(batch.baseOffset(bytes, p)) !== batch.crc(bytes, p)) throw this.#overtaken()
       endOffset = batch.lastOffset(bytes, p) + 1
     }
     // They are still above the high watermark.
     if (endOffset === this.#endOffset) throw refusal(errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, `${place.topic}-${place.partition}`, null)
     return endOffset
+  }
+
+  /** Notes that another client has taken offsets of restored records, and returns the error for it. */
+  #overtaken(): Error {
+    const { topic, partition } = this.#place
+    this.#isOvertaken = true
+    return new Error(`Another client wrote to ${topic}-${partition} during the restore.`)
   }
 }
 

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { ArchiveRestore } from '../../../src/archive/restore/restore.ts'
 import { emptyBatch } from '../../../src/archive/restore/source.ts'
+import { EnvError } from '../../../src/env/env.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { Produce } from '../../../src/protocol/api/00-produce.ts'
 import { CODEC_NONE } from '../../../src/protocol/compression.ts'
@@ -21,11 +22,15 @@ function restoreInto(lab: RestoreLab, prefix: string, options: Partial<ArchiveRe
 const topicsOf = async (lab: RestoreLab) => (await lab.kafka.admin().listTopics()).map(({ name }) => name).sort()
 
 /** Appends to `orders` as a restore does. */
-async function sendRestored(lab: RestoreLab, ...batches: Buffer[]): Promise<string> {
+function sendRestored(lab: RestoreLab, ...batches: Buffer[]): Promise<string> {
+  return sendWith(lab, null, batches)
+}
+
+async function sendWith(lab: RestoreLab, transactionalId: string | null, batches: readonly Buffer[]): Promise<string> {
   const address = { host: hostOf(lab.cluster.partition('orders')!.leader), port: CLIENT_PORT }
   const connection = await Connection.open(lab.cluster.clientEnv, { ...address, clientId: RESTORE_CLIENT_ID, timeoutMs: 5000 })
   const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: Buffer.concat(batches) }] }]
-  const request = { transactionalId: null, acks: -1, timeoutMs: 5000, topicData }
+  const request = { transactionalId, acks: -1, timeoutMs: 5000, topicData }
   const { responses } = await connection.request(Produce, request, { version: 12, timeoutMs: 9000 })
   connection.close()
   return errorName(responses[0]!.partitionResponses[0]!.errorCode)
@@ -106,22 +111,44 @@ test.each([0, 4])('a leader that dies %i ms after the first records loses and re
   }),
 )
 
-test('a restore that fails deletes its topics, but none with records of another client', () =>
-  inRestoreLab({ topics: ['clicks', 'orders'] }, async lab => {
-    for (const topic of ['clicks', 'orders']) await lab.write(topic, 'a')
+describe('a restore that fails deletes its topics, but none with records of another client', () => {
+  const TOPICS = ['clicks', 'orders', 'payments']
+
+  /** Restores all topics, and calls `meanwhile` before the first records are read. */
+  async function restoreWith(lab: RestoreLab, meanwhile: () => Promise<void>) {
+    for (const topic of TOPICS) await lab.write(topic, 'a')
     await lab.note()
     const store = await lab.objects.open('memory')
     const get = store.get.bind(store)
-    let intruding: Promise<void> | undefined
+    let called: Promise<void> | undefined
     store.get = async (name, range) => {
-      if (name.startsWith('segments/')) await (intruding ??= lab.write('old.orders', 'foreign'))
+      if (name.startsWith('segments/')) await (called ??= meanwhile())
       return get(name, range)
     }
     const env = { ...lab.envOf('client'), objects: { open: async () => store } }
-    const target = { cluster: { bootstrapServers: `${hostOf(1)}:${CLIENT_PORT}` }, prefix: 'old.' }
-    await expect(lab.restore({ target }, env)).rejects.toThrow('Another client wrote to old.orders-0')
-    expect([await topicsOf(lab), await lab.read('old.orders')]).toEqual([['clicks', 'old.orders', 'orders'], ['0:foreign']])
-  }))
+    return lab.restore({ target: { cluster: { bootstrapServers: `${hostOf(1)}:${CLIENT_PORT}` }, prefix: 'old.' } }, env)
+  }
+
+  test('if that client took the offsets of restored records', () =>
+    inRestoreLab({ topics: TOPICS }, async lab => {
+      const restoring = restoreWith(lab, async () => {
+        for (const topic of ['old.orders', 'old.payments']) await lab.write(topic, 'foreign')
+      })
+      await expect(restoring).rejects.toThrow(/^Another client wrote to old\.\w+-0 .*: old\.orders, old\.payments\./s)
+      expect(await topicsOf(lab)).toEqual(['clicks', 'old.orders', 'old.payments', 'orders', 'payments'])
+      expect([await lab.read('old.orders'), await lab.read('old.payments')]).toEqual([['0:foreign'], ['0:foreign']])
+    }))
+
+  test('if the failure has another cause', () =>
+    inRestoreLab({ topics: TOPICS }, async lab => {
+      const restoring = restoreWith(lab, async () => {
+        await lab.write('old.orders', 'foreign')
+        throw new EnvError('EACCES', 'access denied')
+      })
+      await expect(restoring).rejects.toThrow(/^access denied\n.*: old\.orders\./)
+      expect([await topicsOf(lab), await lab.read('old.orders')]).toEqual([['clicks', 'old.orders', 'orders', 'payments'], ['0:foreign']])
+    }))
+})
 
 test('a group with members keeps its positions, and the report says so', () =>
   inRestoreLab({ topics: ['clicks', 'orders'] }, async lab => {
@@ -170,6 +197,19 @@ describe('a broker', () => {
       ]
       expect(answers).toEqual(['NONE', 'OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE', ...Array(4).fill('INVALID_RECORD')])
       expect(await lab.read('orders')).toEqual(['2:x'])
+    }))
+
+  test('adds no partition to a transaction for them', () =>
+    inRestoreLab({ topics: ['clicks', 'orders'] }, async lab => {
+      const described = async () => (await lab.kafka.admin().describeTransactions(['shop']))[0]!
+      await lab.kafka.producer({ transactionalId: 'shop' }).transaction(async tx => {
+        await tx.send({ topic: 'clicks', value: 'a' })
+        const before = await described()
+        const { producerId, producerEpoch } = before
+        const b = batchAt(0, { producerId, producerEpoch, baseSequence: 0, transactional: true })
+        expect(await sendWith(lab, 'shop', [b])).toBe('INVALID_RECORD')
+        expect(await described()).toEqual(before)
+      })
     }))
 
   test('takes them only from a client that may alter the cluster', () =>
