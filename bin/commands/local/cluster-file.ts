@@ -137,12 +137,12 @@ export function openDirectory(directory: string, nodeCount: number): ClusterFile
   const names = namesIn(directory)
   if (SINGLE_NODE.some(name => names.includes(name)))
     throw new UsageError(
-      `${directory} holds the data of a single node, which cannot become a cluster of ${nodeCount}.\nTo start it: ottla start. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
+      `${directory} holds the data of a single node, which cannot become a cluster of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   const file = readClusterFile(directory)
   if (file !== undefined && file.nodes.length !== nodeCount)
     throw new UsageError(
-      `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it: ottla start -n ${file.nodes.length}. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
+      `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start -n ${file.nodes.length}. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   if (file === undefined && names.includes('unfinished-restore'))
     throw new UsageError(`${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
@@ -202,7 +202,7 @@ export function refuseCluster(directory: string): void {
   if (file === undefined) return
   const count = file.nodes.length
   throw new UsageError(
-    `${directory} holds a cluster of ${count} nodes, not a single node.\nTo start it: ottla start -n ${count}. Or name another directory: ottla start --data DIR`,
+    `${directory} holds a cluster of ${count} nodes, not a single node.\nTo start it (keep --data, if you gave it): ottla start -n ${count}. Or name another directory: ottla start --data DIR`,
   )
 }
 
