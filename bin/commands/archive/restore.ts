@@ -56,7 +56,7 @@ function optionsOf(archive: string, flags: RestoreFlags): RestoreOptions {
     prefix,
     replicationFactor,
     at: flags.at === undefined ? undefined : timeOf(flags.at),
-    topics: topic === undefined ? undefined : parseTopics(topic),
+    topics: topic?.flatMap<string | RegExp>(text => parseTopics([text])),
     keyFile: flags.archiveKeyFile,
     clusterSecretFile: flags.clusterSecretFile,
     keepRecords: flags.keepRecords === true,

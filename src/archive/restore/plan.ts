@@ -21,8 +21,8 @@ export const SCHEMAS_TOPIC = '_schemas'
 export const LOGS_AT_ONCE = 8
 
 export interface PlanOptions extends SourceOptions {
-  /** Names of topics, or an expression that finds them. Default: all. Groups without a position in these topics are left out. */
-  readonly topics?: readonly string[] | RegExp | undefined
+  /** Names of topics, and expressions that find them. Default: all. Groups without a position in these topics are left out. */
+  readonly topics?: readonly (string | RegExp)[] | RegExp | undefined
   /** Also restores the topic of the schema registry, whatever `topics` says. */
   readonly withSchemas: boolean
   /** True: every topic gets retention.ms=-1 and retention.bytes=-1. */
@@ -93,16 +93,24 @@ export async function planRestore(clock: Clock, archive: ObjectStore, options: P
 
 function chooseTopics({ image, latest }: Source, { topics: wanted, withSchemas }: PlanOptions): TopicImage[] {
   const all = [...image.topics.keys()].filter(name => !isInternalTopic(name)).sort()
-  // Unlike `test`, `search` does not depend on the flags of the expression.
-  const names = wanted instanceof RegExp ? all.filter(name => name.search(wanted) !== -1) : (wanted ?? all)
-  const unknown = names.find(name => !all.includes(name))
-  if (unknown !== undefined || (wanted !== undefined && names.length === 0)) {
-    const what = unknown === undefined ? 'no topic that matches' : `no topic '${unknown}'`
-    const advice = 'If it was deleted, name an earlier time. A preview without topics lists them all.'
-    throw new EnvError('ENOENT', `At ${new Date(latest.note.timeMs).toISOString()} the cluster had ${what}. ${advice}`)
-  }
+  const choices = wanted instanceof RegExp ? [wanted] : wanted
+  if (choices?.length === 0) throw new EnvError('ENOENT', 'The list of topics is empty. Leave it out to restore all topics.')
+  const names = choices?.flatMap(choice => namesFor(choice, all, latest)) ?? all
   const chosen = new Set(withSchemas ? [...names, SCHEMAS_TOPIC] : names)
   return all.filter(name => chosen.has(name)).map(name => image.topics.get(name)!)
+}
+
+/** @throws EnvError ENOENT if there is none, so that a typing error does not leave a topic out unnoticed */
+function namesFor(choice: string | RegExp, all: readonly string[], { note }: Moment): string[] {
+  const isName = typeof choice === 'string'
+  // Unlike `test`, `search` does not depend on the flags of the expression.
+  const names = all.filter(name => (isName ? name === choice : name.search(choice) !== -1))
+  if (names.length > 0) return names
+  if (isName && isInternalTopic(choice))
+    throw new EnvError('ENOENT', `'${choice}' is an internal topic, and cannot be chosen. Groups come back with the topics that they read.`)
+  const what = isName ? `no topic '${choice}'` : `no topic that matches ${choice}`
+  const advice = 'If it was deleted, name an earlier time. A preview without topics lists them all.'
+  throw new EnvError('ENOENT', `At ${new Date(note.timeMs).toISOString()} the cluster had ${what}. ${advice}`)
 }
 
 /** These settings name brokers of the old cluster, or need its archive. A restored topic has all its records on the disk. */

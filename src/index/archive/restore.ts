@@ -27,6 +27,7 @@ export type { RestoredGroup, RestoredPartition, RestoredTopic, RestoreReport } f
 
 const MOST_NODES = 9
 const PATTERN = having('exec', 'a RegExp')
+const TOPIC = either('a name or a RegExp', name, PATTERN)
 const PREFIX = matching<string>('letters, digits and . _ -', value => typeof value === 'string' && /^[\w.-]*$/.test(value))
 const CONNECTION = optionsOf(KAFKA_SETTINGS, KAFKA_FACTS) as Shape<KafkaSettings>
 
@@ -39,8 +40,8 @@ const RESTORE_OPTIONS = {
   clusterSecretFile: option(name),
   /** Restores the last moment at or before this time: a Date, or milliseconds since 1970. Default: the newest moment. */
   at: option(time as Shape<number | Date>),
-  /** Names of topics, or an expression that finds them. Groups without a position in these are left out. Default: all. */
-  topics: option(either<readonly string[] | RegExp>('a list of names, or a RegExp', listOf(name), PATTERN)),
+  /** Names of topics, or expressions that find them; each must find one. Groups without a position in these are left out. Default: all. */
+  topics: option(either<readonly (string | RegExp)[] | RegExp>('a list of names and RegExps, or a RegExp', listOf(TOPIC), PATTERN)),
   /**
    * Restores a whole cluster into this directory, which must be empty or missing. With one node it is that node's data directory.
    * With more it has theirs, `node-1` and so on, as `ottla start -n` expects them. Give this or `cluster`.

@@ -38,6 +38,18 @@ describe('records and metadata', () => {
     }),
   )
 
+  test('a log may begin in the middle of a batch', () =>
+    inRestoreLab({}, async lab => {
+      const producer = lab.kafka.producer({ lingerMs: 100 })
+      await Promise.all(['a', 'b', 'c'].map(value => producer.send({ ...ORDERS, value })))
+      await lab.kafka.admin().deleteRecords([{ ...ORDERS, beforeOffset: 1 }])
+      await lab.note()
+      await lab.restore({ target: { cluster: { bootstrapServers: `${hostOf(1)}:${CLIENT_PORT}` }, prefix: 'old.' } })
+      expect(await lab.read('old.orders')).toEqual(['1:b', '2:c'])
+      await lab.replace(1)
+      expect(await lab.read('orders')).toEqual(['1:b', '2:c'])
+    }))
+
   test('every replica has the whole log before the first start', () =>
     inRestoreLab({}, async lab => {
       await lab.write('orders', 'a', 'b')
@@ -118,6 +130,9 @@ describe('records and metadata', () => {
       await expect(lab.restore({ ...PREVIEW, atMs: timeMs - 1 })).rejects.toThrow(`begins at ${new Date(timeMs).toISOString()}`)
       await expect(lab.restore({ ...PREVIEW, topics: ['order'] })).rejects.toThrow("had no topic 'order'")
       await expect(lab.restore({ ...PREVIEW, topics: /^x/ })).rejects.toThrow('had no topic that matches')
+      await expect(lab.restore({ ...PREVIEW, topics: [/^o/, 'click'] })).rejects.toThrow("had no topic 'click'")
+      await expect(lab.restore({ ...PREVIEW, topics: ['orders', /^x/] })).rejects.toThrow('had no topic that matches /^x/')
+      await expect(lab.restore({ ...PREVIEW, topics: ['__consumer_offsets'] })).rejects.toThrow('is an internal topic')
     }))
 })
 
