@@ -66,4 +66,18 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     replacement: '',
     caughtBy: 'test/broker/disk-budget/replicas.test.ts',
   },
+  {
+    name: 'with tiered storage, a segment leaves the disk without a copy',
+    file: 'src/log/tiers.ts',
+    text: 'Math.min(archivedOffset ?? localStartOffset, lastStableOffset)',
+    replacement: 'Math.max(archivedOffset ?? localStartOffset, lastStableOffset)',
+    caughtBy: 'test/log/remote/tiers.test.ts',
+  },
+  {
+    name: 'with tiered storage, the marker of an aborted transaction is looked for in one segment only',
+    file: 'src/log/remote/remote-log.ts',
+    text: 'stableOffset = Math.min(description.stableOffset, offset)',
+    replacement: 'stableOffset = offset',
+    caughtBy: 'test/log/remote/model.test.ts',
+  },
 ]
