@@ -203,13 +203,16 @@ test('calls that are shorter than a lock count, also if the group does not allow
     let calls = 0
     const each = () => {
       calls++
-      return sleep(1500)
+      return sleep(1700)
     }
     const worker = member({ each, concurrency: 3 })
-    await sleep(3000)
-    await add('a', 'b', 'c')
-    await sleep(20_000)
-    expect(calls).toBe(3)
+    // The records arrive at different moments of a fetch that waits for 500 ms.
+    for (const pauseMs of [3000, 3170, 3170]) {
+      await sleep(pauseMs)
+      await add('a', 'b', 'c')
+    }
+    await sleep(10_000)
+    expect(calls).toBe(9)
     expect(await lag()).toBe(0)
     await worker.stop()
   }))

@@ -226,14 +226,15 @@ export class BrokerSession {
       this.#check(answer)
       this.#reads = targets
       this.#lockMs = answer.acquisitionLockTimeoutMs
-      return this.#read(answer, sentAtMs)
+      // The locks begin when the broker answers. An answer that arrives after its wait may have been on its way for long.
+      return this.#read(answer, Math.min(this.#now, sentAtMs + maxWaitMs))
     } finally {
       this.#ports.asks(this.#nodeId, 0)
     }
   }
 
   /** @returns false if the answer has an error */
-  #read(answer: ResponseOut<typeof ShareFetch>, sentAtMs: number): boolean {
+  #read(answer: ResponseOut<typeof ShareFetch>, lockedAtMs: number): boolean {
     const { cluster } = this.#ports
     let isFine = true
     for (const { topicId, partitions } of answer.responses) {
@@ -251,7 +252,7 @@ export class BrokerSession {
         const locked = readLocked(target, { records, ranges: acquiredRecords }, MAX_BATCH_BYTES)
         for (const offset of locked.gaps) this.#note(target, offset, GAP)
         const deliveries = locked.records.map(record => ({ record, target, session: this }))
-        for (const delivery of deliveries) this.#locks.set(delivery, sentAtMs + this.#lockMs)
+        for (const delivery of deliveries) this.#locks.set(delivery, lockedAtMs + this.#lockMs)
         this.#ports.take(deliveries)
       }
     }
