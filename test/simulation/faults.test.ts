@@ -86,6 +86,18 @@ describe('fault()', () => {
       expect(starts).toBe(3)
     }))
 
+  test('keeps the order of timers when a short pause falls into a long one', () =>
+    play(async ({ run, fault, sleep }) => {
+      const fired: number[] = []
+      run('app', () => [100, 1000].map(ms => setTimeout(() => fired.push(ms), ms)))
+      for (const ms of [3000, 200]) {
+        await sleep(80)
+        await fault({ type: 'pause', target: 'app-1', ms })
+      }
+      await sleep(4000)
+      expect(fired).toEqual([100, 1000])
+    }))
+
   test.each<[Fault, RegExp]>([
     [{ type: 'kill', target: 'done-1' }, /has waited for 1 s, but done-1 has ended/],
     [{ type: 'rebalance', target: 'app-1' }, /app-1 has joined no consumer group/],

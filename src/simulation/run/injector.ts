@@ -144,7 +144,8 @@ export class Injector {
         else this.#cluster.apply({ type: 'restart', host, downMs: ms })
         break
       case 'pause':
-        this.#cluster.apply({ type, host, ms })
+        // It must not shorten a pause that is in force: later timers would overtake those that wait for the end of that one.
+        this.#cluster.apply({ type, host, ms: Math.max(ms, world.host(host).pausedUntil - world.now) })
         break
       case 'cut':
         this.#cluster.apply({ type, host, peers, ms, inward: true, outward: true, refusing: false, resendMs: RESEND_MS })
