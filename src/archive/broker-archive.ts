@@ -4,7 +4,7 @@
 import { TieringTask } from '../broker/tiering/tiering-task.ts'
 import type { ArchivedNode, ArchiveHost, BrokerArchive } from '../broker/upkeep/archive.ts'
 import { ConfigError } from '../config/config.ts'
-import { type Env, EnvError, type Timer, within } from '../env/env.ts'
+import { type Env, EnvError, type Kv, type Timer, within } from '../env/env.ts'
 import type { ObjectStore } from '../env/objects.ts'
 import { memoryFor, TIME } from '../limits/budgets.ts'
 import { RemoteStorage } from '../log/remote/remote-storage.ts'
@@ -23,7 +23,7 @@ import { Participant } from './writing/participant.ts'
 import { bytesBetween } from './writing/plan.ts'
 import { Problems } from './writing/problems.ts'
 import { protectionOf } from './writing/term.ts'
-import { archivingBrokers, Writer } from './writing/writer.ts'
+import { Writer } from './writing/writer.ts'
 
 /** How often a broker looks for closed segments, and for the newest note while it knows none. */
 const LOOK_MS = 1000
@@ -51,6 +51,7 @@ interface Serving {
 export class NodeArchive implements BrokerArchive {
   readonly remote: RemoteStorage | undefined
   readonly #env: Env
+  readonly #meta: Kv
   readonly #stores: ArchiveStores
   readonly #newest: NewestNote
   readonly #problems: Problems
@@ -63,8 +64,9 @@ export class NodeArchive implements BrokerArchive {
 
   constructor(env: Env, { config, clusterId, meta, fail }: ArchivedNode, stores: ArchiveStores) {
     this.#env = env
+    this.#meta = meta
     this.#stores = stores
-    this.#newest = new NewestNote({ store: stores.store, meta, clusterId })
+    this.#newest = new NewestNote({ stores, meta, clusterId, logger: env.logger })
     this.#problems = new Problems({ logger: env.logger, now: () => env.clock.now(), fail })
     this.#fail = fail
     if (config['remote.log.storage.system.enable'])
@@ -76,11 +78,6 @@ export class NodeArchive implements BrokerArchive {
   /** It encrypts and decrypts. */
   get store(): ObjectStore {
     return this.#stores.store
-  }
-
-  /** False until the store has said what it holds. */
-  get isLoaded(): boolean {
-    return this.#newest.isLoaded
   }
 
   /** Returns a partition as the newest note has it. */
@@ -97,23 +94,22 @@ export class NodeArchive implements BrokerArchive {
       store: stores.store,
       problems,
       notedOf: replica => this.partitionOf(replica),
-      triedSegment: (replica, sizeBytes) => this.#triedSegment(host, replica, sizeBytes),
+      triedSegment: (replica, sizeBytes) => this.#triedSegment(replica, sizeBytes),
     })
     const participant = new Participant({ host, stores, newest, copier, problems })
     const tiering = this.remote && new TieringTask(host.broker, { counts: this.remote.counts, fail: this.#fail })
-    this.#serving = { host, copier, participant, tiering, writer: new Writer({ host, stores, newest, ask: askerOf(host) }, problems) }
+    const writer = new Writer({ host, stores, newest, meta: this.#meta, ask: askerOf(host) }, problems)
+    this.#serving = { host, copier, participant, tiering, writer }
   }
 
   async answer(payload: Buffer): Promise<Buffer> {
-    const request: StepRequest = JSON.parse(payload.toString())
-    const { writer, participant } = this.#serving ?? {}
-    const answer = await (request.step === 'hurry' ? writer?.hurry(request.reason).then(() => true) : participant?.answer(request))
+    const answer = this.#serving && (await answerOf(this.#serving, JSON.parse(payload.toString())))
     return Buffer.from(JSON.stringify(answer) ?? '')
   }
 
   report(): ArchiveReport | undefined {
     if (this.#serving === undefined) return undefined
-    const { host, participant } = this.#serving
+    const { host, participant, writer } = this.#serving
     const { image, replicas, config } = host.broker
     const note = this.#newest.moment?.note
     const missing = replicas
@@ -127,7 +123,7 @@ export class NodeArchive implements BrokerArchive {
     const wholeAtMs = Math.max(participant.wholeAtMs, (note && lastWholeOf(note))?.timeMs ?? 0)
     return {
       address: this.#stores.plain.address,
-      writerId: archivingBrokers(image)[0] ?? -1,
+      writerId: writer.writerId ?? -1,
       intervalMs: config['archive.interval.ms'],
       wholeAgeMs: wholeAtMs === 0 ? -1 : Math.max(0, this.#env.clock.wallTime() - wholeAtMs),
       missingRecords: missing.reduce((sum, { records }) => sum + records, 0),
@@ -139,9 +135,9 @@ export class NodeArchive implements BrokerArchive {
 
   async stop({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
     if (this.#serving === undefined) return
-    const { host, writer, participant, copier, tiering } = this.#serving
+    const { writer, participant, copier, tiering } = this.#serving
     tiering?.close()
-    if (isOrderly) await within(this.#env.clock, TIME.archiveAtEnd.size, hurry(host, 'stop'))
+    if (isOrderly) await within(this.#env.clock, TIME.archiveAtEnd.size, hurry(this.#serving, 'stop'))
     this.#serving = undefined
     this.#problems.close()
     writer.close()
@@ -165,20 +161,25 @@ export class NodeArchive implements BrokerArchive {
   }
 
   /** A segment of a topic with tiered storage may leave the disk once a note names it. */
-  #triedSegment(host: ArchiveHost, { topic, log }: LocalReplica, sizeBytes: number | undefined): void {
+  #triedSegment({ topic, log }: LocalReplica, sizeBytes: number | undefined): void {
     if (log.config.tiering === undefined) return
     this.remote?.counts.note('copy', topic, sizeBytes)
-    if (sizeBytes !== undefined) void this.#hurryForSegments(host)
+    if (sizeBytes !== undefined) void this.#hurryForSegments()
   }
 
-  async #hurryForSegments(host: ArchiveHost): Promise<void> {
+  async #hurryForSegments(): Promise<void> {
     if (this.#hurryCount++ > 0) return
     while (this.#hurryCount > 0) {
       const count = this.#hurryCount
-      await hurry(host, 'segment')
+      if (this.#serving !== undefined) await hurry(this.#serving, 'segment')
       this.#hurryCount -= count
     }
   }
+}
+
+async function answerOf({ writer, participant }: Serving, request: StepRequest): Promise<unknown> {
+  if (request.step === 'isFailing') return writer.isFailing
+  return request.step === 'hurry' ? writer.hurry(request.reason).then(() => true) : participant.answer(request)
 }
 
 function askerOf({ broker }: ArchiveHost): AskStep {
@@ -188,7 +189,6 @@ function askerOf({ broker }: ArchiveHost): AskStep {
   }
 }
 
-async function hurry(host: ArchiveHost, reason: HurryReason): Promise<void> {
-  const [writerId] = archivingBrokers(host.broker.image)
+async function hurry({ host, writer: { writerId } }: Serving, reason: HurryReason): Promise<void> {
   if (writerId !== undefined) await askerOf(host)(writerId, 'hurry', { reason })
 }

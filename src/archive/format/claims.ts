@@ -42,6 +42,13 @@ export async function isClaimed(plain: ObjectStore, epoch: number): Promise<bool
   return (await unlessLost(plain.get(claimName(epoch)))) !== undefined
 }
 
+/** Returns whether a claim between two epochs has handed the archive over. */
+export async function isHandedOver(plain: ObjectStore, afterEpoch: number, beforeEpoch: number): Promise<boolean> {
+  for (let epoch = afterEpoch + 1; epoch < beforeEpoch; epoch++)
+    if ((await unlessLost(readClaim(plain, epoch)))?.broker === null) return true
+  return false
+}
+
 /**
  * Returns the newest claim that can be read, and the highest epoch that is taken; 0 if there is none. Epochs follow each other without a
  * gap, so a claim that is not listed yet is found too.

@@ -1,5 +1,5 @@
 // The names of the objects in an archive. Listings are sorted by name, so claims and notes count down: the newest
-// one is the first of its listing. Every other name ends with a stamp and eight random digits, and is never given to other bytes.
+// one is the first of its listing. Every other name ends with a stamp and eight random digits, and is never given to other records.
 import type { Random } from '../../env/env.ts'
 import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
 

@@ -3,9 +3,10 @@
 // The oldest kept note is a full one. An object that it does not name is named by no later note either, unless it was still on its way at
 // that time; `acceptsFrom` of the note tells these apart by their names. So few notes are read, and a late listing only delays the work.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
+import { partitionsIn } from '../format/catalogue.ts'
 import { unlessLost } from '../format/envelope.ts'
 import { compareStamps, descriptionName, METADATA, type NoteName, noteName, SEGMENTS, stampOf, TAILS } from '../format/names.ts'
-import { chainOf, lastWholeOf, type Note, type NoteHeader, noteNamesOf, readNote } from '../format/notes.ts'
+import { chainOf, lastWholeOf, type Moment, type Note, type NoteHeader, noteNamesOf, readNote } from '../format/notes.ts'
 
 export interface Deleted {
   readonly objectCount: number
@@ -20,11 +21,13 @@ const PARALLEL_DELETIONS = 8
  * @param keptFromMs  the oldest time to which the cluster can still be restored afterwards
  * @throws EnvError of the store
  */
-export async function deleteExpired(store: ObjectStore, newest: NoteHeader, keptFromMs: number): Promise<Deleted> {
+export async function deleteExpired(store: ObjectStore, newest: Moment, keptFromMs: number): Promise<Deleted> {
+  // The listing may lack the note that took these over from an expired one.
+  const named = new Set(objectsOf({ metadata: newest.note.metadata, changed: [...partitionsIn(newest.catalogue)] }))
   const notes = await noteNamesOf(store)
-  const oldest = await oldestKept(store, expiredOf(notes, newest, keptFromMs))
+  const oldest = await oldestKept(store, expiredOf(notes, newest.note, keptFromMs))
   if (oldest === undefined) return { objectCount: 0, sizeBytes: 0 }
-  const named = new Set(objectsOf(oldest))
+  for (const name of objectsOf(oldest)) named.add(name)
   // The first note of a later writer may build on a note before `oldest`.
   for (const first of notes.filter(({ epoch, sequence }) => epoch > oldest.epoch && sequence === 0))
     for (const name of objectsOf(await unlessLost(readNote(store, first)))) named.add(name)
@@ -63,7 +66,7 @@ export function expiredOf(notes: readonly NoteName[], newest: NoteHeader, keptFr
   return notes.slice(keptCount)
 }
 
-function objectsOf(note: Note | undefined): string[] {
+function objectsOf(note: Pick<Note, 'metadata' | 'changed'> | undefined): string[] {
   if (note === undefined) return []
   const extents = note.changed.flatMap(partition => partition.extents)
   return [note.metadata, ...extents.flatMap(({ kind, name }) => (kind === 'segment' ? [name, descriptionName(name)] : [name]))]

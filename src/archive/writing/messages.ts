@@ -60,6 +60,8 @@ export interface Steps {
   }
   /** A broker asks the writer for a round now. The answer comes when it has ended. */
   readonly hurry: { readonly request: { readonly reason: HurryReason }; readonly answer: true }
+  /** A broker asks one that would be the writer before it whether it has failed for so long that the next one should write. */
+  readonly isFailing: { readonly request: object; readonly answer: boolean }
 }
 
 /** segment: a segment may leave the disk once a note names it. stop: the broker is about to stop. */

@@ -1,23 +1,32 @@
 // The newest note of this cluster, with its catalogue, as every broker keeps it in memory. Its name is also kept in `meta`: a store may
 // list a note late, and a broker must not go on from an older one after it has deleted segments that only the newer one names.
 import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
-import type { Kv } from '../../env/env.ts'
-import type { ObjectStore } from '../../env/objects.ts'
+import type { Kv, Logger } from '../../env/env.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { applyChanges, type Catalogue } from '../format/catalogue.ts'
+import { applyChanges, type Catalogue, partitionsIn } from '../format/catalogue.ts'
+import { type Claim, isHandedOver } from '../format/claims.ts'
 import { unlessLost } from '../format/envelope.ts'
 import { compareStamps, type NoteName, noteName, parseNoteName } from '../format/names.ts'
-import { chainOf, findMoment, headerOf, type Moment, type Note, readMoment, readNote } from '../format/notes.ts'
+import { chainOf, encodeNote, findMoment, headerOf, type Moment, type Note, readMoment, readNote } from '../format/notes.ts'
+import type { ArchiveStores } from '../format/open.ts'
+import { isOwn } from './fencing.ts'
+
+interface NewestNoteOptions {
+  readonly stores: ArchiveStores
+  readonly meta: Kv
+  readonly clusterId: Uuid
+  readonly logger: Logger
+}
 
 export class NewestNote {
-  readonly #o: { readonly store: ObjectStore; readonly meta: Kv; readonly clusterId: Uuid }
+  readonly #o: NewestNoteOptions
   readonly #listeners: (() => void)[] = []
-  /** Null: the archive has no note of this cluster. Undefined: that is not known yet. */
+  /** Null: this broker knows no note that the archive has. Undefined: the store has not answered yet. */
   #moment: Moment | null | undefined
   /** Changes run one after another. Never rejects. */
   #changing: Promise<unknown> = Promise.resolve()
 
-  constructor(o: { readonly store: ObjectStore; readonly meta: Kv; readonly clusterId: Uuid }) {
+  constructor(o: NewestNoteOptions) {
     this.#o = o
   }
 
@@ -34,20 +43,43 @@ export class NewestNote {
     this.#listeners.push(listener)
   }
 
-  /** Looks for the newest note in the store. @throws as `findMoment` */
+  /**
+   * Reads the note that this broker had before its start. Later ones may be those of another copy of the data directories, so it goes on
+   * only at the word of a writer.
+   * @throws EnvError if the store does not answer
+   */
   load(): Promise<void> {
     return this.#inTurn(async () => {
-      const { moment: listed } = await findMoment(this.#o.store)
-      const kept = parseNoteName(String(await this.#o.meta.get(NEWEST_NOTE_KEY)))
-      const isNewer = kept !== undefined && (listed === undefined || compareStamps(kept, listed.note) > 0)
-      const moment = (isNewer ? await unlessLost(readMoment(this.#o.store, kept)) : undefined) ?? listed
-      await this.#set(moment?.note.clusterId === this.#o.clusterId ? moment : null)
+      if (!this.isLoaded) this.#publish((await this.#readKept()) ?? null)
+    })
+  }
+
+  /**
+   * Looks for the note on which the writer with this claim builds. Notes from before a hand-over count only if this broker has had them:
+   * another copy of the data directories has the same cluster id, and may have other records under the same leader epochs.
+   * @throws as `findMoment`
+   */
+  findFor(claim: Claim): Promise<void> {
+    return this.#inTurn(async () => {
+      const { plain, store } = this.#o.stores
+      const { moment: found } = await findMoment(store)
+      const isOurs = found?.note.clusterId === claim.clusterId && !(await isHandedOver(plain, found.note.epoch, claim.epoch))
+      const [listed, own] = [isOurs ? found : undefined, this.#moment ?? (await this.#readKept())]
+      const isOwnNewer = own !== undefined && (listed === undefined || compareStamps(own.note, listed.note) > 0)
+      await this.#set((isOwnNewer ? await this.#readable(own) : undefined) ?? listed ?? null)
+    })
+  }
+
+  /** Reads the chain of the note, and stores the note anew if a part is lost. @throws EnvError if the store does not answer */
+  keepReadable(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#moment != null) this.#moment = (await this.#readable(this.#moment)) ?? this.#moment
     })
   }
 
   /**
    * Goes on to the note that the writer names.
-   * @returns the note that this broker has, if it is newer and can still be read; it stays then
+   * @returns the note that this broker has, if it is newer and the archive still has its objects; it stays then
    * @throws as `readMoment`
    */
   moveTo(name: NoteName | null): Promise<NoteName | undefined> {
@@ -55,9 +87,9 @@ export class NewestNote {
       const own = this.#moment?.note
       if (own !== undefined && name !== null && noteName(own) === noteName(name)) return undefined
       const isOwnNewer = own !== undefined && (name === null || compareStamps(own, name) > 0)
-      if (isOwnNewer && (await unlessLost(readMoment(this.#o.store, own))) !== undefined) return own
+      if (isOwnNewer && (await this.#readable(this.#moment!)) !== undefined) return own
       if (name === null) await this.#set(null)
-      else await this.#add(await readNote(this.#o.store, name))
+      else await this.#add(await readNote(this.#o.stores.store, name))
       return undefined
     })
   }
@@ -70,11 +102,36 @@ export class NewestNote {
   async #add(note: Note): Promise<void> {
     const [before, own] = [chainOf(note).at(-1), this.#moment]
     if (before !== undefined && (own == null || noteName(before) !== noteName(own.note)))
-      return this.#set(await readMoment(this.#o.store, note))
+      return this.#set(await readMoment(this.#o.stores.store, note))
     await this.#keepName(note)
     const catalogue: Catalogue = before === undefined ? new Map() : own!.catalogue
     applyChanges(catalogue, note)
     this.#publish({ note: headerOf(note), catalogue })
+  }
+
+  async #readKept(): Promise<Moment | undefined> {
+    const kept = parseNoteName(String(await this.#o.meta.get(NEWEST_NOTE_KEY)))
+    const moment = kept && (await unlessLost(readMoment(this.#o.stores.store, kept)))
+    return moment?.note.clusterId === this.#o.clusterId ? moment : undefined
+  }
+
+  /**
+   * If the chain of a moment is damaged, the catalogue in memory may be all that still names segments which have left the disks. It is
+   * then stored as a full note, under the same name.
+   * @returns undefined if the claim or the metadata of the moment are lost too: the store was emptied, or the moment has expired
+   */
+  async #readable(moment: Moment): Promise<Moment | undefined> {
+    const { stores, logger } = this.#o
+    const { note, catalogue } = moment
+    if ((await unlessLost(readMoment(stores.store, note))) !== undefined) return moment
+    if (!(await isOwn(stores.plain, note)) || (await unlessLost(stores.store.get(note.metadata))) === undefined) return undefined
+    const full = { ...note, chain: [] }
+    await stores.store.put(noteName(note), encodeNote({ ...full, changed: [...partitionsIn(catalogue)], dropped: [] }))
+    logger.log('warn', 'stored a note of the archive anew', {
+      cause: 'it or an earlier one was damaged or deleted',
+      advice: `run ottla archive verify ${stores.plain.address}`,
+    })
+    return { note: full, catalogue }
   }
 
   async #set(moment: Moment | null): Promise<void> {

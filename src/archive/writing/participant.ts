@@ -45,7 +45,7 @@ export class Participant {
   }
 
   /** @returns undefined if this broker takes no part in the round */
-  async answer(request: Exclude<StepRequest, { step: 'hurry' }>): Promise<unknown> {
+  async answer(request: Exclude<StepRequest, { step: 'hurry' | 'isFailing' }>): Promise<unknown> {
     if (request.step === 'begin') return this.#parts.problems.watch('reading notes', () => this.#begin(request))
     const round = this.#round
     if (round === undefined || !isSameWriter(round.id, request.round) || round.id.number !== request.round.number) return undefined

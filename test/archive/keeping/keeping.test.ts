@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { partitionsIn } from '../../../src/archive/format/catalogue.ts'
 import { descriptionName, noteName } from '../../../src/archive/format/names.ts'
-import { findMoment, type NoteHeader, noteNamesOf } from '../../../src/archive/format/notes.ts'
+import { encodeNote, findMoment, type NoteHeader, noteNamesOf } from '../../../src/archive/format/notes.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
-import { expiredOf } from '../../../src/archive/keeping/clean-up.ts'
+import { deleteExpired, expiredOf } from '../../../src/archive/keeping/clean-up.ts'
 import { findTopic, removeTopic } from '../../../src/archive/keeping/remove-topic.ts'
 import { summaryOf } from '../../../src/archive/keeping/summary.ts'
 import { type Verdict, verifyArchive } from '../../../src/archive/keeping/verify.ts'
@@ -63,6 +63,20 @@ describe('how long things are kept', () => {
       },
       { properties: { 'archive.retention.ms': '3000' } },
     )
+  })
+
+  test('the objects of the newest moment stay, also if its note is not listed yet', async () => {
+    await withArchive(async archived => {
+      await archived.createTopic('t')
+      await archived.produce('t', numbers(5))
+      const { note, catalogue } = await archived.whole()
+      await archived.cluster.stop(1)
+      const other = { ...note, epoch: 2, sequence: 0, chain: [], changed: [], dropped: [] }
+      await archived.store.put(noteName(other), encodeNote(other))
+      await deleteExpired(archived.store, { note: { ...note, epoch: 3, timeMs: note.timeMs + 2 }, catalogue }, note.timeMs + 1)
+      expect(await archived.names('notes/')).toEqual([noteName(other)])
+      expect(await archived.valuesOf([...partitionsIn(catalogue)][0]!)).toEqual(numbers(5))
+    }, ONE_NODE)
   })
 
   const notes = (...times: number[]) => times.map((timeMs, i) => ({ epoch: 1, sequence: times.length - i, timeMs, writerId: '' }))

@@ -19,6 +19,10 @@ function startOther({ cluster }: ArchivedCluster, host: string): Promise<Node> {
   return Node.open(cluster.world.env(host), { config, directory: '/data', archive: openBrokerArchive })
 }
 
+async function handOverTo({ cluster: { clientEnv } }: ArchivedCluster, clusterId: string): Promise<void> {
+  await handOver(clientEnv, await openArchive(clientEnv, { address: ADDRESS }), clusterId)
+}
+
 async function problemOf(node: Node): Promise<string | null> {
   return (await node.broker.report()).archives[0]!.problem
 }
@@ -34,7 +38,7 @@ test('another cluster writes nothing until the archive is handed over, and then 
     expect(await problemOf(other)).toContain(`ottla archive hand-over ${ADDRESS} --to ${other.clusterId}`)
     expect(await archived.names('')).toEqual(names)
 
-    await handOver(cluster.clientEnv, await openArchive(cluster.clientEnv, { address: ADDRESS }), other.clusterId)
+    await handOverTo(archived, other.clusterId)
     await archived.until('the other cluster writes', ({ note }) => note.clusterId === other.clusterId)
     await archived.produce('t', numbers(3))
     await archived.sleep(5000)
@@ -44,6 +48,86 @@ test('another cluster writes nothing until the archive is handed over, and then 
     expect((await findMoment(archived.store, first.note.timeMs)).moment).toEqual(first)
     await other.close()
   }, ONE_NODE)
+})
+
+test('a cluster that gets its archive back goes on with the objects that it had there', async () => {
+  await withArchive(async archived => {
+    const { cluster } = archived
+    const { clusterId } = cluster.node(1)
+    await archived.createTopic('t')
+    await archived.produce('t', numbers(5))
+    const before = archived.partitionOf(await archived.whole(), 't')
+    const other = await startOther(archived, 'other')
+    await handOverTo(archived, other.clusterId)
+    await archived.until('the other cluster writes', ({ note }) => note.clusterId === other.clusterId)
+    await other.close()
+    await cluster.stop(1)
+    await cluster.start(1)
+    await handOverTo(archived, clusterId)
+    expect(archived.partitionOf(await archived.whole(), 't').extents).toEqual(before.extents)
+  }, ONE_NODE)
+})
+
+test('an older copy of the directory writes nothing, also after a restart, and after a hand-over only its own records', async () => {
+  await withArchive(async archived => {
+    const { cluster } = archived
+    const { storage } = cluster.world.host(hostOf(1))
+    await archived.createTopic('t')
+    await archived.produce('t', numbers(5))
+    await cluster.stop(1)
+    storage.putFolder('/copy', storage.copyFolder('/data'))
+    await cluster.start(1)
+    await archived.produce('t', numbers(5, 100))
+    const { note } = await archived.whole()
+    for (const values of [numbers(5, 5), numbers(5, 10)]) {
+      cluster.kill(1)
+      await cluster.startWith(1, cluster.propertiesOf(1), '/copy')
+      await archived.produce('t', values)
+      await archived.sleep(3000)
+      expect((await archived.report(1)).problem).toContain("another copy of this cluster's data directories")
+    }
+    await handOverTo(archived, note.clusterId)
+    await archived.until('the copy writes', each => each.note.epoch > note.epoch)
+    expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(15))
+  }, ONE_NODE)
+})
+
+test('while the first broker cannot use the archive the next one writes the notes, and gives way afterwards', async () => {
+  await withArchive(async archived => {
+    const { cluster } = archived
+    await cluster.kafka.admin().createTopics([{ name: 't', assignments: [[3]] }])
+    await archived.whole()
+    await writeFile(cluster.world.env(hostOf(1)).disk, '/key', Buffer.from(KEY))
+    await cluster.stop(1)
+    await cluster.start(1, { 'archive.key.file': '/key' })
+    await archived.sleep(3000)
+    await archived.produce('t', numbers(5))
+    await archived.until('t goes on', each => archived.partitionOf(each, 't').endOffset === 5)
+    expect([(await archived.report(1)).problem, (await archived.report(3)).writerId]).toEqual([expect.stringContaining('encrypted'), 2])
+    cluster.kill(1)
+    await cluster.start(1)
+    await archived.sleep(5000)
+    expect((await newestClaim(archived.store)).claim!.broker!.nodeId).toBe(1)
+  })
+})
+
+test('after the store was away for all brokers, they agree on one writer again', async () => {
+  await withArchive(
+    async archived => {
+      await archived.createTopic('t')
+      archived.server.faults = { ...HEALTHY_STORE, refusalChance: 1 }
+      await archived.produce('t', numbers(5))
+      await archived.sleep(80_000)
+      expect((await archived.report(3)).writerId).toBe(3)
+      archived.server.faults = HEALTHY_STORE
+      await archived.sleep(15_000)
+      const { note } = await archived.whole()
+      await archived.produce('t', numbers(5, 5))
+      expect((await archived.whole()).note.epoch).toBe(note.epoch)
+      for (const id of [1, 2, 3]) expect(await archived.report(id)).toMatchObject({ writerId: 1, problem: null })
+    },
+    { properties: { 'archive.interval.ms': '3000' } },
+  )
 })
 
 test('a writer that was cut off from its cluster cannot replace the notes of the next one', async () => {
