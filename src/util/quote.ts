@@ -32,6 +32,11 @@ export function visibleBytes(bytes: Uint8Array): string {
   return visible(text)
 }
 
+/** Returns a word of a command that can be pasted into a POSIX shell. */
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+}
+
 /** Escapes control characters and cuts a long text. */
 export function plainText(text: string): string {
   const cut = text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}… (${text.length} characters)` : text

@@ -3,6 +3,7 @@
 // either the new one sees the note, or the old one sees the claim.
 import { type Env, EnvError, type Kv } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
+import { shellWord } from '../../util/quote.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type Claim, encodeClaim, isClaimed, isHandedOver, newestClaim, readClaim } from '../format/claims.ts'
 import { unlessLost } from '../format/envelope.ts'
@@ -77,7 +78,7 @@ export async function checkKey(stores: ArchiveStores): Promise<void> {
 async function checkOwner(stores: ArchiveStores, claimant: Claimant, claim: Claim): Promise<void> {
   const { address } = stores.plain
   const { clusterId } = claimant.image
-  const advice = `Name another archive, or let this cluster continue it: ottla archive hand-over ${address} --to ${clusterId}`
+  const advice = `Name another archive, or let this cluster continue it: ottla archive hand-over ${shellWord(address)} --to ${clusterId}`
   if (claim.clusterId !== clusterId)
     throw new EnvError('EEXIST', `${address} is the archive of another cluster, ${claim.clusterId}, so nothing is written. ${advice}`)
   checkKeyOf(stores, claim)

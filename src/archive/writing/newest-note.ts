@@ -2,6 +2,7 @@
 // list a note late, and a broker must not go on from an older one after it has deleted segments that only the newer one names.
 import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
 import type { Kv, Logger } from '../../env/env.ts'
+import { shellWord } from '../../util/quote.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { applyChanges, type Catalogue, partitionsIn } from '../format/catalogue.ts'
 import { type Claim, isHandedOver } from '../format/claims.ts'
@@ -129,7 +130,7 @@ export class NewestNote {
     await stores.store.put(noteName(note), encodeNote({ ...full, changed: [...partitionsIn(catalogue)], dropped: [] }))
     logger.log('warn', 'stored a note of the archive anew', {
       cause: 'it or an earlier one was damaged or deleted',
-      advice: `run ottla archive verify ${stores.plain.address}`,
+      advice: `run ottla archive verify ${shellWord(stores.plain.address)}`,
     })
     return { note: full, catalogue }
   }
