@@ -4,6 +4,7 @@ import { Kafka } from '../../client/kafka.ts'
 import { type Clock, sleep } from '../../env/env.ts'
 import type { SimEnv } from '../../env/sim/host.ts'
 import * as batch from '../../protocol/batch.ts'
+import { KafkaError, TOPIC_ALREADY_EXISTS } from '../../protocol/errors.ts'
 import { decodeBatch } from '../../protocol/records.ts'
 import { isAbortMarker } from '../../protocol/txn-marker.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
@@ -31,6 +32,14 @@ export function simulatedKafka({ env, cluster, fetched, timeoutMs }: KafkaParts)
   const missing = (name: string) => () => {
     throw new Error(`A simulation has no kafka.${name}: each run has a new cluster, and fault() causes faults.`)
   }
+  const view = viewOf(cluster)
+  const createTopic = async (name: string, numPartitions: number, configs: Record<string, string>): Promise<void> => {
+    const isNew = view.topic(name) === undefined
+    await admin.createTopics([{ name, numPartitions, configs }]).catch(error => {
+      // A fault may have taken the answer to the first attempt.
+      if (!(isNew && error instanceof KafkaError && error.code === TOPIC_ALREADY_EXISTS)) throw error
+    })
+  }
   let topicCount = 0
   return new TestKafka({
     brokers: cluster.brokers,
@@ -38,11 +47,11 @@ export function simulatedKafka({ env, cluster, fetched, timeoutMs }: KafkaParts)
     schemaRegistry: undefined,
     cluster: missing('cluster'),
     reset: missing('reset()'),
-    view: viewOf(cluster),
+    view,
     consumers: { isFetched: (topic, partition) => fetched.has(`${topic}-${partition}`), created: () => undefined },
     producer: client.producer({ deliveryTimeoutMs: Math.max(timeoutMs, 120_000) }),
     waitFor: (limitMs, look) => waitFor(env.clock, limitMs, look),
-    createTopic: async (name, numPartitions, configs) => void (await admin.createTopics([{ name, numPartitions, configs }])),
+    createTopic,
     timeoutMs,
     why: async () => [],
     testName: 'topic',
