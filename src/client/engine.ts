@@ -33,6 +33,7 @@ export { REMEMBERED_BATCHES } from './engine/sender/accumulator.ts'
 // Types of their parameters and results.
 
 export type { BrokerEndpoint, MetadataAnswer, PartitionMetadata, TopicMetadata } from './engine/cluster/metadata.ts'
+export { lostMeanwhile } from './engine/group/commits.ts'
 export type { Group } from './engine/group/group.ts'
 export type { GroupOptions } from './engine/group/session.ts'
 export type { Answer, Position } from './engine/reading/fetch-state.ts'

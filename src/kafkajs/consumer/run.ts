@@ -13,6 +13,7 @@ import {
   Deadline,
   type Group,
   type GroupOptions,
+  lostMeanwhile,
   type OwnCalls,
   type Position,
   type ReaderOptions,
@@ -65,6 +66,8 @@ export class Run {
   readonly #group: Group
   readonly #progress: Progress
   readonly #work = new Map<string, Work & { readonly done: Promise<void> }>()
+  /** Work that was still under way when its partition was given up. Its records come again, to this member or to another. */
+  readonly #stale = new WeakSet<Work>()
   /** Partitions whose function has failed, with the number of failures in a row. */
   readonly #failures = new Map<string, { readonly count: number; readonly retryAtMs: number }>()
   readonly #place: WorkPlace
@@ -147,8 +150,12 @@ export class Run {
     this.#options.events.emit('COMMIT_OFFSETS', { groupId, memberId, groupGenerationId: generationId, ...shown })
   }
 
-  metadataForTransaction(): ConsumerGroupMetadata {
-    return this.#group.metadataForTransaction()
+  /** The loop joins the group again while a function still works, so the coordinator would take that function's offsets. */
+  metadataForTransaction(targets: readonly TopicPartition[]): ConsumerGroupMetadata {
+    const metadata = this.#group.metadataForTransaction()
+    const stale = this.#workOn(targets).find(work => this.#stale.has(work))
+    if (stale !== undefined) throw lostMeanwhile(metadata.groupId, stale.target)
+    return metadata
   }
 
   /** Offsets were committed in a transaction. */
@@ -424,19 +431,23 @@ export class Run {
       await this.#committing
       await this.#commitAll()
     }
-    for (const target of partitions) this.#progress.forget(target)
+    this.#lose(partitions)
   }
 
   /** Another member may have the partitions already. */
   #lose(partitions: readonly TopicPartition[]): void {
-    this.#interrupt(partitions)
+    for (const work of this.#interrupt(partitions)) this.#stale.add(work)
     for (const target of partitions) this.#progress.forget(target)
   }
 
   #interrupt(partitions: readonly TopicPartition[]): (Work & { readonly done: Promise<void> })[] {
-    const working = partitions.flatMap(target => this.#work.get(keyOf(target)) ?? [])
+    const working = this.#workOn(partitions)
     for (const work of working) work.interruption ??= 'revoked'
     return working
+  }
+
+  #workOn(partitions: readonly TopicPartition[]): (Work & { readonly done: Promise<void> })[] {
+    return partitions.flatMap(target => this.#work.get(keyOf(target)) ?? [])
   }
 
   #log(message: string, error: Error): void {

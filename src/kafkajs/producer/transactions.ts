@@ -1,6 +1,7 @@
 // Transactions as kafkajs has them: an object that is committed or aborted by a call, where Ottla's client has a callback.
 import type { Transaction as ClientTransaction, ConsumerGroupMetadata } from '../../client/api.ts'
 import type { RecordSender } from '../../client/engine.ts'
+import type { TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { invalid, readId, readPartition, toOffset } from '../options.ts'
 import type { Offsets, Transaction } from '../types.ts'
@@ -8,8 +9,12 @@ import type { WriteRecords } from './writer.ts'
 
 /** A consumer of the same Kafka object that is a member of the group. */
 export interface KnownMember {
-  /** @throws KafkaError REBALANCE_IN_PROGRESS if the group has removed it and it has not joined again */
-  metadataForTransaction(): ConsumerGroupMetadata
+  /**
+   * @param targets  the partitions of the offsets
+   * @throws KafkaError REBALANCE_IN_PROGRESS if the group has removed it and it has not joined again, or if it has lost one of the
+   * partitions while the program's function worked on it
+   */
+  metadataForTransaction(targets: readonly TopicPartition[]): ConsumerGroupMetadata
   /** Offsets of its partitions were committed in a transaction. */
   committedElsewhere(offsets: Offsets): void
 }
@@ -80,7 +85,7 @@ export async function beginTransaction(sender: RecordSender, { failure, send, me
         const groupId = readId('consumerGroupId', consumerGroupId)
         const member = memberOf(groupId)
         try {
-          await transaction.commitOffsetsOf(member?.metadataForTransaction() ?? { groupId, ...NO_MEMBER }, offsets)
+          await transaction.commitOffsetsOf(member?.metadataForTransaction(offsets) ?? { groupId, ...NO_MEMBER }, offsets)
           member?.committedElsewhere({ topics })
         } catch (error) {
           throw failure(error)

@@ -100,9 +100,13 @@ export function requireMembership({ options, member }: GroupSession): void {
  */
 export function refuseStaleCalls({ options, reading }: GroupSession, targets: readonly TopicPartition[] | undefined): void {
   const stale = reading.running?.stale.find(each => targets?.some(target => keyOf(target) === keyOf(each)) ?? true)
-  if (stale === undefined) return
-  const message = `group '${options.groupId}': this consumer lost ${stale.topic}-${stale.partition} while its records were processed; they come again`
-  throw new KafkaError(errors.REBALANCE_IN_PROGRESS, message)
+  if (stale !== undefined) throw lostMeanwhile(options.groupId, stale)
+}
+
+/** The error for the offsets of a call whose partition was lost while it worked. */
+export function lostMeanwhile(groupId: string, { topic, partition }: TopicPartition): KafkaError {
+  const message = `group '${groupId}': this consumer lost ${topic}-${partition} while its records were processed; they come again`
+  return new KafkaError(errors.REBALANCE_IN_PROGRESS, message)
 }
 
 function notAMember(groupId: string): KafkaError {
