@@ -1,9 +1,14 @@
 // All output of the command line. Waits for a slow reader, ends quietly when the reader is gone, and prints remarks only on a terminal.
 // Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
 // through `visible` before it becomes part of a line.
-import { visible, visibleBytes, visibleLines } from '../../src/index/command-line/printing.ts'
+import { shellWord, visible, visibleBytes, visibleLines } from '../../src/index/command-line/printing.ts'
 
 export { visible }
+
+/** Returns one word of a command that people paste into a shell. The shell does not expand it, whoever chose it. */
+export function pasted(word: string): string {
+  return shellWord(visible(word))
+}
 
 let readerGone = false
 let endsWithReader = true

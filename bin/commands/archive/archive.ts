@@ -2,7 +2,7 @@
 import * as archives from '../../../src/index/archive/keeping.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { FAILED, UsageError } from '../failure.ts'
-import { print, printJson, remark, remarkInPlace, visible } from '../output.ts'
+import { pasted, print, printJson, remark, remarkInPlace, visible } from '../output.ts'
 import { counted } from '../status/status.ts'
 import { summaryText, verdictText } from './archive-text.ts'
 
@@ -32,7 +32,7 @@ export async function removeTopic(address: string, topic: string, flags: Archive
   const { found, removal } = await withArchive(address, flags, async (archive, { clock }) => {
     const found = await archives.findTopic(archive, topic)
     if (found.topicIds.length === 0)
-      throw new UsageError(`the archive has no topic '${visible(topic)}'. To see its topics: ottla archive status ${address}`)
+      throw new UsageError(`the archive has no topic '${visible(topic)}'. To see its topics: ottla archive status ${pasted(address)}`)
     const onWait = () => remark('Waiting up to 90 s until its cluster, if it runs, has stopped copying it.\n')
     return { found, removal: flags.execute && (await archives.removeTopic(clock, archive, { topicIds: found.topicIds, onWait })) }
   })

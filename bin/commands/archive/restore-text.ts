@@ -2,7 +2,7 @@
 import type { RestoredTopic, RestoreOptions, RestoreReport } from '../../../src/index/archive/restore.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
-import { visible } from '../output.ts'
+import { pasted, visible } from '../output.ts'
 import { counted, some } from '../status/status.ts'
 import { durationText } from '../status/text.ts'
 
@@ -69,9 +69,8 @@ function nextSteps({ executed, clusterId }: RestoreReport, { dataDirectory, node
       executed ? `The topics are in cluster ${clusterId}.` : `Nothing was changed. To restore into cluster ${clusterId}, add --execute.`,
     ]
   if (!executed) return [`Nothing was changed. To restore ${counted(nodes, 'node')} into ${dataDirectory}, add --execute.`]
-  const directory = /^[\w./:\\-]+$/.test(dataDirectory) ? dataDirectory : `'${dataDirectory.replaceAll("'", "'\\''")}'`
   return [
-    `To start the new cluster: ottla start --data ${directory}${nodes > 1 ? ` -n ${nodes}` : ''}`,
+    `To start the new cluster: ottla start --data ${pasted(dataDirectory)}${nodes > 1 ? ` -n ${nodes}` : ''}`,
     'Add the settings that the old nodes were started with, such as listeners and logins, and a new --archive.',
   ]
 }

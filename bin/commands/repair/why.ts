@@ -1,7 +1,7 @@
 // `ottla why`: says why a group stands still. The first sentence names the cause.
 import { type Cause, explainGroup, nearestName, type Repair, withClient } from '../../../src/index/repair/consumers.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
-import { print, printJson, remark, visible } from '../output.ts'
+import { pasted, print, printJson, remark, visible } from '../output.ts'
 import { durationOption } from '../typed/quantity.ts'
 
 export async function why(groupId: string, options: ClientOptions & { readonly watch: string }): Promise<void> {
@@ -35,10 +35,5 @@ function textOf({ sentence, evidence, repairs }: Cause, options: ClientOptions):
 function commandOf({ command, action }: Repair, { bootstrapServer, tlsCa, commandConfig }: ClientOptions): string {
   const connection = Object.entries({ '-b': bootstrapServer, '--tls-ca': tlsCa, '--command-config': commandConfig })
   const options = connection.flatMap(([name, value]) => (value === undefined ? [] : [name, value]))
-  return ['ottla', ...command!, ...options, ...(action?.type === 'move-offset' ? ['--execute'] : [])].map(shellWord).join(' ')
-}
-
-/** Clients choose the names of groups and transactions, so a name must stay one word that a shell does not expand. */
-function shellWord(word: string): string {
-  return /^[\w.,:/=@+-]+$/.test(word) ? word : `'${visible(word).replaceAll("'", "'\\''")}'`
+  return ['ottla', ...command!, ...options, ...(action?.type === 'move-offset' ? ['--execute'] : [])].map(pasted).join(' ')
 }

@@ -1,6 +1,6 @@
 // The archive in a status: how much of the cluster it lacks, and why. Does no I/O.
 import type { ArchiveReport } from '../../../src/index/command-line/sizes.ts'
-import { visible } from '../output.ts'
+import { pasted, visible } from '../output.ts'
 import type { Loads } from './facts.ts'
 
 export interface ArchiveStatus {
@@ -45,7 +45,7 @@ export function archiveWarnings(loads: Loads): string[] {
   const isLate = reports.every(({ wholeAgeMs, intervalMs }) => wholeAgeMs > Math.max(LEAST_LATE_MS, LATE_INTERVALS * intervalMs))
   if (isLate && warnings.length === 0)
     warnings.push(
-      `The archive is late: a partition has no leader, or the store is too slow.\n  To see which: ottla archive status ${visible(reports[0]!.address)}`,
+      `The archive is late: a partition has no leader, or the store is too slow.\n  To see which: ottla archive status ${pasted(reports[0]!.address)}`,
     )
   if (reports.some(({ lacksCredentials }) => lacksCredentials))
     warnings.push(

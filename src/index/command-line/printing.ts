@@ -1,3 +1,3 @@
 // Every command loads this file: the version, and functions that show control characters instead of sending them to a terminal.
 export { VERSION } from '../../env/version.ts'
-export { visible, visibleBytes, visibleLines } from '../../util/quote.ts'
+export { shellWord, visible, visibleBytes, visibleLines } from '../../util/quote.ts'
