@@ -191,8 +191,8 @@ export class Shop {
   }
 }
 
-/** A producer with these settings never gives a record up. */
-const PATIENT = { deliveryTimeoutMs: 600_000 }
+/** A producer with these settings never gives a record up, and its batches fit into the smallest segments. */
+const PATIENT = { deliveryTimeoutMs: 600_000, batchBytes: 1024 }
 
 async function copy(consumer: RecordedConsumer, producer: RecordedProducer, isOver: () => boolean): Promise<void> {
   consumer.subscribe(['orders'])
