@@ -187,7 +187,10 @@ export interface SocketEvents {
   data(chunk: Buffer): void
   /** Returns true when no long message is being received. Then small reads are enough, and other sockets get their turn sooner. */
   expectsLittle?(): boolean
-  /** Memory into which the socket may read the next bytes, so that they need not be copied. Undefined: memory of the socket. */
+  /**
+   * Memory into which the socket may read the next bytes, so that they need not be copied. Undefined: memory of the socket.
+   * It is asked for after `data`. The socket may write to it until the next `data`, or until `close`.
+   */
   space?(): Buffer | undefined
   /** `write` returned false earlier, and the buffered bytes have now been sent. */
   drain?(): void

@@ -112,6 +112,11 @@ export class HandSocket implements Socket {
     this.#events?.data(Buffer.from(bytes))
   }
 
+  /** The memory into which the owner wants the next bytes to be read. */
+  space(): Buffer | undefined {
+    return this.#events?.space?.()
+  }
+
   peerEnds(): void {
     this.#events?.end?.()
   }

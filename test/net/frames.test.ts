@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { FrameReader } from '../../src/net/kafka/frames.ts'
 import { ProtocolError } from '../../src/protocol/errors.ts'
+import { BufferPool } from '../../src/util/buffer-pool.ts'
 import { frameOf, seeded } from './fake-world.ts'
 
 function read(chunks: readonly Uint8Array[], maxFrameBytes = 1 << 20): Buffer[] {
@@ -72,6 +73,36 @@ describe('frames', () => {
     expect(frames.map(frame => frame.equals(body) || String(frame))).toEqual([true, 'short'])
     expect(spaces.map(({ length }) => length)).toEqual([41_812, 21_812, 1812])
     expect(spaces.every(({ buffer }) => buffer === frames[0]!.buffer)).toBe(true)
+  })
+
+  test('the space for a read is never empty, however the permissions and the cuts of the stream fall', () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const random = seeded(seed)
+      const upTo = (most: number) => 1 + random(most)
+      const bodies = Array.from({ length: 8 }, (_, i) => Buffer.alloc(upTo(60_000), i))
+      const whole = Buffer.concat(bodies.map(frameOf))
+      const pool = new BufferPool({ smallestBytes: 0, maxIdleBytes: 1 << 20, poisons: true })
+      let isWaiting = false
+      const reader = new FrameReader(1 << 20, pool, () => !(isWaiting = random(10) < 4))
+      const whichAreWhole: boolean[] = []
+      for (let p = 0; p < whole.length; ) {
+        const space = reader.space ?? Buffer.alloc(random(2) === 0 ? 6 : 20_000)
+        expect(space.length, `seed ${seed}`).toBeGreaterThan(0)
+        // The socket has its space already when these come.
+        if (isWaiting) reader.grant()
+        else if (random(10) === 0) reader.revoke()
+        isWaiting = false
+        const count = whole.copy(space, 0, p, p + Math.min(space.length, upTo(9000)))
+        reader.push(space.subarray(0, count), (frame, lease) => {
+          whichAreWhole.push(frame.equals(bodies[whichAreWhole.length]!))
+          lease?.release()
+        })
+        // A permission may also come when its frame is complete.
+        if (isWaiting && reader.filledBytes === 0) reader.grant()
+        p += count
+      }
+      expect(whichAreWhole, `seed ${seed}`).toEqual(bodies.map(() => true))
+    }
   })
 
   test('an announced length uses memory only for the bytes that arrived', () => {

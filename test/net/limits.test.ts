@@ -257,13 +257,27 @@ describe('memory for requests', () => {
     expect(handled[1]!.frame.buffer === buffer).toBe(true)
   })
 
-  test('an announced frame reserves no memory until 16 KiB of it have arrived', async () => {
+  test('an announced frame reserves no memory until 8 KB of it have arrived', async () => {
     const { world } = await open({ maxQueuedBytes: MIB })
     const idle = Array.from({ length: 50 }, () => world.accept())
     for (const client of idle) client.deliver(begun(2 * MIB, 100))
     const writer = world.accept()
     writer.deliver(begun(2 * MIB, 20 * KIB))
     expect(writer.paused).toBe(false)
+  })
+
+  test('the memory into which a socket reads is not used for another request until that socket has closed', async () => {
+    const { world, handled } = await open({ idleTimeoutMs: 1000 })
+    const silent = world.accept()
+    silent.deliver(begun(100 * KIB, 8 * KIB))
+    const space = silent.space()!
+    expect(space.length).toBe(92 * KIB)
+    for (let second = 0; second < 60 && !silent.destroyed; second++) world.clock.advance(1000)
+    expect([silent.destroyed, silent.closed]).toEqual([true, false])
+    const body = Buffer.alloc(100 * KIB, 7)
+    world.accept().deliver(frameOf(body))
+    space.fill(9)
+    expect(handled[0]!.frame.equals(body)).toBe(true)
   })
 
   test('a connection that is paused by its own limits is neither preferred nor closed', async () => {

@@ -28,6 +28,7 @@ import type {
   TlsKeys,
 } from '../env.ts'
 import { codeOf, envError, messageOf } from './errors.ts'
+import { processWide } from './process-wide.ts'
 import { clearTimeout, nextTick, setTimeout } from './time.ts'
 import type { TlsAcceptor } from './tls/acceptor.ts'
 
@@ -209,17 +210,64 @@ const FIRST_READ_BUFFER = READ_BUFFER.subarray(0, 8 * 1024)
 
 /** Passes the bytes read from one socket to its `SocketEvents`. */
 export class SharedReader {
-  events: SocketEvents | undefined
+  #events: SocketEvents | undefined
+  #socket: net.Socket | undefined
   #next: Buffer = FIRST_READ_BUFFER
+  #self: WeakRef<SharedReader> | undefined
   readonly onread = {
     buffer: (): Buffer => this.#next,
     callback: (byteCount: number, buffer: Uint8Array): boolean => {
-      this.events?.data((buffer as Buffer).subarray(0, byteCount))
-      const readsLittle = byteCount < FIRST_READ_BUFFER.length || this.events?.expectsLittle?.() === true
-      this.#next = this.events?.space?.() ?? (readsLittle ? FIRST_READ_BUFFER : READ_BUFFER)
+      try {
+        this.#events?.data((buffer as Buffer).subarray(0, byteCount))
+      } catch (error) {
+        // If the process survives, Node would read into the same memory again, which may be part of a finished message by now.
+        this.#socket?.destroy()
+        this.#next = FIRST_READ_BUFFER
+        throw error
+      }
+      const readsLittle = byteCount < FIRST_READ_BUFFER.length || this.#events?.expectsLittle?.() === true
+      this.#next = this.#events?.space?.() ?? (readsLittle ? FIRST_READ_BUFFER : READ_BUFFER)
+      if (this.#next !== buffer && this.#socket !== undefined) {
+        lastChange ??= watchLastChange()
+        lastChange.reader = this.#self ??= new WeakRef(this)
+      }
       return true
     },
   }
+
+  /** @param socket  undefined for a connection within this process */
+  start(events: SocketEvents, socket?: net.Socket): void {
+    this.#socket = socket
+    this.#events = events
+  }
+
+  /** Tells Node's native side once more where to read to. Not for each read, because each call leaves a listener in the handle. */
+  repeatBuffer(): void {
+    const socket = this.#socket as unknown as { _handle?: { useUserBuffer?: (buffer: Buffer) => void } | null } | undefined
+    socket?._handle?.useUserBuffer?.(this.#next)
+  }
+}
+
+interface LastChange {
+  /** The reader that was the last to change its buffer. */
+  reader: WeakRef<SharedReader> | undefined
+}
+
+let lastChange: LastChange | undefined
+
+/**
+ * Node's native side takes the next buffer from the result of the read callback. It loses that result if any code throws in a tick after
+ * the callback. A program that survives uncaught exceptions would then have its socket write to one buffer, and read from another.
+ */
+function watchLastChange(): LastChange {
+  return processWide('last change of a read buffer 1', () => {
+    const change: LastChange = { reader: undefined }
+    process.on('uncaughtExceptionMonitor', () => {
+      change.reader?.deref()?.repeatBuffer()
+      change.reader = undefined
+    })
+    return change
+  })
 }
 
 function withSharedReader(accepted: net.Socket, reader: SharedReader): net.Socket {
@@ -300,7 +348,7 @@ export class RealSocket implements Socket {
       this.#full = false
       events.drain?.()
     })
-    if (this.#reader !== undefined) this.#reader.events = events
+    this.#reader?.start(events, socket)
     // With `onread`, this event never comes, but adding a listener starts the socket. Without `onread`, the bytes arrive here.
     socket.on('data', chunk => events.data(chunk))
     const first = this.#first

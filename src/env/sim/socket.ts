@@ -2,6 +2,7 @@
 // then travel (at most one window), then wait at the receiver until they are read.
 
 import { formatAddress } from '../../util/address.ts'
+import { assert } from '../../util/assert.ts'
 import { EnvError, type Socket, type SocketEvents } from '../env.ts'
 import { acceptsMore, dropWaiting, newPipe, nextDone, type Pipe, put, take } from '../pipe.ts'
 import type { SimProcess } from './host.ts'
@@ -11,6 +12,8 @@ import type { SimNetwork } from './net.ts'
 const WINDOW_BYTES = 256 * 1024
 /** The most bytes in one read. */
 const READ_BYTES = 64 * 1024
+
+const POISON = 0xdb
 
 type Arrival = { readonly type: 'bytes'; readonly bytes: Buffer } | { readonly type: 'end' }
 
@@ -44,6 +47,8 @@ export class SimSocket implements Socket {
   #paused = false
   #reading = false
   #endSeen = false
+  /** Memory of the receiver for the next read. */
+  #space: Buffer | undefined
 
   constructor(network: SimNetwork, process: SimProcess, o: { remoteHost: string; remotePort: number; localPort: number }) {
     this.#network = network
@@ -235,11 +240,7 @@ export class SimSocket implements Socket {
     if (size > 0) {
       this.#peer.#travellingBytes -= size
       if (!this.#peer.#gone) this.#peer.#send()
-      const chunk = Buffer.concat(chunks, size)
-      this.#events!.data(chunk)
-      // The real socket overwrites this memory with a later read. Here it is overwritten at once,
-      // so that a receiver that kept a view is noticed.
-      chunk.fill(0xdb)
+      this.#deliver(Buffer.concat(chunks, size))
     } else if (this.#arrived[0]?.type === 'end') {
       this.#arrived.shift()
       this.#endSeen = true
@@ -248,6 +249,17 @@ export class SimSocket implements Socket {
       this.#closeWhenDone()
     }
     this.#scheduleRead(0)
+  }
+
+  #deliver(chunk: Buffer): void {
+    const events = this.#events!
+    const space = this.#space
+    events.data(space !== undefined && chunk.length <= space.length ? space.subarray(0, chunk.copy(space)) : chunk)
+    // The real socket overwrites its own memory with a later read. Here it is overwritten at once,
+    // so that a receiver that kept a view is noticed.
+    chunk.fill(POISON)
+    this.#space = events.space?.()
+    assert(this.#space?.length !== 0, 'a receiver gave an empty space, with which a real socket fails (ENOBUFS)')
   }
 
   #closeWhenDone(): void {
@@ -279,6 +291,10 @@ export class SimSocket implements Socket {
   #announceClose(): void {
     if (this.#closeCalled || this.#events === undefined) return
     this.#closeCalled = true
-    this.#network.world.soon(this.process, 'close', () => this.#events!.close(this.#error))
+    this.#network.world.soon(this.process, 'close', () => {
+      // A TLS socket may still hand over bytes that it has decrypted.
+      this.#space?.fill(POISON)
+      this.#events!.close(this.#error)
+    })
   }
 }

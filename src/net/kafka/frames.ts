@@ -5,8 +5,8 @@
 // A peer may announce 100 MiB and send nothing. So the buffer grows with the bytes that have arrived:
 // it is at most twice as large as these, or 16 KiB. A larger buffer is used earlier only if the pool has one idle.
 //
-// If `mayHold` is given, it is asked when 16 KiB of a larger frame have arrived. If it allows the whole frame, the buffer gets
-// its full size: the frame is not copied again, and the operating system provides memory only for the parts that are written.
+// If `mayHold` is given, it is asked when 8 KB of a frame above 16 KiB have arrived. If it allows the whole frame, the buffer gets
+// its full size: the socket reads the rest into it, and the operating system provides memory only for the parts that are written.
 // Otherwise, the bytes so far are kept, and the caller must stop reading until `grant`.
 import { ProtocolError } from '../../protocol/errors.ts'
 import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
@@ -35,6 +35,10 @@ export class TooLongFrame extends ProtocolError {
 }
 
 const FIRST_BYTES = 16 * 1024
+/** A little less than the first read of a socket, so that the second one can go into the frame. */
+const ASK_FROM_BYTES = 8000
+/** The most bytes of one read into a frame. */
+const READ_BYTES = 1024 * 1024
 const GROWTH = 2
 const EMPTY = Buffer.alloc(0)
 
@@ -77,16 +81,13 @@ export class FrameReader {
   }
 
   /**
-   * Memory for the next bytes of a long frame. Bytes that are read into it are not copied by `push`. Undefined between long frames.
-   * Not for frames whose memory comes from a pool, because the pool may give it to others while the socket still reads into it.
+   * Memory for the next bytes of a long frame. Bytes that are read into it are not copied by `push`.
+   * Undefined between long frames, and until the frame may be held as a whole.
    */
   get space(): Buffer | undefined {
-    if (!this.#isAskedFor) return undefined
-    if (!this.#isGranted) {
-      if (!this.#mayHold!(this.#frameBytes)) return undefined
-      this.grant()
-    }
-    return this.#frame.subarray(this.#filled, this.#frameBytes)
+    // A permission may come late, when the frame that asked for it is complete. The next frame then has it before it has a buffer.
+    if (!this.#isGranted || this.#filled === 0) return undefined
+    return this.#frame.subarray(this.#filled, Math.min(this.#filled + READ_BYTES, this.#frameBytes))
   }
 
   /** Bytes of the current frame that have arrived. */
@@ -94,7 +95,7 @@ export class FrameReader {
     return this.#filled
   }
 
-  /** Releases the incomplete frame. No more bytes will come. */
+  /** Releases the incomplete frame. The socket must be closed, because until then it may read into `space`. */
   drop(): void {
     this.#lease?.release()
     this.#lease = undefined
@@ -175,7 +176,7 @@ export class FrameReader {
   #fill(chunk: Buffer, p: number): number {
     const count = Math.min(chunk.length - p, this.#frameBytes - this.#filled)
     const needed = this.#filled + count
-    if (!this.#isGranted && this.#isAskedFor && needed >= FIRST_BYTES) this.#isGranted = this.#mayHold!(this.#frameBytes)
+    if (!this.#isGranted && this.#isAskedFor && needed >= ASK_FROM_BYTES && this.#mayHold!(this.#frameBytes)) this.grant()
     if (needed > this.#frame.length) this.#grow(needed)
     if (!isSameMemory(chunk, p, this.#frame, this.#filled)) chunk.copy(this.#frame, this.#filled, p, p + count)
     this.#filled = needed

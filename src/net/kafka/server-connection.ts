@@ -102,6 +102,7 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
       data: chunk => this.#read(chunk),
       // A large chunk of small requests holds thousands of them, and memory for each is used until it is answered.
       expectsLittle: () => !this.#frames.isWithinLarge,
+      space: () => (this.#flow.phase === 'open' ? this.#frames.space : undefined),
       drain: () => {
         this.#countUnsent(0)
         this.#step({ type: 'socketDrained' })
@@ -446,13 +447,13 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     const heldBytes = this.#heldBytes
     this.#heldBytes = 0
     this.#pipeline.clear()
-    this.#frames.drop()
     for (const timer of Object.values(this.#timers)) timer.cancel()
     this.#shared.turns.gone(this)
     this.#shared.budget.gone(this, heldBytes)
   }
 
   #reportClosed(reason: string): void {
+    this.#frames.drop()
     this.#countUnsent(0)
     this.#log('closed connection', { reason })
     const listeners = [...this.#closeListeners]

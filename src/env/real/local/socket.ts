@@ -63,7 +63,7 @@ export class LocalSocket implements Socket {
 
   handle(events: SocketEvents): void {
     this.#events = events
-    this.#reader.events = events
+    this.#reader.start(events)
     if (this.#isOver) this.#announceClose()
     else this.#readLater()
   }
