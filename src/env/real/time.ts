@@ -28,3 +28,14 @@ export const wallTimeMs: () => number = date.now.bind(date)
 
 /** Monotonic, in milliseconds since the process began. */
 export const monotonicMs: () => number = performance.now.bind(performance)
+
+/** CPU time of all threads of the process, in milliseconds. */
+export function cpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1000
+}
+
+/** Time in which the event loop of this thread has waited for events, in milliseconds. */
+export function loopIdleMs(): number {
+  return performance.nodeTiming.idleTime
+}

@@ -8,6 +8,7 @@ import { RealFile } from './file.ts'
 import { makeDirectory } from './make-directory.ts'
 import { removeEntry, renameEntry, syncDirectory } from './names.ts'
 import type { Pool } from './pool.ts'
+import { SecondCore } from './second-core.ts'
 
 const FLAGS = {
   create: constants.O_CREAT | constants.O_EXCL | constants.O_RDWR,
@@ -48,6 +49,7 @@ export class RealDisk implements Disk {
   readonly #clock: Clock
   readonly #pool: Pool
   readonly #breaker: Breaker
+  readonly #secondCore = new SecondCore()
 
   constructor(clock: Clock, pool: Pool) {
     this.#clock = clock
@@ -57,7 +59,7 @@ export class RealDisk implements Disk {
 
   open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile> {
     return this.#call('data', `open ${path}`, () =>
-      RealFile.open(path, FLAGS[mode], { clock: this.#clock, pool: this.#pool, breaker: this.#breaker }),
+      RealFile.open(path, FLAGS[mode], { clock: this.#clock, pool: this.#pool, breaker: this.#breaker, secondCore: this.#secondCore }),
     )
   }
 

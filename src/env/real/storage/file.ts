@@ -1,15 +1,18 @@
 // One open file. A log is written in many small appends. An append through libuv's thread pool costs about 6 µs, a copy into the page
 // cache less than 1 µs. So a write of at most 256 KiB runs synchronously if no other write to the file is under way (at that size 70 µs,
 // against 105 µs of two threads through the pool). A larger write goes to the pool, so that the event loop does not wait for the copy.
-// Writes that arrive meanwhile follow as one group.
+// So do writes from 32 KiB on while the event loop is the limit (second-core.ts). Writes that arrive meanwhile follow as one group.
 
 import * as fs from 'node:fs'
 import { type Clock, type DiskFile, EnvError } from '../../env.ts'
 import { envError } from '../errors.ts'
 import type { Breaker } from './disk.ts'
 import { Fifo, type Pool } from './pool.ts'
+import type { SecondCore } from './second-core.ts'
 
 const SYNC_BYTES = 256 * 1024
+/** For a smaller write, handing it to the pool takes the event loop as long as the write itself. */
+const SECOND_CORE_FROM_BYTES = 32 * 1024
 /** The most bytes that are copied into one buffer. */
 const STAGING_BYTES = 64 * 1024
 /** Chunks with at most this average size are copied into one buffer before writing, which costs less than a list of them. */
@@ -37,6 +40,7 @@ export interface FileWorld {
   readonly clock: Clock
   readonly pool: Pool
   readonly breaker: Breaker
+  readonly secondCore: SecondCore
 }
 
 export class RealFile implements DiskFile {
@@ -83,7 +87,9 @@ export class RealFile implements DiskFile {
     for (const chunk of chunks) sizeBytes += chunk.length
     this.#size = Math.max(this.#size, position + sizeBytes)
     this.#underWay++
-    if (sizeBytes <= SYNC_BYTES && !this.#busy && this.#world.breaker.allowsSync()) {
+    const { breaker, secondCore } = this.#world
+    const isForPool = sizeBytes > SYNC_BYTES || (sizeBytes >= SECOND_CORE_FROM_BYTES && secondCore.isWanted())
+    if (!isForPool && !this.#busy && breaker.allowsSync()) {
       this.#settle(done, this.#writeNow(chunks, position, sizeBytes))
       return
     }
