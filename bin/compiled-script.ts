@@ -92,7 +92,8 @@ class CompiledScript {
     if (bytes === undefined || bytes.length <= HEAD_BYTES) return undefined
     const code = bytes.subarray(HEAD_BYTES)
     if (checksum(code, this.#textChecksum) !== bytes.readUInt32BE(0)) return undefined
-    this.#authorCounts = bytes.subarray(CHECKSUM_BYTES, HEAD_BYTES)
+    // A copy, because a view would keep the whole file in memory.
+    this.#authorCounts = Uint8Array.from(bytes.subarray(CHECKSUM_BYTES, HEAD_BYTES))
     this.#savedBytes = code.length
     return code
   }

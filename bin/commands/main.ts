@@ -29,6 +29,11 @@ const collect = (value: string, previous: string[]) => [...previous, value]
 
 /** Returns the parser for the whole command line. */
 export function program(forked: readonly ChildProcess[] = []): Command {
+  return withOtherCommands(programOfStart(forked))
+}
+
+/** A parser that knows only `ottla start`. Defining the other commands would delay each start by 5 ms. */
+function programOfStart(forked: readonly ChildProcess[]): Command {
   const ottla = new Command('ottla')
     .description('Apache Kafka rebuilt in TypeScript: a broker, and a client for any Kafka.')
     .version(VERSION, '-V, --version', 'print the version')
@@ -37,6 +42,10 @@ export function program(forked: readonly ChildProcess[] = []): Command {
       `${EXIT_CODES}\n\nFirst steps:\n  ottla start                  (or a cluster: ottla start -n 3)\n  ottla produce greetings      (type a line, Ctrl-D ends)\n  ottla consume greetings --from-beginning${TOOLS}`,
     )
   addStart(ottla, forked)
+  return ottla
+}
+
+function withOtherCommands(ottla: Command): Command {
   addNode(ottla)
   addTopic(ottla)
   addPartition(ottla)
@@ -523,9 +532,9 @@ function addCompletion(ottla: Command): void {
 /** Errors for which an option of another tool may be the cause. */
 const MISTYPED = new Set(['commander.unknownOption', 'commander.missingArgument', 'commander.excessArguments', 'commander.unknownCommand'])
 
-async function advise(ottla: Command, error: CommanderError): Promise<void> {
+async function advise(error: CommanderError): Promise<void> {
   if (!MISTYPED.has(error.code)) return
-  const advice = (await import('./typed/habits.ts')).adviceFor(ottla, process.argv.slice(2))
+  const advice = (await import('./typed/habits.ts')).adviceFor(program(), process.argv.slice(2))
   if (advice !== undefined) warn(advice)
 }
 
@@ -543,7 +552,7 @@ function asHelpOption(typed: readonly string[]): readonly string[] {
 async function main(forked: readonly ChildProcess[]): Promise<number> {
   const tool = process.argv[2]?.startsWith('kafka-') ? (await import('./kafka-tools/tools.ts')).kafkaTool(process.argv[2]) : undefined
   if (tool !== undefined) return awake(() => tool(process.argv.slice(3)))
-  const ottla = program(forked)
+  const ottla = process.argv[2] === 'start' ? programOfStart(forked) : program(forked)
   const strict = (command: Command): void => {
     command.exitOverride().showHelpAfterError('(--help shows the usage)')
     // For a command, `advise` makes the suggestion: commander would answer `get` with `set`.
@@ -556,7 +565,7 @@ async function main(forked: readonly ChildProcess[]): Promise<number> {
     return typeof process.exitCode === 'number' ? process.exitCode : OK
   } catch (error) {
     if (error instanceof CommanderError) {
-      await advise(ottla, error)
+      await advise(error)
       return unknownHelp(error)
     }
     const { message, exitCode } = explain(error)

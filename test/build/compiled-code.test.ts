@@ -3,7 +3,6 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Script } from 'node:vm'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { built } from '../compat/root.ts'
 
@@ -39,8 +38,9 @@ const run = (code: string, user: { readonly uid?: number } = {}) => {
   return execFileSync(process.execPath, ['-e', program], { cwd: folder, encoding: 'utf8', ...user })
 }
 const saved = () => readdirSync(join(folder, 'bundle')).filter(name => !name.endsWith('.cjs'))
-const flagsOf = (script: Script) => script.createCachedData().toString('hex', 12, 16)
-const THIS_NODE = `${process.version}-${process.platform}-${process.arch}-${flagsOf(new Script('0'))}.code`
+/** A new process is asked, because other tests may have changed V8's flags in this one. */
+const FLAGS = execFileSync(process.execPath, ['-p', "new vm.Script('0').createCachedData().toString('hex', 12, 16)"], { encoding: 'utf8' })
+const THIS_NODE = `${process.version}-${process.platform}-${process.arch}-${FLAGS.trim()}.code`
 /** Starts a node in a new process, and returns the saved code of the program. */
 function start(): Buffer {
   run('ottla.startNode()')
@@ -52,6 +52,16 @@ test('the first five processes that run a node save the compiled code', () => {
   run('')
   expect(saved()).toEqual([])
   expect([1, 2, 3, 4, 5, 6].map(() => countsOf(start())[1])).toEqual([1, 2, 3, 4, 5, 5])
+})
+
+test('the file with the saved code does not stay in memory', () => {
+  const functions = Array.from({ length: 20_000 }, (_, i) => `function f${i}() { return ${i} }; f${i}()`)
+  writeFileSync(join(folder, 'bundle/ottla.cjs'), `${SCRIPT}\n${functions.join('\n')}`)
+  const { length } = start()
+  const exposed = "require('v8').setFlagsFromString('--expose-gc'); const gc = require('vm').runInNewContext('gc')"
+  const heldBytes = Number(run(`${exposed}; gc(); gc(); console.log(process.memoryUsage().arrayBuffers)`))
+  expect(length).toBeGreaterThan(1_000_000)
+  expect(heldBytes).toBeLessThan(length / 2)
 })
 
 test('processes with other flags of V8 have compiled code of their own', () => {
