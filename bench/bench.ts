@@ -1,6 +1,7 @@
 // Shared tools of the benchmarks. A *cell* is one benchmark; its figures are rows in bench/rows.ts.
 import { Kafka } from '../src/index.ts'
 import { kafkaLocal } from '../test/compat/kafka-local.ts'
+import { buildKfake, startFloor, startKfake } from './fastest/fastest.ts'
 import { Probe } from './native.ts'
 import { type Peer, startKafka, startOttla } from './peers.ts'
 import { Results } from './results.ts'
@@ -22,6 +23,16 @@ export interface BenchOptions {
   readonly tieredGigabytes?: number | undefined
   /** Address below which the cells with tiered storage leave their archives. Default: a folder that is deleted afterwards. */
   readonly archive?: string | undefined
+  /** The folder of another build of Ottla, which takes the place of all other peers. */
+  readonly against?: string | undefined
+}
+
+export interface PeerSettings {
+  readonly ottla?: readonly string[]
+  readonly kafka?: readonly string[]
+  readonly nodeCount?: number
+  /** kfake and the floor take part too (fastest/), if the cell has one node. */
+  readonly withFastest?: boolean
 }
 
 export class Bench {
@@ -30,16 +41,18 @@ export class Bench {
   readonly tieredGigabytes: number
   readonly archive: string | undefined
   readonly #rounds: number | undefined
+  readonly against: string | undefined
   readonly #begun = performance.now()
   #probe: Probe | undefined
   #cell = ''
 
-  constructor({ quick, rounds, tieredGigabytes, archive }: BenchOptions) {
+  constructor({ quick, rounds, tieredGigabytes, archive, against }: BenchOptions) {
     this.results = new Results()
     this.quick = quick
     this.tieredGigabytes = tieredGigabytes ?? (quick ? 0.3 : 10)
     this.archive = archive
     this.#rounds = rounds
+    this.against = against
   }
 
   enter(cell: string): void {
@@ -73,24 +86,39 @@ export class Bench {
     return tool
   }
 
-  /** Runs `work` with Ottla and Apache Kafka started. Stops both at the end, and deletes their data. */
-  async withPeers(
-    settings: { ottla?: readonly string[]; kafka?: readonly string[]; nodeCount?: number },
-    work: (peers: Peer[]) => Promise<void>,
-  ): Promise<void> {
-    const peers: Peer[] = []
-    const { ottla, kafka = [], nodeCount = 1 } = settings
+  /** Runs `work` with Ottla and its peers started. Stops all of them at the end, and deletes their data. */
+  async withPeers(settings: PeerSettings, work: (peers: Peer[]) => Promise<void>): Promise<void> {
+    const ottla = await startOttla(settings.ottla, settings.nodeCount)
+    try {
+      await this.withOthers(settings, others => work([ottla, ...others]))
+    } finally {
+      await ottla.stop()
+    }
+  }
+
+  /** The same without Ottla. */
+  async withOthers(settings: PeerSettings, work: (others: Peer[]) => Promise<void>): Promise<void> {
+    const others: Peer[] = []
+    try {
+      for await (const other of this.#startOthers(settings)) others.push(other)
+      await work(others)
+    } finally {
+      for (const other of others) await other.stop()
+    }
+  }
+
+  async *#startOthers({ ottla, kafka = [], nodeCount = 1, withFastest = false }: PeerSettings): AsyncGenerator<Peer> {
+    if (this.against !== undefined) return yield await startOttla(ottla, nodeCount, { build: this.against })
     // The value that Ottla uses by default in a cluster of this size.
     const minIsr = nodeCount >= 3 ? ['min.insync.replicas=2'] : []
-    try {
-      peers.push(await startOttla(ottla, nodeCount))
-      const tool = kafkaLocal()
-      if (typeof tool === 'string') peers.push(await startKafka(tool, KAFKA_PORT, [...minIsr, ...kafka], nodeCount))
-      else this.say(`not compared, ${tool.missing}`)
-      await work(peers)
-    } finally {
-      for (const peer of peers) await peer.stop()
-    }
+    const tool = kafkaLocal()
+    if (typeof tool === 'string') yield await startKafka(tool, KAFKA_PORT, [...minIsr, ...kafka], nodeCount)
+    else this.say(`not compared, ${tool.missing}`)
+    if (!withFastest || nodeCount > 1) return
+    const kfake = await buildKfake()
+    if (kfake !== undefined) yield await startKfake(kfake)
+    else this.say('not compared with kfake, which needs go (1.26 or newer)')
+    yield await startFloor()
   }
 }
 
@@ -104,5 +132,14 @@ export async function withAdmin<T>(peer: Peer, work: (admin: ReturnType<Kafka['a
     return await work(kafka.admin())
   } finally {
     await kafka.close()
+  }
+}
+
+/** If the disk is still busy with the load, the deletion times out and is repeated, and then finds no topic. */
+export async function deleteTopic(admin: ReturnType<Kafka['admin']>, topic: string): Promise<void> {
+  try {
+    await admin.deleteTopics([topic])
+  } catch (error) {
+    if ((await admin.listTopics()).some(({ name }) => name === topic)) throw error
   }
 }

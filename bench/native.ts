@@ -68,6 +68,11 @@ export class Probe {
     return (await this.#run(['read', o.bootstrap, o.topic, String(o.partitions), String(o.count)])) as ReadFigures
   }
 
+  /** Sends the request in a file `count` times, five at a time, and resolves when all are answered. The answers are not looked at. */
+  async flood(o: { bootstrap: string; file: string; count: number }): Promise<void> {
+    await this.#run(['flood', o.bootstrap.split(':')[1]!, o.file, String(o.count)])
+  }
+
   /** Tests with librdkafka's client and its mock cluster, each with a new topic and group. @returns the time of each in milliseconds */
   async mockTests(count: number): Promise<number[]> {
     return (await this.#run(['mock', String(count)])) as number[]

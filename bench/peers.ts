@@ -40,6 +40,18 @@ interface Life {
 /** Brokers that were started, or are starting, and not stopped yet. */
 const running = new Set<Life>()
 
+/** Makes `stopAll` stop a broker. @returns the function that stops it earlier */
+export function stoppedAtEnd(started: Promise<unknown>, stop: () => Promise<void>): () => Promise<void> {
+  const life: Life = {
+    started,
+    async stop() {
+      if (running.delete(life)) await stop()
+    },
+  }
+  running.add(life)
+  return life.stop
+}
+
 /** Stops all brokers and deletes their data. For a run that ends early. */
 export async function stopAll(): Promise<void> {
   for (const life of running) {
@@ -50,6 +62,8 @@ export async function stopAll(): Promise<void> {
 
 export const KAFKA_VERSION = '4.3.1'
 const KAFKA_ENV = { ...process.env, KAFKA_VERSION }
+/** With NODE_EXTRA_CA_CERTS, Node 20 parses all certificates in that file, which takes longer than the rest of Node's start. */
+export const BROKER_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
 /** Kafka's value for "never": records are acknowledged when they are in the page cache. */
 export const NEVER = '9223372036854775807'
 
@@ -59,24 +73,27 @@ export const MODES = [
   { id: 'paged', ottla: [`log.flush.interval.messages=${NEVER}`], kafka: [] },
 ] as const
 
-export async function startOttla(settings: readonly string[] = [], nodeCount = 1): Promise<Peer> {
+interface OttlaOptions {
+  /** Default: a free one. */
+  readonly port?: number
+  /** The folder of another build of Ottla, which is measured in the place of Apache Kafka. */
+  readonly build?: string
+}
+
+export async function startOttla(settings: readonly string[] = [], nodeCount = 1, { port = 0, build }: OttlaOptions = {}): Promise<Peer> {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
+  const cli = build === undefined ? CLI : join(build, 'dist', 'bin', 'ottla.js')
   const nodes = nodeCount === 1 ? [] : ['-n', String(nodeCount)]
-  const args = [...nodes, '--port', '0', '--data', dataDirectory, ...settings.flatMap(setting => ['-X', setting])]
+  const args = [...nodes, '--port', String(port), '--data', dataDirectory, ...settings.flatMap(setting => ['-X', setting])]
   const pids = () => (nodeCount === 1 ? [broker.pid] : clusterPids(dataDirectory))
-  const node = (action: string, id: number) => exec(process.execPath, [CLI, 'node', action, String(id), '--data', dataDirectory])
-  let broker: Broker = await startBroker(args)
-  const life: Life = {
-    started: Promise.resolve(),
-    async stop() {
-      running.delete(life)
-      await broker.stop()
-      rmSync(dataDirectory, { recursive: true, force: true })
-    },
-  }
-  running.add(life)
+  const node = (action: string, id: number) => exec(process.execPath, [cli, 'node', action, String(id), '--data', dataDirectory])
+  let broker: Broker = await startBroker(args, undefined, { cli, env: BROKER_ENV })
+  const stop = stoppedAtEnd(Promise.resolve(), async () => {
+    await broker.stop()
+    rmSync(dataDirectory, { recursive: true, force: true })
+  })
   return {
-    name: 'ottla',
+    name: build === undefined ? 'ottla' : 'other',
     get bootstrap() {
       return broker.bootstrap
     },
@@ -91,10 +108,10 @@ export async function startOttla(settings: readonly string[] = [], nodeCount = 1
     },
     dataDirectory,
     halt: async () => void (await broker.stop()),
-    start: async () => void (broker = await startBroker(args, 120_000)),
+    start: async () => void (broker = await startBroker(args, 120_000, { cli, env: BROKER_ENV })),
     haltNode: async id => void (await node('stop', id)),
     startNode: async id => void (await node('start', id)),
-    stop: () => life.stop(),
+    stop,
   }
 }
 
@@ -115,14 +132,7 @@ export async function startKafka(tool: string, port: number, settings: readonly 
   }
   await exec('bash', [tool, 'clean', cluster], { env: KAFKA_ENV }).catch(() => {})
   const started = exec('bash', [tool, 'start', cluster, String(nodeCount), String(port), ...settings], { env: KAFKA_ENV, timeout: 120_000 })
-  const life: Life = {
-    started,
-    async stop() {
-      running.delete(life)
-      await exec('bash', [tool, 'clean', cluster], { env: KAFKA_ENV })
-    },
-  }
-  running.add(life)
+  const stop = stoppedAtEnd(started, async () => void (await exec('bash', [tool, 'clean', cluster], { env: KAFKA_ENV })))
   await started
   return {
     name: 'kafka',
@@ -140,11 +150,11 @@ export async function startKafka(tool: string, port: number, settings: readonly 
     start: () => start(ids),
     haltNode: id => endProcess(pid(id), 90_000),
     startNode: id => start([id]),
-    stop: () => life.stop(),
+    stop,
   }
 }
 
-async function endProcess(pid: number, timeoutMs: number, isKilledThen = false): Promise<void> {
+export async function endProcess(pid: number, timeoutMs: number, isKilledThen = false): Promise<void> {
   process.kill(pid, 'SIGTERM')
   const deadline = performance.now() + timeoutMs
   while (isRunning(pid)) {
@@ -163,8 +173,8 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Resolves when the port accepts a connection. Tries every 5 ms. */
-async function listening(port: number): Promise<void> {
+/** Resolves when the port accepts a connection. Tries every 2 ms. */
+export async function listening(port: number): Promise<void> {
   const deadline = performance.now() + 120_000
   while (performance.now() < deadline) {
     const open = await new Promise<boolean>(resolve => {
@@ -176,7 +186,7 @@ async function listening(port: number): Promise<void> {
       socket.once('error', () => resolve(false))
     })
     if (open) return
-    await pause(5)
+    await pause(2)
   }
   throw new Error(`nothing listens on port ${port} after 120 s`)
 }

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../test/compat/root.ts'
 import { clientTable, savedClients } from './clients/table.ts'
+import { fastestTable } from './fastest/table.ts'
 import { picture } from './picture.ts'
 import { type Figure, goalText, median, type Origin, type PeerName, ratioText, spread, verdictText } from './results.ts'
 
@@ -10,6 +11,7 @@ const PAGE = join(ROOT, 'docs', 'PERFORMANCE.md')
 const README = join(ROOT, 'README.md')
 const PICTURE = join(ROOT, 'docs', 'screens', 'performance.svg')
 const FIGURES = ['<!-- figures: written by npm run bench -- --report -->', '<!-- end of figures -->'] as const
+const FASTEST = ['<!-- fastest: written by npm run bench -- --report -->', '<!-- end of fastest -->'] as const
 const RATIOS = ['<!-- ratios: written by npm run bench -- --report -->', '<!-- end of ratios -->'] as const
 const THREE = ['<!-- three figures: written by npm run bench -- --report -->', '<!-- end of three figures -->'] as const
 const CLIENTS = ['<!-- clients: written by npm run bench -- --report -->', '<!-- end of clients -->'] as const
@@ -17,7 +19,7 @@ const CLIENTS = ['<!-- clients: written by npm run bench -- --report -->', '<!--
 /** @returns the paths of the written files */
 export function report(figures: readonly Figure[]): string[] {
   const clients = savedClients()
-  const page = between(readFileSync(PAGE, 'utf8'), FIGURES, markdown(figures))
+  const page = between(between(readFileSync(PAGE, 'utf8'), FASTEST, fastestTable(figures)), FIGURES, markdown(figures))
   const both = clients === undefined ? page : between(page, CLIENTS, `${clientTable(clients.clients)}\n\n${origins([clients])}`)
   writeFileSync(PAGE, both)
   writeFileSync(README, between(between(readFileSync(README, 'utf8'), RATIOS, summary(figures)), THREE, threeFigures(figures)))

@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { ROOT } from '../test/compat/root.ts'
 import { ROWS, type Row, rowOf } from './rows.ts'
 
-export type PeerName = 'ottla' | 'kafka'
+/** `kfake` and `floor` are described in fastest/. `other` is another build of Ottla. */
+export type PeerName = 'ottla' | 'kafka' | 'kfake' | 'floor' | 'other'
 /** One value for each round, in order. */
 export type Values = Partial<Record<PeerName, number[]>>
 
@@ -118,6 +119,14 @@ export function ratioText({ ratio }: Figure): string {
   return ratio === undefined ? '' : `${ratio.toFixed(ratio > 0 && ratio < 0.01 ? 3 : 2)}×`
 }
 
+/** Formats the figures of two builds of Ottla for the terminal, one per line. */
+export function tableOfBuilds(figures: readonly Figure[]): string {
+  const rows = figures.flatMap(({ row, values: { ottla, other } }) =>
+    ottla && other ? [[row.what, row.unit, spread(ottla), spread(other), `${(median(ottla) / median(other)).toFixed(2)}×`]] : [],
+  )
+  return aligned([['what', 'unit', 'this build', 'the other', 'ratio'], ...rows])
+}
+
 /** Formats the figures for the terminal, one per line. */
 export function table(figures: readonly Figure[]): string {
   const rows = figures.map(figure => [
@@ -129,7 +138,10 @@ export function table(figures: readonly Figure[]): string {
     goalText(figure),
     verdictText(figure),
   ])
-  const all = [['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal', ''], ...rows]
+  return aligned([['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal', ''], ...rows])
+}
+
+function aligned(all: readonly (readonly string[])[]): string {
   const widths = all[0]!.map((_, i) => Math.max(...all.map(row => row[i]!.length)))
   const line = (row: readonly string[]) => row.map((cell, i) => cell.padEnd(widths[i]!)).join('  ')
   return `${all.map(row => line(row).trimEnd()).join('\n')}\n`

@@ -28,6 +28,20 @@ function load(cell: string, what: string, ratio = 1.2): Row[] {
   ])
 }
 
+function cores(id: string, what: string): Row[] {
+  const on = (cores: string, how: string): Row[] => [
+    { id: `cores.${id}.${cores}.rate`, what: `${what}, ${how}`, unit: 'MB/s', better: 'higher' },
+    { id: `cores.${id}.${cores}.cpu`, what: `${what}, ${how}`, unit: 'broker CPU-s/GB', better: 'lower' },
+  ]
+  const busiest: Row = {
+    id: `cores.${id}.all.busiest`,
+    what: `${what}, all cores`,
+    unit: 'CPU-s/GB of the busiest thread',
+    better: 'lower',
+  }
+  return [...on('one', 'one core'), ...on('all', 'all cores'), busiest]
+}
+
 function latency(cell: string, what: string): Row[] {
   return modes.flatMap(([mode, how]): Row[] => [
     { id: `${cell}.${mode}.p50`, what: `${what}, ${how}`, unit: 'p50 ms', better: 'lower', ratio: 0.5 },
@@ -149,6 +163,8 @@ export const ROWS: readonly Row[] = [
   { id: 'clean-tests.mock', what: "the same, beside librdkafka's mock cluster instead of Kafka", unit: 'ms', better: 'lower' },
   ...load('produce', 'produce 1 KiB × 16 partitions, acks=1'),
   ...load('produce-small', 'produce 100 B × 16 partitions, acks=1'),
+  ...cores('large', 'as many records of 1 KiB as it takes'),
+  ...cores('small', 'as many records of 100 B as it takes'),
   ...latency('latency', 'one in flight, 100 B, acks=all'),
   ...transactions('transactions', '8 producers, transactions of 10 × 100 B in 2 partitions'),
   ...catchUp('warm', 'catch-up read, 1 KiB × 16 partitions, page cache warm'),

@@ -12,7 +12,7 @@ const RECORD_BYTES = 1024
 export async function benchCatchUp(bench: Bench): Promise<void> {
   const count = bench.quick ? 500_000 : 3_000_000
   const probe = await bench.probe()
-  await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`] }, async peers => {
+  await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], withFastest: true }, async peers => {
     for (const peer of peers) {
       await withAdmin(peer, admin => admin.createTopics([{ name: TOPIC, numPartitions: PARTITIONS }]))
       const load = { topic: TOPIC, records: count, recordBytes: RECORD_BYTES, batchBytes: 131_072 }
@@ -24,6 +24,7 @@ export async function benchCatchUp(bench: Bench): Promise<void> {
         // Round 0 is a warm-up for both brokers.
         if (round === 0 && cache === 'cold') continue
         for (const peer of peers) {
+          if (cache === 'cold' && (peer.name === 'kfake' || peer.name === 'floor')) continue
           if (cache === 'cold') await evictSegments(peer)
           const before = cpuSeconds(peer.pid)
           const {

@@ -14,7 +14,7 @@ const RECORD_BYTES = 1024
 export async function benchConsume(bench: Bench): Promise<void> {
   const count = bench.quick ? 500_000 : 3_000_000
   const tool = bench.kafkaTool()
-  await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`] }, async peers => {
+  await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], withFastest: true }, async peers => {
     for (const peer of peers) {
       await withAdmin(peer, admin => admin.createTopics([{ name: TOPIC, numPartitions: PARTITIONS }]))
       const load = { topic: TOPIC, records: count, recordBytes: RECORD_BYTES, batchBytes: 131_072 }

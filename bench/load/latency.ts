@@ -1,7 +1,7 @@
 // Latency with one record in flight: 100 bytes, produced with acks=all to one partition, acknowledged and read back.
 // The same client measures both brokers.
 import { type Bench, withAdmin } from '../bench.ts'
-import { MODES } from '../peers.ts'
+import { MODES, type Peer, pause } from '../peers.ts'
 
 /** Records that a new broker is measured with while it still compiles its code. The probe sends 200 others before them. */
 const FIRST_RECORDS = 1500
@@ -19,13 +19,13 @@ async function latency(bench: Bench, cell: string, nodeCount: number): Promise<v
   const count = bench.quick ? 1000 : 5000
   const probe = await bench.probe()
   for (const mode of MODES) {
-    await bench.withPeers({ ...mode, nodeCount }, async peers => {
-      for (const peer of peers) {
-        await withAdmin(peer, admin => admin.createTopics([{ name: 'first', numPartitions: 1 }]))
-        const { p99 } = await probe.latency({ bootstrap: peer.bootstrap, topic: 'first', count: FIRST_RECORDS, bytes: 100 })
-        bench.say(`${mode.id}, first records, ${peer.name}: p99 ${(p99 / 1000).toFixed(2)} ms`)
-        bench.results.add(`${cell}.${mode.id}.first-p99`, peer.name, p99 / 1000)
-      }
+    const settings = { ...mode, nodeCount, withFastest: mode.id === 'paged' }
+    // Each round needs new brokers, and Apache Kafka starts slowly. So only the row of the second comparison has several.
+    for (let round = 0; round < (settings.withFastest && nodeCount === 1 ? bench.rounds(5) : 1) - 1; round++) {
+      await bench.withPeers(settings, peers => firstRecords(bench, `${cell}.${mode.id}`, peers))
+    }
+    await bench.withPeers(settings, async peers => {
+      await firstRecords(bench, `${cell}.${mode.id}`, peers)
       // Round 0 is a warm-up for both brokers.
       for (let round = 0; round <= bench.rounds(3); round++) {
         for (const peer of peers) {
@@ -43,5 +43,18 @@ async function latency(bench: Bench, cell: string, nodeCount: number): Promise<v
         }
       }
     })
+  }
+}
+
+async function firstRecords(bench: Bench, row: string, peers: readonly Peer[]): Promise<void> {
+  const probe = await bench.probe()
+  // A JVM goes on compiling after its start, which would delay the others.
+  await pause(3000)
+  for (const peer of peers) {
+    await withAdmin(peer, admin => admin.createTopics([{ name: 'first', numPartitions: 1 }]))
+    const { p99 } = await probe.latency({ bootstrap: peer.bootstrap, topic: 'first', count: FIRST_RECORDS, bytes: 100 })
+    bench.say(`first records, ${peer.name}: p99 ${(p99 / 1000).toFixed(2)} ms`)
+    bench.results.add(`${row}.first-p99`, peer.name, p99 / 1000)
+    await pause(500)
   }
 }

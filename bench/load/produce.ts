@@ -1,7 +1,7 @@
 // Throughput of ProducerPerformance with 16 partitions, and the CPU time of the broker processes: one node with acks=1,
 // and three nodes with replication factor 3 and acks=all. There are two modes, each with the same guarantee for both brokers:
 // flushed before the acknowledgement (Ottla's default), and written to the page cache (Apache Kafka's default).
-import { type Bench, withAdmin } from '../bench.ts'
+import { type Bench, deleteTopic, withAdmin } from '../bench.ts'
 import { cpuSecondsOfAll, MODES, type Peer, residentMegabytesOfAll } from '../peers.ts'
 import { type Load, producerPerformance } from './producer-performance.ts'
 
@@ -35,7 +35,7 @@ function small(bench: Bench): Shape {
 
 async function produce(bench: Bench, cell: string, { nodeCount, ...load }: Shape & { nodeCount: number }): Promise<void> {
   for (const mode of MODES) {
-    await bench.withPeers({ ...mode, nodeCount }, async peers => {
+    await bench.withPeers({ ...mode, nodeCount, withFastest: mode.id === 'paged' }, async peers => {
       // Round 0 is a warm-up for both and is not measured: half of a JVM's first run is compilation.
       for (let round = 0; round <= bench.rounds(3); round++) {
         for (const peer of peers) {
@@ -64,7 +64,7 @@ async function produceOnce(tool: string, peer: Peer, load: Load) {
     const before = cpuSecondsOfAll(peer)
     const figures = await producerPerformance(tool, peer, load)
     const cpu = cpuSecondsOfAll(peer) - before
-    await admin.deleteTopics([load.topic])
+    await deleteTopic(admin, load.topic)
     return { ...figures, cpuPerGigabyte: cpu / ((load.records * load.recordBytes) / 1e9) }
   })
 }

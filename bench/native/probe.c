@@ -2,16 +2,23 @@
 //   probe latency BOOTSTRAP TOPIC COUNT BYTES        one record in flight: produced with acks=all, acknowledged, and read back, COUNT times
 //   probe read BOOTSTRAP TOPIC PARTITIONS COUNT      reads all partitions from the start until COUNT records have arrived
 //   probe mock COUNT                                 COUNT tests with librdkafka's mock cluster: a new topic and group, 10 records in and out
+//   probe flood PORT FILE COUNT                      sends the request in FILE COUNT times to this machine, without librdkafka
 // Prints one line of JSON. Build: gcc -O2 -o probe probe.c -lrdkafka
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/sendfile.h>
 #include <time.h>
+#include <unistd.h>
 
 #define WARM_UP 200
+#define FLOOD_DEPTH 5
 
 static char why[512];
 
@@ -173,10 +180,34 @@ static void mock_tests(int count) {
   printf("]\n");
 }
 
+// ----------------------------------------------------------------------------------------------------------------------------- flood
+
+static void skip_answer(int broker) {
+  static char answer[65536];
+  uint32_t size;
+  if (recv(broker, &size, 4, MSG_WAITALL) != 4 || (size = ntohl(size)) > sizeof answer || recv(broker, answer, size, MSG_WAITALL) != size)
+    fail("flood", "the broker did not answer");
+}
+
+// sendfile copies nothing, so nearly all cores are left to the broker.
+static void flood(int port, const char *path, int count) {
+  struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+  int file = open(path, O_RDONLY), broker = socket(AF_INET, SOCK_STREAM, 0);
+  if (file < 0 || connect(broker, (struct sockaddr *)&address, sizeof address) != 0) fail("flood", strerror(errno));
+  off_t size = lseek(file, 0, SEEK_END);
+  for (int i = 0; i < count + FLOOD_DEPTH; i++) {
+    if (i >= FLOOD_DEPTH) skip_answer(broker);
+    for (off_t at = 0; i < count && at < size;)
+      if (sendfile(broker, file, &at, size - at) < 0) fail("flood", strerror(errno));
+  }
+  printf("{}\n");
+}
+
 int main(int argc, char **argv) {
   if (argc == 6 && strcmp(argv[1], "latency") == 0) latency(argv[2], argv[3], atoi(argv[4]), atoi(argv[5]));
   else if (argc == 6 && strcmp(argv[1], "read") == 0) read_all(argv[2], argv[3], atoi(argv[4]), atol(argv[5]));
   else if (argc == 3 && strcmp(argv[1], "mock") == 0) mock_tests(atoi(argv[2]));
+  else if (argc == 5 && strcmp(argv[1], "flood") == 0) flood(atoi(argv[2]), argv[3], atoi(argv[4]));
   else fail("arguments", "see the head of probe.c");
   // Exits without closing the client, which would take seconds.
   fflush(stdout);

@@ -17,7 +17,7 @@ export function benchClusterIdle(bench: Bench): Promise<void> {
 
 async function idle(bench: Bench, cell: string, nodeCount: number): Promise<void> {
   for (let round = 0; round < bench.rounds(2); round++) {
-    await bench.withPeers({ nodeCount }, async peers => {
+    await bench.withPeers({ nodeCount, withFastest: true }, async peers => {
       await pause(SETTLE_MS)
       const before = peers.map(cpuSecondsOfAll)
       await pause(WATCH_MS)

@@ -1,10 +1,10 @@
 // Cold start: time from starting the process to the first record that is acknowledged and read back. Ottla starts with an empty directory.
-// Apache Kafka starts with data that was formatted and started once before, which is not measured.
+// Other brokers start with data that was started once before, which is not measured.
+// The floor starts only its process in front: the broker behind it is running, and creates the topic.
 import { Kafka } from '../../src/index.ts'
-import { kafkaLocal } from '../../test/compat/kafka-local.ts'
 import { type Bench, COMPILING_STARTS } from '../bench.ts'
 import { roundTrip } from '../load/round-trip.ts'
-import { type Peer, pause, residentMegabytesOfAll, startKafka, startOttla } from '../peers.ts'
+import { type Peer, pause, residentMegabytesOfAll, startOttla } from '../peers.ts'
 
 export function benchStart(bench: Bench): Promise<void> {
   return start(bench, 'start', 1)
@@ -15,31 +15,35 @@ export function benchClusterStart(bench: Bench): Promise<void> {
   return start(bench, 'cluster-start', 3)
 }
 
-async function start(bench: Bench, cell: string, nodeCount: number): Promise<void> {
-  const tool = kafkaLocal()
-  const kafka = typeof tool === 'string' ? await startKafka(tool, 19_451, [], nodeCount) : undefined
-  try {
-    await kafka?.halt()
+function start(bench: Bench, cell: string, nodeCount: number): Promise<void> {
+  const { against } = bench
+  const builds = against === undefined ? [{}] : [{}, { build: against }]
+  const inTurns = async (others: readonly Peer[]) => {
+    for (const other of others) await other.halt()
     for (let i = 0; i < COMPILING_STARTS; i++) {
-      const ottla = await startOttla([], nodeCount)
-      // The code is saved when a node has run for a second.
-      await pause(1500)
-      await ottla.stop()
+      for (const build of builds) {
+        const ottla = await startOttla([], nodeCount, build)
+        // The code is saved when a node has run for a second.
+        await pause(1500)
+        await ottla.stop()
+      }
     }
     for (let round = 0; round < bench.rounds(5); round++) {
-      let begun = performance.now()
-      const ottla = await startOttla([], nodeCount)
-      await firstRecord(bench, { cell, peer: ottla, round, begun, nodeCount })
-      await ottla.stop()
-      if (kafka === undefined) continue
-      begun = performance.now()
-      await kafka.start()
-      await firstRecord(bench, { cell, peer: kafka, round, begun, nodeCount })
-      await kafka.halt()
+      for (const build of builds) {
+        const begun = performance.now()
+        const ottla = await startOttla([], nodeCount, build)
+        await firstRecord(bench, { cell, peer: ottla, round, begun, nodeCount })
+        await ottla.stop()
+      }
+      for (const other of others) {
+        const begun = performance.now()
+        await other.start()
+        await firstRecord(bench, { cell, peer: other, round, begun, nodeCount })
+        await other.halt()
+      }
     }
-  } finally {
-    await kafka?.stop()
   }
+  return against === undefined ? bench.withOthers({ nodeCount, withFastest: true }, inTurns) : inTurns([])
 }
 
 async function firstRecord(

@@ -20,8 +20,9 @@ export interface Broker {
   kill(): Promise<void>
 }
 
-export function startBroker(args: readonly string[], timeoutMs = 30_000): Promise<Broker> {
-  const child = spawn(process.execPath, [CLI, 'start', '--json', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+/** @param o.cli  the command line of the build that is started */
+export function startBroker(args: readonly string[], timeoutMs = 30_000, { cli = CLI, env = process.env } = {}): Promise<Broker> {
+  const child = spawn(process.execPath, [cli, 'start', '--json', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   let log = ''
   child.stderr.on('data', (chunk: Buffer) => {
     log = (log + chunk.toString()).slice(-1_000_000)
