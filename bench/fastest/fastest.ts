@@ -39,7 +39,11 @@ export function startKfake(program: string): Promise<Peer> {
 export async function startFloor(): Promise<Peer> {
   // As one CommonJS script it starts sooner, and takes less memory.
   const script = built('bench/fastest/floor-child.cjs')
-  await build({ input: built('bench/fastest/floor-child.js'), platform: 'node', output: { file: script, format: 'cjs' } })
+  await build({
+    input: built('bench/fastest/floor-child.js'),
+    platform: 'node',
+    output: { file: script, format: 'cjs', codeSplitting: false },
+  })
   const behind = await startOttla([`advertised.listeners=PLAINTEXT://127.0.0.1:${FLOOR_PORT}`], 1, { port: BEHIND_FLOOR_PORT })
   const command = [process.execPath, script, String(FLOOR_PORT), String(BEHIND_FLOOR_PORT)] as const
   const floor = await startProcess({ name: 'floor', port: FLOOR_PORT, command })
