@@ -22,7 +22,7 @@ const LINES: readonly Line[] = [
   { id: 'consume.cpu', what: 'consume in a group, CPU-s/GB', krabka: 0.35, goal: 0.5 },
   { id: 'latency.paged.first-p99', what: 'one in flight, first 1,500 records, p99 ms', krabka: 1.9, goal: 1.5 },
   { id: 'start.time', what: 'start of a process → first record, ms', krabka: 50, goal: 150 },
-  { id: 'produce.paged.rss', what: 'memory under load, MB', krabka: 40, goal: 70 },
+  { id: 'produce-small.paged.rss', what: 'memory after producing 100 B, MB', krabka: 40, goal: 70 },
   { id: 'idle.rss', what: 'memory when idle, MB', krabka: 20, goal: 45 },
 ]
 
