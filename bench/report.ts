@@ -5,7 +5,7 @@ import { ROOT } from '../test/compat/root.ts'
 import { clientTable, savedClients } from './clients/table.ts'
 import { fastestTable } from './fastest/table.ts'
 import { picture } from './picture.ts'
-import { type Figure, goalText, median, type Origin, type PeerName, ratioText, spread, verdictText } from './results.ts'
+import { type Figure, goalText, median, type Origin, type PeerName, ratioText, show, spread, verdictText } from './results.ts'
 
 const PAGE = join(ROOT, 'docs', 'PERFORMANCE.md')
 const README = join(ROOT, 'README.md')
@@ -46,7 +46,8 @@ function summary(figures: readonly Figure[]): string {
 /** The table of the README's first screen, in plain units. */
 function threeFigures(figures: readonly Figure[]): string {
   const cellsOf = (peer: PeerName) => {
-    const of = (id: string) => median(figures.find(({ row }) => row.id === id)!.values[peer]!)
+    // Rounded from the figure that the page shows, so that the two agree.
+    const of = (id: string) => Number(show(median(figures.find(({ row }) => row.id === id)!.values[peer]!)))
     return [`${(of('start.time') / 1000).toFixed(1)} s`, `${of('idle.rss').toFixed(0)} MB`, `${of('produce.flushed.rate').toFixed(0)} MB/s`]
   }
   return [
