@@ -1,27 +1,40 @@
-// Loads the whole program: dist/bundle/ottla.cjs, and the client library, which it takes from dist/bundle/client.cjs (build/bundle.ts).
+// Loads the program: dist/bundle/ottla.cjs, the client library that it takes from dist/bundle/client.cjs, and dist/bundle/tools.cjs for
+// everything but a node (build/program.ts).
 
-interface Bundle {
+/** A public face of the package (build/faces.ts). */
+type Face = Record<string, unknown>
+
+interface Program {
   /** Loads everything that the first `startNode` or `startCluster` needs. */
   preload(): void
-  /**
-   * A public face of the package (build/faces.ts).
-   * @param path  '.' or for example './testing'
-   * @param runner  the module of the test runner, if the face needs one
-   */
-  face(path: string, runner?: object): Record<string, unknown>
-  /** A module that dist/bundle/simulation.cjs imports, by its path in the project. */
-  part(path: string): object
+  /** The face `ottla`. */
+  face(): Face
   /** bin/commands/main.ts */
   commandLine(): { run(forked?: import('node:child_process').ChildProcess[]): Promise<void> }
   /** Calls back when the first node of this process opens. `hasOthers`: it belongs to a cluster. */
   onFirstNode(callback: (hasOthers: boolean) => void): void
+  /** Calls back when a node of this process appends its first record as a leader. */
+  onFirstRecord(callback: () => void): void
+  /** Sets the function by which the program gets the tools at their first use. */
+  takeToolsFrom(load: () => Tools): void
 }
 
-type Use = 'server' | 'embedded' | 'cluster'
+interface Tools {
+  /**
+   * Any other face.
+   * @param path  for example './testing'
+   * @param runner  the module of the test runner, if the face needs one
+   */
+  face(path: string, runner?: object): Face
+  /** A module that dist/bundle/simulation.cjs imports, by its path in the project. */
+  part(path: string): object
+}
+
+type Use = 'server' | 'serving' | 'embedded' | 'cluster' | 'command'
 interface Script {
   wants(use: Use): boolean
   load(): void
-  save(use: Use): void
+  save(...uses: readonly Use[]): void
 }
 
 const path: typeof import('node:path') = require('node:path')
@@ -29,64 +42,91 @@ const { CompiledScript, interpretOnly }: { CompiledScript: new (file: string) =>
   require('./compiled-script.js')
 const { script: client, isOwnRealm }: { script: Script; isOwnRealm(): boolean } = require('./client-library.js')
 
-/** The client library comes first, because the program requires it. */
-const SCRIPTS = [client, new CompiledScript(path.join(__dirname, '../bundle/ottla.cjs'))]
-/** Time after which a node has compiled the functions of its start and of the first records. */
+const PROGRAM = new CompiledScript(path.join(__dirname, '../bundle/ottla.cjs'))
+const TOOLS = new CompiledScript(path.join(__dirname, '../bundle/tools.cjs'))
+const SCRIPTS = [client, PROGRAM, TOOLS]
+/** Time after which a node has compiled the functions of its start, or those for its first records. */
 const FIRST_STEPS_MS = 1000
 
-let loaded: Bundle | undefined
+let program: Program | undefined
+let tools: Tools | undefined
 let isHooked = false
+/** The saving that `saveSoon` has planned. */
+let planned: { readonly uses: Use[]; readonly timer: NodeJS.Timeout } | undefined
 
 /** Returns a public face of the package. */
-function face(name: string, runner?: object): Record<string, unknown> {
-  const bundle = load()
+function face(name: string, runner?: object): Face {
+  const loaded = loadProgram()
   // In jest, each test file would pay for it, and most use the client only.
-  if (isOwnRealm()) bundle.preload()
-  const found = bundle.face(name, runner)
+  if (isOwnRealm()) loaded.preload()
+  const found = name === '.' ? loaded.face() : loadTools().face(name, runner)
   if (!isHooked && (hasCodeToSave('embedded') || hasCodeToSave('cluster'))) {
-    bundle.onFirstNode(hasOthers => {
-      const use = hasOthers ? 'cluster' : 'embedded'
-      if (hasCodeToSave(use)) saveSoon(use)
-    })
+    isHooked = true
+    loaded.onFirstNode(hasOthers => saveSoon(hasOthers ? 'cluster' : 'embedded'))
   }
-  isHooked = true
   return found
 }
 
 /** @param isStart  true if the command runs nodes */
-function commandLine(isStart: boolean): ReturnType<Bundle['commandLine']> {
-  const bundle = load()
-  if (isStart && hasCodeToSave('server')) saveSoon('server')
-  return bundle.commandLine()
+function commandLine(isStart: boolean): ReturnType<Program['commandLine']> {
+  const loaded = loadProgram()
+  if (isStart) {
+    saveSoon('server')
+    // Most servers get their first record long after their start.
+    if (hasCodeToSave('serving')) loaded.onFirstRecord(() => saveSoon('serving'))
+  } else process.once('exit', code => code === 0 && TOOLS.save('command'))
+  return loaded.commandLine()
 }
 
 function part(name: string): object {
-  return load().part(name)
+  return loadTools().part(name)
 }
 
-function load(): Bundle {
-  if (loaded === undefined) {
-    if (isOwnRealm()) for (const script of SCRIPTS) script.load()
+function loadProgram(): Program {
+  if (program === undefined) {
+    // The client library comes first, because the program requires it.
+    if (isOwnRealm()) for (const script of [client, PROGRAM]) script.load()
     // Finds the module that was just loaded. A program that was bundled with Ottla has it inside.
-    loaded = require('../bundle/ottla.cjs') as Bundle
+    program = require('../bundle/ottla.cjs') as Program
+    program.takeToolsFrom(loadTools)
   }
-  return loaded
+  return program
+}
+
+/** Calls `require` only once: that of jest fails after the end of its test file, and the cluster of that file serves the next ones. */
+function loadTools(): Tools {
+  if (tools === undefined) {
+    loadProgram()
+    if (isOwnRealm()) TOOLS.load()
+    tools = require('../bundle/tools.cjs') as Tools
+  }
+  return tools
 }
 
 function hasCodeToSave(use: Use): boolean {
   return SCRIPTS.some(script => script.wants(use))
 }
 
-/** Saves the compiled code when the first steps of a node are done, or earlier if the process ends in order. */
+/** Saves the compiled code when the first steps of this use are done, or earlier if the process ends in order. */
 function saveSoon(use: Use): void {
+  if (!hasCodeToSave(use)) return
+  if (planned !== undefined) {
+    planned.uses.push(use)
+    planned.timer.refresh()
+    return
+  }
+  const uses = [use]
   const compileAgain = interpretOnly()
   const save = () => {
+    planned = undefined
+    process.off('exit', saveAtExit)
     compileAgain()
-    for (const script of SCRIPTS) script.save(use)
+    for (const script of SCRIPTS) script.save(...uses)
   }
-  setTimeout(save, FIRST_STEPS_MS).unref()
   // A start that was refused compiled little code. If that was saved, each later start would have to compile the rest.
-  process.once('exit', code => code === 0 && save())
+  const saveAtExit = (code: number) => code === 0 && save()
+  planned = { uses, timer: setTimeout(save, FIRST_STEPS_MS).unref() }
+  process.once('exit', saveAtExit)
 }
 
 module.exports = { face, commandLine, part }

@@ -18,8 +18,11 @@ const { createRequire, Module }: NodeModule = require('module')
 /** Fact: V8 has its own checksum of its flags at this place of all compiled code, from Node 20 to 24. Asking `node:v8` takes longer. */
 const FLAGS_AT = 12
 const CHECKSUM_BYTES = 4
-/** A process runs `ottla start`, embeds a node or a cluster, or only uses the client, to write or to read. */
-const USES = ['server', 'embedded', 'cluster', 'writer', 'reader'] as const
+/**
+ * A process runs `ottla start`, embeds a node or a cluster, or only uses the client, to write or to read. A server that gets a record
+ * counts again as `serving`, and any other command of the command line as `command`.
+ */
+const USES = ['server', 'embedded', 'cluster', 'writer', 'reader', 'serving', 'command'] as const
 type Use = (typeof USES)[number]
 /** The checksum, and the number of processes of each kind that have offered their code. */
 const HEAD_BYTES = CHECKSUM_BYTES + USES.length
@@ -40,12 +43,14 @@ let flags: string | undefined
 class CompiledScript {
   readonly #file: string
   readonly #codeFile: string
-  /** The script if its compiled code may still be offered. */
+  /** Undefined unless `load` has run the script. */
   #script: import('node:vm').Script | undefined
+  /** The kinds as which this process has offered its code. */
+  readonly #offered = new Set<Use>()
   /** How many processes of each kind have offered their code to the file which this process uses. */
   #authorCounts: Uint8Array = new Uint8Array(USES.length)
-  /** Size in bytes of the saved code; 0 if there is none for this script. */
-  #savedBytes = 0
+  /** True while the file holds code that V8 did not accept. */
+  #isRejected = false
   /**
    * Checksum of the script's path and text; it goes on with the compiled code. V8 checks neither the integrity of compiled code nor the
    * place of the script, whose path it shows in stack traces, and it compares only the length of the text.
@@ -61,7 +66,8 @@ class CompiledScript {
 
   /** True if a process of this kind should save the compiled code. */
   wants(use: Use): boolean {
-    return this.#script !== undefined && this.#authorCounts[USES.indexOf(use)]! < AUTHORS
+    if (this.#script === undefined || this.#offered.has(use)) return false
+    return this.#authorCounts[USES.indexOf(use)]! < AUTHORS && isWritable(path.dirname(this.#file))
   }
 
   /** Makes the script a loaded module, as `require` does. Does nothing if it is loaded already, or if there is no such file. */
@@ -77,7 +83,7 @@ class CompiledScript {
     const compiled = new vm.Script(text.toString('latin1'), { filename: this.#file, ...(cachedData === undefined ? {} : { cachedData }) })
     if (compiled.cachedDataRejected === true) {
       this.#authorCounts = new Uint8Array(USES.length)
-      this.#savedBytes = 0
+      this.#isRejected = true
     }
     this.#script = compiled
     const module = new Module(this.#file)
@@ -94,29 +100,32 @@ class CompiledScript {
     if (checksum(code, this.#textChecksum) !== bytes.readUInt32BE(0)) return undefined
     // A copy, because a view would keep the whole file in memory.
     this.#authorCounts = Uint8Array.from(bytes.subarray(CHECKSUM_BYTES, HEAD_BYTES))
-    this.#savedBytes = code.length
     return code
   }
 
   /** Saves the compiled code. Errors are ignored, because without it the next start is merely as slow as this one. */
-  save(use: Use): void {
-    const compiled = this.wants(use) ? this.#script : undefined
-    this.#script = undefined
-    if (compiled === undefined) return
+  save(...uses: readonly Use[]): void {
+    const wanted = uses.filter(use => this.wants(use))
+    const compiled = this.#script
+    if (compiled === undefined || wanted.length === 0) return
+    for (const use of wanted) this.#offered.add(use)
     const temporary = `${this.#codeFile}.${process.pid}`
     try {
-      // Fails where this process may not write, as in a container. So the code is not made in vain at each start.
+      // Fails where permissions do not tell that this process cannot write, as on Windows. So the code is not made in vain at each start.
       fs.writeFileSync(temporary, '')
       const made = compiled.createCachedData()
       // A node has changed how V8 uses memory (`stayLean`). The code is the same with the flags of the next process.
       made.write(flags!, FLAGS_AT, 'hex')
-      const code = (made.length < this.#savedBytes * (1 + LEAST_GROWTH) ? this.#savedCode() : undefined) ?? made
+      // Other processes may have saved their code since this one started.
+      const saved = this.#isRejected ? undefined : this.#savedCode()
+      const code = saved !== undefined && made.length < saved.length * (1 + LEAST_GROWTH) ? saved : made
       const head = Buffer.alloc(HEAD_BYTES)
       head.writeUInt32BE(checksum(code, this.#textChecksum))
       head.set(this.#authorCounts, CHECKSUM_BYTES)
-      head[CHECKSUM_BYTES + USES.indexOf(use)]!++
+      for (const use of wanted) head[CHECKSUM_BYTES + USES.indexOf(use)]!++
       fs.writeFileSync(temporary, Buffer.concat([head, code]))
       fs.renameSync(temporary, this.#codeFile)
+      this.#isRejected = false
       this.#removeOldest()
     } catch {
       try {
@@ -160,6 +169,15 @@ function interpretOnly(): () => void {
  */
 function flagsOfV8(): string {
   return new vm.Script('0').createCachedData().toString('hex', FLAGS_AT, FLAGS_AT + 4)
+}
+
+function isWritable(folder: string): boolean {
+  try {
+    fs.accessSync(folder, fs.constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** CRC-32, because a cryptographic digest of script and code would take a third of the time that loading them takes. */

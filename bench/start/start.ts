@@ -23,7 +23,8 @@ function start(bench: Bench, cell: string, nodeCount: number): Promise<void> {
     for (let i = 0; i < COMPILING_STARTS; i++) {
       for (const build of builds) {
         const ottla = await startOttla([], nodeCount, build)
-        // The code is saved when a node has run for a second.
+        await roundTrip(new Kafka({ bootstrapServers: ottla.bootstrap }), 'compiling')
+        // The code is saved a second after the first record.
         await pause(1500)
         await ottla.stop()
       }

@@ -16,11 +16,24 @@ const SCRIPT = `
 const library = require('./client.cjs')
 let opens = () => {}
 const face = { release: () => 1, startNode: () => opens(), library }
-module.exports = { preload() {}, face: () => face, onFirstNode: callback => { opens = callback } }`
+let appends = () => {}
+const server = { append: () => { appends(); return [1, 2, 3].map(n => n * 2) }, tool: () => tools().run() }
+let tools
+module.exports = {
+  preload() {},
+  face: () => face,
+  commandLine: () => server,
+  takeToolsFrom: load => { tools = load },
+  onFirstNode: callback => { opens = callback },
+  onFirstRecord: callback => { appends = callback },
+}`
+const TOOLS = "require('./ottla.cjs'); module.exports = { run: () => 'ran' }"
 const NEXT_SCRIPT = SCRIPT.replace('=> 1', '=> 2')
 /** The bytes that count the processes which have saved the code: servers, embedded nodes, embedded clusters, writers and readers. */
 const countsOf = (code: Buffer) => [...code.subarray(4, 9)]
-const codeOf = (code: Buffer) => code.subarray(9)
+/** The two bytes after them: servers that got a record, and other commands. */
+const laterCountsOf = (code: Buffer) => [...code.subarray(9, 11)]
+const codeOf = (code: Buffer) => code.subarray(11)
 
 let folder: string
 beforeEach(() => {
@@ -29,6 +42,7 @@ beforeEach(() => {
   for (const name of ['bundled.js', 'client-library.js', 'compiled-script.js']) cpSync(built(join('bin', name)), join(folder, 'bin', name))
   writeFileSync(join(folder, 'bundle/ottla.cjs'), SCRIPT)
   writeFileSync(join(folder, 'bundle/client.cjs'), LIBRARY)
+  writeFileSync(join(folder, 'bundle/tools.cjs'), TOOLS)
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -52,6 +66,38 @@ test('the first five processes that run a node save the compiled code', () => {
   run('')
   expect(saved()).toEqual([])
   expect([1, 2, 3, 4, 5, 6].map(() => countsOf(start())[1])).toEqual([1, 2, 3, 4, 5, 5])
+})
+
+/** Runs code in a new process of the command line, and returns the saved code of a script. */
+function command(code: string, { isStart, script }: { readonly isStart: boolean; readonly script: string }): Buffer {
+  const program = `const server = require('./bin/bundled.js').commandLine(${isStart}); ${code}`
+  execFileSync(process.execPath, ['-e', program], { cwd: folder })
+  return readFileSync(join(folder, 'bundle', `${script}.${THIS_NODE}`))
+}
+const serve = (code: string) => command(code, { isStart: true, script: 'ottla' })
+
+test('servers that get a record add their code, however many idle ones saved theirs before', () => {
+  const idle = [1, 2, 3, 4, 5, 6].map(() => serve('')).at(-1)!
+  expect([countsOf(idle)[0], laterCountsOf(idle)[0]]).toEqual([5, 0])
+  const serving = [1, 2, 3, 4, 5, 6].map(() => serve('server.append()'))
+  expect(serving.map(code => laterCountsOf(code)[0])).toEqual([1, 2, 3, 4, 5, 5])
+  expect(serving[0]!.length).toBeGreaterThan(idle.length)
+})
+
+test('a server that gets its first record after it has saved the code saves it again', () => {
+  const isSaved = `require('fs').existsSync('bundle/ottla.${THIS_NODE}')`
+  const code = serve(`const wait = setInterval(() => ${isSaved} && (clearInterval(wait), server.append()), 20)`)
+  expect([countsOf(code)[0], laterCountsOf(code)[0]]).toEqual([1, 1])
+})
+
+test('a server that gets a record at once counts for both kinds', () => {
+  const code = serve('server.append()')
+  expect([countsOf(code)[0], laterCountsOf(code)[0]]).toEqual([1, 1])
+})
+
+test('other commands save the code of the tools only', () => {
+  expect(laterCountsOf(command('server.tool()', { isStart: false, script: 'tools' }))).toEqual([0, 1])
+  expect(saved()).toEqual([`tools.${THIS_NODE}`])
 })
 
 test('the file with the saved code does not stay in memory', () => {

@@ -34,8 +34,8 @@ test.each(FACES.filter(({ isClient }) => isClient))('$path loads the client libr
   expect(loaded.trim().split(',')).toEqual(files.map(built))
 })
 
-test('the program loads only those modules of Node at its start that every node needs', () => {
-  const atStart = readFileSync(built('bundle/ottla.cjs'), 'utf8').matchAll(/^let \w+ = require\("node:(.*)"\)/gm)
+test.each(['ottla.cjs', 'tools.cjs'])('%s loads only those modules of Node at its start that every node needs', script => {
+  const atStart = readFileSync(built(`bundle/${script}`), 'utf8').matchAll(/^let \w+ = require\("node:(.*)"\)/gm)
   expect([...atStart].map(([, name]) => name).sort()).toEqual(['buffer', 'crypto', 'fs', 'net', 'os', 'path', 'util'])
 })
 
