@@ -89,6 +89,8 @@ function loadProgram(): Program {
     // Finds the module that was just loaded. A program that was bundled with Ottla has it inside.
     program = require('../bundle/ottla.cjs') as Program
     program.takeToolsFrom(loadTools)
+    // After `jest.resetModules()`, the tools would get a second copy of the program.
+    if (!isOwnRealm()) loadTools()
   }
   return program
 }

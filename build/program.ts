@@ -61,6 +61,9 @@ const RUNNER_PREFIX = '\0runner:'
 /** The bundler's call for the tools, and the function in its place, which bin/bundled.ts sets. */
 const REQUIRE_TOOLS = 'require("./tools.cjs")'
 const LOAD_TOOLS = 'loadTools'
+/** The bundler's call for ottla.cjs in the tools, and its name for the result. */
+const REQUIRE_NODE = 'require("./ottla.cjs")'
+const NODE_SCRIPT = 'require_ottla'
 
 /** The scripts call each other by names that the bundler chooses. In another build, the same name may be another function. */
 const REPLACED = 'the files of Ottla were replaced while this process was running: start it again'
@@ -104,9 +107,20 @@ export async function bundleProgram(root: string, { parts, plugins, onwarn }: Op
   const id = createHash('sha256').update(node.code).digest('hex').slice(0, 16)
   return {
     node: `let ${LOAD_TOOLS};\nexports.buildId = "${id}";\n${finished(node.code).replaceAll(REQUIRE_TOOLS, `${LOAD_TOOLS}()`)}`,
-    tools: `if (require("./ottla.cjs").buildId !== "${id}") throw new Error("${REPLACED}");\n${finished(tools.code)}`,
+    tools: withOneNodeScript(finished(tools.code), id),
     modules: [...node.moduleIds, ...tools.moduleIds],
   }
+}
+
+/**
+ * Makes the tools require ottla.cjs only at their start, where they check its build. Later, the `require` of jest fails or returns a second
+ * copy.
+ */
+function withOneNodeScript(tools: string, buildId: string): string {
+  const [before, after] = tools.split(`const ${NODE_SCRIPT} = ${REQUIRE_NODE};\n`)
+  if (after === undefined) throw new Error('the tools do not load ottla.cjs as expected')
+  const check = `if (${NODE_SCRIPT}.buildId !== "${buildId}") throw new Error("${REPLACED}");`
+  return `${before}const ${NODE_SCRIPT} = ${REQUIRE_NODE};\n${check}\n${after.replaceAll(REQUIRE_NODE, () => NODE_SCRIPT)}`
 }
 
 function finished(code: string): string {

@@ -3,7 +3,7 @@
 // million steps, and may take seconds to read one. So we differ from Kafka: an expression of a client has the limits below.
 // Facts: https://github.com/google/re2/wiki/Syntax; RE2J.
 //
-// The bundle evaluates re2js when one of its names is first used (build/bundle.ts), so none is used at the top of this file.
+// The bundle evaluates re2js when one of its names is first used (build/program.ts), so none is used at the top of this file.
 import { RE2JSSyntaxException, RE2Set } from 're2js'
 
 /** An expression has about one step for each character, repetitions multiplied. A match takes each step once for each character. */

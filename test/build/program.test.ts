@@ -45,6 +45,24 @@ test.each(['ottla', 'tools'])('%s.cjs exports no variable that has its value onl
   expect(kinds.filter(([, kind]) => kind === 'undefined')).toEqual([])
 })
 
+test('the tools require the script of a node once, because a later `require` fails in jest', () => {
+  expect(readFileSync(built('bundle/tools.cjs'), 'utf8').match(/require\("\.\/ottla\.cjs"\)/g)).toHaveLength(1)
+})
+
+test('a server whose files were upgraded says why its console does not open, and goes on serving', async () => {
+  const hook = join(folder, 'hook.cjs')
+  writeFileSync(hook, `setImmediate(() => { require(${JSON.stringify(built('bundle/ottla.cjs'))}).buildId = 'the release before' })`)
+  const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(hook)}` }
+  const broker = await startBroker(['--port', '0', '--memory', '--console', '0'], undefined, { env })
+  try {
+    await expect(fetch(broker.console!)).rejects.toThrow()
+    await roundTrip(new Kafka({ bootstrapServers: broker.bootstrap }), 'orders')
+  } finally {
+    await broker.stop()
+  }
+  expect(broker.log()).toMatch(/the console cannot be loaded.*start it again/)
+})
+
 test('a process refuses the tools of another build, which an upgrade has installed while it runs', () => {
   const failure = run(`
     const { startNode } = require('./index.cjs')

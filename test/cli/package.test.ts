@@ -172,6 +172,29 @@ module.exports = class extends Sequencer { sort = tests => [...tests].sort((a, b
   )
 
   test(
+    'after `jest.resetModules()`, a node with an archive and a cluster on the disk still use one copy of the program',
+    () => {
+      const files = {
+        'jest.config.js': 'module.exports = { resetModules: true }',
+        'after-reset/node.test.js': `const { startNode } = require('ottla')
+test('node', async () => {
+  const node = await startNode({ dataDirectory: 'reset/node', port: 0, tls: true, config: { 'archive.address': require('path').resolve('reset/archive') } })
+  await node.close()
+}, 30_000)`,
+        'after-reset/cluster.test.js': `const { startCluster } = require('ottla/testing')
+test('cluster', async () => {
+  const cluster = await startCluster({ directory: 'reset/cluster' })
+  await cluster.close()
+}, 30_000)`,
+      }
+      const { status, output } = run(files, 'node_modules/jest/bin/jest.js', 'after-reset')
+      expect(output).toMatch(/Tests: +2 passed, 2 total/)
+      expect(status).toBe(0)
+    },
+    RUN_MS,
+  )
+
+  test(
     'vitest runs it',
     () => {
       const text = `${IMPORTS}import { expect, test } from 'vitest'\n${ROUND_TRIP}\ntest('a', async () => {${CHECKS}\n}, 60_000)`

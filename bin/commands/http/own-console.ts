@@ -90,7 +90,10 @@ export function serveOwnConsole(port: LazyPort, cluster: OwnCluster, o: { readon
   const keys = isLoopback(host) ? undefined : (cluster.keys ?? node?.listener.keys)
   const isPrivate = securityProtocol === 'SASL_SSL' || node?.isAlone === true || bootstrapServers.split(',').every(isOnThisMachine)
   port.serve(async () => {
-    const { openWebConsole } = await import('../../../src/index/http/web-console.ts')
+    const { openWebConsole } = await import('../../../src/index/http/web-console.ts').catch((error: Error) => {
+      o.logger.log('warn', 'the console cannot be loaded', { reason: error.message })
+      throw error
+    })
     const { ownConnection } = await import('../start/own-connection.ts')
     const { localClusterIn } = await import('./local-nodes.ts')
     return openWebConsole({
