@@ -77,7 +77,7 @@ const HELP = `npm run bench [-- options]
   --archive ADDRESS  a bucket for the cells with tiered storage (default: a temporary folder)
   --report           afterwards, write docs/PERFORMANCE.md and its picture from the newest figures
   --report-only      the same without measuring
-Results are printed, and written to bench/results/, which the report is made from. All of it takes an hour and a half.
+Results are printed, and written to bench/results/, which the report is made from. All of it takes two hours.
 Apache Kafka needs kafka-local (KAFKA_LOCAL_TOOL, default
 ../shared/tools/kafka-local) and java; clean-tests, latency, catch-up, tail and tiered need gcc and librdkafka. clients
 installs the other clients from npm into ~/.cache/ottla-compat. kfake needs go, and cores needs taskset.
