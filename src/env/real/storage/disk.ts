@@ -4,6 +4,7 @@ import { constants, promises as fs } from 'node:fs'
 import * as path from 'node:path'
 import { type Clock, type DirectoryEntry, type Disk, type DiskFile, EnvError } from '../../env.ts'
 import { envError } from '../errors.ts'
+import { BlockSizes } from './block-sizes.ts'
 import { RealFile } from './file.ts'
 import { makeDirectory } from './make-directory.ts'
 import { removeEntry, renameEntry, syncDirectory } from './names.ts'
@@ -50,6 +51,7 @@ export class RealDisk implements Disk {
   readonly #pool: Pool
   readonly #breaker: Breaker
   readonly #secondCore = new SecondCore()
+  readonly #blockSizes = new BlockSizes()
 
   constructor(clock: Clock, pool: Pool) {
     this.#clock = clock
@@ -105,7 +107,8 @@ export class RealDisk implements Disk {
   space(path: string): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
     return this.#call('read', `measure the file system of ${path}`, async () => {
       const stats = await fs.statfs(path)
-      return { totalBytes: stats.blocks * stats.bsize, freeBytes: stats.bavail * stats.bsize }
+      const blockBytes = await this.#blockSizes.of(path, stats)
+      return { totalBytes: stats.blocks * blockBytes, freeBytes: stats.bavail * blockBytes }
     })
   }
 
