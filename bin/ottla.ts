@@ -2,13 +2,20 @@
 // Entry point of the command line. It is CommonJS on purpose (bin/package.json):
 // up to version 20, Node reads ES modules through libuv's thread pool, which fixes the pool's size at first use.
 // Only a CommonJS entry can still set the size. A node uses 16 threads for its disk; a client command needs no more than the default.
+// This file uses no syntax that Node 12 lacks (`??`, `?.`), so that old releases get as far as this check.
+const { bun, node } = process.versions
+if (bun !== undefined || typeof process.getBuiltinModule !== 'function') {
+  const runtime = bun === undefined ? `Node ${node}` : `Bun ${bun}`
+  process.stderr.write(`ottla: this command does not run on ${runtime}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`)
+  process.exit(1)
+}
 // Everybody on the machine can read the command line of a process, so secrets are removed from it.
 const SECRET_SETTING = /^((?:-X|--set=)?(?:\d+:)?[\w.-]*(?:users|secret|password|jaas\.config|keystore\.key)=).*/is
 const SCRAM_CREDENTIAL = /(SCRAM-SHA-\d+=).*/is
 const URL_WITH_PASSWORD = /(https?:\/\/[^:/]*:).*@/is
 const addsUser = process.argv[2] === 'user' && process.argv[3] === 'add'
 const title = process.argv.map((arg, i, all) => {
-  const before = all[i - 1] ?? ''
+  const before = all[i - 1] || ''
   const isUser = before === '--user' || arg.startsWith('--user=') || (addsUser && i > 3 && !before.startsWith('-'))
   return isUser
     ? arg.replace(/:.*/s, ':')
@@ -17,10 +24,10 @@ const title = process.argv.map((arg, i, all) => {
 if (title.join() !== process.argv.join()) process.title = title.join(' ')
 // Compose files and CI jobs replace a missing value by nothing, so an empty variable is not set.
 for (const name of ['OTTLA_BOOTSTRAP_SERVER', 'OTTLA_DATA', 'OTTLA_USER', 'OTTLA_PASSWORD', 'UV_THREADPOOL_SIZE', 'NO_COLOR']) {
-  if (process.env[name]?.trim() === '') delete process.env[name]
+  if ((process.env[name] || '').trim() === '') delete process.env[name]
 }
 const isStart = process.argv[2] === 'start'
-if (isStart) process.env['UV_THREADPOOL_SIZE'] ??= '16'
+if (isStart && !process.env['UV_THREADPOOL_SIZE']) process.env['UV_THREADPOOL_SIZE'] = '16'
 type Forked = import('node:child_process').ChildProcess[]
 const { forkMembers }: { forkMembers(args: readonly string[]): Forked } = require('./members.js')
 const forked = forkMembers(process.argv.slice(2))

@@ -11,7 +11,7 @@
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each public face (faces.ts).
 // - packages/kafkajs/dist (kafkajs-package.ts).
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Plugin, rolldown } from 'rolldown'
@@ -88,6 +88,8 @@ function ascii(code: string): string {
   return code.replace(/[^\0-\x7f]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
+// These files tell Node which of the compiled files are CommonJS.
+for (const file of ['bin/package.json', 'bin/commands/package.json']) copyFileSync(join(ROOT, file), join(DIST, file))
 rmSync(BUNDLE, { recursive: true, force: true })
 mkdirSync(BUNDLE, { recursive: true })
 const client = await bundleClient(ROOT, refuse)

@@ -126,7 +126,7 @@ export function withLateLoading(code: string, modules: readonly string[]): strin
   const inFunctions = late.replace(/^\s.*\brequire\(".*$/gm, line =>
     line.replaceAll(/\brequire\("([^"]+)"\)/g, (call, name) => (isBuiltin(name) ? `${LATE_REQUIRE}("${name}")` : call)),
   )
-  return `${DECLARATION}${inFunctions}`
+  return `${DECLARATION}${inFunctions.replaceAll('process.getBuiltinModule(', `${LATE_REQUIRE}(`)}`
 }
 
 /** Makes the script take the modules of Node at its start without `require` too: that of jest 25 and 26 does not know `node:` names. */
@@ -136,7 +136,7 @@ export function withoutNodeRequires(code: string): string {
 }
 
 const LATE_REQUIRE = 'requireOfNode'
-/** Runtimes other than Node may lack the function. */
+/** Node 21 and other runtimes lack the function. They run no broker, but they run the client. */
 const DECLARATION = `const ${LATE_REQUIRE} = process.getBuiltinModule ?? require;\n`
 
 /** Windows has other separators. */

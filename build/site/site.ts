@@ -49,7 +49,7 @@ async function schemasOfCluster(): Promise<Schema[]> {
     'export function schema(...given) { const made = define(...given); globalThis.schemas.push(made); return made }\nfunction define'
   const { code } = await bundleCluster({
     name: 'list-schemas',
-    transform: (source, id) => (id.endsWith('/src/protocol/schema.ts') ? source.replace('export function schema', listing) : null),
+    transform: (source, id) => (id === join(ROOT, 'src/protocol/schema.ts') ? source.replace('export function schema', listing) : null),
   })
   const schemas: Schema[] = []
   const MessageChannel = class {
@@ -62,7 +62,7 @@ async function schemasOfCluster(): Promise<Schema[]> {
 const codecs = codecsOfPage(await schemasOfCluster())
 const cluster = await bundleCluster({
   name: 'codecs',
-  load: id => (id.endsWith('/src/protocol/precompiled.ts') ? `export const PRECOMPILED = ${codecs}` : null),
+  load: id => (id === join(ROOT, 'src/protocol/precompiled.ts') ? `export const PRECOMPILED = ${codecs}` : null),
 })
 const files = new Map(Object.entries(builtPages().learn).map(([name, { body }]) => [name, body]))
 const page = files

@@ -1,5 +1,16 @@
 import { tmpdir, totalmem } from 'node:os'
 
+/**
+ * Bun's sockets lack what a node uses, and its nodes answer no client. bin/ottla.ts makes the same check for the command line.
+ * @throws Error if this runtime cannot run a node
+ */
+export function refuseUnsupportedRuntime(): void {
+  const { bun, node } = process.versions
+  if (bun === undefined && typeof process.getBuiltinModule === 'function') return
+  const runtime = bun === undefined ? `Node ${node}` : `Bun ${bun}`
+  throw new Error(`Ottla's broker does not run on ${runtime}. Use Node 20.19 or a later 20, or Node 22.3 or later.`)
+}
+
 /** CPU time that this process has used since it began, and its current memory. */
 export function processUsage(): { readonly cpuMs: number; readonly residentBytes: number } {
   const { user, system } = process.cpuUsage()

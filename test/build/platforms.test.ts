@@ -1,0 +1,57 @@
+// The checkout on Windows, and runtimes that cannot run a broker.
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, test } from 'vitest'
+import { built, ROOT } from '../compat/root.ts'
+
+const manifest = (folder: string) => JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8'))
+
+test.each(['.', 'build/reference'])('the scripts of %s run in cmd.exe: programs of Node, joined by && alone', folder => {
+  const steps = Object.values<string>(manifest(folder).scripts).flatMap(script => script.split(' && '))
+  expect(steps.filter(step => !/^(node|npm|tsc|biome|vitest|typedoc)( [\w./:=-]+)*$/.test(step))).toEqual([])
+})
+
+test.skipIf(!existsSync(join(ROOT, '.git')))('Git for Windows checks scripts and sources out with LF (needs a repository)', () => {
+  const paths = ['image/files/opt/ottla/set-up', 'image/Containerfile', 'bin/ottla.ts', 'examples/round-trip.sh']
+  const { stdout } = spawnSync('git', ['check-attr', 'eol', '--', ...paths], { cwd: ROOT, encoding: 'utf8' })
+  expect(stdout).toBe(paths.map(path => `${path}: eol: lf\n`).join(''))
+})
+
+test.each(['.', 'packages/kafkajs'])('`engines` of %s leaves out the releases without process.getBuiltinModule', folder => {
+  expect(manifest(folder).engines.node).toBe('^20.19 || >=22.3')
+})
+
+test('the entry of the command line has no operator that Node 12 cannot read', () => {
+  expect(readFileSync(built('bin/ottla.js'), 'utf8').replace(/^\/\/.*/gm, '')).not.toMatch(/\?\?|\?\.|\|\|=|&&=/)
+})
+
+describe.each([
+  ['an old Node', 'delete process.getBuiltinModule', `Node ${process.versions.node}`],
+  ['Bun', "process.versions.bun = '1.2.3'", 'Bun 1.2.3'],
+])('on %s', (_, disguise, name) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-runtime-'))
+  const hook = join(folder, 'hook.cjs')
+  writeFileSync(hook, disguise)
+  afterAll(() => rmSync(folder, { recursive: true }))
+  const run = (...args: string[]) => spawnSync(process.execPath, ['-r', hook, ...args], { cwd: built('.'), encoding: 'utf8' })
+  const sentence = `does not run on ${name}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`
+
+  test('the command line ends with a sentence', () => {
+    expect(run('bin/ottla.js', 'start', '-n', '3')).toMatchObject({ status: 1, stdout: '', stderr: `ottla: this command ${sentence}` })
+  })
+
+  test.each([
+    "require('./index.cjs').startNode({ memory: true })",
+    `require('./index.cjs').startNode({ dataDirectory: ${JSON.stringify(folder)} })`,
+    "require('./testing.cjs').startCluster()",
+  ])('a broker in a program is refused with a sentence (%#)', start => {
+    expect(run('-e', `${start}.catch(error => console.log(error.message))`).stdout).toBe(`Ottla's broker ${sentence}`)
+  })
+
+  test('a program can still make clients', () => {
+    const program = "new (require('./kafkajs.cjs').Kafka)({ brokers: ['kafka:9092'] }).producer(); console.log('made')"
+    expect(run('-e', program)).toMatchObject({ status: 0, stdout: 'made\n' })
+  })
+})
