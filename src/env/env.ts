@@ -236,6 +236,8 @@ export interface Disk {
   open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile>
   /** Size of a file in bytes, without opening it. EISDIR for a folder. */
   size(path: string): Promise<number>
+  /** Time of the last write to a file, in milliseconds since 1970. A disk that keeps no times lacks this function. */
+  writtenAt?: ((path: string) => Promise<number>) | undefined
   /** Sorted by name. */
   list(path: string): Promise<DirectoryEntry[]>
   /** Creates a folder and its missing parents. Succeeds if the folder exists. */

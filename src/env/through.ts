@@ -10,6 +10,7 @@ export function diskThrough(disk: Disk, guard: Guard = UNGUARDED): Disk {
   return {
     open: (path, mode) => guard(() => disk.open(path, mode)),
     size: path => guard(() => disk.size(path)),
+    writtenAt: disk.writtenAt && (path => guard(() => disk.writtenAt!(path))),
     list: path => guard(() => disk.list(path)),
     makeDirectory: path => guard(() => disk.makeDirectory(path)),
     rename: (from, to) => guard(() => disk.rename(from, to)),

@@ -9,6 +9,7 @@ import { appendFromClient, appendFromLeader, type FollowerAppend, type LeaderApp
 import type { AppendResult } from './append/append-result.ts'
 import { resume } from './append/full-disk.ts'
 import { appendRestored } from './append/restored.ts'
+import { closeActive } from './append/roll.ts'
 import { flush, maybeFlush } from './append/writer.ts'
 import type { LogSlice, ReadBounds } from './batches/walk.ts'
 import { LogCompaction } from './compaction/log-compaction.ts'
@@ -287,6 +288,17 @@ export class PartitionLog {
     }
     moved.then(ended, ended)
     return moved
+  }
+
+  /** Closes the active segment if it has records below `offset`. When it settles, the segment can be archived or compacted. */
+  closeSegmentBelow(offset: number): Promise<void> {
+    const log = this.#log
+    return alone(log, async () => {
+      const active = log.segments.at(-1)
+      if (active === undefined || active.sizeBytes === 0 || active.baseOffset >= offset || log.refusal !== undefined) return
+      closeActive(log)
+      await log.checkpoints.settled()
+    })
   }
 
   /** Deletes the segments that are past their retention, and forgets expired producers. @returns the number of deleted segments */

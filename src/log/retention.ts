@@ -2,7 +2,9 @@
 // Facts: as in Kafka's UnifiedLog.deleteOldSegments whole segments are deleted, oldest first, and never beyond the high watermark. That
 // includes the active segment, which is closed first. Age is measured by record timestamps, so a record with a future timestamp keeps its
 // segment. We differ from Kafka: a segment without any timestamp does not expire by time. Kafka takes the file's modification time.
+// For local retention alone, a segment with a timestamp in the future or without any is as old as its file (KAFKA-20609).
 
+import { EnvError } from '../env/env.ts'
 import { assert } from '../util/assert.ts'
 import { rollSegment } from './append/roll.ts'
 import { flush } from './append/writer.ts'
@@ -80,6 +82,30 @@ export function deleteLocalCopies(log: LogState, endOffset: number): Promise<num
   return deleteOldest(log, count, offset =>
     setStart(log, { logStartOffset: log.logStartOffset, localStartOffset: Math.max(offset, log.localStartOffset) }),
   )
+}
+
+/** The segments on the disk as local retention sees them. The file's time replaces a timestamp that is missing or lies in the future. */
+export async function datedByFiles(log: LogState, o: Pick<RetentionRule, 'nowMs' | 'retentionMs'>): Promise<readonly RetainedSegment[]> {
+  const times = new Map<RetainedSegment, number>()
+  for (const segment of o.retentionMs < 0 ? [] : [...log.segments]) {
+    if (segment.writtenBytes > 0 && (segment.maxTimestamp < 0 || segment.maxTimestamp > o.nowMs))
+      times.set(segment, (await fileTime(log, segment.path)) ?? segment.maxTimestamp)
+    if (o.nowMs - (times.get(segment) ?? segment.maxTimestamp) <= o.retentionMs) break
+  }
+  return log.segments.map(segment => {
+    const { baseOffset, endOffset, sizeBytes, maxTimestamp } = segment
+    return { baseOffset, endOffset, sizeBytes, maxTimestamp: times.get(segment) ?? maxTimestamp }
+  })
+}
+
+/** Undefined if the disk does not tell it. The next run asks again. */
+async function fileTime({ home }: LogState, path: string): Promise<number | undefined> {
+  try {
+    return await home.disk.writtenAt?.(path)
+  } catch (error) {
+    if (error instanceof EnvError) return undefined
+    throw error
+  }
 }
 
 const NO_LIMITS = { nowMs: 0, retentionMs: -1, retentionBytes: -1, cleanupPolicy: [] } as const

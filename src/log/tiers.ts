@@ -4,7 +4,7 @@
 // We differ from Kafka: a follower gets the epochs and the producers at the local start from its leader, and not from the remote store.
 
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../protocol/errors.ts'
-import { rollSegment } from './append/roll.ts'
+import { closeActive } from './append/roll.ts'
 import { encodeProducers } from './producers/producer-snapshot.ts'
 import { ProducerState } from './producers/producer-state.ts'
 import { abortedWithin } from './reading/aborted-transactions.ts'
@@ -13,8 +13,7 @@ import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type Timestamp
 import { type LocalStart, restartLog } from './recovery/truncation.ts'
 import type { LocalLog, RemoteLoad, RemoteLog } from './remote/remote-log.ts'
 import type { RemoteStorage } from './remote/remote-storage.ts'
-import { deleteLocalCopies, expiredCount, moveStart, type RetainedSegment } from './retention.ts'
-import { flushedOffset } from './state/ackable.ts'
+import { datedByFiles, deleteLocalCopies, expiredCount, moveStart, type RetainedSegment } from './retention.ts'
 import { alone, aloneAtRest } from './state/exclusive.ts'
 import { producersAt } from './state/replay.ts'
 import type { LogState } from './state/state.ts'
@@ -162,14 +161,13 @@ export class LogTiers {
       const { tiering } = log.config
       if (tiering === undefined || tiering.isCopyDisabled || log.refusal !== undefined) return 0
       const limits = { retentionMs: tiering.localRetentionMs, retentionBytes: tiering.localRetentionBytes, nowMs: o.nowMs }
+      const segments = await datedByFiles(log, limits)
+      if (log.refusal !== undefined) return 0
       const bounds = { logStartOffset: log.logStartOffset, highWatermark: Math.min(o.lastStableOffset, log.writer.writtenOffset) }
-      const count = expiredCount(log.segments, { ...limits, ...bounds, cleanupPolicy: ['delete'] })
+      const count = expiredCount(segments, { ...limits, ...bounds, cleanupPolicy: ['delete'] })
       if (count === 0) return 0
       const { endOffset } = log.segments[count - 1]!
-      if (o.mayRoll && count === log.segments.length) {
-        rollSegment(log)
-        log.checkpoints.flushed(flushedOffset(log))
-      }
+      if (o.mayRoll && count === log.segments.length) closeActive(log)
       return deleteLocalCopies(log, this.archivedOffset(endOffset))
     })
   }

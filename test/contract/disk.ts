@@ -179,6 +179,13 @@ export function diskContract(subject: Subject): void {
         expect(await contents(disk, `${directory}/a`)).toBe('text')
       }))
 
+    test('writtenAt tells when a file was written', () =>
+      subject.run(async ({ disk, clock }, directory) => {
+        await put(disk, `${directory}/a`, 'four')
+        expect(Math.abs(clock.wallTime() - (await disk.writtenAt!(`${directory}/a`)))).toBeLessThan(60_000)
+        expect(await codeOf(disk.writtenAt!(`${directory}/nothing`))).toBe('ENOENT')
+      }))
+
     test('size tells how long a file is', () =>
       subject.run(async ({ disk }, directory) => {
         await put(disk, `${directory}/a`, 'four')

@@ -16,7 +16,7 @@ import type { Broker } from '../broker.ts'
 import type { CompactionTask } from '../upkeep/compaction.ts'
 import { isDeletable, type Order } from './orders.ts'
 import { measureOtherFiles, type OtherFiles } from './other-files.ts'
-import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, type Plan, type Usage } from './plan.ts'
+import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, oversizedOf, type Plan, type Usage } from './plan.ts'
 import { abortedEndOffset, askPositions, type Positions, readLogOf } from './positions.ts'
 import { fullOf, reportOf } from './report.ts'
 import type { BudgetSettings } from './settings.ts'
@@ -156,7 +156,11 @@ export class DiskBudget {
       await this.#store.removeDeletedNow()
       files = await this.#measure(open)
     }
-    const needsSpace = isShort(settings, this.#usage(open, files, undefined))
+    const measured = this.#usage(open, files, undefined)
+    const needsSpace = isShort(settings, measured)
+    // As in `#dropBelowStart`, an error needs no handling.
+    for (const { replica } of needsSpace ? oversizedOf(settings, measured) : [])
+      await replica.log.closeSegmentBelow(replica.log.logEndOffset).catch(() => {})
     const positions = needsSpace ? await this.#askPositions(open) : undefined
     const abortedEnds = new Map<LocalReplica, number | undefined>()
     for (const replica of positions === undefined ? [] : open.filter(isDeletable))
@@ -166,7 +170,8 @@ export class DiskBudget {
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
     const usage = this.#usage(open, files, positions, abortedEnds)
-    const isCleaning = needsSpace && this.#cleaner?.hurry() === true
+    // Before the broker serves, the cleaner is still to come.
+    const isCleaning = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
     const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
     const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, isCleaning, ...time })
     this.#plan = plan
@@ -220,6 +225,7 @@ export class DiskBudget {
         isStuck,
         archivedOffset,
         isDeletable: isDeletable(replica),
+        isCompacted: config.cleanupPolicy.includes('compact'),
       }
     })
     return { ...files, logs }
@@ -232,7 +238,10 @@ export class DiskBudget {
     const own = deletions.filter(({ log }) => log.leaderId === brokerId)
     const refusal =
       full === undefined ? null : `The disk budget of node ${nodeId} (${sizeText(budgetBytes)}) is used up: ${causeText(fullOf(full))}`
-    const order: Order = { nodeId, grantBytes, overdraftBytes, maxBatchBytes, refusal, deletions: own.map(orderOf) }
+    const closings = plan.closings
+      .filter(({ log }) => log.leaderId === brokerId)
+      .map(({ log: { replica }, endOffset }) => ({ topicId: replica.topicId, partition: replica.partition, endOffset }))
+    const order: Order = { nodeId, grantBytes, overdraftBytes, maxBatchBytes, refusal, deletions: own.map(orderOf), closings }
     this.#awaited.add(brokerId)
     const answer = await this.#broker.ask(brokerId, 'budgetOrder', order)
     this.#awaited.delete(brokerId)

@@ -5,7 +5,7 @@ import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { EnvError } from '../../env/env.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import { KafkaError } from '../../protocol/errors.ts'
-import { arr, bool, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
+import { arr, bool, FIRST_OWN_TAG, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import type { Broker } from '../broker.ts'
@@ -22,6 +22,8 @@ const ORDER = schema('order of a disk budget', '0', {
     maxBatchBytes: i64,
     refusal: str.null(),
     deletions: arr({ topicId: uuid, partition: i32, endOffset: i64, takesUnread: bool }),
+    /** Tiered logs whose records before `endOffset` are to be in closed segments. Release 0.3.0 ignores them. */
+    closings: arr({ topicId: uuid, partition: i32, endOffset: i64 }).tag(FIRST_OWN_TAG, '0+'),
   },
 })
 const ANSWER = schema('answer to a disk budget', '0', {
@@ -40,9 +42,10 @@ export function isDeletable({ topic, log }: LocalReplica): boolean {
 }
 
 /** @returns the bytes that were left of the grant, and the partitions whose logs now begin where the order says, or later */
-export async function carryOut(broker: Broker, { deletions, ...grant }: Order): Promise<Answer> {
+export async function carryOut(broker: Broker, { deletions, closings, ...grant }: Order): Promise<Answer> {
   const replicas = broker.replicas.all()
   const leftBytes = broker.grants.renew(grant, replicas)
+  closeSegments(replicas, closings)
   const ordered = new Map(deletions.map(deletion => [keyOf(deletion), deletion]))
   const wanted = replicas.flatMap((log): Deletion<LocalReplica>[] => {
     if (!log.isServing || !isDeletable(log)) return []
@@ -58,6 +61,15 @@ export async function carryOut(broker: Broker, { deletions, ...grant }: Order): 
   )
   const isDone = await Promise.all(wanted.map(deletion => shorten(broker, deletion, { positions, nodeId: grant.nodeId })))
   return { leftBytes, done: wanted.filter((_, i) => isDone[i]).map(({ log: { topicId, partition } }) => ({ topicId, partition })) }
+}
+
+function closeSegments(replicas: readonly LocalReplica[], closings: Order['closings']): void {
+  const endOffsets = new Map(closings.map(closing => [keyOf(closing), closing.endOffset]))
+  for (const replica of replicas) {
+    const endOffset = endOffsets.get(keyOf(replica))
+    // A log that fails has stopped the node already, and a log that is being deleted needs no more of this.
+    if (endOffset !== undefined && replica.isServing) replica.log.closeSegmentBelow(endOffset).catch(() => {})
+  }
 }
 
 /** @returns false if the records may not be deleted, or could not be */

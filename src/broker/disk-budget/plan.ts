@@ -3,6 +3,8 @@
 // planned again before it has taken effect deletes nothing more.
 // - Whole segments go, the oldest first, across all topics. Read ones go as soon as less than the headroom is free.
 // - Archived segments of topics with tiered storage go before all others, and from this disk alone. No other segment of such a topic goes.
+// - An open segment is neither archived nor compacted. So one from before the budget is closed, and the leader of a tiered log, which may
+//   have no budget, is asked to close its own.
 // - Unread ones go only under the policy `delete`, when no read one is left and less than half of the headroom is free.
 // - While the cleaner is at work, nothing unread goes and nothing is refused.
 // - Writes are refused only when nothing is free and nothing can go. Until then they wait for the next round.
@@ -17,6 +19,7 @@ import { deletableEndOffset, type ReadLog } from './unread.ts'
 export interface BudgetLog extends ReadLog {
   /** False for compacted and internal topics, which are counted and left alone, and for those with tiered storage. */
   readonly isDeletable: boolean
+  readonly isCompacted?: boolean | undefined
   /** Set for a topic with tiered storage: segments that end here or before may leave the disk. */
   readonly archivedOffset?: number | undefined
   /** The partition has no leader, or its leader did not carry out the last deletion. */
@@ -52,6 +55,8 @@ export interface Plan<L> {
   readonly deletions: readonly Deletion<L>[]
   /** Archived segments that this node removes from its own disk. */
   readonly localDeletions: readonly Deletion<L>[]
+  /** The leader is to close its segment with the records before `endOffset`, so that the archive takes them. */
+  readonly closings: readonly { readonly log: L; readonly endOffset: number }[]
   /** Bytes that each broker may append to partitions with a copy on this node, until the next plan. 0: its writes wait. */
   readonly grantBytes: number
   /** Why writes are refused; undefined: they are not. */
@@ -109,7 +114,8 @@ export function decide<L extends BudgetLog>(
   const freedBytes = archived.freedBytes + read.freedBytes
 
   const hasDoubt = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
-  const awaitsArchive = stored.some(isBeingArchived)
+  const closings = stored.filter(isBeingArchived).map(log => ({ log, endOffset: log.segments.at(-2)!.endOffset }))
+  const awaitsArchive = closings.length > 0
   if (archived.freedBytes > 0) state.doubtSinceMs = undefined
   if (logs.length > 0 || awaitsArchive) state.doubtSinceMs = hasDoubt || awaitsArchive ? (state.doubtSinceMs ?? now) : undefined
   else if (now - (state.doubtSinceMs ?? now) > OLD_DOUBT_MS) state.doubtSinceMs = undefined
@@ -124,6 +130,7 @@ export function decide<L extends BudgetLog>(
   return {
     deletions: lastOfEachLog([...read.taken, ...unread.taken]),
     localDeletions: lastOfEachLog(archived.taken),
+    closings,
     grantBytes,
     full: isFull ? blockageOf(settings, usage, lacksAnswers) : undefined,
     copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
@@ -135,6 +142,13 @@ export function decide<L extends BudgetLog>(
 /** Whether records are to be deleted. Only then does `decide` need the positions of groups. */
 export function isShort(settings: BudgetSettings, usage: Usage): boolean {
   return freeBytesOf(settings, usage) < settings.headroomBytes
+}
+
+/** The tiered and compacted logs whose open segment is larger than the budget lets one grow. Closing it can free space. */
+export function oversizedOf<L extends BudgetLog>(settings: BudgetSettings, usage: Usage<L>): L[] {
+  const segmentBytes = segmentBytesOf(settings, usage)
+  const canShrink = (log: L) => log.archivedOffset !== undefined || log.isCompacted === true
+  return usage.logs.filter(log => canShrink(log) && (log.segments.at(-1)?.sizeBytes ?? 0) > segmentBytes)
 }
 
 export function usedBytesOf({ logs, ownBytes, strayBytes }: Usage): number {

@@ -1,15 +1,17 @@
 // Applies local.retention.ms and local.retention.bytes, on leaders and followers: archived segments beyond them leave the disk. It runs at
 // an interval, and when more was archived. Retention of both tiers together is that of all topics (../upkeep/retention.ts).
 
+import { topicValue } from '../../config/config.ts'
 import type { Timer } from '../../env/env.ts'
 import type { RemoteCounts } from '../../log/remote/counts.ts'
+import { configLayers } from '../../metadata/decide/decision.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
 /** Partitions that wait for the store at the same time. */
 const AT_ONCE = 8
 
-type TieringBroker = Pick<Broker, 'env' | 'config' | 'image' | 'replicas' | 'grants'>
+type TieringBroker = Pick<Broker, 'env' | 'nodeId' | 'config' | 'image' | 'replicas' | 'grants'>
 
 interface TieringOptions {
   readonly counts: RemoteCounts
@@ -21,6 +23,8 @@ export class TieringTask {
   readonly #broker: TieringBroker
   readonly #o: TieringOptions
   #timer: Timer | undefined
+  /** Topics of which the log has said that they inherit compaction. */
+  readonly #warnedOf = new Set<string>()
   /** again: more was archived during the run. */
   #phase: 'waiting' | 'running' | 'again' | 'closed' = 'waiting'
   /** The time of the next run at the interval. */
@@ -65,11 +69,25 @@ export class TieringTask {
       this.#dueMs = env.clock.now() + Math.min(config['remote.log.manager.task.interval.ms'], config['log.retention.check.interval.ms'])
     this.#o.counts.keepOnly(image.topics)
     const queue = replicas.all().filter(({ log }) => log.config.tiering !== undefined)
+    if (isDue) for (const topic of new Set(queue.map(replica => replica.topic))) this.#warnOfCompaction(topic)
     const work = async () => {
       for (let replica = queue.pop(); replica !== undefined && this.#phase !== 'closed'; replica = queue.pop())
         await this.#tend(replica, isDue)
     }
     await Promise.all(Array.from({ length: AT_ONCE }, work))
+  }
+
+  /** The controller refuses such a default, but it cannot refuse the settings with which a broker starts. */
+  #warnOfCompaction(topic: string): void {
+    const { env, config, image, nodeId } = this.#broker
+    const policy = topicValue(config, configLayers(image, nodeId, topic), 'cleanup.policy')
+    if (!policy.includes('compact') || this.#warnedOf.has(topic)) return
+    this.#warnedOf.add(topic)
+    env.logger.log('warn', 'ignored log.cleanup.policy=compact for a topic with tiered storage', {
+      topic,
+      effect: policy.includes('delete') ? 'it is not compacted' : 'it is not compacted, and retention deletes none of its records',
+      advice: `ottla config set --topic ${topic} cleanup.policy=delete`,
+    })
   }
 
   async #tend(replica: LocalReplica, mayRoll: boolean): Promise<void> {

@@ -28,6 +28,10 @@ export class MemoryDisk implements Disk {
     return later(this.#clock, () => this.storage.tree.openFile(path, 'read').bytes.size)
   }
 
+  writtenAt(path: string): Promise<number> {
+    return later(this.#clock, () => this.storage.tree.openFile(path, 'read').writtenAtMs)
+  }
+
   list(path: string): Promise<DirectoryEntry[]> {
     return later(this.#clock, () => this.storage.tree.list(path))
   }
@@ -78,7 +82,10 @@ class MemoryFile implements DiskFile {
 
   write(chunks: readonly Uint8Array[], position: number, done: (error?: EnvError) => void): void {
     const refusal = this.#refusal('write to', this.#readOnly)
-    if (refusal === undefined) this.#storage.write(this.#node, chunks, position)
+    if (refusal === undefined) {
+      this.#storage.write(this.#node, chunks, position)
+      this.#node.writtenAtMs = this.#clock.wallTime()
+    }
     this.#clock.turn(() => done(refusal))
   }
 

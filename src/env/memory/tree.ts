@@ -7,6 +7,8 @@ import { PagedBytes } from './bytes.ts'
 export class FileNode {
   readonly kind = 'file'
   bytes = new PagedBytes()
+  /** Time of the last write, in milliseconds since 1970. */
+  writtenAtMs = 0
 }
 
 export class DirectoryNode {

@@ -61,6 +61,10 @@ export class SimDisk implements Disk {
     return this.#openOld(path, () => this.#world.storage.tree.openFile(path, 'read').bytes.size)
   }
 
+  writtenAt(path: string): Promise<number> {
+    return this.#openOld(path, () => this.#world.storage.tree.openFile(path, 'read').writtenAtMs)
+  }
+
   list(path: string): Promise<DirectoryEntry[]> {
     return this.#later('list', path, () => this.#world.storage.tree.list(path))
   }
@@ -158,6 +162,7 @@ class SimFile implements DiskFile {
       assert(Buffer.concat(chunks).equals(bytes), `bytes on their way to ${this.#path} were changed before they were written`)
       this.#history.underWay.delete(change)
       if (kept.length > 0) this.#node.bytes.write(kept, position)
+      this.#node.writtenAtMs = process.host.wallTime()
       this.#history.add(change)
     }
     if (this.#queue.length === 0 && bytes.length <= SYNC_BYTES && random.chance(0.7)) {

@@ -57,6 +57,10 @@ export class SimHost {
     return this.#process
   }
 
+  wallTime(): number {
+    return Math.floor(EPOCH_MS + this.world.now + this.wallOffsetMs)
+  }
+
   get running(): boolean {
     return this.#process.alive
   }
@@ -157,7 +161,7 @@ class SimClock implements Clock {
   }
 
   wallTime(): number {
-    return Math.floor(EPOCH_MS + this.#process.world.now + this.#process.host.wallOffsetMs)
+    return this.#process.host.wallTime()
   }
 
   now(): number {

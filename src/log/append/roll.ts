@@ -4,6 +4,7 @@ import * as batch from '../../protocol/batch.ts'
 import type { LogConfig } from '../config.ts'
 import { encodeProducers } from '../producers/producer-snapshot.ts'
 import type { Segment } from '../segments/segment.ts'
+import { flushedOffset } from '../state/ackable.ts'
 import type { LogState } from '../state/state.ts'
 
 /** Whether this batch needs a new segment after the active one. */
@@ -40,4 +41,10 @@ export function rollSegment(log: LogState, first?: Buffer): Segment {
   log.segments.push(segment)
   if (closed !== undefined) log.checkpoints.capture(segment, encodeProducers(log.producers), closed)
   return segment
+}
+
+/** Closes the active segment although no batch waits, so that it can be archived or compacted. Runs alone in the log. */
+export function closeActive(log: LogState): void {
+  rollSegment(log)
+  log.checkpoints.flushed(flushedOffset(log))
 }

@@ -33,7 +33,15 @@ import {
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { isSealed } from '../../security/sealed.ts'
-import { brokerResource, configsAfter, groupResource, type MetadataImage, topicOfResource, topicResource } from '../image/image.ts'
+import {
+  brokerResource,
+  type ConfigChange,
+  configsAfter,
+  groupResource,
+  type MetadataImage,
+  topicOfResource,
+  topicResource,
+} from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import { formatLevel, RELEASE_PREFIX, TIERING_FEATURE, tooEarly } from '../image/release.ts'
 import {
@@ -166,6 +174,37 @@ function whyNotTiering(
     return `Tiered storage is disabled on broker ${without.brokerId}: ${advice}`
   }
   if (formatLevel(image) < TIERING_LEVEL) return tooEarly('Tiered storage needs', TIERING_LEVEL)
+  return firstOf(brokerIdsOf(image, nodeId), id => whyNotTieredValues(config, { ...configLayers(image, id), topic: after }))
+}
+
+/** A default of the brokers may not give a tiered topic a value that the topic itself could not be given. */
+function whyNotDefaults(image: MetadataImage, { config, nodeId }: DecisionContext, changes: readonly ConfigChange[]): string | undefined {
+  const after: MetadataImage = { ...image, configs: configsAfter(image, changes) }
+  const tiered = [...image.topics.keys()].filter(name => topicValue(config, configLayers(image, nodeId, name), 'remote.storage.enable'))
+  return firstOf(tiered, name =>
+    firstOf(brokerIdsOf(image, nodeId), id => {
+      const [was, is] = [image, after].map(each => whyNotTieredValues(config, configLayers(each, id, name)))
+      // A conflict that is there already does not prevent other changes.
+      if (is === undefined || is === was) return undefined
+      return `Topic ${name} has tiered storage, and would inherit this default. ${is}. Give the topic its own value first.`
+    }),
+  )
+}
+
+/** Each broker may have its own defaults. */
+function brokerIdsOf(image: MetadataImage, nodeId: number): Set<number> {
+  return new Set([nodeId, ...image.brokers.keys()])
+}
+
+function firstOf<T>(items: Iterable<T>, why: (item: T) => string | undefined): string | undefined {
+  for (const item of items) {
+    const reason = why(item)
+    if (reason !== undefined) return reason
+  }
+  return undefined
+}
+
+function whyNotTieredValues(config: Config, layers: ConfigLayers): string | undefined {
   if (topicValue(config, layers, 'cleanup.policy').includes('compact'))
     return 'remote.storage.enable is not for compacted topics: cleanup.policy must be delete, or empty'
   return whyNotLocalRetention(config, layers, 'bytes') ?? whyNotLocalRetention(config, layers, 'ms')
@@ -190,12 +229,15 @@ function decideEach<R extends Resource>(
 ): Decision<Response> {
   const nameOf = ({ resourceType, resourceName }: Resource) => `${resourceType}/${resourceName}`
   const doubled = duplicatesOf(request.resources.map(nameOf))
-  const records: MetadataRecord[] = []
+  const records: ConfigChange[] = []
+  // Defaults and the values of topics must fit together, also if one request changes both.
+  const hasDefaults = request.resources.some(({ resourceType }) => resourceType === BROKER_RESOURCE)
+  const current = (): MetadataImage => (hasDefaults ? { ...image, configs: configsAfter(image, records) } : image)
   const responses = request.resources.map(resource => {
     const { resourceType, resourceName } = resource
     const result = doubled.has(nameOf(resource))
       ? apiError(INVALID_REQUEST, 'Each resource must appear at most once.')
-      : decideOne(image, resource, context, change)
+      : decideOne(current(), resource, context, change)
     if ('errorCode' in result) return { resourceType, resourceName, ...result }
     records.push(...result.records)
     return { resourceType, resourceName, ...SUCCESS }
@@ -209,7 +251,7 @@ function decideOne<R extends Resource>(
   resource: R,
   context: DecisionContext,
   change: (resource: R, before: Values, scope: Scope) => Values | ApiError,
-): { readonly records: MetadataRecord[] } | ApiError {
+): { readonly records: ConfigChange[] } | ApiError {
   const found = findResource(image, resource)
   if ('errorCode' in found) return found
   const before: Values = image.configs.get(found.resource) ?? new Map()
@@ -227,10 +269,11 @@ function decideOne<R extends Resource>(
   const removed = [...before.keys()].filter(key => !after.has(key))
   const unsafe = whyNotMinInsync(image, found.resource, { changed, removed })
   if (unsafe !== undefined) return apiError(INVALID_CONFIG, unsafe)
-  const records = [...removed.map(key => [key, null] as const), ...changed].map(([key, value]): MetadataRecord => {
+  const records = [...removed.map(key => [key, null] as const), ...changed].map(([key, value]): ConfigChange => {
     return { type: 'configChanged', resource: found.resource, key, value }
   })
-  return { records }
+  const unfit = found.scope === 'broker' ? whyNotDefaults(image, context, records) : undefined
+  return unfit === undefined ? { records } : apiError(INVALID_REQUEST, unfit)
 }
 
 function findResource(image: MetadataImage, r: Resource): { readonly resource: string; readonly scope: Scope } | ApiError {

@@ -284,7 +284,7 @@ export function configsAfter(image: MetadataImage, changes: readonly ConfigChang
   return configs
 }
 
-type ConfigChange = Extract<MetadataRecord, { type: 'configChanged' }>
+export type ConfigChange = Extract<MetadataRecord, { type: 'configChanged' }>
 
 function setConfig(configs: MetadataImage['configs'], { resource, key, value }: ConfigChange): void {
   const values = new Map(configs.get(resource))

@@ -189,3 +189,24 @@ test('a budget that is too small is refused with the smallest one that works', (
     await expect(start('15mb')).rejects.toThrow('of 15mb is too small: it is 15.0 MB. The smallest one that works is 16MB')
     await start('16MB')
   }))
+
+test.each(['goes on', 'stops', 'loses power'])('a new budget has a large open segment compacted; the node then %s', next =>
+  inLab([{}], async lab => {
+    await lab.createTopic('table', { configs: { 'cleanup.policy': 'compact' } })
+    for (let round = 0; round < 20; round++) await lab.write('table', 10)
+    await lab.cluster.stop(1)
+    await lab.cluster.start(1, WAITS)
+    await lab.pass()
+    expect(lab.replica('table').log.sizeBytes).toBeLessThan(11 * VALUE.length)
+    if (next === 'stops') await lab.cluster.stop(1)
+    if (next === 'loses power') lab.cluster.kill(1, { power: true })
+    if (next !== 'goes on') await lab.cluster.start(1, WAITS)
+    await lab.write('table', 10)
+    const consumer = lab.cluster.kafka.consumer()
+    consumer.assign([{ topic: 'table', partition: 0, position: { offset: 0 } }])
+    const offsets: number[] = []
+    while (offsets.at(-1) !== 209) offsets.push(...(await consumer.poll({ maxWaitMs: 500 })).map(({ offset }) => offset))
+    expect(offsets).toEqual(Array.from({ length: 20 }, (_, i) => 190 + i))
+    expect([...lab.lines(' error '), ...lab.lines('set aside'), ...lab.lines('refused')]).toEqual([])
+  }),
+)

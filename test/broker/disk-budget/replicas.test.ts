@@ -67,6 +67,7 @@ test('a leader does not carry out a late order for records to which a group has 
     const order = (endOffset: number) => {
       const deletions = [{ topicId, partition: 0, endOffset, takesUnread: false }]
       return carryOut(lab.cluster.node(1).broker, {
+        closings: [],
         nodeId: 2,
         grantBytes: 1,
         overdraftBytes: 0,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { OTTLA_VERSION, THIS_RELEASE } from '../../../src/metadata/image/release.ts'
 import { numbers } from '../../archive/archived-cluster.ts'
+import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { TIERED, withTiering } from './tiered-cluster.ts'
 
 const ON = { 'remote.storage.enable': 'true' }
@@ -99,3 +100,74 @@ test.each([{ 'archive.address': 's3://bucket/other' }, { 'archive.address': '' }
       await tiered.leftDisks(90)
     }),
 )
+
+const setDefault = (name: string, key: string, value: string | null) =>
+  ({ type: 'broker', name, operations: [{ operation: value === null ? 'delete' : 'set', name: key, value }] }) as const
+
+test.each([
+  ['', 'log.cleanup.policy', 'compact', 'not for compacted topics'],
+  ['', 'log.cleanup.policy', 'compact,delete', 'not for compacted topics'],
+  ['2', 'log.cleanup.policy', 'compact', 'not for compacted topics'],
+  ['', 'log.retention.ms', '5', 'must not be more than retention.ms'],
+])('a default of the brokers "%s" that a tiered topic cannot have is refused: %s=%s', (broker, key, value, text) =>
+  withTiering(
+    async tiered => {
+      await tiered.archived.createTopic('t', { configs: { ...ON, 'local.retention.ms': '1000' } })
+      const change = () => tiered.admin.incrementalAlterConfigs([setDefault(broker, key, value)])
+      await expect(change()).rejects.toThrow(new RegExp(`Topic t has tiered storage.*${text}`))
+      await tiered.admin.incrementalAlterConfigs([setDefault(broker, 'log.retention.ms', '2000')])
+      await tiered.alter({ 'cleanup.policy': 'delete', 'retention.ms': '-1' })
+      await change()
+      await expect(tiered.alter({ 'cleanup.policy': null, 'retention.ms': null })).rejects.toThrow(text)
+    },
+    { voters: [1, 2, 3] },
+  ),
+)
+
+test('a default is not removed if a tiered topic would inherit compaction from the one below it', () =>
+  withTiering(
+    async ({ archived, admin }) => {
+      await admin.incrementalAlterConfigs([setDefault('', 'log.cleanup.policy', 'delete')])
+      await archived.createTopic('t', { configs: ON })
+      await expect(admin.incrementalAlterConfigs([setDefault('', 'log.cleanup.policy', null)])).rejects.toThrow('Topic t has tiered')
+    },
+    { properties: { 'log.cleanup.policy': 'compact' } },
+  ))
+
+test('one request cannot turn on tiered storage and make compaction the default', () =>
+  withTiering(async ({ archived, admin }) => {
+    await archived.createTopic('t')
+    const turnOn = { ...setDefault('t', 'remote.storage.enable', 'true'), type: 'topic' } as const
+    const both = admin.incrementalAlterConfigs([turnOn, setDefault('', 'log.cleanup.policy', 'compact')])
+    await expect(both).rejects.toThrow('not for compacted topics')
+  }))
+
+test('a record from the future keeps its segment on the disk no longer than the others', () =>
+  withTiering(async tiered => {
+    const { archived, cluster } = tiered
+    await archived.createTopic('t', { configs: { ...ON, 'internal.segment.bytes': '1024', 'local.retention.ms': '60000' } })
+    const producer = cluster.kafka.producer()
+    const timestamp = cluster.clientEnv.clock.wallTime() + 50 * 60_000
+    for (const value of numbers(60)) await producer.send({ topic: 't', value, timestamp })
+    await archived.sleep(40_000)
+    await cluster.stop(1)
+    await cluster.start(1)
+    await archived.sleep(5000)
+    expect(tiered.log(1)!.localStartOffset).toBe(0)
+    await archived.sleep(30_000)
+    expect(tiered.log(1)!.localStartOffset).toBe(60)
+    expect(await tiered.read(60)).toEqual(numbers(60))
+  }))
+
+test('a broker that starts with compaction as its default warns once for each tiered topic that would inherit it', () =>
+  withTiering(async tiered => {
+    const { archived, cluster } = tiered
+    await tiered.fill()
+    await archived.createTopic('own', { configs: { ...ON, 'cleanup.policy': 'delete' } })
+    await cluster.stop(1)
+    await cluster.start(1, { 'log.cleanup.policy': 'compact' })
+    await archived.sleep(5000)
+    const warnings = cluster.world.host(hostOf(1)).lines.filter(line => line.includes('ignored log.cleanup.policy'))
+    expect(warnings).toEqual([expect.stringContaining('--topic t cleanup.policy=delete')])
+    expect(await tiered.read(60)).toEqual(numbers(60))
+  }))

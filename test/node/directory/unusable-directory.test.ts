@@ -9,7 +9,7 @@ const disk = (): Disk => memoryEnv({ logger: silentLogger }).disk
 const failing = (code: string, methods: readonly (keyof Disk)[]): Disk => {
   const door = disk()
   return new Proxy(door, {
-    get: (_, name: keyof Disk) => (methods.includes(name) ? () => Promise.reject(new EnvError(code, code)) : door[name].bind(door)),
+    get: (_, name: keyof Disk) => (methods.includes(name) ? () => Promise.reject(new EnvError(code, code)) : door[name]?.bind(door)),
   })
 }
 const levelError = new EnvError('EIO', 'IO error: /data/meta/LOCK')

@@ -73,6 +73,10 @@ export class RealDisk implements Disk {
     })
   }
 
+  writtenAt(path: string): Promise<number> {
+    return this.#call('read', `date ${path}`, async () => Math.floor((await fs.stat(path)).mtimeMs))
+  }
+
   list(path: string): Promise<DirectoryEntry[]> {
     return this.#call('read', `list ${path}`, async () => {
       const entries = await fs.readdir(path, { withFileTypes: true })
