@@ -73,6 +73,8 @@ export default defineConfig({
           isolate: false,
         },
       },
+      // The tests of the codecs again, in processes that cannot load native code.
+      { test: { ...common, name: 'portable', include: ['test/protocol/records/*.test.ts'], execArgv: ['--no-addons'] } },
       { test: { ...common, name: 'exams', include: EXAMS } },
     ],
   },

@@ -5,6 +5,7 @@
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
 // - dist/bundle/s3.cjs: the client for S3, loaded when the first bucket is opened.
+// - dist/bundle/codecs.cjs: snappy, lz4 and zstd without native code, loaded if a binary is missing (portable-codecs.ts).
 // - dist/bundle/simulation.cjs: `ottla/simulation`, without the broker (simulation-script.ts).
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).
 // - dist/bundle/drawing.cjs: the other pages that draw a cluster (drawing-pages.ts).
@@ -21,6 +22,7 @@ import { bundleDrawingPages, drawingPagesBeside } from './drawing-pages.ts'
 import { writeEntries } from './entries.ts'
 import { writeKafkajsPackage } from './kafkajs-package.ts'
 import { licencesOf } from './licences.ts'
+import { bundlePortableCodecs } from './portable-codecs.ts'
 import { bundleProgram } from './program.ts'
 import { bundleSimulation } from './simulation-script.ts'
 
@@ -96,12 +98,15 @@ const client = await bundleClient(ROOT, refuse)
 const simulation = await bundleSimulation(ROOT, refuse)
 const plugins = [lateScripts, browserProgramBeside(ROOT), drawingPagesBeside(ROOT), client.sharedBy('./client.cjs')]
 const program = await bundleProgram(ROOT, { parts: simulation.taken, plugins, onwarn: refuse })
+const codecs = await bundlePortableCodecs(ROOT, refuse)
 // Names and line breaks stay in all scripts, so that stack traces can be read without a source map.
 writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
 writeFileSync(join(BUNDLE, 'ottla.cjs'), ascii(program.node))
 writeFileSync(join(BUNDLE, 'tools.cjs'), ascii(program.tools))
 writeFileSync(join(BUNDLE, 'simulation.cjs'), ascii(simulation.code))
+writeFileSync(join(BUNDLE, 'codecs.cjs'), ascii(codecs.code))
 const modules = [
+  ...codecs.modules,
   ...client.modules,
   ...program.modules,
   ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),

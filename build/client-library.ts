@@ -5,6 +5,7 @@ import { join, relative } from 'node:path'
 import { type Plugin, rolldown } from 'rolldown'
 import { codecsSource } from './codecs.ts'
 import { CLIENT } from './faces.ts'
+import { portableCodecsBeside } from './portable-codecs.ts'
 import { versionOf, versionSource } from './version.ts'
 
 /** The names that each shared module exports, by its path. */
@@ -39,7 +40,7 @@ export async function bundleClient(root: string, onwarn: (warning: { readonly me
     resolveId: id => (id === ENTRY ? join(root, `${ENTRY}.js`) : null),
     load: id => generated.get(id) ?? null,
   }
-  const build = await rolldown({ ...OPTIONS, cwd: root, input: ENTRY, plugins: [plugin], onwarn })
+  const build = await rolldown({ ...OPTIONS, cwd: root, input: ENTRY, plugins: [plugin, portableCodecsBeside(root)], onwarn })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
   await build.close()
   const [{ code, moduleIds }] = output

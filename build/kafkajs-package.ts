@@ -3,7 +3,15 @@ import { copyFileSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { entryFileOf, KAFKAJS, nameOf } from './faces.ts'
 
-const FILES = [entryFileOf(KAFKAJS), `${nameOf(KAFKAJS)}.d.cts`, 'bundle/client.cjs', 'bin/client-library.js', 'bin/compiled-script.js']
+const FILES = [
+  entryFileOf(KAFKAJS),
+  `${nameOf(KAFKAJS)}.d.cts`,
+  'bundle/client.cjs',
+  'bundle/codecs.cjs',
+  'bundle/LICENSES.txt',
+  'bin/client-library.js',
+  'bin/compiled-script.js',
+]
 
 /** @param dist  the folder dist/ of the finished build */
 export function writeKafkajsPackage(dist: string): void {

@@ -329,6 +329,7 @@ describe('state of the process', () => {
     'src/util/crc32c.ts: native',
     'src/util/crc32c.ts: beforeNativeBytes',
     'src/util/crc32c.ts: fold',
+    'src/util/native/binaries.ts: warning',
     // Memory of native libraries belongs to the process. Environments set the collector and publish the total.
     'src/util/native/memory.ts: collector',
     'src/util/native/memory.ts: sinceBytes',

@@ -63,6 +63,7 @@ export {
   unavailable as createDecipheriv,
   unavailable as createPrivateKey,
   unavailable as loadNativePackage,
+  unavailable as portableScript,
   unavailable as Readable,
   unavailable as RE2JSSyntaxException,
   unavailable as RE2Set,

@@ -70,6 +70,7 @@ export class Kafka {
     hooks: Hooks = {},
   ) {
     this.#env = env
+    env.warnOfMissingBinaries?.(env.logger, 'client')
     this.#hooks = hooks
     this.#hold = hold
     this.#tellUnknown = tellUnknown

@@ -36,6 +36,11 @@ export interface Env {
    * so code with much work checks this figure and pauses.
    */
   readonly unpackedBytes?: (() => number) | undefined
+  /**
+   * Offers a log for the one warning of this process that native code did not load; undefined in simulations.
+   * A server calls the result when it closes.
+   */
+  readonly warnOfMissingBinaries?: ((logger: Logger, owner: 'server' | 'client') => () => void) | undefined
 }
 
 /** The interfaces that a client needs: all but storage. */

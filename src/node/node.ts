@@ -171,6 +171,8 @@ export class Node {
 async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): Promise<Node> {
   const { config, directory, reserveBytes = 0, addresses, release = THIS_RELEASE, intercept } = options
   const { hasSharedThread = intercept !== undefined } = options
+  const withdrawLog = doors.warnOfMissingBinaries?.(doors.logger, 'server')
+  lifetime.owns('warning of missing binaries', async () => withdrawLog?.())
   const flushes = new FlushTimes(doors, directory)
   lifetime.owns('flush times', async () => flushes.close())
   const { env } = flushes

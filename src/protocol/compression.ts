@@ -1,11 +1,13 @@
 // The four compression codecs of record batches. They are synchronous and limit their output.
 // Each codec is one file in compression/ and loads its library at the first use.
 
+import { hasOwnZstd } from '../util/native/binaries.ts'
 import { freeNow, unpackedNatively } from '../util/native/memory.ts'
 import { gzipPack, gzipUnpack } from './compression/gzip.ts'
+import { bufferOf } from './compression/library.ts'
 import { lz4Pack, lz4Unpack } from './compression/lz4.ts'
 import { snappyPack, snappyUnpack } from './compression/snappy.ts'
-import { zstdIsNodes, zstdPack, zstdUnpack } from './compression/zstd.ts'
+import { zstdPack, zstdUnpack } from './compression/zstd.ts'
 import { ProtocolError } from './errors.ts'
 
 export const CODEC_NONE = 0
@@ -27,7 +29,7 @@ export function isCodec(value: number): value is Codec {
 /**
  * @param level  gzip 1…9 (default 6), zstd -131072…22 (default 3). Ignored for snappy, which has none, and for lz4,
  *   which always uses its fast level
- * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if the codec's library is not available on this platform
+ * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if neither the codec's native binary nor its WebAssembly loads
  */
 export function compress(codec: Codec, bytes: Uint8Array, level?: number): Buffer {
   switch (codec) {
@@ -48,7 +50,7 @@ export function compress(codec: Codec, bytes: Uint8Array, level?: number): Buffe
  * Decompresses all of `bytes`. Sizes declared in the data are not trusted: they never cause an allocation above `maxOutputBytes`.
  * @param maxOutputBytes  larger output is refused
  * @throws ProtocolError if the data is damaged, followed by other bytes, too large, or of an unknown codec
- * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if the codec's library is not available on this platform
+ * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if neither the codec's native binary nor its WebAssembly loads
  */
 export function decompress(codec: number, bytes: Uint8Array, maxOutputBytes: number): Buffer {
   const plain = unpack(codec, bytes, maxOutputBytes)
@@ -61,7 +63,7 @@ const FREED_FROM_BYTES = 2 * 1024 * 1024
 
 /** Frees the result of `decompress` at once, unless it belongs to a library. No code may read it afterwards. */
 export function doneWith(codec: number, plain: Buffer): void {
-  if (codec === CODEC_NONE || plain.length <= FREED_FROM_BYTES || (codec === CODEC_ZSTD && !zstdIsNodes())) return
+  if (codec === CODEC_NONE || plain.length <= FREED_FROM_BYTES || (codec === CODEC_ZSTD && !hasOwnZstd())) return
   freeNow(plain)
 }
 
@@ -81,8 +83,4 @@ function unpack(codec: number, bytes: Uint8Array, maxOutputBytes: number): Buffe
     default:
       throw new ProtocolError(`compression codec ${codec} is not known`)
   }
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

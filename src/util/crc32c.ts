@@ -3,7 +3,7 @@
 // Long inputs are shortened first, at twice the speed of the binary (crc32c-fold.ts).
 
 import { compileFold, type Fold } from './crc32c-fold.ts'
-import { loadNativePackage } from './native/package.ts'
+import { loadBinary } from './native/binaries.ts'
 
 /** Up to this many bytes, JavaScript is as fast as native code (measured; see bench/parts/records.ts). */
 const NATIVE_FROM_BYTES = 200
@@ -45,11 +45,7 @@ function shortened(bytes: Uint8Array): Uint8Array {
 
 /** The native function, or null if this platform has no binary. Exported for tests; other code calls `crc32c`. */
 export function loadNative(): NativeCrc32c | null {
-  try {
-    return loadNativePackage<{ crc32c: NativeCrc32c }>('@node-rs/crc32').crc32c
-  } catch {
-    return null // optional by design: the package has no binary for this platform, or was installed without optional dependencies
-  }
+  return loadBinary<{ crc32c: NativeCrc32c }>('crc32c')?.crc32c ?? null
 }
 
 const POLYNOMIAL_REVERSED = 0x82f63b78

@@ -1,3 +1,4 @@
+import { warnOfMissingBinaries } from '../../util/native/binaries.ts'
 import { unpackedBytes } from '../../util/native/memory.ts'
 import type { Clock, Disk, Env, Logger, Net } from '../env.ts'
 import { RealClock } from '../real/clock.ts'
@@ -47,6 +48,7 @@ export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
       return heapLimitBytes()
     },
     unpackedBytes,
+    warnOfMissingBinaries,
   }
 }
 

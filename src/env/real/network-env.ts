@@ -1,4 +1,5 @@
 import { channel } from 'node:diagnostics_channel'
+import { warnOfMissingBinaries } from '../../util/native/binaries.ts'
 import { collectBy, unpackedBytes } from '../../util/native/memory.ts'
 import type { Logger, NetworkEnv } from '../env.ts'
 import type { Observers, Telemetry } from '../observers.ts'
@@ -46,5 +47,6 @@ export function realNetworkEnv({ logger = realLogger() }: { readonly logger?: Lo
       return heapLimitBytes()
     },
     unpackedBytes,
+    warnOfMissingBinaries,
   }
 }

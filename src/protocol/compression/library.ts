@@ -1,23 +1,29 @@
-import { loadNativePackage } from '../../util/native/package.ts'
-import { KafkaError, ProtocolError, UNSUPPORTED_COMPRESSION_TYPE } from '../errors.ts'
+// The interfaces by which the codecs call their libraries, native or portable, and what all codecs share.
+import { ProtocolError } from '../errors.ts'
 
-/**
- * Loads a codec's package at the first use of the codec.
- * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if the package has no binary for this platform,
- *   or was installed without optional dependencies
- */
-export function loadLibrary<T>(codec: string, packageName: string): T {
-  try {
-    return loadNativePackage<T>(packageName)
-  } catch (cause) {
-    throw new KafkaError(
-      UNSUPPORTED_COMPRESSION_TYPE,
-      `${codec} is not available on ${process.platform}-${process.arch}: the package '${packageName}' did not load (was it installed with --omit=optional?)`,
-      { cause },
-    )
-  }
+/** Both functions work on one raw block. */
+export interface Snappy {
+  compress(input: Uint8Array): Buffer
+  /** @throws Error if the block is damaged, or if its size differs from the declared one */
+  uncompress(block: Uint8Array, declaredBytes: number): Buffer
+}
+
+/** The block functions of `lz4-napi`. A block is preceded by its uncompressed size as a little-endian u32. */
+export interface Lz4 {
+  compressSync(input: Uint8Array): Buffer
+  uncompressSync(input: Buffer): Buffer
+}
+
+/** Both functions take exactly one whole frame. */
+export interface Zstd {
+  compress(bytes: Uint8Array, level: number): Buffer
+  decompress(frame: Uint8Array, maxOutputBytes: number): Buffer
 }
 
 export function overCap(codec: string, maxOutputBytes: number): ProtocolError {
   return new ProtocolError(`${codec}: more than ${maxOutputBytes} bytes`, { isOverLimit: true })
+}
+
+export function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

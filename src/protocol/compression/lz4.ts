@@ -1,5 +1,5 @@
 // LZ4 frames (version 1.6 of the frame format). This file handles the frame. The package `lz4-napi` (lz4_flex) decompresses the blocks,
-// except those after the first two megabytes: see lz4-block.ts.
+// except those after the first two megabytes: see lz4-block.ts. Without its binary, portable.ts takes its place.
 //
 // As in Kafka, blocks must be independent, there is exactly one frame without a dictionary, and the checksum byte of the header must be
 // right (clients before 0.10 got it wrong, but only in formats before v2). Legacy and skippable frames are refused. Differences from Kafka:
@@ -7,17 +7,13 @@
 //
 //   magic u32 · FLG · BD · [content size u64] · HC · { size u32 (top bit: stored) · bytes · [checksum u32] }… · 0 u32 · [checksum u32]
 
+import { loadBinary } from '../../util/native/binaries.ts'
 import { freeNow, handedOutNatively } from '../../util/native/memory.ts'
 import { ProtocolError } from '../errors.ts'
-import { loadLibrary, overCap } from './library.ts'
+import { type Lz4, overCap } from './library.ts'
 import { unpackBlock, unpackedBytes } from './lz4-block.ts'
+import { portableLz4 } from './portable.ts'
 import { xxhash32 } from './xxhash32.ts'
-
-/** The package's block functions. A block is preceded by its uncompressed size as a little-endian u32. */
-interface Lz4 {
-  compressSync(input: Uint8Array): Buffer
-  uncompressSync(input: Uint8Array): Buffer
-}
 
 const MAGIC = 0x184d2204
 const VERSION_1 = 0x40
@@ -39,7 +35,7 @@ const SIZE_PREFIX_BYTES = 4
 let loaded: Lz4 | undefined
 
 function library(): Lz4 {
-  return (loaded ??= loadLibrary<Lz4>('lz4', 'lz4-napi'))
+  return (loaded ??= loadBinary<Lz4>('lz4') ?? portableLz4())
 }
 
 /** Writes one frame like Kafka's producers: independent blocks of 64 KiB, and no checksum except the header's. */

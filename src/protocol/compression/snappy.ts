@@ -1,12 +1,14 @@
-// Snappy with the package `snappy` (napi-rs). There are two forms on the wire: raw blocks (librdkafka),
-// and the framing of Java's snappy-java ("xerial"):
+// Snappy with the package `snappy` (napi-rs), or without its binary with portable.ts.
+// There are two forms on the wire: raw blocks (librdkafka), and the framing of Java's snappy-java ("xerial"):
 //   82 'S' 'N' 'A' 'P' 'P' 'Y' 00 · version i32 · compatible version i32 · { size i32 (big-endian) · raw block }…
 // Both can be read. Only xerial is written, because Java producers and brokers write it, so every client can read it.
 
+import { loadBinary } from '../../util/native/binaries.ts'
 import { ProtocolError } from '../errors.ts'
-import { loadLibrary, overCap } from './library.ts'
+import { overCap, type Snappy } from './library.ts'
+import { portableSnappy } from './portable.ts'
 
-interface Snappy {
+interface SnappyPackage {
   compressSync(input: Uint8Array, options: { copyOutputData: boolean }): Buffer
   uncompressSync(input: Uint8Array, options: { copyOutputData: boolean }): Buffer
 }
@@ -22,11 +24,16 @@ const COPY = { copyOutputData: true }
 let loaded: Snappy | undefined
 
 function library(): Snappy {
-  return (loaded ??= loadLibrary<Snappy>('snappy', 'snappy'))
+  return (loaded ??= packaged() ?? portableSnappy())
+}
+
+function packaged(): Snappy | undefined {
+  const snappy = loadBinary<SnappyPackage>('snappy')
+  return snappy && { compress: input => snappy.compressSync(input, COPY), uncompress: block => snappy.uncompressSync(block, COPY) }
 }
 
 export function snappyPack(bytes: Uint8Array): Buffer {
-  const block = library().compressSync(bytes, COPY)
+  const block = library().compress(bytes)
   const out = Buffer.allocUnsafe(XERIAL_HEADER_BYTES + 4 + block.length)
   XERIAL_MAGIC.copy(out)
   out.writeInt32BE(XERIAL_VERSION, 8)
@@ -53,7 +60,7 @@ export function snappyUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer 
 function uncompress(block: Uint8Array): Buffer {
   const snappy = library()
   try {
-    return snappy.uncompressSync(block, COPY) // refuses a block whose size differs from the declared one
+    return snappy.uncompress(block, declaredSize(block))
   } catch (cause) {
     throw new ProtocolError(`snappy: ${(cause as Error).message}`, { cause })
   }

@@ -1,10 +1,13 @@
 // Zstandard (RFC 8878) with Node's own zlib if it supports it (from 22.15), otherwise with the package `@toondepauw/node-zstd` (napi-rs,
-// libzstd). The package cannot limit its output. So the block headers are read first, which give the largest possible output.
+// libzstd), and without its binary with portable.ts. The package cannot limit its output. So the block headers are read first, which give
+// the largest possible output.
 
 import * as zlib from 'node:zlib'
+import { hasOwnZstd, loadBinary } from '../../util/native/binaries.ts'
 import { handedOutNatively } from '../../util/native/memory.ts'
 import { ProtocolError } from '../errors.ts'
-import { loadLibrary, overCap } from './library.ts'
+import { overCap, type Zstd } from './library.ts'
+import { portableZstd } from './portable.ts'
 
 const DEFAULT_LEVEL = 3
 const FRAME_MAGIC = 0xfd2fb528
@@ -21,26 +24,15 @@ const ALWAYS_ALLOWED_WINDOW_BYTES = 8 * 1024 * 1024
  */
 const BOUND_SLACK_BYTES = 1024 * 1024
 
-/** Both functions take exactly one whole frame. */
-interface Zstd {
-  compress(bytes: Uint8Array, level: number): Buffer
-  decompress(frame: Uint8Array, maxOutputBytes: number): Buffer
-}
-
 let loaded: Zstd | undefined
 
 function library(): Zstd {
-  return (loaded ??= nodesOwn() ?? packaged())
+  return (loaded ??= nodesOwn() ?? packaged() ?? portableZstd())
 }
 
 /** @param level  -131072…22, default 3 */
 export function zstdPack(bytes: Uint8Array, level: number = DEFAULT_LEVEL): Buffer {
   return library().compress(bytes, level)
-}
-
-/** True if Node's zlib decompresses, so that the output is Node's own memory. */
-export function zstdIsNodes(): boolean {
-  return 'zstdDecompressSync' in zlib
 }
 
 /** @throws ProtocolError if the data is damaged or the output exceeds maxOutputBytes */
@@ -52,7 +44,7 @@ export function zstdUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
   let left = maxOutputBytes
   for (const frame of frames) {
     if (frame.maxOutputBytes > left + BOUND_SLACK_BYTES) throw overCap('zstd', maxOutputBytes)
-    const part = decompressFrame(zstd, b.subarray(frame.start, frame.end), left)
+    const part = decompressFrame(zstd, b.subarray(frame.start, frame.end), { frameBytes: frame.maxOutputBytes, leftBytes: left })
     if (part.length > left) throw overCap('zstd', maxOutputBytes)
     parts.push(part)
     left -= part.length
@@ -60,12 +52,14 @@ export function zstdUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
 }
 
-function decompressFrame(zstd: Zstd, frame: Buffer, maxOutputBytes: number): Buffer {
+/** @param o.frameBytes  the most that the blocks of the frame may hold */
+function decompressFrame(zstd: Zstd, frame: Buffer, o: { readonly frameBytes: number; readonly leftBytes: number }): Buffer {
   try {
-    return zstd.decompress(frame, maxOutputBytes)
+    return zstd.decompress(frame, Math.min(o.frameBytes, o.leftBytes))
   } catch (cause) {
-    if ((cause as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE') throw overCap('zstd', maxOutputBytes)
-    throw new ProtocolError(`zstd: ${(cause as Error).message}`, { cause })
+    if ((cause as { code?: unknown }).code !== 'ERR_BUFFER_TOO_LARGE')
+      throw new ProtocolError(`zstd: ${(cause as Error).message}`, { cause })
+    throw o.leftBytes < o.frameBytes ? overCap('zstd', o.leftBytes) : damaged('more output than the blocks of a frame can hold')
   }
 }
 
@@ -152,7 +146,7 @@ interface ZlibWithZstd {
 }
 
 function nodesOwn(): Zstd | undefined {
-  if (!('zstdDecompressSync' in zlib)) return undefined
+  if (!hasOwnZstd()) return undefined
   const own = zlib as unknown as ZlibWithZstd
   return {
     compress: (bytes, level) =>
@@ -167,8 +161,10 @@ interface ZstdPackage {
   Decoder: new () => { decodeSync(bytes: Uint8Array): Buffer }
 }
 
-function packaged(): Zstd {
-  const { Encoder, Decoder } = loadLibrary<ZstdPackage>('zstd', '@toondepauw/node-zstd')
+function packaged(): Zstd | undefined {
+  const binary = loadBinary<ZstdPackage>('zstd')
+  if (binary === undefined) return undefined
+  const { Encoder, Decoder } = binary
   const decoder = new Decoder()
   const encoders = new Map<number, InstanceType<ZstdPackage['Encoder']>>()
   return {
