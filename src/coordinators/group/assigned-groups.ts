@@ -141,8 +141,7 @@ export class AssignedGroups {
     if ((this.kindOf(groupId) ?? kind) !== kind) return undefined
     if (classic === undefined) return []
     const replaces = KINDS.replacesClassicGroup[kind]
-    if (replaces === 'unstored') return classic.isForgettable ? [] : undefined
-    if (!joins) return undefined
+    if (replaces === 'never' || !joins) return undefined
     if (classic.judgeDelete() === NONE) return []
     return replaces === 'inUse' ? this.consumers.convert(classic) : undefined
   }

@@ -36,9 +36,9 @@ export const KINDS = {
   assigns:                row('partitions',     'partitions',  'tasks'),
   /**
    * The first member ends a classic group with the same id. `inUse`: also one with members, which come along; `empty`: only one without
-   * members; `unstored`: only one that has no record either.
+   * members; `never`: none, not even one that only has offsets.
    */
-  replacesClassicGroup:   row('inUse',          'unstored',    'empty'),
+  replacesClassicGroup:   row('inUse',          'never',       'empty'),
   /** A client with the classic protocol ends an empty group by joining it. */
   yieldsToClassicGroup:   row(true,             false,         true),
   /** The epoch of the target assignment of a new group. */
