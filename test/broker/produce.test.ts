@@ -249,14 +249,14 @@ describe('produce', () => {
     })
   })
 
-  test('of a batch that was stored long ago returns DUPLICATE_SEQUENCE_NUMBER without an offset', async () => {
+  test('of a batch with a sequence from long ago is refused, because it may have other records', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't')
       const batch = (baseSequence: number) =>
         encodeBatch({ records: records('a'), codec: 0, producerId: 7, producerEpoch: 0, baseSequence })
       for (let sequence = 0; sequence < 11; sequence++) expect(await produce(client, 't', batch(sequence))).toMatchObject({ errorCode: 0 })
-      expect(await produce(client, 't', batch(0))).toMatchObject({ errorCode: errors.DUPLICATE_SEQUENCE_NUMBER, baseOffset: -1 })
+      expect(await produce(client, 't', batch(0))).toMatchObject({ errorCode: errors.OUT_OF_ORDER_SEQUENCE_NUMBER, baseOffset: -1 })
       expect(await endOffset(client, 't')).toBe(11)
     })
   })

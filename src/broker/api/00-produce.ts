@@ -25,7 +25,6 @@ import * as batch from '../../protocol/batch.ts'
 import {
   CLUSTER_AUTHORIZATION_FAILED,
   CORRUPT_MESSAGE,
-  DUPLICATE_SEQUENCE_NUMBER,
   errorMessage,
   INVALID_RECORD,
   INVALID_REQUIRED_ACKS,
@@ -284,9 +283,6 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   noteStored(context.session, place)
   answer.baseOffset = result.baseOffset
   answer.logAppendTimeMs = result.logAppendTimeMs
-  // A duplicate whose offset is no longer known. Clients take this code for a success without an offset. It waits for the replicas like any
-  // other batch.
-  if (result.baseOffset < 0 && acks !== 0) fail(answer, DUPLICATE_SEQUENCE_NUMBER)
   const requiredOffset = result.lastOffset + 1
   const reached = acks === -1 ? replica.leader!.highWatermark : replica.log.ackableOffset
   if (acks !== 0 && reached < requiredOffset)

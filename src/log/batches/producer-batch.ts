@@ -18,6 +18,8 @@ export interface DataBatch {
   readonly lastOffset: number
   readonly timestamp: number
   readonly transactional: boolean
+  /** Epoch of the leader that stored the batch. */
+  readonly leaderEpoch: number
 }
 
 export interface MarkerBatch {
@@ -51,6 +53,7 @@ export function readProducerBatch(b: Buffer, p: number): ProducerBatch | undefin
     lastOffset: batch.lastOffset(b, p),
     timestamp: batch.maxTimestamp(b, p),
     transactional: batch.isTransactional(b, p),
+    leaderEpoch: batch.leaderEpoch(b, p),
   }
 }
 

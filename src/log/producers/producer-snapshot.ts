@@ -7,7 +7,7 @@
 // u32 · { producerId f64 · firstOffset f64 · lastOffset f64 }…
 
 import { crc32c } from '../../util/crc32c.ts'
-import { type Producer, ProducerState, REMEMBERED_BATCHES, type RememberedBatch } from './producer-state.ts'
+import { NO_BATCHES, type Producer, ProducerState, REMEMBERED_BATCHES, type RememberedBatch } from './producer-state.ts'
 
 const VERSION = 2
 const HEADER_BYTES = 5
@@ -91,6 +91,8 @@ function readProducer(b: Buffer, p: number): Producer {
     transactionFirstOffset: b.readDoubleBE(p + 22),
     startSequence: b.readInt32BE(p + 30),
     batches: Array.from({ length: batchCount }, (_, i) => readBatch(b, p + PRODUCER_BYTES + i * BATCH_BYTES)),
+    leaderEpoch: -1,
+    batchesOfFormerLeaders: NO_BATCHES,
   }
 }
 

@@ -3,9 +3,8 @@
 //
 // A leader checks a batch with `judge` before it writes the batch and calls `apply`. Followers and recovery only call `apply`: a leader has
 // checked the batches in the log. Rules:
-// - A batch is a duplicate if its epoch and sequences are exactly those of one of the producer's last 10 batches. The producer gets the
-//   first answer again, and nothing is stored. An older batch is a duplicate too, unless it is older than the first one seen in this epoch;
-//   its offset is no longer known.
+// - A batch is a duplicate if its epoch and sequences are exactly those of a remembered batch. The producer gets the first answer again,
+//   and nothing is stored. Any other old sequence is out of order: nothing shows that these records were stored.
 // - A lower epoch than the known one is fenced. A higher epoch starts at sequence 0, and the batches of the old one are forgotten.
 // - Within an epoch each batch starts where the last one ended; 0 follows 2^31-1. After a transaction marker that raised the epoch, the
 //   next batch starts at 0.
@@ -16,7 +15,9 @@
 // - The time of silence counts from the arrival of the last batch, not from its records' timestamps. A producer that writes old records
 //   would else be forgotten between a batch and its retry.
 // - 10 batches are remembered, not 5: when the leader moves, a producer may have five in flight to the old leader and five to the new one.
-// - A snapshot keeps all of these batches (Kafka: the last) and the transactions whose marker is not replicated yet (Kafka: none). So
+// - The last 5 batches that a former leader stored are remembered too. Their request may wait there for another partition, while the
+//   producer sends any number of batches to the new leader.
+// - A snapshot keeps the last 10 batches (Kafka: the last) and the transactions whose marker is not replicated yet (Kafka: none). So
 //   retries get the same answer after a restart.
 
 import {
@@ -47,12 +48,15 @@ export interface Producer {
   startSequence: number
   /** The last batches of this epoch, oldest first, at most REMEMBERED_BATCHES. */
   batches: readonly RememberedBatch[]
+  /** Epoch of the leader that stored the last batch; -1: unknown. Not in snapshots. */
+  leaderEpoch: number
+  /** The last batches of this epoch under each of the two leaders before, oldest first. Not in snapshots. */
+  batchesOfFormerLeaders: readonly RememberedBatch[]
 }
 
 export interface RememberedBatch {
   readonly firstSequence: number
   readonly lastSequence: number
-  /** -1: unknown; the batch was stored somewhere up to `lastOffset`. */
   readonly baseOffset: number
   readonly lastOffset: number
   readonly timestamp: number
@@ -82,6 +86,9 @@ export type Judgement =
   | { readonly type: 'reject'; readonly errorCode: number; readonly errorMessage: string }
 
 export const REMEMBERED_BATCHES = 10
+/** Requests that an idempotent producer may have in flight to one broker. */
+const MAX_IN_FLIGHT = 5
+export const NO_BATCHES: readonly RememberedBatch[] = []
 /** The order of silence is kept from this many producers on. With fewer of them, producer-budget.ts forgets none. */
 const ORDERED_FROM = 500
 const MAX_SEQUENCE = 0x7fffffff
@@ -135,10 +142,9 @@ export class ProducerState {
   findDuplicate(it: DataBatch): RememberedBatch | undefined {
     const producer = this.producers.get(it.producerId)
     if (producer === undefined || it.producerEpoch !== producer.epoch) return undefined
-    const known = producer.batches.find(
-      ({ firstSequence, lastSequence }) => firstSequence === it.firstSequence && lastSequence === it.lastSequence,
-    )
-    return known ?? findForgotten(producer, it)
+    const isSame = ({ firstSequence, lastSequence }: RememberedBatch) =>
+      firstSequence === it.firstSequence && lastSequence === it.lastSequence
+    return producer.batches.find(isSame) ?? producer.batchesOfFormerLeaders.find(isSame)
   }
 
   /**
@@ -150,7 +156,7 @@ export class ProducerState {
     const producer = this.#findOrAdd(it)
     if (producer.epoch !== it.producerEpoch) {
       producer.epoch = it.producerEpoch
-      producer.batches = []
+      producer.batches = producer.batchesOfFormerLeaders = NO_BATCHES
       producer.startSequence = 0
     }
     producer.lastTimestamp = it.timestamp
@@ -159,11 +165,14 @@ export class ProducerState {
 
     const { firstSequence, lastSequence, baseOffset, lastOffset, timestamp } = it
     const remembered = { firstSequence, lastSequence, baseOffset, lastOffset, timestamp }
+    if (producer.leaderEpoch !== it.leaderEpoch) changeLeader(producer, it.leaderEpoch)
     const before = producer.batches.at(-1)
     if (before === undefined) producer.startSequence = firstSequence
-    // The leader may have forgotten this producer and accepted any sequence.
-    else if (firstSequence !== before.lastSequence + 1) producer.startSequence = -1
-    if (lastSequence < firstSequence) producer.startSequence = -1
+    // Sequences wrap, or the leader had forgotten this producer and accepted any sequence. Old sequences may then come with new records.
+    if (lastSequence < firstSequence || (before !== undefined && firstSequence !== before.lastSequence + 1)) {
+      producer.startSequence = -1
+      producer.batchesOfFormerLeaders = NO_BATCHES
+    }
     producer.batches = [...producer.batches.slice(1 - REMEMBERED_BATCHES), remembered]
     if (it.transactional && producer.transactionFirstOffset < 0) {
       producer.transactionFirstOffset = baseOffset
@@ -228,8 +237,8 @@ export class ProducerState {
       }
       return known
     }
-    const nothing = { coordinatorEpoch: -1, lastTimestamp: -1, heardMs: -1, transactionFirstOffset: -1, startSequence: -1, batches: [] }
-    const producer: Producer = { producerId, epoch, ...nothing }
+    const nothing = { coordinatorEpoch: -1, lastTimestamp: -1, heardMs: -1, transactionFirstOffset: -1, startSequence: -1, leaderEpoch: -1 }
+    const producer: Producer = { producerId, epoch, ...nothing, batches: NO_BATCHES, batchesOfFormerLeaders: NO_BATCHES }
     this.producers.set(producerId, producer)
     return producer
   }
@@ -247,12 +256,11 @@ export class ProducerState {
   }
 }
 
-/** Finds a retry of a batch that is older than the remembered ones: its first try was stored by an earlier leader. */
-function findForgotten({ startSequence, batches }: Producer, { firstSequence, lastSequence }: DataBatch): RememberedBatch | undefined {
-  const oldest = batches[0]
-  if (oldest === undefined || startSequence < 0 || firstSequence < startSequence) return undefined
-  if (lastSequence < firstSequence || lastSequence >= oldest.firstSequence) return undefined
-  return { firstSequence, lastSequence, baseOffset: -1, lastOffset: oldest.baseOffset - 1, timestamp: -1 }
+function changeLeader(producer: Producer, leaderEpoch: number): void {
+  const { batches, batchesOfFormerLeaders } = producer
+  producer.leaderEpoch = leaderEpoch
+  if (batches.length === 0) return
+  producer.batchesOfFormerLeaders = [...new Set([...batchesOfFormerLeaders, ...batches.slice(-MAX_IN_FLIGHT)])].slice(-2 * MAX_IN_FLIGHT)
 }
 
 /** undefined: any. Only a marker of the producer is known then, because its records are deleted. */

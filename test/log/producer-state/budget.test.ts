@@ -15,6 +15,7 @@ function batchOf(producerId: number, o: { transactional?: boolean } = {}): Produ
     lastOffset: baseOffset,
     timestamp: 1_767_225_600_000,
     transactional: o.transactional ?? false,
+    leaderEpoch: 0,
   }
 }
 

@@ -59,6 +59,7 @@ export class Conversation {
       lastOffset: this.#nextOffset + count - 1,
       timestamp: option(words, 'time') ?? 1000,
       transactional: words.includes('transactional'),
+      leaderEpoch: option(words, 'leader') ?? 0,
     })
   }
 
@@ -107,7 +108,6 @@ export class Conversation {
 
 function remembered(it: RememberedBatch): string {
   const sequences = it.firstSequence < 0 ? 'no sequence' : `${it.firstSequence}..${it.lastSequence}`
-  if (it.baseOffset < 0) return `${sequences} somewhere up to ${it.lastOffset}`
   return `${sequences} at ${it.baseOffset}..${it.lastOffset}`
 }
 

@@ -43,6 +43,7 @@ describe('a stored batch', () => {
       baseOffset: 50,
       lastOffset: 52,
       timestamp: 103,
+      leaderEpoch: -1,
       transactional: true,
     })
   })
@@ -105,6 +106,7 @@ describe('a snapshot', () => {
       lastSequence: i,
       timestamp: LARGE,
       transactional: i % 3 === 1,
+      leaderEpoch: -1,
     }
     state.apply({ type: 'data', ...facts, baseOffset: LARGE - 100 + i, lastOffset: LARGE - 100 + i })
   }
