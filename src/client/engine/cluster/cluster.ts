@@ -102,7 +102,10 @@ export class Cluster {
     this.observation = new Observation(env, options.clientId)
     const maxima = { maxAgeMs: options.metadataMaxAgeMs, maxIdleMs: METADATA_MAX_IDLE_MS }
     this.metadata = emptyMetadata({ ...maxima, backoff: METADATA_BACKOFF })
-    this.#connections = new Connections(env, options, this.metadata, () => this.stale())
+    this.#connections = new Connections(env, options, this.metadata, {
+      onDoubt: () => this.stale(),
+      onReplaced: clusterId => this.#step({ type: 'replaced', clusterId }),
+    })
     this.#alarm = new Alarm(env.clock, () => this.#step({ type: 'tick' }))
   }
 
@@ -361,7 +364,10 @@ export class Cluster {
   async #ask(topics: readonly string[]): Promise<void> {
     const fraction = this.env.random.fraction()
     try {
-      const { answer, answeredBy } = await this.#askSeveral(topics)
+      const { answer, answeredBy } = await this.#askSeveral(topics).catch(error => {
+        if (!this.#connections.moveToOtherCluster()) throw error
+        return this.#askSeveral(topics)
+      })
       if (this.#closed) return
       this.#connections.lastFailure = undefined
       this.#answeredBy = answeredBy
@@ -422,6 +428,7 @@ export class Cluster {
       try {
         const connection = await this.#connections.connect(address, 'main')
         const answer = await askMetadata(connection, topics, { ...this.options, timeoutMs })
+        this.#connections.checkCluster(connection, answer.clusterId)
         const isKnown = (topic: string) => this.metadata.topicErrors.get(topic)?.errorCode === INVALID_TOPIC_EXCEPTION
         return { answer: await withCollisions(connection, answer, { isKnown, timeoutMs }), answeredBy: address }
       } catch (error) {

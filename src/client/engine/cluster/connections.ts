@@ -4,12 +4,17 @@
 // A broker answers in the order of the requests, so a Fetch or JoinGroup that waits at the broker would delay all answers behind it.
 // Consumers therefore fetch on a lane of their own, and JoinGroup has a lane apart from the group's other requests.
 // A broken connection is opened again when it is needed, after a backoff that doubles with each failure (reconnect.backoff.ms 50 … 1000).
+//
+// Addresses are reused, so a new connection is used only when its broker has named the known cluster id. It is asked by Metadata, which
+// every broker answers; the check of KIP-1242 needs a new broker and skips connections with a login. The client moves to another cluster
+// only if that cluster answers at a bootstrap server, and the known one answers nowhere (as in KIP-899).
 
 import { EnvError, type NetworkEnv, sleep } from '../../../env/env.ts'
 import type { ApiVersionTable } from '../../../net/kafka/api-versions.ts'
 import { Connection, type ConnectionOptions } from '../../../net/kafka/connection.ts'
 import { type Address, formatAddress } from '../../../util/address.ts'
 import { logIn } from '../../sasl.ts'
+import { askMetadata } from './ask-metadata.ts'
 import type { ClusterOptions } from './cluster.ts'
 import type { MetadataState } from './metadata.ts'
 import { type Backoff, backoffMs } from './retry.ts'
@@ -20,6 +25,8 @@ export type Lane = (typeof LANES)[number]
 /** After this time without an answer, another broker is asked as well. */
 export const SILENCE_MS = 300
 const RECONNECT_BACKOFF: Backoff = { initialMs: 50, maxMs: 1000 }
+/** Time for the known cluster to return, if only some bootstrap servers lead to another one. It may just be restarting. */
+const RETURN_MS = 10_000
 
 /** The connection of one address and lane. */
 interface Slot {
@@ -35,6 +42,24 @@ interface Slot {
   cancel?: (error: Error) => void
   failures: number
   notBeforeMs: number
+  /** Id of the other cluster that answered the latest attempt to connect; undefined if none did. */
+  otherClusterId: string | undefined
+}
+
+export interface ConnectionListener {
+  /** A broker may be gone, which newer metadata would show. */
+  onDoubt(): void
+  /** The client moves to another cluster. The listener must put its id into the metadata. */
+  onReplaced(clusterId: string): void
+}
+
+class OtherClusterError extends EnvError {
+  readonly clusterId: string
+
+  constructor(address: Address, ids: { readonly known: string; readonly found: string }) {
+    super('ECONNRESET', `${formatAddress(address)} belongs to cluster ${ids.found} now, and this client to cluster ${ids.known}`)
+    this.clusterId = ids.found
+  }
 }
 
 export class Connections {
@@ -43,19 +68,20 @@ export class Connections {
   readonly #env: NetworkEnv
   readonly #options: ClusterOptions
   readonly #metadata: MetadataState
-  readonly #onDoubt: () => void
+  readonly #listener: ConnectionListener
   readonly #slots = new Map<string, Slot>()
   #bootstrap: readonly Address[]
   #isFindingServers = false
   #allRefuse = false
+  /** Since when another cluster answers at a bootstrap server, and the known one nowhere. */
+  #missedSinceMs: number | undefined
   #closed = false
 
-  /** @param onDoubt  called when a broker may be gone, which newer metadata would show */
-  constructor(env: NetworkEnv, options: ClusterOptions, metadata: MetadataState, onDoubt: () => void) {
+  constructor(env: NetworkEnv, options: ClusterOptions, metadata: MetadataState, listener: ConnectionListener) {
     this.#env = env
     this.#options = options
     this.#metadata = metadata
-    this.#onDoubt = onDoubt
+    this.#listener = listener
     this.#bootstrap = options.bootstrap
   }
 
@@ -83,7 +109,44 @@ export class Connections {
       }
     }
     this.#allRefuse = allRefuse
+    if (this.moveToOtherCluster()) return this.any()
     throw failure ?? closedError()
+  }
+
+  /**
+   * To be called when no address has answered for the known cluster. Moves to the cluster at a bootstrap server, if there is one.
+   * @returns whether it did
+   */
+  moveToOtherCluster(): boolean {
+    const servers = this.#bootstrap.map(address => this.#slots.get(slotKey(address, 'main')))
+    const found = servers.find(slot => slot?.otherClusterId !== undefined)
+    if (found?.otherClusterId === undefined) return false
+    const now = this.#env.clock.now()
+    this.#missedSinceMs ??= now
+    const isEverywhere = servers.every(slot => slot?.otherClusterId === found.otherClusterId)
+    if (!isEverywhere && now - this.#missedSinceMs < RETURN_MS) return false
+    this.#missedSinceMs = undefined
+    const fields = { broker: formatAddress(found.address), clusterId: found.otherClusterId, formerClusterId: this.#metadata.clusterId }
+    this.#env.logger.log('warn', 'the cluster id has changed: the client goes on with the new cluster at its bootstrap server', fields)
+    const error = new EnvError('ECONNRESET', `cluster ${fields.formerClusterId} was replaced by cluster ${fields.clusterId}`)
+    const slots = [...this.#slots.values()]
+    const connections = slots.map(({ connection }) => connection)
+    for (const slot of slots) Object.assign(slot, { otherClusterId: undefined, failures: 0, notBeforeMs: 0 })
+    for (const connection of connections) connection?.abandon(error)
+    this.#listener.onReplaced(fields.clusterId)
+    return true
+  }
+
+  /**
+   * Ends the connection if its broker has named another cluster than the known one.
+   * @throws EnvError with both ids
+   */
+  checkCluster(connection: Connection, found: string | null): void {
+    const known = this.#metadata.clusterId
+    if (known === null || found === null || found === known) return
+    const error = new OtherClusterError(connection, { known, found })
+    connection.abandon(error)
+    throw error
   }
 
   /** All known addresses, the one most likely to answer first. */
@@ -111,7 +174,8 @@ export class Connections {
     const key = slotKey(address, lane)
     let slot = this.#slots.get(key)
     if (slot === undefined) {
-      slot = { address, wasListed: false, giveUp: undefined, opened: undefined, connection: undefined, failures: 0, notBeforeMs: 0 }
+      const nothing = { giveUp: undefined, opened: undefined, connection: undefined, otherClusterId: undefined }
+      slot = { address, ...nothing, wasListed: false, failures: 0, notBeforeMs: 0 }
       this.#slots.set(key, slot)
     }
     slot.opened ??= this.#open(slot, address)
@@ -167,11 +231,11 @@ export class Connections {
       if (this.#closed) throw closedError()
       startedAtMs = clock.now()
       const { clientId, connectTimeoutMs, tls, observe, rewriter } = this.#options
-      const onSilence = () => this.#onDoubt()
+      const onSilence = () => this.#listener.onDoubt()
       const onCancelable = (cancel: (error: Error) => void) => (this.#closed ? cancel(closedError()) : void (slot.cancel = cancel))
       const hooks = { onSilence, onCancelable, observe, rewriter }
       const versions = this.#versionsFor(slot)
-      const opening = this.#openAndLogIn({ ...address, ...hooks, tls, clientId, timeoutMs: connectTimeoutMs, versions })
+      const opening = this.#openChecked({ ...address, ...hooks, tls, clientId, timeoutMs: connectTimeoutMs, versions })
       const connection = await this.#unlessGivenUp(slot, opening)
       if (this.#closed) {
         connection.close()
@@ -179,7 +243,9 @@ export class Connections {
       }
       slot.connection = connection
       slot.failures = 0
+      slot.otherClusterId = undefined
       this.#allRefuse = false
+      this.#missedSinceMs = undefined
       this.#options.reachability.connected(address)
       const openedAt = this.#env.clock.now()
       connection.onClose(error => {
@@ -189,7 +255,7 @@ export class Connections {
         // A broker that closes each connection soon gets the backoff.
         if (this.#env.clock.now() - openedAt > RECONNECT_BACKOFF.maxMs) slot.notBeforeMs = 0
         // The broker may be gone, and its partitions may have new leaders.
-        this.#onDoubt()
+        this.#listener.onDoubt()
       })
       return connection
     } catch (error) {
@@ -200,12 +266,15 @@ export class Connections {
     }
   }
 
-  async #openAndLogIn(options: ConnectionOptions): Promise<Connection> {
+  async #openChecked(options: ConnectionOptions): Promise<Connection> {
     const connection = await Connection.open(this.#env, options)
     const { sasl } = this.#options
-    if (sasl === undefined) return connection
+    const { timeoutMs } = options
     try {
-      await logIn(this.#env, connection, { sasl, timeoutMs: options.timeoutMs })
+      if (sasl !== undefined) await logIn(this.#env, connection, { sasl, timeoutMs })
+      // With known versions, another lane to this broker is open and has been checked.
+      if (this.#metadata.clusterId !== null && options.versions === undefined)
+        this.checkCluster(connection, (await askMetadata(connection, [], { allowAutoTopicCreation: false, timeoutMs })).clusterId)
       return connection
     } catch (error) {
       connection.close()
@@ -236,7 +305,7 @@ export class Connections {
             () => undefined,
           )
         }
-        this.#onDoubt()
+        this.#listener.onDoubt()
         timer = this.#env.clock.setTimer(SILENCE_MS, look)
       }
       let timer = this.#env.clock.setTimer(SILENCE_MS, look)
@@ -251,6 +320,12 @@ export class Connections {
   #postpone(slot: Slot, error: Error): void {
     if (this.#closed) return
     this.lastFailure = error
+    const otherClusterId = error instanceof OtherClusterError ? error.clusterId : undefined
+    if (otherClusterId !== undefined && otherClusterId !== slot.otherClusterId) {
+      const fields = { broker: formatAddress(slot.address), clusterId: otherClusterId, expectedClusterId: this.#metadata.clusterId }
+      this.#env.logger.log('warn', 'a broker of another cluster answered at a known address', fields)
+    }
+    slot.otherClusterId = otherClusterId
     slot.failures++
     slot.notBeforeMs = this.#env.clock.now() + backoffMs(RECONNECT_BACKOFF, slot.failures, this.#env.random.fraction())
   }

@@ -91,6 +91,8 @@ export type MetadataEvent =
   | { readonly type: 'answered'; readonly answer: MetadataAnswer; readonly fraction: number }
   /** `refusal`: the error code if the brokers refused the login, so that waiting is of no use. */
   | { readonly type: 'failed'; readonly fraction: number; readonly reason: string; readonly refusal?: number | undefined }
+  /** Another cluster has taken the place of the known one. */
+  | { readonly type: 'replaced'; readonly clusterId: string }
   | { readonly type: 'leaderNamed'; readonly topic: string; readonly partition: number; readonly leader: LeaderName }
   | { readonly type: 'tick' }
 
@@ -148,6 +150,8 @@ export function step(state: MetadataState, event: MetadataEvent, now: number): M
       state.fruitless++
       postpone(state, event.fraction, now)
       return event.refusal === undefined ? ask(state, now) : [...refuseAll(state, event.refusal, now), ...ask(state, now)]
+    case 'replaced':
+      return replace(state, event.clusterId, now)
     case 'leaderNamed':
       return takeLeader(state, event.topic, event.partition, event.leader) ? [{ type: 'changed' }] : []
     case 'tick':
@@ -217,6 +221,18 @@ function take(state: MetadataState, answer: MetadataAnswer, fraction: number, no
   if ([...state.wanted.keys()].some(topic => !asked.includes(topic))) state.dueAtMs = state.notBeforeMs = now
   else if (state.topicErrors.size > 0 || state.stale || !allLed(state)) state.dueAtMs = now
   else state.dueAtMs = now + state.options.maxAgeMs
+  return [{ type: 'changed' }, ...ask(state, now)]
+}
+
+/** Node ids and leader epochs of the former cluster mean nothing in the new one. */
+function replace(state: MetadataState, clusterId: string, now: number): MetadataEffect[] {
+  state.clusterId = clusterId
+  state.controllerId = -1
+  state.brokers = new Map()
+  state.topics.clear()
+  state.topicErrors.clear()
+  state.fruitless = 0
+  state.dueAtMs = state.notBeforeMs = now
   return [{ type: 'changed' }, ...ask(state, now)]
 }
 

@@ -5,6 +5,7 @@
 import type { ProducerId } from '../../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, incrementSequence } from '../../../protocol/batch.ts'
 import type { RecordHeader, RecordInput } from '../../../protocol/records.ts'
+import { type Uuid, ZERO_UUID } from '../../../util/uuid.ts'
 import { sizeOfVarint } from '../../../util/varint.ts'
 
 /** Receives the outcome of the records of one call. `index` is the position of a record in the call. */
@@ -81,6 +82,8 @@ export interface PartitionQueue {
    */
   producerId: ProducerId
   producerEpoch: number
+  /** Id that the topic had when the queue took its producer id; ZERO_UUID if unknown. */
+  topicId: Uuid
   nextSequence: number
   nextOrdinal: number
   /**
@@ -93,7 +96,7 @@ export interface PartitionQueue {
    * Numbering then restarts under a new epoch, once no batch with an old number is in flight or possibly written.
    */
   needsReset: boolean
-  /** True if the restart needs a new producer id, because the epochs of this id are used up or a broker knows a higher one. */
+  /** True if the restart needs a new producer id, because the epochs of this id are used up, a broker knows a higher one, or the id may be another cluster's. */
   needsNewId: boolean
 }
 
@@ -109,6 +112,7 @@ export function emptyQueue(topic: string, partition: number): PartitionQueue {
     inFlightCount: 0,
     producerId: -1,
     producerEpoch: -1,
+    topicId: ZERO_UUID,
     nextSequence: 0,
     nextOrdinal: 0,
     established: false,

@@ -73,6 +73,8 @@ export interface SenderState {
   /** Producer id for queues that have none yet; -1 if it has to be requested. */
   producerId: ProducerId
   producerEpoch: number
+  /** Id of the cluster that the producer ids are from; null if unknown. */
+  clusterId: string | null
   identityAsked: boolean
   identityRetryAtMs: number
   identityAttempts: number

@@ -15,12 +15,15 @@
 //  - The producer does not wait for a leader that does not answer. It requests metadata from other brokers. If that names a leader with a
 //    newer epoch, batches in flight to the old leader are sent to the new one under their old numbers, and later answers of the old leader
 //    are ignored.
-// Differences from Kafka's client: the last three rules;
+//  - A cluster that was made again may give the producer's id to another producer. So the producer takes a new id when the cluster id
+//    changes. A partition also takes one when its topic id changes, because a new cluster may have the id of the old one.
+// Differences from Kafka's client: the last four rules;
 // epochs are raised per partition, as brokers track them, so that a gap in one partition does not affect the others;
 // and without idempotence one batch per partition is in flight, so that retries keep the order there too.
 import { BATCH_HEADER_BYTES } from '../../../protocol/batch.ts'
 import * as errors from '../../../protocol/errors.ts'
 import { assert } from '../../../util/assert.ts'
+import { type Uuid, ZERO_UUID } from '../../../util/uuid.ts'
 import { leaderOf, type MetadataState, type PartitionMetadata } from '../cluster/metadata.ts'
 import { asksForMetadata, backoffMs } from '../cluster/retry.ts'
 import { type Batch, mayNumber, mayReset, numberBatch, type PartitionQueue, resetQueue, splitBatch } from './accumulator.ts'
@@ -42,6 +45,7 @@ export function openSender(options: SenderOptions, metadata: MetadataState, rand
     lastRequestId: 0,
     producerId: -1,
     producerEpoch: -1,
+    clusterId: metadata.clusterId,
     identityAsked: false,
     identityRetryAtMs: 0,
     identityAttempts: 0,
@@ -57,6 +61,7 @@ export function step(state: SenderState, event: SenderEvent, now: number): Sende
     case 'tick':
       break
     case 'metadataChanged':
+      leaveOldIds(state, now)
       routeWaiting(state, now, effects)
       leaveOldLeaders(state, now)
       break
@@ -191,6 +196,7 @@ function identify(state: SenderState, queue: PartitionQueue, now: number, effect
   if (state.producerId >= 0) {
     queue.producerId = state.producerId
     queue.producerEpoch = state.producerEpoch
+    queue.topicId = topicIdOf(state, queue)
     return true
   }
   if (state.identityAsked) return false
@@ -267,21 +273,52 @@ function doubt({ options, inFlight }: SenderState, now: number, effects: SenderE
   if (doubted) effects.push({ type: 'stale' })
 }
 
+/** Gives up the producer ids that may be from a former cluster. In transactions the coordinator refuses such an id. */
+function leaveOldIds(state: SenderState, now: number): void {
+  if (!state.options.idempotent || state.options.transactions !== undefined) return
+  const isOtherCluster = state.clusterId !== null && state.clusterId !== state.metadata.clusterId
+  state.clusterId = state.metadata.clusterId
+  if (isOtherCluster) {
+    state.producerId = -1
+    takeBack(state, { reason: 'another cluster has replaced the known one', now }, () => true)
+  }
+  for (const queues of state.topics.values()) {
+    for (const queue of queues) {
+      if (queue === undefined || queue.producerId < 0) continue
+      const topicId = topicIdOf(state, queue)
+      const isOtherTopic = topicId !== queue.topicId && topicId !== ZERO_UUID && queue.topicId !== ZERO_UUID
+      if (isOtherCluster || isOtherTopic) queue.needsReset = queue.needsNewId = true
+      // Nothing is sent to a cluster before its id is known, so the new one has none of these batches.
+      if (isOtherCluster) for (const batch of queue.batches) batch.maybeAppended = false
+    }
+  }
+}
+
+function topicIdOf({ metadata }: SenderState, { topic }: PartitionQueue): Uuid {
+  return metadata.topics.get(topic)?.topicId ?? ZERO_UUID
+}
+
 /** Moves batches in flight to the partition's new leader, if there is one. */
 function leaveOldLeaders(state: SenderState, now: number): void {
   if (!state.options.idempotent) return
+  takeBack(state, { reason: 'another broker leads the partition now', now }, batch => {
+    const leader = leaderOf(state.metadata, batch.topic, batch.partition)
+    const { leaderId, leaderEpoch } = batch.failedLeader!
+    return leader !== undefined && leader.leaderId !== leaderId && leader.leaderEpoch > leaderEpoch
+  })
+}
+
+/** Queues the chosen batches in flight again. The answers to their requests no longer count for them. */
+function takeBack(state: SenderState, { reason, now }: { reason: string; now: number }, isChosen: (batch: Batch) => boolean): void {
   for (const { batches, abandoned } of state.inFlight) {
     for (const batch of batches) {
-      if (batch.state !== 'inFlight' || abandoned.has(batch)) continue
-      const leader = leaderOf(state.metadata, batch.topic, batch.partition)
-      const { leaderId, leaderEpoch } = batch.failedLeader!
-      if (leader === undefined || leader.leaderId === leaderId || leader.leaderEpoch <= leaderEpoch) continue
+      if (batch.state !== 'inFlight' || abandoned.has(batch) || !isChosen(batch)) continue
       abandoned.add(batch)
       const queue = state.topics.get(batch.topic)![batch.partition]!
       queue.inFlightCount--
       batch.state = 'queued'
       batch.maybeAppended = true
-      retryLater(state, queue, batch, 'another broker leads the partition now', now)
+      retryLater(state, queue, batch, reason, now)
     }
   }
 }
