@@ -107,11 +107,11 @@ test('a group that only has committed offsets keeps its id', () =>
   sharing(['1'], async ({ client, member }) => {
     const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }]
     const commit = () =>
-      client.ask(OffsetCommit, 8, { groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 't', partitions }] })
+      client.ask(OffsetCommit, 8, { groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 'orders', partitions }] })
     const accepted = { topics: [{ partitions: [{ errorCode: NONE }] }] }
     expect(await commit()).toMatchObject(accepted)
     expect(await (await member('a')).beat(0)).toMatchObject({ errorCode: GROUP_ID_NOT_FOUND })
-    const topics = [{ topicName: 't', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+    const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
     expect(await client.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })).toMatchObject({ errorCode: GROUP_ID_NOT_FOUND })
     expect(await client.ask(DeleteShareGroupOffsets, 0, { groupId: 'g', topics })).toMatchObject({ errorCode: GROUP_ID_NOT_FOUND })
     const { groups } = await client.ask(ListGroups, 5, { statesFilter: [], typesFilter: [] })
