@@ -15,14 +15,15 @@ import type { PartitionId } from './format/names.ts'
 import { lastWholeOf } from './format/notes.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
 import { RemoteSegments } from './remote-segments.ts'
+import { askerOf, decodeRequest, encodeAnswer } from './writing/codec.ts'
 import { Copier } from './writing/copier.ts'
 import { checkKey } from './writing/fencing.ts'
-import type { AskStep, HurryReason, StepRequest } from './writing/messages.ts'
+import type { HurryReason, StepRequest } from './writing/messages.ts'
 import { NewestNote } from './writing/newest-note.ts'
 import { Participant } from './writing/participant.ts'
 import { bytesBetween } from './writing/plan.ts'
 import { Problems } from './writing/problems.ts'
-import { protectionOf } from './writing/term.ts'
+import { protectionOf } from './writing/rounds.ts'
 import { Writer } from './writing/writer.ts'
 
 /** How often a broker looks for closed segments, and for the newest note while it knows none. */
@@ -98,13 +99,13 @@ export class NodeArchive implements BrokerArchive {
     })
     const participant = new Participant({ host, stores, newest, copier, problems })
     const tiering = this.remote && new TieringTask(host.broker, { counts: this.remote.counts, fail: this.#fail })
-    const writer = new Writer({ host, stores, newest, meta: this.#meta, ask: askerOf(host) }, problems)
+    const writer = new Writer({ host, stores, newest, meta: this.#meta, ask: askerOf(host), problems })
     this.#serving = { host, copier, participant, tiering, writer }
   }
 
   async answer(payload: Buffer): Promise<Buffer> {
-    const answer = this.#serving && (await answerOf(this.#serving, JSON.parse(payload.toString())))
-    return Buffer.from(JSON.stringify(answer) ?? '')
+    const request = decodeRequest(payload)
+    return encodeAnswer(request && this.#serving && (await answerOf(this.#serving, request)))
   }
 
   report(): ArchiveReport | undefined {
@@ -180,13 +181,6 @@ export class NodeArchive implements BrokerArchive {
 async function answerOf({ writer, participant }: Serving, request: StepRequest): Promise<unknown> {
   if (request.step === 'isFailing') return writer.isFailing
   return request.step === 'hurry' ? writer.hurry(request.reason).then(() => true) : participant.answer(request)
-}
-
-function askerOf({ broker }: ArchiveHost): AskStep {
-  return async (brokerId, step, request) => {
-    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, ...request })) })
-    return answer === undefined || answer.payload.length === 0 ? undefined : JSON.parse(answer.payload.toString())
-  }
 }
 
 async function hurry({ host, writer: { writerId } }: Serving, reason: HurryReason): Promise<void> {

@@ -1,4 +1,4 @@
-// The part of JSON Schema that our HTTP interfaces use. One value checks a request, and describes it in OpenAPI.
+// The part of JSON Schema that our JSON interfaces use. One value checks a request, and describes it in OpenAPI.
 
 import { isObject } from '../util/input/shape.ts'
 import { nearestName } from '../util/nearest.ts'
@@ -14,6 +14,8 @@ export interface Value {
   readonly minLength?: number
   readonly maxLength?: number
   readonly items?: Value
+  /** For a list whose first items each have a type of their own. */
+  readonly prefixItems?: readonly Value[]
   readonly minItems?: number
   readonly maxItems?: number
   readonly properties?: Readonly<Record<string, Value>>
@@ -64,6 +66,10 @@ export function list<T>(items: Schema<T>, description?: string, bounds: Bounds =
   return { type: 'array', items, ...about(description), ...bounds }
 }
 
+export function pair<A, B>(first: Schema<A>, second: Schema<B>): Schema<readonly [A, B]> {
+  return { type: 'array', prefixItems: [first, second], minItems: 2 }
+}
+
 export function mapOf<T>(values: Schema<T>, description?: string): Schema<Readonly<Record<string, T>>> {
   return { type: 'object', additionalProperties: values, ...about(description) }
 }
@@ -81,6 +87,11 @@ export function object<T>(all: NoInfer<Fields<T>>): Schema<T> {
   return fields(properties, required) as Value
 }
 
+/** An object of the type T, to which a later release may add fields. */
+export function extensible<T>(all: NoInfer<Fields<T>>): Schema<T> {
+  return { ...object<T>(all), additionalProperties: {} }
+}
+
 /**
  * Returns a sentence on the first part of a value that does not fit; undefined if all fits.
  * @param path  names the value in the sentence; '' for a whole request
@@ -92,7 +103,8 @@ export function whyUnfit(value: unknown, schema: Value, path = ''): string | und
     if (reasons.length > 0) return reasons.includes(undefined) ? undefined : reasons[0]
   }
   if (!hasType(value, schema) || !isWithinBounds(value, schema)) return `${path} must be ${expected(schema)}, not ${shown(value)}.`
-  if (Array.isArray(value)) return firstOf(value.entries(), ([i, item]) => whyUnfit(item, schema.items ?? {}, `${path}[${i}]`))
+  if (Array.isArray(value))
+    return firstOf(value.entries(), ([i, item]) => whyUnfit(item, schema.prefixItems?.[i] ?? schema.items ?? {}, `${path}[${i}]`))
   if (schema.type !== 'object' || !isObject(value)) return undefined
   const inside = (name: string) => (path === '' ? plainText(name) : `${path}.${plainText(name)}`)
   const { properties = {}, additionalProperties: others } = schema
@@ -100,7 +112,9 @@ export function whyUnfit(value: unknown, schema: Value, path = ''): string | und
   return (
     (others === undefined ? whyUnknown(value, properties, 'field') : undefined) ??
     (missing === undefined ? undefined : `${inside(missing)} is missing: it is ${expected(properties[missing]!)}.`) ??
-    firstOf(Object.entries(value), ([name, field]) => whyUnfit(field, others ?? properties[name]!, inside(name)))
+    firstOf(Object.entries(value), ([name, field]) =>
+      whyUnfit(field, Object.hasOwn(properties, name) ? properties[name]! : others!, inside(name)),
+    )
   )
 }
 

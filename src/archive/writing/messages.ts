@@ -1,7 +1,7 @@
 // The steps of a round, as the writer of the notes sends them to every broker. Each step goes out after all answers to the one before:
 //   begin → pause → cut (positions) → cut (records) → resume → copy → (the writer stores the note) → noted
 // Between `pause` and `resume` no transaction begins or ends, and the positions of groups are cut before the records. So the ends of all
-// partitions fit together, although each broker takes them at another moment. Messages are JSON; a later release may add fields.
+// partitions fit together, although each broker takes them at another moment. codec.ts has their form.
 import type { Uuid } from '../../util/uuid.ts'
 import type { ArchivedPartition } from '../format/catalogue.ts'
 import type { NoteName } from '../format/names.ts'

@@ -1,4 +1,4 @@
-// The time for which one broker writes the notes under one claim. It leads the rounds (messages.ts), and stores their notes.
+// Leads the rounds (messages.ts) under one claim, and stores their notes. writer-core.ts decides when.
 import type { ArchiveHost } from '../../broker/upkeep/archive.ts'
 import { within } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
@@ -17,21 +17,21 @@ import { isInForce } from './fencing.ts'
 import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
 import type { NewestNote } from './newest-note.ts'
 import { archivedPartitionsOf, asFull, changesOf, keysOf } from './next-note.ts'
+import type { WriterEffect, WriterEvent } from './writer-core.ts'
 
 /** A reader needs all notes of a chain, and they are deleted together. */
 const MAX_CHAIN_NOTES = 180
 const MAX_CHAIN_MS = 3_600_000
 const LOOK_FOR_REMOVALS_MS = 30_000
 
-export interface TermParts {
+export interface RoundParts {
   readonly host: ArchiveHost
   readonly stores: ArchiveStores
   readonly newest: NewestNote
   readonly ask: AskStep
 }
 
-/** inexact: nothing was copied, because the cut has a flaw that the next one may not have. replaced: another writer has a later claim. */
-export type RoundEnd = 'done' | 'inexact' | 'replaced'
+type EffectOf<Type> = Extract<WriterEffect, { type: Type }>
 
 interface Cut {
   readonly round: RoundId
@@ -45,57 +45,53 @@ interface Cut {
   readonly isComplete: boolean
 }
 
-export class Term {
-  readonly #parts: TermParts
+export class Rounds {
+  readonly #parts: RoundParts
   readonly #claim: Claim
-  #roundCount = 0
   #removed: { readonly topics: ReadonlySet<Uuid>; readonly listedAt: number } | undefined
   #metadata: { readonly name: string; readonly offset: number; readonly hash: string } | undefined
-  /** A note that may or may not be in the store. No other is made until it is, so that the notes of a writer are one line. */
-  #unconfirmed: { readonly note: Note; readonly bytes: Buffer } | undefined
-  #lastCutMs: number | undefined
-  #wholeAtMs = 0
-  #isClosed = false
 
-  constructor(parts: TermParts, claim: Claim) {
+  constructor(parts: RoundParts, claim: Claim) {
     this.#parts = parts
     this.#claim = claim
   }
 
-  /**
-   * Leads one round.
-   * @param o.needsExactCut  ends the round at a cut that would make a note that is not consistent
-   * @throws EnvError of the store; the next round goes on from there
-   */
-  async round(brokerIds: readonly number[], o: { readonly needsExactCut: boolean }): Promise<RoundEnd> {
-    if (!(await this.#confirm())) return 'replaced'
-    const cut = await this.#cut(brokerIds, await this.#removedTopics())
-    if (cut === undefined || (o.needsExactCut && !(cut.wasPaused && cut.isComplete))) return 'inexact'
+  /** Leads a round up to its note, which is not stored yet. @throws EnvError of the store */
+  async lead(brokerIds: readonly number[], { round, lastCutMs, waitsForExactCut }: EffectOf<'round'>): Promise<WriterEvent> {
+    const { newest } = this.#parts
+    const needsExactCut = waitsForExactCut && newest.moment?.note.isConsistent !== false
+    const removed = await this.#removedTopics()
+    const cut = await this.#cut(round, brokerIds, removed)
+    if (cut === undefined || (needsExactCut && !(cut.wasPaused && cut.isComplete))) return { type: 'inexact' }
     const answers = await this.#copy(cut)
-    if (this.#isClosed) return 'inexact'
-    const { note: before, catalogue = new Map() } = this.#parts.newest.moment ?? {}
-    const partitions = archivedPartitionsOf(cut.image, this.#removed!.topics)
-    const { isWhole, ...changes } = changesOf(catalogue, { partitions, answers, lastCutMs: this.#lastCutMs ?? before?.timeMs ?? 0 })
+    const { note: before, catalogue = new Map() } = newest.moment ?? {}
+    const partitions = archivedPartitionsOf(cut.image, removed)
+    const { isWhole, ...changes } = changesOf(catalogue, { partitions, answers, lastCutMs: lastCutMs ?? before?.timeMs ?? 0 })
     const isConsistent = isWhole && cut.wasPaused
     const metadata = await this.#storeMetadata(cut.image)
-    if (isNoteDue(before, { ...changes, ...this.#claim, timeMs: cut.timeMs, metadata, isConsistent })) {
-      this.#warnOfSkipped(catalogue, changes, cut.image)
-      this.#unconfirmed = this.#noteOf(cut, { metadata, isConsistent, changes })
-      if (!(await this.#confirm())) return 'replaced'
+    const isDue = isNoteDue(before, { ...changes, ...this.#claim, timeMs: cut.timeMs, metadata, isConsistent })
+    if (isDue) this.#warnOfSkipped(catalogue, changes, cut.image)
+    const note = isDue ? this.#noteOf(cut, { metadata, isConsistent, changes }) : undefined
+    return { type: 'copied', cut: { round, brokerIds: cut.brokerIds, timeMs: cut.timeMs, isWhole }, note }
+  }
+
+  /** Stores the note, if there is one. @throws EnvError of the store */
+  async confirm(note: Note | undefined): Promise<WriterEvent> {
+    const { stores, newest } = this.#parts
+    if (note !== undefined) {
+      if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
+      await stores.store.put(noteName(note), encodeNote(note))
+      if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
+      await newest.add(note)
     }
-    this.#lastCutMs = cut.timeMs
-    const newest = this.#parts.newest.moment!.note
-    this.#wholeAtMs = isWhole && newest.isConsistent ? cut.timeMs : Math.max(this.#wholeAtMs, newest.lastConsistent?.timeMs ?? 0)
-    await this.#askAll(cut.brokerIds, 'noted', { round: cut.round, newest: nameOf(newest), wholeAtMs: this.#wholeAtMs })
-    return 'done'
+    return { type: 'confirmed', newest: newest.moment!.note }
   }
 
-  /** A round that is under way writes no note, because it would lack the partitions of this broker. */
-  close(): void {
-    this.#isClosed = true
+  async announce({ cut, newest, wholeAtMs }: EffectOf<'announce'>): Promise<void> {
+    await this.#askAll(cut.brokerIds, 'noted', { round: cut.round, newest, wholeAtMs })
   }
 
-  /** The newest note, if it is one of this term. */
+  /** The newest note, if it is one of this claim. */
   get #ownNote(): NoteHeader | undefined {
     const note = this.#parts.newest.moment?.note
     return note?.writerId === this.#claim.writerId && note.epoch === this.#claim.epoch ? note : undefined
@@ -106,9 +102,8 @@ export class Term {
   }
 
   /** @returns undefined if this writer had missed a note */
-  async #cut(brokerIds: readonly number[], removed: ReadonlySet<Uuid>): Promise<Cut | undefined> {
+  async #cut(round: RoundId, brokerIds: readonly number[], removed: ReadonlySet<Uuid>): Promise<Cut | undefined> {
     const { host, newest } = this.#parts
-    const round = { epoch: this.#claim.epoch, writerId: this.#claim.writerId, number: this.#roundCount++ }
     const [sequence, acceptsFrom] = [this.#nextSequence, this.#ownNote?.acceptsFrom ?? 0]
     const begin = {
       round,
@@ -162,14 +157,14 @@ export class Term {
     return new Map(answers.flatMap(([id, answer]) => (answer === undefined ? [] : [[id, answer]])))
   }
 
-  #noteOf(cut: Cut, o: { metadata: string; isConsistent: boolean; changes: CatalogueChanges }): { note: Note; bytes: Buffer } {
+  #noteOf(cut: Cut, o: { metadata: string; isConsistent: boolean; changes: CatalogueChanges }): Note {
     const { note: before, catalogue = new Map() } = this.#parts.newest.moment ?? {}
     const own = this.#ownNote
     const continued = own === undefined ? [] : [...own.chain, own.timeMs]
     const maxChainMs = Math.min(MAX_CHAIN_MS, retentionMsOf(this.#parts.host))
     const isLong = continued.length >= MAX_CHAIN_NOTES || Math.abs(cut.timeMs - (continued[0] ?? cut.timeMs)) >= maxChainMs
     const chain = isLong ? [] : continued
-    const note: Note = {
+    return {
       epoch: cut.round.epoch,
       writerId: cut.round.writerId,
       sequence: this.#nextSequence,
@@ -182,20 +177,6 @@ export class Term {
       acceptsFrom: cut.acceptsFrom,
       ...(chain.length === 0 ? asFull(catalogue, o.changes) : o.changes),
     }
-    return { note, bytes: encodeNote(note) }
-  }
-
-  /** Stores the unconfirmed note, if there is one. @returns false if this writer was replaced */
-  async #confirm(): Promise<boolean> {
-    if (this.#unconfirmed === undefined) return true
-    const { stores, newest } = this.#parts
-    const { note, bytes } = this.#unconfirmed
-    if (!(await isInForce(stores, this.#claim))) return false
-    await stores.store.put(noteName(note), bytes)
-    if (!(await isInForce(stores, this.#claim))) return false
-    await newest.add(note)
-    this.#unconfirmed = undefined
-    return true
   }
 
   /** @returns the name of the object with this image */
@@ -232,7 +213,7 @@ export class Term {
   }
 }
 
-export function protectionOf({ host, stores }: Pick<TermParts, 'host' | 'stores'>): Protection {
+export function protectionOf({ host, stores }: Pick<RoundParts, 'host' | 'stores'>): Protection {
   if (stores.keyId !== null) return { by: 'key file' }
   const { clusterSecret: secret, broker } = host
   return secret === undefined ? { by: 'leaving out' } : { by: 'cluster secret', secret, random: broker.env.random }

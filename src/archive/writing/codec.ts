@@ -1,0 +1,111 @@
+// The steps of messages.ts as bytes. They are JSON, and are checked before anything acts on them. Unknown fields and steps are passed over,
+// because a later release may add some.
+import type { ArchiveHost } from '../../broker/upkeep/archive.ts'
+import * as json from '../../http/schema.ts'
+import { choice, extensible, flag, list, number, orNull, pair, type Schema, text, whole } from '../../http/schema.ts'
+import type { EpochEntry } from '../../log/state/epochs.ts'
+import { ProtocolError } from '../../protocol/errors.ts'
+import { type ArchivedPartition, EXTENT_KINDS, type Extent } from '../format/catalogue.ts'
+import type { NoteName } from '../format/names.ts'
+import type { AskStep, Copied, RoundId, StepName, StepRequest, Steps } from './messages.ts'
+
+type RequestOf<N extends StepName> = Steps[N]['request']
+type AnswerOf<N extends StepName> = Steps[N]['answer']
+
+/** The last time that a `Date` can hold. */
+const MAX_TIME_MS = 8.64e15
+
+const ID = text(undefined, { minLength: 22, maxLength: 22 })
+const DONE = flag() as json.Value as Schema<true>
+const round = extensible<RoundId>({ epoch: whole(), writerId: text(), number: whole() })
+const NOTE_NAME = extensible<NoteName>({
+  epoch: whole(),
+  sequence: whole(),
+  timeMs: { ...number(), minimum: 0, maximum: MAX_TIME_MS },
+  writerId: text(),
+})
+const PARTITION_SET = list(pair(ID, list(whole())))
+const EXTENT = extensible<Extent>({
+  kind: choice(EXTENT_KINDS),
+  name: text(),
+  position: whole(),
+  sizeBytes: whole(),
+  checksum: whole(),
+  baseOffset: whole(),
+  endOffset: whole(),
+  maxTimestamp: number(),
+  copiedAtMs: number(),
+})
+const PARTITION = extensible<ArchivedPartition>({
+  topicId: ID,
+  partition: whole(),
+  logStartOffset: whole(),
+  endOffset: whole(),
+  epochs: list(extensible<EpochEntry>({ epoch: whole(), startOffset: whole() })),
+  behindSinceMs: orNull(number()),
+  extents: list(EXTENT),
+})
+
+const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>>; readonly answer: Schema<AnswerOf<N>> } } = {
+  begin: {
+    request: extensible<RequestOf<'begin'>>({
+      round,
+      newest: orNull(NOTE_NAME),
+      sequence: whole(),
+      acceptsFrom: whole(),
+      removed: list(ID),
+    }),
+    answer: extensible<AnswerOf<'begin'>>({ newer: orNull(NOTE_NAME), oldestPending: whole() }),
+  },
+  pause: { request: extensible<RequestOf<'pause'>>({ round }), answer: DONE },
+  cut: { request: extensible<RequestOf<'cut'>>({ round, of: choice(['positions', 'records']) }), answer: DONE },
+  resume: {
+    request: extensible<RequestOf<'resume'>>({ round }),
+    answer: extensible<AnswerOf<'resume'>>({ wasPaused: flag(), exact: PARTITION_SET, metadataOffset: whole() }),
+  },
+  copy: {
+    request: extensible<RequestOf<'copy'>>({ round }),
+    answer: json.either(extensible<Copied>({ changed: list(PARTITION), whole: PARTITION_SET }), choice(['busy'])),
+  },
+  noted: { request: extensible<RequestOf<'noted'>>({ round, newest: NOTE_NAME, wholeAtMs: number() }), answer: DONE },
+  hurry: { request: extensible<RequestOf<'hurry'>>({ reason: choice(['segment', 'stop']) }), answer: DONE },
+  isFailing: { request: extensible<object>({}), answer: flag() },
+}
+
+/** @returns undefined for a step of a later release @throws ProtocolError */
+export function decodeRequest(payload: Buffer): StepRequest | undefined {
+  const request = parse(payload, extensible<{ step: string }>({ step: text() }))
+  return Object.hasOwn(STEPS, request.step) ? checked(request, STEPS[request.step as StepName].request as json.Value) : undefined
+}
+
+/** @param answer  undefined: this broker takes no part */
+export function encodeAnswer(answer: unknown): Buffer {
+  return Buffer.from(JSON.stringify(answer) ?? '')
+}
+
+/** As with other messages between brokers, an answer that cannot be read counts as none. */
+export function askerOf({ broker }: { readonly broker: Pick<ArchiveHost['broker'], 'ask'> }): AskStep {
+  return async (brokerId, step, request) => {
+    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, ...request })) })
+    try {
+      return answer === undefined || answer.payload.length === 0 ? undefined : parse(answer.payload, STEPS[step].answer)
+    } catch (error) {
+      if (error instanceof ProtocolError) return undefined
+      throw error
+    }
+  }
+}
+
+function parse<T>(payload: Buffer, schema: Schema<T>): T {
+  try {
+    return checked(JSON.parse(payload.toString()), schema)
+  } catch (error) {
+    throw error instanceof SyntaxError ? new ProtocolError('a message of the archive is no JSON') : error
+  }
+}
+
+function checked<T>(value: unknown, schema: Schema<T>): T {
+  const reason = json.whyUnfit(value, schema, 'message')
+  if (reason !== undefined) throw new ProtocolError(`a message of the archive is wrong: ${reason}`)
+  return value as T
+}
