@@ -57,10 +57,14 @@ export function entryFileOf(face: Face): string {
   return `${nameOf(face)}.${face.runner?.isModuleOnly ? 'mjs' : 'cjs'}`
 }
 
+/** Packages besides the test runners that Ottla uses if the user has installed them. */
+export const OTHER_PEERS = { '@aws-sdk/credential-providers': '>=3' }
+
 /** Returns the fields of package.json that follow from the faces. */
-export function packageFields(faces: readonly Face[]): Record<string, unknown> {
+export function packageFields(faces: readonly Face[], otherPeers: Readonly<Record<string, string>> = {}): Record<string, unknown> {
   const [main, ...others] = faces
-  const peers = faces.flatMap(({ runner }) => (runner?.versions === undefined ? [] : [[runner.module, runner.versions] as const]))
+  const runners = faces.flatMap(({ runner }) => (runner?.versions === undefined ? [] : [[runner.module, runner.versions] as const]))
+  const peers = [...runners, ...Object.entries(otherPeers)]
   return {
     main: `./dist/${entryFileOf(main!)}`,
     types: typesOf(main!),

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { entryFileOf, FACES, type Face, packageFields } from '../../build/faces.ts'
+import { entryFileOf, FACES, type Face, OTHER_PEERS, packageFields } from '../../build/faces.ts'
 import type { Kafka, RunningNode } from '../../src/index.ts'
 import { built, ROOT } from '../compat/root.ts'
 
@@ -12,7 +12,7 @@ const FILE = join(ROOT, 'package.json')
 
 test('package.json names every face, its types and its test runner', () => {
   const found = JSON.parse(readFileSync(FILE, 'utf8'))
-  const expected = packageFields(FACES)
+  const expected = packageFields(FACES, OTHER_PEERS)
   if (process.env['UPDATE'] === '1') writeFileSync(FILE, `${JSON.stringify({ ...found, ...expected }, null, 2)}\n`)
   else expect(Object.fromEntries(Object.keys(expected).map(key => [key, found[key]]))).toEqual(expected)
 })

@@ -1,9 +1,9 @@
 // The client for S3 against scripted responses. s3-servers.test.ts runs it against real servers.
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { ClientRequest, createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { S3Limits } from '../../../src/env/real/objects/s3-bucket.ts'
 import { openS3, PART_BYTES } from '../../../src/env/real/objects/s3-store.ts'
 import { codeOf } from '../../contract/subject.ts'
@@ -69,6 +69,52 @@ test.each<[string, Reply]>([
   expect(await store.get('a')).toEqual(BYTES)
 })
 
+test.each([
+  [403, 'InvalidObjectState', 'Not valid for the storage class', 'cold storage'],
+  [403, 'AccessDenied', 'User: x is not authorized to perform: kms:Decrypt on resource: y', 'the KMS key'],
+  [400, 'KMS.DisabledException', 'The key is disabled', 'the KMS key'],
+  [403, 'AccessDenied', 'Access Denied because object protected by object lock.', 'Object Lock'],
+  [403, 'AccessDenied', 'Cannot upload files, storage cap exceeded.', 'the store is full'],
+  [403, 'AllAccessDisabled', 'All access has been disabled', 'blocked the account'],
+  [400, 'AuthorizationHeaderMalformed', 'The region is wrong', 'AWS_REGION'],
+])('%i %s "%s" is not blamed on the credentials', async (status, error, text, cause) => {
+  const { store } = await scripted([
+    response => response.writeHead(status).end(`<Error><Code>${error}</Code><Message>${text}</Message></Error>`),
+  ])
+  await expect(store.get('a')).rejects.toThrow(new RegExp(`^(?!.*credentials).*${cause}`))
+})
+
+test('an endpoint that ends with the bucket is shown, and named as the cause', async () => {
+  const { variables } = await scripted([absent])
+  const store = await openS3('s3://bucket', {
+    variables: { ...variables, AWS_ENDPOINT_URL_S3: `${variables['AWS_ENDPOINT_URL_S3']}/bucket` },
+  })
+  await expect(store.list({ prefix: '' })).rejects.toThrow(/:\d+\/bucket: .*AWS_ENDPOINT_URL must name the server without the bucket/)
+  await store.close()
+})
+
+// A slow line cannot be played without real time. Each slice that the system takes restarts the limit of silence.
+test('a large body is written in slices, each when the one before has left', async () => {
+  const { store } = await scripted([ok()])
+  const { write } = ClientRequest.prototype
+  const waitingBytes: number[] = []
+  const spy = vi.spyOn(ClientRequest.prototype, 'write').mockImplementation(function (this: ClientRequest, ...args) {
+    waitingBytes.push(this.writableLength + args[0].length)
+    return write.apply(this, args)
+  })
+  await store.put('a', Buffer.alloc(PART_BYTES)).finally(() => spy.mockRestore())
+  expect([waitingBytes.length, Math.max(...waitingBytes)]).toEqual([128, 64 * 1024])
+})
+
+test('an upload that the server stops reading fails', async () => {
+  const server = createServer(() => {})
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const variables = variablesFor((server.address() as AddressInfo).port)
+  const store = await openS3('s3://bucket', { variables, limits: { silenceMs: 20, attempts: 1, firstPauseMs: 1 } })
+  expect(await codeOf(store.put('a', Buffer.alloc(PART_BYTES)))).toBe('ETIMEDOUT')
+  server.close().closeAllConnections()
+})
+
 test('the attempts have an end', async () => {
   const { store, requests } = await scripted([refusal(500, 'InternalError')])
   expect([await codeOf(store.get('a')), requests.length]).toEqual(['EIO', 3])
@@ -125,8 +171,8 @@ test('a name that was taken after the look is not overwritten', async () => {
   expect([await store.put('a', BYTES, { onlyIfAbsent: true }), requests[1]!.headers['if-none-match']]).toEqual([false, '*'])
 })
 
-test('a server that refuses If-None-Match gets it only once', async () => {
-  const { store, requests } = await scripted([absent, refusal(501, 'NotImplemented'), ok(), absent, ok()])
+test.each([501, 400])('a server that refuses If-None-Match with %i gets it only once', async status => {
+  const { store, requests } = await scripted([absent, refusal(status, 'NotImplemented'), ok(), absent, ok()])
   for (const name of ['a', 'b']) expect(await store.put(name, BYTES, { onlyIfAbsent: true })).toBe(true)
   expect(requests.filter(({ method }) => method === 'PUT').map(({ headers }) => headers['if-none-match'])).toEqual([
     '*',

@@ -1,17 +1,15 @@
-// Finds the server, the region and the credentials for S3 where the tools of AWS keep them: in variables, then in the profile of
-// ~/.aws/credentials and ~/.aws/config.
+// Finds the server and the region for S3 where the tools of AWS keep them: in variables, then in the profile of ~/.aws/credentials and
+// ~/.aws/config. The host names are those of botocore's partitions.
 //
 // Where we differ from those tools:
-// - No metadata service of an instance or a container is asked, and no role is assumed. A profile's `credential_process` gives all those.
 // - A server other than AWS gets the bucket in the path, unless the settings ask for the host.
+// - With such a server, the settings for FIPS and dual stack have no effect. The tools refuse them.
 
-import { exec } from 'node:child_process'
 import { promises as fs } from 'node:fs'
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { plainText, shown } from '../../../util/quote.ts'
+import { shown } from '../../../util/quote.ts'
 import { decodeText } from '../../../util/saved-text.ts'
 import { EnvError } from '../../env.ts'
 import { codeOf, messageOf } from '../errors.ts'
@@ -24,41 +22,50 @@ export interface AwsSettings {
   readonly region: string
   /** Whether the bucket stands in the path or in the host name. Undefined: as fits the server and the bucket. */
   readonly style: 'path' | 'virtual' | undefined
+  /** Variants of the host names of AWS. */
+  readonly usesFips?: boolean
+  readonly usesDualStack?: boolean
   /** Trusted authorities as PEM text. Undefined: those of Node. */
   readonly ca: string | undefined
-}
-
-export interface AwsCredentials {
-  readonly accessKeyId: string
-  readonly secretAccessKey: string
-  readonly sessionToken?: string
-  /** Where they were found, for messages. */
-  readonly source: string
-  /** Milliseconds since 1970. Only a `credential_process` names it. */
-  readonly expiresAt?: number | undefined
 }
 
 /** The keys of one section. A key that is nested below `s3 =` is named `s3.key`. */
 type Section = Map<string, string>
 
-interface Profile {
+export interface Profile {
   readonly name: string
   readonly keys: Section
   /** The section that the key `services` names. */
   readonly services: Section | undefined
-  readonly files: string
+  readonly credentialsFile: string
+  readonly configFile: string
   readonly exists: boolean
 }
 
-const PROCESS_TIMEOUT_MS = 60_000
 export const REGION = /^[\w-]{1,63}$/
+/** The domains of AWS, by the beginning of a region's name. All other regions have amazonaws.com. */
+const DOMAINS = Object.entries({
+  'cn-': 'amazonaws.com.cn',
+  'eusc-': 'amazonaws.eu',
+  'eu-isoe-': 'cloud.adc-e.uk',
+  'us-iso-': 'c2s.ic.gov',
+  'us-isob-': 'sc2s.sgov.gov',
+  'us-isof-': 'csp.hci.ic.gov',
+})
 
 /** @throws EnvError EINVAL */
 export async function readSettings(variables: Variables): Promise<AwsSettings> {
   const { keys, services } = await readProfile(variables)
-  const endpoint =
-    variable(variables, 'AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL') ?? services?.get('s3.endpoint_url') ?? keys.get('endpoint_url')
-  const region = variable(variables, 'AWS_REGION', 'AWS_DEFAULT_REGION') ?? keys.get('region') ?? 'us-east-1'
+  const isOn = (key: string) =>
+    (variable(variables, `AWS_${key.toUpperCase()}`) ?? keys.get(`s3.${key}`) ?? keys.get(key))?.toLowerCase() === 'true'
+  const endpoint = isOn('ignore_configured_endpoint_urls')
+    ? undefined
+    : (variable(variables, 'AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL') ?? services?.get('s3.endpoint_url') ?? keys.get('endpoint_url'))
+  const named = variable(variables, 'AWS_REGION', 'AWS_DEFAULT_REGION') ?? keys.get('region')
+  const region = named === undefined || named === 'aws-global' ? 'us-east-1' : named
+  const usesFips = isOn('use_fips_endpoint')
+  if (usesFips && endpoint === undefined && region.startsWith('cn-'))
+    throw new EnvError('EINVAL', `the region ${region} has no FIPS endpoint. Leave out AWS_USE_FIPS_ENDPOINT or use_fips_endpoint`)
   if (!REGION.test(region)) throw new EnvError('EINVAL', `${shown(region)} is not a region. Set AWS_REGION to one such as eu-central-1`)
   const forcesPath = variable(variables, 'AWS_S3_FORCE_PATH_STYLE')?.toLowerCase()
   const style = forcesPath === undefined ? keys.get('s3.addressing_style') : ['true', '1'].includes(forcesPath) ? 'path' : 'virtual'
@@ -69,79 +76,22 @@ export async function readSettings(variables: Variables): Promise<AwsSettings> {
     endpoint: endpoint === undefined ? undefined : parseEndpoint(endpoint),
     region,
     style: style === 'path' || style === 'virtual' ? style : undefined,
+    usesFips,
+    usesDualStack: isOn('use_dualstack_endpoint'),
     ca,
   }
 }
 
 /** The URL of a bucket, without a '/' at its end. */
-export function bucketUrl({ endpoint, region, style }: Omit<AwsSettings, 'ca'>, bucket: string): string {
-  const server = endpoint ?? new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`)
+export function bucketUrl({ endpoint, region, style, usesFips, usesDualStack }: Omit<AwsSettings, 'ca'>, bucket: string): string {
+  const domain = DOMAINS.find(([beginning]) => region.startsWith(beginning))?.[1] ?? 'amazonaws.com'
+  const server = endpoint ?? new URL(`https://s3${usesFips ? '-fips' : ''}${usesDualStack ? '.dualstack' : ''}.${region}.${domain}`)
   const path = server.pathname.replace(/\/+$/, '')
   // The certificate of AWS covers only one more label in the host name.
   const fitsHost = endpoint === undefined && /^[a-z\d-]+$/.test(bucket)
   const hasAddress = isIP(server.hostname.replace(/^\[|\]$/g, '')) !== 0
   const isInHost = !hasAddress && (style === undefined ? fitsHost : style === 'virtual')
   return isInHost ? `${server.protocol}//${bucket}.${server.host}${path}` : `${server.origin}${path}/${bucket}`
-}
-
-/** @throws EnvError EACCES if there are none; EINVAL if a file cannot be read */
-export async function readCredentials(variables: Variables): Promise<AwsCredentials> {
-  const fromVariables = credentialsOf('the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', {
-    id: variable(variables, 'AWS_ACCESS_KEY_ID'),
-    secret: variable(variables, 'AWS_SECRET_ACCESS_KEY'),
-    token: variable(variables, 'AWS_SESSION_TOKEN'),
-  })
-  if (fromVariables !== undefined) return fromVariables
-  const { name, keys, files, exists } = await readProfile(variables)
-  const source = `the profile ${shown(name)} in ${files}`
-  const fromFile = credentialsOf(source, {
-    id: keys.get('aws_access_key_id'),
-    secret: keys.get('aws_secret_access_key'),
-    token: keys.get('aws_session_token'),
-  })
-  const other = ['role_arn', 'sso_session', 'sso_start_url'].find(key => keys.has(key))
-  if (other !== undefined)
-    throw new EnvError(
-      'EACCES',
-      `${source} has ${other}, which Ottla does not follow. ` +
-        `Use a second profile with: credential_process = aws configure export-credentials --profile ${plainText(name)}`,
-    )
-  if (fromFile !== undefined) return fromFile
-  const command = keys.get('credential_process')
-  if (command !== undefined) return runProcess(command, `the credential_process of the profile ${shown(name)}`)
-  throw new EnvError(
-    'EACCES',
-    `no credentials for S3: AWS_ACCESS_KEY_ID is not set, and ${source} ${exists ? 'has no keys' : 'does not exist'}. ` +
-      'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE. For the role of a machine, give the profile a credential_process',
-  )
-}
-
-function credentialsOf(source: string, { id, secret, token }: Record<'id' | 'secret' | 'token', unknown>): AwsCredentials | undefined {
-  if (id === undefined && secret === undefined) return undefined
-  if (typeof id !== 'string' || typeof secret !== 'string')
-    throw new EnvError('EACCES', `the ${typeof id === 'string' ? 'secret access key' : 'access key id'} is missing in ${source}`)
-  const sessionToken = typeof token === 'string' && token !== '' ? token : undefined
-  // Both are sent in headers.
-  if (/[^ -~]/.test(id + (sessionToken ?? '')))
-    throw new EnvError('EACCES', `the access key id or the session token in ${source} has a character that is not printable ASCII`)
-  return { accessKeyId: id, secretAccessKey: secret, ...(sessionToken === undefined ? {} : { sessionToken }), source }
-}
-
-async function runProcess(command: string, source: string): Promise<AwsCredentials> {
-  // The errors of `exec` and `JSON.parse` quote the command and its output, which may hold secrets. So neither is kept as a cause.
-  const { stdout } = await promisify(exec)(command, { timeout: PROCESS_TIMEOUT_MS, encoding: 'buffer' }).catch(({ code, killed }) => {
-    const outcome = killed ? `did not end within ${PROCESS_TIMEOUT_MS / 1000} s` : `ended with ${code}`
-    throw new EnvError('EACCES', `${source} ${outcome}. Run it in a terminal to see why`)
-  })
-  let printed: Record<string, unknown>
-  try {
-    printed = { ...JSON.parse(decodeText(stdout)) }
-  } catch {
-    throw new EnvError('EACCES', `${source} did not print JSON`)
-  }
-  const found = credentialsOf(source, { id: printed['AccessKeyId'], secret: printed['SecretAccessKey'], token: printed['SessionToken'] })
-  if (found === undefined) throw new EnvError('EACCES', `${source} printed no AccessKeyId`)
-  return { ...found, expiresAt: Date.parse(String(printed['Expiration'])) || undefined }
 }
 
 function parseEndpoint(text: string): URL {
@@ -154,7 +104,7 @@ function parseEndpoint(text: string): URL {
   )
 }
 
-async function readProfile(variables: Variables): Promise<Profile> {
+export async function readProfile(variables: Variables): Promise<Profile> {
   const home = variable(variables, 'HOME', 'USERPROFILE') ?? homedir()
   const pathOf = (key: string, name: string): string =>
     variable(variables, key)?.replace(/^~(?=[/\\])/, () => home) ?? join(home, '.aws', name)
@@ -166,7 +116,7 @@ async function readProfile(variables: Variables): Promise<Profile> {
   const sections = [name === 'default' ? config.get(name) : undefined, config.get(`profile ${name}`), credentials.get(name)]
   const keys: Section = new Map(sections.flatMap(section => [...(section ?? [])]))
   const exists = sections.some(section => section !== undefined)
-  return { name, keys, services: config.get(`services ${keys.get('services')}`), files: `${credentialsFile} and ${configFile}`, exists }
+  return { name, keys, services: config.get(`services ${keys.get('services')}`), credentialsFile, configFile, exists }
 }
 
 function parseSections(text: string): Map<string, Section> {
@@ -203,6 +153,6 @@ async function readText(path: string): Promise<string | undefined> {
 }
 
 /** The first of these variables that is not empty. Files of variables from Windows leave a line end in each value. */
-function variable(variables: Variables, ...names: string[]): string | undefined {
+export function variable(variables: Variables, ...names: string[]): string | undefined {
   return names.map(name => variables[name]?.trim()).find(value => value !== undefined && value !== '')
 }

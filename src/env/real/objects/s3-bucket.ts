@@ -11,7 +11,9 @@ import { EnvError } from '../../env.ts'
 import { GrowingPause } from '../../growing-pause.ts'
 import { storeIsClosed } from '../../objects.ts'
 import { codeOf, messageOf } from '../errors.ts'
-import { type AwsCredentials, type AwsSettings, bucketUrl, REGION, readCredentials, type Variables } from './aws-settings.ts'
+import { type AwsCredentials, readCredentials } from './aws-credentials.ts'
+import { type AwsSettings, bucketUrl, REGION, type Variables } from './aws-settings.ts'
+import { CredentialCache } from './credential-cache.ts'
 import { errorOf, type Refusal, refusalOf, type S3Response, textOf } from './s3-responses.ts'
 
 export interface S3Request {
@@ -47,8 +49,8 @@ export interface BucketOptions {
   readonly limits: S3Limits
 }
 
-/** Credentials are read again after this time, because other programs renew them in the files. */
-const CREDENTIALS_MS = 5 * 60_000
+/** A body is sent in slices of this size. Over TLS, Node sees no progress within one write. */
+const SENT_BYTES = 64 * 1024
 /** A body is hashed in slices of this size, so that other work goes on between them. */
 const SLICE_BYTES = 256 * 1024
 /** Limit for responses that are no object. A full page of a listing has about 1 MB. */
@@ -61,8 +63,8 @@ export class S3Bucket {
   readonly #transport: typeof http | typeof https
   readonly #agent: http.Agent
   readonly #closing = new AbortController()
+  readonly #credentials = new CredentialCache(() => readCredentials(this.#options.variables, { signal: this.#closing.signal }))
   #region: string
-  #credentials: { readonly found: Promise<AwsCredentials>; renewAt: number } | undefined
 
   constructor(options: BucketOptions) {
     const { endpoint, region, ca } = options.settings
@@ -90,7 +92,8 @@ export class S3Bucket {
   }
 
   error({ doing }: Pick<S3Request, 'doing'>, { code, reason }: Pick<Refusal, 'code' | 'reason'>): EnvError {
-    return new EnvError(code, `cannot ${doing} in ${this.#options.address} at ${new URL(this.#url()).origin}: ${reason}`)
+    const path = this.#options.settings.endpoint?.pathname.replace(/\/+$/, '') ?? ''
+    return new EnvError(code, `cannot ${doing} in ${this.#options.address} at ${new URL(this.#url()).origin}${path}: ${reason}`)
   }
 
   close(): void {
@@ -103,7 +106,7 @@ export class S3Bucket {
   }
 
   async #attempt(request: S3Request): Promise<S3Response | Refusal> {
-    const credentials = await this.#currentCredentials()
+    const credentials = await this.#credentials.current()
     const region = this.#region
     let response: S3Response
     try {
@@ -119,20 +122,13 @@ export class S3Bucket {
       this.#region = named
       return { code: 'EIO', reason: `the bucket is in the region ${named}. Set AWS_REGION`, isTransient: true }
     }
-    const refusal = refusalOf(response, { bucket: this.#options.bucket, credentials: credentials.source })
-    if (refusal.code === 'EACCES') this.#credentials = undefined
+    const refusal = refusalOf(response, {
+      bucket: this.#options.bucket,
+      credentials: credentials.source,
+      isListing: request.key === undefined,
+    })
+    if (refusal.code === 'EACCES') this.#credentials.refused(credentials)
     return refusal
-  }
-
-  #currentCredentials(): Promise<AwsCredentials> {
-    if (this.#credentials !== undefined && Date.now() < this.#credentials.renewAt) return this.#credentials.found
-    const current = { found: readCredentials(this.#options.variables), renewAt: Date.now() + CREDENTIALS_MS }
-    this.#credentials = current
-    current.found.then(
-      ({ expiresAt = Number.POSITIVE_INFINITY }) => (current.renewAt = Math.min(current.renewAt, expiresAt - 60_000)),
-      () => (current.renewAt = 0),
-    )
-    return current.found
   }
 
   #exchange({ method, key, query = {}, headers, body, objectBytes = 0 }: S3Request, credentials: AwsCredentials): Promise<S3Response> {
@@ -144,6 +140,7 @@ export class S3Bucket {
     return new Promise((resolve, reject) => {
       const options = { method, path, headers: signed.headers, agent: this.#agent, signal: this.#closing.signal, timeout: silenceMs }
       const outgoing = this.#transport.request(url, options, incoming => {
+        outgoing.setTimeout(silenceMs)
         const chunks: Buffer[] = []
         let leftBytes = Math.max(objectBytes, MAX_RESPONSE_BYTES)
         incoming.on('data', (chunk: Buffer) => {
@@ -160,9 +157,21 @@ export class S3Bucket {
       })
       outgoing.on('error', reject)
       outgoing.on('timeout', () => outgoing.destroy(new EnvError('ETIMEDOUT', `it was silent for ${silenceMs / 1000} s`)))
-      outgoing.end(body)
+      sendBody(outgoing, body, silenceMs)
     })
   }
+}
+
+function sendBody(outgoing: http.ClientRequest, body: Uint8Array | undefined, silenceMs: number): void {
+  if (body === undefined || body.length <= SENT_BYTES) return void outgoing.end(body)
+  const beganMs = performance.now()
+  const sendFrom = (at: number): void => {
+    if (outgoing.destroyed) return
+    if (at < body.length) return void outgoing.write(body.subarray(at, at + SENT_BYTES), () => sendFrom(at + SENT_BYTES))
+    // The end of the body is still in the buffers of the system, where its progress cannot be seen.
+    outgoing.setTimeout(silenceMs + Math.round(performance.now() - beganMs)).end()
+  }
+  sendFrom(0)
 }
 
 /** Buckets with Object Lock demand the MD5. Without TLS, the signature covers the body too. */

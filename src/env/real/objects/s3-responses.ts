@@ -42,20 +42,32 @@ export function errorOf({ body }: S3Response): string | undefined {
   return textOf(body.toString(), 'Code')
 }
 
+export function isNotImplemented(response: S3Response): boolean {
+  return response.status === 501 || (response.status >= 400 && errorOf(response) === 'NotImplemented')
+}
+
 const TRANSIENT: ReadonlySet<string | undefined> = new Set([
   'BadDigest',
   'ConditionalRequestConflict',
   'IncompleteBody',
   'InternalError',
+  'KMS.ThrottlingException',
   'OperationAborted',
   'RequestTimeout',
   'SlowDown',
 ])
 
+/** Refusals that other credentials would not end, by the error's name and message. */
+const OTHER_CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
+  [/^KMS|\bkms:|\bKMS key/, 'the KMS key of the bucket cannot be used. It must be enabled, and allow kms:GenerateDataKey and kms:Decrypt'],
+  [/object lock|ObjectLocked|WORM/i, 'Object Lock protects the object. Give the bucket no default retention'],
+  [/^(AllAccessDisabled|AccountProblem|NotSignedUp):|cap exceeded/, 'the provider has blocked the account or the bucket'],
+]
+
 /** @param credentials  where the credentials were found */
 export function refusalOf(
   response: S3Response,
-  { bucket, credentials }: { readonly bucket: string; readonly credentials: string },
+  { bucket, credentials, isListing }: { readonly bucket: string; readonly credentials: string; readonly isListing: boolean },
 ): Refusal {
   const { status, body, headers } = response
   const error = errorOf(response)
@@ -63,6 +75,11 @@ export function refusalOf(
   switch (error) {
     case 'NoSuchBucket':
       return lasting('ENXIO', `the bucket ${bucket} does not exist. Create it first`)
+    case 'InvalidObjectState':
+      return lasting(
+        'EACCES',
+        'the object is in cold storage, such as Glacier. Restore it there, and remove the rule of the bucket that moves objects to that class',
+      )
     case 'InvalidAccessKeyId':
       return lasting('EACCES', `the server does not know the access key id from ${credentials}`)
     case 'SignatureDoesNotMatch':
@@ -76,10 +93,23 @@ export function refusalOf(
   }
   const message = textOf(body.toString(), 'Message')
   const said = plainText(`HTTP ${status}${error === undefined ? '' : ` ${error}`}${message === undefined ? '' : `: ${message}`}`)
-  if (status === 507 || /Quota|StorageFull/.test(error ?? '')) return lasting('ENOSPC', `the store is full (${said})`)
-  if (status === 401 || status === 403) return lasting('EACCES', `the credentials from ${credentials} do not allow it (${said})`)
+  if (isListing && error === 'NoSuchKey')
+    return lasting(
+      'ENXIO',
+      `the server takes ${bucket} for the name of an object. AWS_ENDPOINT_URL must name the server without the bucket`,
+    )
+  if (status === 507 || /Quota|StorageFull/.test(error ?? '') || /storage cap exceeded/i.test(message ?? ''))
+    return lasting('ENOSPC', `the store is full (${said})`)
   if (TRANSIENT.has(error) || status === 408 || status === 429 || (status >= 500 && status !== 501))
     return { code: 'EIO', reason: `the server answered ${said}`, isTransient: true }
+  const [, cause] = OTHER_CAUSES.find(([pattern]) => pattern.test(`${error}: ${message}`)) ?? []
+  if (cause !== undefined) return lasting('EACCES', `${cause} (${said})`)
+  if (status === 401 || status === 403) {
+    const who = error === undefined ? `a proxy refuses it, or the credentials` : 'the credentials'
+    return lasting('EACCES', `${who} from ${credentials} do not allow it (${said})`)
+  }
+  if (error === 'AuthorizationHeaderMalformed' || error === 'PermanentRedirect')
+    return lasting('EIO', `the server answered ${said}. Check AWS_REGION and AWS_ENDPOINT_URL`)
   if (error === undefined) return lasting('ENXIO', `the server answered ${said}, and not as S3 does. Check AWS_ENDPOINT_URL`)
   return lasting('EIO', `the server answered ${said}`)
 }

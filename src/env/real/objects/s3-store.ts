@@ -2,7 +2,8 @@
 // AbortMultipartUpload.
 //
 // Facts about servers:
-// - Some ignore `If-None-Match`, and some refuse it with 501. So `onlyIfAbsent` looks first, and sends the header while it is accepted.
+// - Some ignore `If-None-Match`, and some refuse it with 501, or with 400 and NotImplemented (Alibaba OSS). So `onlyIfAbsent` looks
+//   first, and sends the header while it is accepted.
 // - SeaweedFS lists the folder `a/` before the name `a-1`, unlike S3. No names of an archive differ in that way.
 // - The parts of an upload whose process has died stay until a lifecycle rule of the bucket removes them.
 
@@ -25,7 +26,7 @@ import {
 } from '../../objects.ts'
 import { readSettings, type Variables } from './aws-settings.ts'
 import { S3_LIMITS, S3Bucket, type S3Limits, type S3Request } from './s3-bucket.ts'
-import { elementsOf, errorOf, escapeXml, textOf } from './s3-responses.ts'
+import { elementsOf, errorOf, escapeXml, isNotImplemented, textOf } from './s3-responses.ts'
 
 /** Larger objects are sent in parts of this size, one at a time. S3 takes up to 10,000 parts of at least 5 MiB. */
 export const PART_BYTES = 8 * 1024 * 1024
@@ -166,12 +167,14 @@ class S3Store implements ObjectStore {
 
   /** Sends the request that makes the object visible. @returns false if the name was taken */
   async #finish(request: S3Request, onlyIfAbsent: boolean): Promise<boolean> {
-    const condition: Partial<S3Request> = { headers: { 'if-none-match': '*' }, expects: ({ status }) => status === 412 || status === 501 }
-    const { status, headers, body } = await this.#bucket.send(
-      onlyIfAbsent && this.#acceptsConditions ? { ...request, ...condition } : request,
-    )
+    const condition: Partial<S3Request> = {
+      headers: { 'if-none-match': '*' },
+      expects: response => response.status === 412 || isNotImplemented(response),
+    }
+    const response = await this.#bucket.send(onlyIfAbsent && this.#acceptsConditions ? { ...request, ...condition } : request)
+    const { status, headers, body } = response
     if (status === 412) return false
-    if (status === 501) {
+    if (isNotImplemented(response)) {
       this.#acceptsConditions = false
       return this.#finish(request, onlyIfAbsent)
     }
