@@ -4,6 +4,7 @@ import { defineConfig } from 'vitest/config'
 const EXAMS = [
   'test/archive/writing/copying.test.ts',
   'test/cli/archive/archive.test.ts',
+  'test/cli/archive/place.test.ts',
   'test/cli/archive/restore.test.ts',
   'test/cli/chaos.test.ts',
   'test/cli/client.test.ts',

@@ -1,6 +1,7 @@
 // All output of the command line. Waits for a slow reader, ends quietly when the reader is gone, and prints remarks only on a terminal.
 // Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
 // through `visible` before it becomes part of a line.
+import { exitProcess } from '../../src/index/command-line/exit.ts'
 import { shellWord, visible, visibleBytes, visibleLines } from '../../src/index/command-line/printing.ts'
 
 export { visible }
@@ -86,5 +87,5 @@ export function warn(text: string): void {
 export async function finish(exitCode: number): Promise<void> {
   process.exitCode = exitCode
   await new Promise<void>(resolve => process.stdout.write('', () => resolve()))
-  process.exit(exitCode)
+  exitProcess(exitCode)
 }

@@ -4,7 +4,7 @@
 // Every failure is an `EnvError`. Its message names the address and the cause, and never a secret. The codes:
 // - ENOENT: no such object. Only `get` reports it.
 // - EINVAL: the address, the name or the range is not valid.
-// - EACCES: credentials are missing or refused, or a permission is missing.
+// - EACCES: credentials are missing or refused, a permission is missing, or the object is in cold storage.
 // - ENXIO: the bucket does not exist, or the address is not that of a store.
 // - ENOSPC, EDQUOT: the store is full.
 // - ECORRUPT, ENOKEY: an encrypted object is damaged, or was encrypted with another key.
@@ -33,7 +33,10 @@ export interface ObjectStore {
    * @returns false if `onlyIfAbsent` is set and the name exists. The object may be that of this call, if a response was lost
    */
   put(name: string, body: ObjectBody, options?: PutOptions): Promise<boolean>
-  /** Reads the object or a range of it. The result is shorter than the range only at the end of the object, and empty behind it. */
+  /**
+   * Reads the object or a range of it. The result is shorter than the range only at the end of the object, and empty behind it.
+   * ENOENT is the store's own answer, and never comes from a cache.
+   */
   get(name: string, range?: ByteRange): Promise<Buffer>
   /** One page of objects, sorted by name. A faulty store lists new objects late, and deleted ones for a while. @see listAll */
   list(options: ListOptions): Promise<ObjectPage>

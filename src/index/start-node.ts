@@ -132,6 +132,10 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
   const named = options.dataDirectory ?? plain['log.dirs']?.[0] ?? plain['log.dir'] ?? 'ottla-data'
   const directory = memory ? named : resolve(named)
   const [{ Node }, env] = await Promise.all([import('../node/node.ts'), memory ? memoryDoors(options) : realDoors(options)])
+  if (plain['archive.address']) {
+    const { checkArchivePlace } = await import('./archive/place.ts')
+    await checkArchivePlace(plain['archive.address'], { directory: memory ? undefined : directory, logger: env.logger })
+  }
   const encrypted = options.tls
     ? await encrypt(env, { config: plain, tls: options.tls, directory: memory ? undefined : directory })
     : undefined

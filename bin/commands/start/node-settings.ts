@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { Property } from '../../../src/index/settings.ts'
+import type { Logger } from '../../../src/index.ts'
 import { UsageError } from '../failure.ts'
 import { allowedHosts } from '../http/allowed-hosts.ts'
 import { DEFAULT_DIRECTORY } from '../local/cluster-file.ts'
@@ -126,6 +127,29 @@ export function withEnvironment<O extends { readonly data?: string; readonly por
 /** Returns the data directory: --data, or else the log directory of the settings. */
 export function dataDirectory(data: string | undefined, config: Readonly<Record<string, string>>): string {
   return data ?? config['log.dirs']?.split(',')[0]?.trim() ?? config['log.dir'] ?? DEFAULT_DIRECTORY
+}
+
+/** The archive in the ready line, as words and as a field of JSON. Both are empty without one. */
+export interface NamedArchive {
+  readonly text: string
+  readonly field: { readonly archive?: string }
+}
+
+/**
+ * Checks the archive's address before any data is written.
+ * @param directory  the data directory; undefined for a node in memory
+ * @param logger  for the parent of a cluster. A single node gives the same warning itself
+ */
+export async function namedArchive(
+  { config, located }: GivenSettings,
+  directory: string | undefined,
+  logger?: Logger,
+): Promise<NamedArchive> {
+  const address = config['archive.address']?.trim()
+  if (!address) return { text: '', field: {} }
+  const { checkArchivePlace } = await import('../../../src/index/archive/place.ts')
+  const archive = await checkArchivePlace(address, { directory, logger }).catch(error => Promise.reject(located(error)))
+  return { text: `, archive in ${archive}`, field: { archive } }
 }
 
 async function readConfig(path: string): Promise<Map<string, Property>> {

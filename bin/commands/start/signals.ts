@@ -1,4 +1,5 @@
 // The signals that end a command which serves.
+import { exitProcess } from '../../../src/index/command-line/exit.ts'
 import type { Logger } from '../../../src/index.ts'
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const
@@ -22,7 +23,7 @@ export function signalled({ logger, onSecond }: SignalOptions = {}): Promise<voi
         if (isStopping && signal === 'SIGHUP') return
         if (isStopping) {
           onSecond?.()
-          process.exit(exitCode)
+          return exitProcess(exitCode)
         }
         isStopping = true
         logger?.log('info', 'began to stop', { signal })

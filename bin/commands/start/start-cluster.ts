@@ -40,7 +40,7 @@ import { choosePorts, type NodePorts } from '../local/ports.ts'
 import { outliveReader, print, printJson, remark, warn } from '../output.ts'
 import { counted } from '../status/status.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
-import { dataDirectory, givenSettings, withEnvironment } from './node-settings.ts'
+import { dataDirectory, givenSettings, type NamedArchive, namedArchive, withEnvironment } from './node-settings.ts'
 import { type OwnBrokers, ownConnection } from './own-connection.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { LISTENER_KEYS } from './place.ts'
@@ -85,6 +85,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   refuseOverbooking(given.config['disk.budget'], nodeCount)
   const port = options.port === undefined ? DEFAULT_PORT : whole('--port', options.port, 0, 65_535)
   const directory = resolve(dataDirectory(options.data, given.config))
+  const archive = await namedArchive(given, directory, endLogger(options))
   const found = openDirectory(directory, nodeCount)
   await refuseRunning(directory, found)
 
@@ -141,7 +142,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
     if (given.createTopics !== undefined) await createTopicsIn(brokers, given.createTopics, given.remark)
     registry = await startOwnRegistry(options, brokers)
     const url = consolePort && serveConsole(consolePort, options, { cluster, brokers, directory })
-    await announce(cluster, options, { directory, clusterId, registry, url })
+    await announce(cluster, options, { directory, clusterId, registry, url, archive })
     const reason = await Promise.race([signal, cluster.abandoned.then(() => 'abandoned' as const)])
     if (reason === 'abandoned') throw new Error('no node is running any more: see their output above. The same command starts them again.')
   } finally {
@@ -369,7 +370,8 @@ async function announce(
     clusterId,
     registry,
     url,
-  }: { directory: string; clusterId: string; registry: RunningSchemaRegistry | undefined; url: string | undefined },
+    archive,
+  }: { directory: string; clusterId: string; registry: RunningSchemaRegistry | undefined; url: string | undefined; archive: NamedArchive },
 ): Promise<void> {
   const caFile = tls === true ? authorityFile(directory) : undefined
   const nodes = cluster.nodes()
@@ -381,6 +383,7 @@ async function announce(
       event: 'ready',
       bootstrap,
       clusterId,
+      ...archive.field,
       nodes: nodes.map(({ id, pid, port, state }) => ({
         id,
         pid,
@@ -396,7 +399,7 @@ async function announce(
     return
   }
   await print(
-    `Ottla is ready at ${bootstrap} (${nodes.length} nodes, data in ${directory}${consoleText(url)}).${registryText(registry)} Ctrl-C stops them all.\n`,
+    `Ottla is ready at ${bootstrap} (${nodes.length} nodes, data in ${directory}${archive.text}${consoleText(url)}).${registryText(registry)} Ctrl-C stops them all.\n`,
   )
   if (metrics.length > 0) await print(`Metrics: ${metrics.join(', ')}\n`)
   if (caFile !== undefined) await print(trustText(caFile, { bootstrap, hasUsers: (user ?? []).length > 0 }))

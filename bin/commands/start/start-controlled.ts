@@ -20,7 +20,7 @@ import {
 import { splitByNode } from '../local/local-cluster.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
 import { addressOf } from '../schema-registry.ts'
-import { givenSettings, withEnvironment } from './node-settings.ts'
+import { givenSettings, type NamedArchive, namedArchive, withEnvironment } from './node-settings.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { placeOf } from './place.ts'
 import { signalled } from './signals.ts'
@@ -58,6 +58,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
   const { all, byNode } = splitByNode(typed.set, nodeCount)
   const given = await givenSettings({ ...typed, set: all })
   const options = withEnvironment(typed, given)
+  const archive = await namedArchive(given, undefined)
   const { knownSettings } = await import('../../../src/index/cluster-directories.ts')
   let consolePort = consoleAddress && (await openGivenPort(consoleAddress))
   const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
@@ -90,7 +91,7 @@ export async function startControlled(typed: StartOptions & { readonly control: 
     if (typed.console === undefined) consolePort = await openPortNear(USUAL_ADDRESS)
     const own = { bootstrapServers, securityProtocol: listener, config: given.config }
     const url = consolePort && serveOwnConsole(consolePort, own, { isReadOnly: typed.readOnly === true, logger })
-    await announce(cluster, options, { control: server.url, registry, url })
+    await announce(cluster, options, { control: server.url, registry, url, archive })
     await signal
     await server.close()
   } finally {
@@ -152,7 +153,13 @@ async function announce(
     control,
     registry,
     url,
-  }: { readonly control: string; readonly url: string | undefined; readonly registry: RunningSchemaRegistry | undefined },
+    archive,
+  }: {
+    readonly control: string
+    readonly archive: NamedArchive
+    readonly url: string | undefined
+    readonly registry: RunningSchemaRegistry | undefined
+  },
 ): Promise<void> {
   const { bootstrapServers: bootstrap, clusterId } = cluster
   const nodes = cluster.nodes.map(({ id, bootstrapServers, state }) => ({
@@ -162,11 +169,20 @@ async function announce(
     state,
   }))
   if (options.json)
-    await printJson({ event: 'ready', bootstrap, clusterId, control, ...registryField(registry), ...consoleField(url), nodes })
+    await printJson({
+      event: 'ready',
+      bootstrap,
+      clusterId,
+      control,
+      ...archive.field,
+      ...registryField(registry),
+      ...consoleField(url),
+      nodes,
+    })
   else {
     const count = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`
     await print(
-      `Ottla is ready at ${bootstrap} (${count}, in memory${consoleText(url)}). Control: ${control}/status${registryText(registry)} Ctrl-C stops it.\n`,
+      `Ottla is ready at ${bootstrap} (${count}, in memory${archive.text}${consoleText(url)}). Control: ${control}/status${registryText(registry)} Ctrl-C stops it.\n`,
     )
   }
 }

@@ -25,7 +25,7 @@ import {
 import { refuseCluster } from '../local/cluster-file.ts'
 import { joinParent } from '../local/member.ts'
 import { outliveOutput, print, printJson } from '../output.ts'
-import { dataDirectory, type GivenSettings, givenSettings, withEnvironment } from './node-settings.ts'
+import { dataDirectory, type GivenSettings, givenSettings, namedArchive, withEnvironment } from './node-settings.ts'
 import { LISTENER_KEYS, type PlaceOptions, placeOf } from './place.ts'
 import { signalled } from './signals.ts'
 
@@ -83,6 +83,7 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
   const config = overriding(overriding(defaultsOf(typed, given.config['process.roles']), given.config), placeOf(options, given.config))
   const directory = dataDirectory(options.data, config)
   if (!options.memory) refuseCluster(directory)
+  const archive = await namedArchive(given, options.memory ? undefined : directory)
   const port = options.port === undefined || options.host !== undefined ? defaultPort(config) : whole('--port', options.port, 0, 65_535)
   // Checked before any data is written: the data of a node that never served would prevent a later `start -n` in this directory.
   if (port !== undefined && port > 0) await (await import('../local/ports.ts')).refuseTaken(port)
@@ -118,12 +119,13 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
       if (options.json)
         await printJson({
           ...readyObject(node),
+          ...archive.field,
           ...(caFile === undefined ? {} : { caFile }),
           ...registryParts?.registryField(registry),
           ...consoleField(url),
         })
       else {
-        const where = `${options.memory ? 'in memory' : `data in ${directory}`}${consoleText(url)}`
+        const where = `${options.memory ? 'in memory' : `data in ${directory}`}${archive.text}${consoleText(url)}`
         await print(`${readyText(node, where)}${registryParts?.registryText(registry) ?? ''} Ctrl-C stops it.\n`)
         if (node.http !== undefined) await print(`Metrics: ${node.http}/metrics\n`)
         if (caFile !== undefined)

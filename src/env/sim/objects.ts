@@ -37,6 +37,10 @@ export interface StoreFaults {
   readonly listingDelayMs: number
   /** A `put` beyond this total size fails with ENOSPC. */
   readonly capacityBytes: number
+  /** Requests get no answer until their store is closed, as on a network drive that hangs. */
+  readonly hangs: boolean
+  /** Objects whose names begin so are listed, and cannot be read: a rule of the bucket has moved them to cold storage. */
+  readonly coldPrefix: string | undefined
 }
 
 export const HEALTHY_STORE: StoreFaults = {
@@ -47,6 +51,8 @@ export const HEALTHY_STORE: StoreFaults = {
   halfWriteChance: 0,
   listingDelayMs: 0,
   capacityBytes: Number.POSITIVE_INFINITY,
+  hangs: false,
+  coldPrefix: undefined,
 }
 
 const LATE_MS = 30_000
@@ -172,7 +178,10 @@ class SimClient implements ObjectStore {
     checkRange(range)
     return this.#request('get', () => {
       const bytes = this.#store.contents.get(name)
-      return bytes === undefined ? noSuchObject(this.address, name) : copyOf(bytes, range)
+      const { coldPrefix } = this.#store.faults
+      if (bytes === undefined) return noSuchObject(this.address, name)
+      const isCold = coldPrefix !== undefined && name.startsWith(coldPrefix)
+      return isCold ? new EnvError('EACCES', `${name} in ${this.address} is in cold storage`) : copyOf(bytes, range)
     })
   }
 
@@ -209,6 +218,7 @@ class SimClient implements ObjectStore {
       if (!process.alive) return
       if (this.#isClosed) return respond(0, storeIsClosed(this.address))
       this.#underWay.add(reject)
+      if (store.faults.hangs) return
       process.world.schedule(latencyMs(), `store: ${operation}`, () => respond(latencyMs(), store.serve(operation, perform)))
     })
   }

@@ -11,7 +11,7 @@ import { run } from '../../compat/process.ts'
 import { ROOT } from '../../compat/root.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/one-machine.md'), 'utf8')
-const UNIT = /```ini\n(# (\S+)\n.*?)```/s.exec(PAGE)!
+const [UNIT, ADDITION] = [...PAGE.matchAll(/```ini\n(# (\S+)\n.*?)```/gs)] as [RegExpExecArray, RegExpExecArray]
 const STEP_MS = 300_000
 
 const folder = mkdtempSync(join(tmpdir(), 'ottla-one-machine-'))
@@ -33,6 +33,8 @@ const setting = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(UNIT[1]!)
 class Machine {
   readonly root: string
   readonly #env: Record<string, string>
+  /** The variables that the unit sets. */
+  #variables: Record<string, string> = {}
   #journal = ''
   #service: ChildProcess | undefined
 
@@ -57,6 +59,17 @@ class Machine {
   async install(): Promise<void> {
     await this.type(blocksOf('Install')[0]!)
     writeFileSync(this.unitFile, this.#belowRoot(UNIT[1]!))
+  }
+
+  async addArchive(): Promise<string> {
+    const [before, after] = blocksOf('Back it up')
+    await this.type(before!.map(line => line.replace(`-o ${setting('User')}`, `-o ${this.uid}`)))
+    const addition = this.#belowRoot(ADDITION[1]!)
+    writeFileSync(join(this.root, ADDITION[2]!), addition)
+    const [, name, value] = /^Environment=(\w+)=(.*)$/m.exec(addition)!
+    expect(addition).toContain(`ReadWritePaths=${value}\n`)
+    this.#variables = { [name!]: value! }
+    return this.type(after!)
   }
 
   /** @returns what the commands print */
@@ -95,7 +108,12 @@ class Machine {
     const command = this.#belowRoot(setting('ExecStart')).replace('--port 9092', '--port 0')
     // A container may allow fewer files than the unit asks for.
     const script = `ulimit -n ${setting('LimitNOFILE')} 2>/dev/null; exec ${command}`
-    const service = (this.#service = spawn('sh', ['-c', script], { uid, gid: uid, cwd: '/', env: { PATH: this.#env['PATH']! } }))
+    const service = (this.#service = spawn('sh', ['-c', script], {
+      uid,
+      gid: uid,
+      cwd: '/',
+      env: { ...this.#variables, PATH: this.#env['PATH']! },
+    }))
     const before = this.#journal.length
     for (const output of [service.stdout, service.stderr]) output.on('data', chunk => (this.#journal += chunk))
     await expect.poll(() => this.#journal.slice(before), { timeout: 60_000 }).toMatch(/ready at \S+ /)
@@ -120,7 +138,7 @@ const reason = whyNot()
 const hasAnalyzer = spawnSync('systemd-analyze', ['--version']).status === 0
 
 test.skipIf(reason !== undefined)(
-  `the service is installed, upgraded and moved with its records and groups${reason === undefined ? '' : ` (skipped: ${reason})`}`,
+  `the service is installed, backed up, upgraded and moved with its records and groups${reason === undefined ? '' : ` (skipped: ${reason})`}`,
   { timeout: 3 * STEP_MS },
   async () => {
     chmodSync(folder, 0o755)
@@ -140,6 +158,9 @@ test.skipIf(reason !== undefined)(
     expect(seen).toContain('started node')
     expect(statSync(join(old.root, 'var/lib/ottla/meta')).uid).toBe(old.uid)
 
+    await old.addArchive()
+    await expect.poll(() => old.type(['ottla cluster status']), { timeout: 60_000 }).toMatch(/Archive: .*mnt\/backup\/ottla, whole/)
+
     for (const block of blocksOf('Upgrade')) await old.type(block)
     await old.type(['ottla produce orders'], 'four\n')
 
@@ -157,6 +178,8 @@ test.skipIf(!hasAnalyzer)(`systemd finds no mistake in the unit${hasAnalyzer ? '
   const file = join(folder, 'ottla.service')
   // The program must exist.
   writeFileSync(file, UNIT[1]!.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`))
+  mkdirSync(`${file}.d`)
+  writeFileSync(join(`${file}.d`, 'archive.conf'), ADDITION[1]!)
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' })
   expect([status, stderr.split('\n').filter(line => line.includes('ottla'))]).toEqual([0, []])
 })

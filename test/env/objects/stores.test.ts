@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process'
+import fs from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import { MemoryObjects } from '../../../src/env/memory/objects.ts'
 import { type ObjectStore, openObjects } from '../../../src/env/objects.ts'
@@ -83,6 +85,71 @@ describe('a folder', () => {
   })
 })
 
+describe('a folder on a network drive', () => {
+  const failure = (code: string) => Object.assign(new Error(code), { code })
+
+  /** Plays an NFS client that remembers missing names. @param o.asksServer  opening a folder ends the memory of its names */
+  function rememberMissing(names: readonly string[], o: { asksServer: boolean }): void {
+    const missing = new Set(names)
+    const { readFile, readdir } = fs.promises
+    const lookUp = (path: unknown) =>
+      [...missing].some(name => String(path).startsWith(name)) ? Promise.reject(failure('ENOENT')) : Promise.resolve()
+    vi.spyOn(fs.promises, 'readFile').mockImplementation(path => lookUp(path).then(() => readFile(path)))
+    vi.spyOn(fs.promises, 'readdir').mockImplementation(async (path, options) => {
+      await lookUp(path)
+      for (const name of missing) if (o.asksServer && dirname(name) === path) missing.delete(name)
+      return readdir(path, options)
+    })
+    onTestFinished(() => void vi.restoreAllMocks())
+  }
+
+  test.each(['a/b/c', 'a/b', 'a'])('an object is found although the client remembers that %s was missing', name =>
+    inFolder(async folder => {
+      const store = await realObjects.open(folder)
+      await store.put('a/b/c', BYTES)
+      rememberMissing([join(folder, name)], { asksServer: true })
+      expect([await store.get('a/b/c'), await codeOf(store.get('a/b/d')), await codeOf(store.get('a/b'))]).toEqual([
+        BYTES,
+        'ENOENT',
+        'ENOENT',
+      ])
+    }),
+  )
+
+  test('an object that is listed and cannot be opened does not count as missing', () =>
+    inFolder(async folder => {
+      const store = await realObjects.open(folder)
+      await store.put('a', BYTES)
+      rememberMissing([join(folder, 'a')], { asksServer: false })
+      await expect(store.get('a')).rejects.toMatchObject({ code: 'EIO', message: expect.stringContaining('lookupcache=positive') })
+    }))
+
+  test.skipIf(process.platform === 'win32').each([
+    ['EINVAL', true],
+    ['ENOTSUP', true],
+    ['EIO', 'EIO'],
+  ])('a sync of a folder that fails with %s makes a put %s (not on Windows, which syncs none)', (code, outcome) =>
+    inFolder(async folder => {
+      vi.spyOn(fs, 'fsync').mockImplementation(((_: number, done: (error: Error) => void) => done(failure(code))) as typeof fs.fsync)
+      onTestFinished(() => void vi.restoreAllMocks())
+      const store = await realObjects.open(join(folder, 'new'))
+      expect(await store.put('a/b', BYTES).catch(error => error.code)).toBe(outcome)
+    }),
+  )
+
+  test.skipIf(process.platform === 'win32')('closing ends a call that hangs (not on Windows, which has no FIFO)', () =>
+    inFolder(async folder => {
+      execFileSync('mkfifo', [join(folder, 'a')])
+      const store = await realObjects.open(folder)
+      const reading = codeOf(store.get('a'))
+      const writer = await fs.promises.open(join(folder, 'a'), 'w')
+      await store.close()
+      expect(await reading).toBe('ECANCELED')
+      await writer.close()
+    }),
+  )
+})
+
 describe('a simulated store', () => {
   function withFaults(faults: Partial<StoreFaults>, body: (store: ObjectStore, server: SimStore, world: SimWorld) => Promise<void>) {
     const world = new SimWorld(1)
@@ -100,6 +167,20 @@ describe('a simulated store', () => {
       expect([await codeOf(store.put('a', BYTES)), server.contents.get('a')]).toEqual([code, kept])
     }),
   )
+
+  test('lists cold objects, and does not serve them', () =>
+    withFaults({ coldPrefix: 'old/' }, async store => {
+      for (const name of ['new', 'old/a']) await store.put(name, BYTES)
+      expect([await namesIn(store), await store.get('new'), await codeOf(store.get('old/a'))]).toEqual([['new', 'old/a'], BYTES, 'EACCES'])
+    }))
+
+  test('hangs until it is closed', () =>
+    withFaults({ hangs: true }, async (store, _server, world) => {
+      const reading = codeOf(store.get('a'))
+      await sleep(world.env('alpha').clock, 600_000)
+      await store.close()
+      expect(await reading).toBe('ECANCELED')
+    }))
 
   test('keeps the first bytes of a half-written object', () =>
     withFaults({ halfWriteChance: 1 }, async store => {

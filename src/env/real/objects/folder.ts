@@ -3,11 +3,15 @@
 //
 // The folder may be a network drive that hangs. So no call here is synchronous, and all folders together use at most one thread of the
 // pool for writing and one for reading. The broker's own files keep the others.
+//
+// Facts about network drives:
+// - An NFS client remembers for up to a minute that a name is missing (nfs(5), lookupcache). Opening its folder asks the server, and ends
+//   that memory if the folder has changed. So a name counts as missing only if a listing lacks it too.
+// - Some cannot sync a folder, such as SMB. The server alone decides then when a name is durable.
 
 import { randomUUID } from 'node:crypto'
 import { constants, type Dirent, promises as fs } from 'node:fs'
 import * as path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { EnvError } from '../../env.ts'
 import {
   type ByteRange,
@@ -26,7 +30,8 @@ import {
   storeIsClosed,
 } from '../../objects.ts'
 import { Turnstile } from '../../turnstile.ts'
-import { codeOf, envError, messageOf } from '../errors.ts'
+import { codeOf, envError } from '../errors.ts'
+import { mayHang } from '../storage/exit.ts'
 import { makeDirectory } from '../storage/make-directory.ts'
 import { removeEntry, renameEntry, syncDirectory } from '../storage/names.ts'
 import { sharedPool } from '../storage/pool.ts'
@@ -39,19 +44,21 @@ const ABANDONED_MS = 24 * 60 * 60 * 1000
 const SYNC_BYTES = 16 * 1024 * 1024
 /** How `link` fails on file systems without hard links, such as exFAT and some network drives. */
 const NO_LINKS: ReadonlySet<string | undefined> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EINVAL'])
+/** How `fsync` of a folder fails where it cannot be done. */
+const NO_SYNC: ReadonlySet<string | undefined> = new Set(['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS'])
+/** Calls that have not ended this long after `close` hang, and are rejected. */
+const CLOSING_MS = 500
 const THREADS = { data: new Turnstile(1), read: new Turnstile(1) } as const
 
-export function openFolder(address: string): ObjectStore {
-  if (address === '') throw new EnvError('EINVAL', 'the path of a store of objects is empty')
-  try {
-    return new FolderStore(path.resolve(/^file:\/\//i.test(address) ? fileURLToPath(address) : address))
-  } catch (cause) {
-    throw new EnvError('EINVAL', `${address} is not the address of a folder: ${messageOf(cause)}`, { cause })
-  }
+/** @param root  an absolute path */
+export function openFolder(root: string): ObjectStore {
+  return new FolderStore(root)
 }
 
 class FolderStore implements ObjectStore {
   readonly address: string
+  /** Rejects each call that is under way. */
+  readonly #underWay = new Set<(error: EnvError) => void>()
   #isClosed = false
   #hasRemovedAbandoned = false
 
@@ -78,19 +85,19 @@ class FolderStore implements ObjectStore {
         }
         await sync()
       } finally {
-        await onThread('data', () => file.close()).catch(error => Promise.reject(this.#error(error, `write ${name}`)))
+        await this.#wait(onThread('data', () => file.close())).catch(error => Promise.reject(this.#error(error, `write ${name}`)))
       }
       return await write(() => this.#publish(partial, name, onlyIfAbsent))
     } finally {
       // A file that stays is removed as abandoned.
-      await onThread('data', () => fs.unlink(partial)).catch(() => {})
+      await this.#wait(onThread('data', () => fs.unlink(partial))).catch(() => {})
     }
   }
 
   async get(name: string, range?: ByteRange): Promise<Buffer> {
     checkName(name)
     checkRange(range)
-    const bytes = await this.#call('read', `read ${name}`, () => readRange(path.join(this.address, name), range).catch(unlessAbsent))
+    const bytes = await this.#call('read', `read ${name}`, () => this.#read(name, range))
     if (bytes !== undefined) return bytes
     // Fails if the address is a file.
     await this.#call('read', `read ${name}`, () => fs.stat(`${this.address}${path.sep}.`).catch(unlessMissing))
@@ -113,13 +120,25 @@ class FolderStore implements ObjectStore {
       // Empty folders go too. The first one that is not empty ends the loop, and holds the change that must be durable.
       for (const folder of this.#foldersOf(name)) {
         const isGone = folder !== this.address && (await fs.rmdir(folder).then(() => true, isMissing))
-        if (!isGone) return syncDirectory(folder).catch(unlessAbsent)
+        if (!isGone) return syncFolder(folder).catch(unlessAbsent)
       }
     })
   }
 
   async close(): Promise<void> {
+    if (this.#isClosed) return
     this.#isClosed = true
+    this.#giveUpLater()
+  }
+
+  /** Undefined if the object does not exist. */
+  async #read(name: string, range: ByteRange | undefined): Promise<Buffer | undefined> {
+    // Another process may delete the object between the listing and the read.
+    for (let attempt = 1; attempt <= 3; attempt++) {
+      const bytes = await readRange(path.join(this.address, name), range).catch(unlessAbsent)
+      if (bytes !== undefined || (await listedAs(this.address, name))?.isFile() !== true) return bytes
+    }
+    throw new EnvError('EIO', 'the drive lists it, and cannot open it yet. Mount an NFS drive with lookupcache=positive')
   }
 
   /** Creates the store durably, unless it exists. */
@@ -127,7 +146,7 @@ class FolderStore implements ObjectStore {
     const partials = path.join(this.address, PARTIAL)
     const first = await makeDirectory(partials)
     for (let made = partials; first !== undefined && made.length >= first.length; made = path.dirname(made))
-      await syncDirectory(path.dirname(made))
+      await syncFolder(path.dirname(made))
     if (this.#hasRemovedAbandoned) return
     this.#hasRemovedAbandoned = true
     for (const name of await fs.readdir(partials)) {
@@ -146,7 +165,7 @@ class FolderStore implements ObjectStore {
         await makeDirectory(path.dirname(target))
         const isStored = onlyIfAbsent ? await linkIfAbsent(partial, target) : await renameEntry(partial, target).then(() => true)
         // Another process may have created the folders, and not synced them yet.
-        for (const folder of this.#foldersOf(name)) await syncDirectory(folder)
+        for (const folder of this.#foldersOf(name)) await syncFolder(folder)
         return isStored
       } catch (error) {
         // A `delete` of another process removes a folder that is still empty.
@@ -177,10 +196,28 @@ class FolderStore implements ObjectStore {
   }
 
   #call<T>(lane: keyof typeof THREADS, doing: string, job: () => Promise<T>): Promise<T> {
-    return onThread(lane, async () => {
+    const call = onThread(lane, async () => {
       if (this.#isClosed) throw storeIsClosed(this.address)
       return job()
-    }).catch(error => Promise.reject(this.#error(error, doing)))
+    })
+    return this.#wait(call).catch(error => Promise.reject(this.#error(error, doing)))
+  }
+
+  /** A call on a drive cannot be cancelled, so a closed store only stops waiting for it. */
+  #wait<T>(call: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#underWay.add(reject)
+      call.then(resolve, reject).finally(() => this.#underWay.delete(reject))
+      if (this.#isClosed) this.#giveUpLater()
+    })
+  }
+
+  #giveUpLater(): void {
+    const calls = [...this.#underWay]
+    const giveUp = () => {
+      for (const reject of calls) reject(storeIsClosed(this.address))
+    }
+    if (calls.length > 0) setTimeout(giveUp, CLOSING_MS).unref()
   }
 
   #error(cause: unknown, doing: string): EnvError {
@@ -194,7 +231,7 @@ class FolderStore implements ObjectStore {
 async function onThread<T>(lane: keyof typeof THREADS, job: () => Promise<T>): Promise<T> {
   await THREADS[lane].enter()
   try {
-    return await sharedPool().call(lane, job)
+    return await sharedPool().call(lane, () => mayHang(job))
   } finally {
     THREADS[lane].leave()
   }
@@ -208,9 +245,21 @@ async function linkIfAbsent(from: string, to: string): Promise<boolean> {
     if (codeOf(error) === 'EEXIST') return false
     if (!NO_LINKS.has(codeOf(error))) throw error
   }
-  if ((await fs.stat(to).catch(unlessMissing)) !== undefined) return false
+  if ((await listedAs(path.dirname(to), path.basename(to))) !== undefined) return false
   await renameEntry(from, to)
   return true
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  await syncDirectory(folder).catch(error => (NO_SYNC.has(codeOf(error)) ? undefined : Promise.reject(error)))
+}
+
+/** Looks for a name in the listing of its folder. If that folder seems to be missing, it is looked for in the same way. */
+async function listedAs(root: string, name: string): Promise<Dirent | undefined> {
+  const folder = path.posix.dirname(name)
+  const list = () => fs.readdir(path.join(root, folder), { withFileTypes: true }).catch(unlessAbsent)
+  const entries = (await list()) ?? (folder !== '.' && (await listedAs(root, folder)) !== undefined ? await list() : undefined)
+  return entries?.find(entry => entry.name === path.posix.basename(name))
 }
 
 async function readRange(filePath: string, range: ByteRange | undefined): Promise<Buffer> {
