@@ -13,7 +13,11 @@ import { collectDeclarations } from './declarations.ts'
 import { ENTRIES, entriesOf, RELEASES, releasedText } from './releases.ts'
 
 /** The program of a release uses all of these. `ottla/client` is a part of `ottla`; kafkajs and the runners have suites of their own. */
-const USED_BY_PROGRAM = ['ottla', 'testing']
+const USED_BY_PROGRAM = ['ottla', 'testing', 'simulation']
+/** Finds the names of exports, of members, and of the rows in a table of options. */
+const DECLARED = /(?<=[{;] readonly |^export (?:type )?\{ )\w+|\w+(?=: Option<)/gim
+/** Out of a program's reach: a simulation lacks `schemaRegistry`, and the last three are the fields of a row in a table of options. */
+const NOT_FOR_PROGRAMS = ['env', 'Env', 'prototype', 'schemaRegistry', 'presence', 'shape', 'byDefault']
 /** Long, because the compiler and a program with three nodes run beside other tests. */
 const TIMEOUT_MS = 120_000
 
@@ -25,7 +29,7 @@ describe.each(RELEASES)('release %s', release => {
         name,
         { released: releasedText(release, `${name}.d.ts`), today: collectDeclarations(ENTRIES[name]!) },
       ])
-      expect(entriesOf(release)).toEqual(expect.arrayContaining(USED_BY_PROGRAM))
+      expect(entriesOf(release)).toEqual(expect.arrayContaining(['ottla', 'testing']))
       expect(Object.values(compareDeclarations(Object.fromEntries(pairs))).flat()).toEqual([])
     },
     TIMEOUT_MS,
@@ -51,7 +55,8 @@ describe.each(RELEASES)('release %s', release => {
           encoding: 'utf8',
           timeout: TIMEOUT_MS - 10_000,
         })
-        expect(stdout + stderr).toBe('the program is done\n')
+        // A simulation prints its summary when the process ends.
+        expect((stdout + stderr).replace(/^each order is billed once.*\n/m, '')).toBe('the program is done\n')
       } finally {
         rmSync(folder, { recursive: true, force: true })
       }
@@ -61,11 +66,11 @@ describe.each(RELEASES)('release %s', release => {
 
   test('that program uses every export, method and option', () => {
     const text = releasedText(release, 'program.ts')
-    const declared = USED_BY_PROGRAM.flatMap(name => [
-      ...releasedText(release, `${name}.d.ts`).matchAll(/(?<=[{;] readonly |^export (?:type )?\{ )(?!env\b|prototype\b)\w+/gim),
-    ])
+    const declared = entriesOf(release)
+      .filter(name => USED_BY_PROGRAM.includes(name))
+      .flatMap(name => [...releasedText(release, `${name}.d.ts`).matchAll(DECLARED)])
     // Names in capitals are values of an option, such as the operations of ACLs.
-    const names = declared.map(([name]) => name).filter(name => name !== name.toUpperCase())
+    const names = declared.map(([name]) => name).filter(name => name !== name.toUpperCase() && !NOT_FOR_PROGRAMS.includes(name))
     const missing = new Set(names.filter(name => !new RegExp(`\\b${name}\\b`).test(text)))
     expect([...missing]).toEqual([])
   })

@@ -10,8 +10,11 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseSync } from 'rolldown/utils'
 
-/** `Env` is internal. Only Ottla's own `Kafka` implements `Clients`, so it may grow although it is a parameter. */
-const OPAQUE: readonly string[] = ['Env', 'Clients']
+/**
+ * `Env` is internal, and so are the two types with which a table of options checks a value.
+ * Only Ottla's own `Kafka` implements `Clients`, so it may grow although it is a parameter.
+ */
+const OPAQUE: readonly string[] = ['Env', 'Mistake', 'UnknownField', 'Clients']
 
 /** Unions to which later releases may add members although they are results. Programs must expect unknown values there. */
 export const GROWING: readonly string[] = ['AnomalyKind', 'GroupState', 'HistoryEvent', 'NodeState']

@@ -1,215 +1,32 @@
 // Records the API and the data format of a release, so that tests can hold every later release to them:
-//   npm run build && node dist/test/promises/record.js 0.3.0
-// writes test/golden/releases/0.3.0 with the public types, the command line, and data directories with their contents,
-// using the build in dist/. After that, copy program.ts from the previous release, and add the new features to it.
+//   npm run build && node dist/test/promises/record.js 0.4.0
+// writes test/golden/releases/0.4.0 with the public types, the command line, the routes, and data directories and archives with their
+// contents, using the build in dist/. After that, copy program.ts from the previous release, and add the new features to it.
 // Never change the folders of earlier releases.
-// `--data DIR` records only data directories, written by the build in another directory.
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+// `--data DIR` records only data directories and archives, written by the build in another directory.
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { program } from '../../bin/commands/main.ts'
 import * as config from '../../src/config/config.ts'
-import { Kafka } from '../../src/index/kafka.ts'
-import { InitProducerId } from '../../src/protocol/api/22-init-producer-id.ts'
-import { encodeBatch } from '../../src/protocol/records.ts'
 import { ROOT } from '../compat/root.ts'
-import { produce, records } from '../node/test-node.ts'
-import { packDirectory } from './archive.ts'
 import { commandFacts, settingFacts } from './commands.ts'
-import { connect, readContents, type UnfinishedProducer } from './contents.ts'
 import { collectDeclarations } from './declarations.ts'
+import { recordArchives, recordTiered } from './recording/archives.ts'
+import { recordDirectories } from './recording/directories.ts'
 import { ENTRIES, RELEASES_FOLDER } from './releases.ts'
-import { readServices, WITH_ACLS, writeServices } from './services.ts'
-
-/** Somewhat more entries of the metadata log than a node needs before it takes a snapshot. */
-const ENTRIES_FOR_SNAPSHOT = 20_500
-const FOLLOWERS_COMPACT_MS = 5000
-const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
-const SMALL_SEGMENTS = { 'internal.segment.bytes': '2000', 'retention.ms': '-1' }
-/** Files without data. The reserve is created again when there is space. */
-const LEFT_OUT = ['reserve', 'LOCK', 'LOG', 'LOG.old', 'cluster.json']
-
-const SETTINGS = Object.entries(WITH_ACLS).flatMap(([key, value]) => ['--set', `${key}=${value}`])
-
-interface Running {
-  readonly bootstrap: string
-  readonly child: ChildProcess
-}
-
-function start(build: string, args: readonly string[]): Promise<Running> {
-  const child = spawn(process.execPath, [join(build, 'dist/bin/ottla.js'), 'start', '--json', ...args], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  return new Promise((resolve, reject) => {
-    child.on('exit', code => reject(new Error(`ottla start ended with ${code}`)))
-    createInterface({ input: child.stdout! }).on('line', line => {
-      const { event, bootstrap } = JSON.parse(line) as { event: string; bootstrap: string }
-      if (event === 'ready') resolve({ bootstrap, child })
-    })
-  })
-}
-
-async function end({ child }: Running, signal: NodeJS.Signals): Promise<void> {
-  child.removeAllListeners('exit')
-  child.kill(signal)
-  await once(child, 'exit')
-}
-
-/** Creates topics of every kind, groups and settings; on a single node also a producer that is stopped in the middle. */
-async function fill(bootstrap: string, replicationFactor: number): Promise<UnfinishedProducer> {
-  await using kafka = new Kafka({ bootstrapServers: bootstrap })
-  const admin = kafka.admin()
-  const topic = (name: string, numPartitions: number, configs: Record<string, string>) => ({
-    name,
-    numPartitions,
-    replicationFactor,
-    configs: { ...SMALL_SEGMENTS, ...configs },
-  })
-  await admin.createTopics([
-    topic('orders', 2, {}),
-    topic('compacted', 1, { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01', 'segment.ms': '100' }),
-    topic('trimmed', 1, {}),
-    topic('empty', 1, {}),
-    topic('deleted', 2, {}),
-    topic('made-anew', 1, {}),
-    topic('counted', 1, {}),
-  ])
-  for (const compression of CODECS) {
-    const producer = kafka.producer({ compression })
-    for (let i = 0; i < 20; i++) {
-      const headers = i % 2 === 0 ? { codec: compression, nothing: null } : undefined
-      await producer.send({
-        topic: 'orders',
-        partition: i % 2,
-        key: i % 3 === 0 ? null : `key ${i}`,
-        value: i % 7 === 0 ? null : `${compression} ${i}`.repeat(i),
-        headers,
-      })
-    }
-    await producer.close()
-  }
-  await using producer = kafka.producer()
-  // Each replica writes its own time into a batch with a tombstone, and the next start may find another leader.
-  const tombstoneAt = replicationFactor === 1 ? 290 : -1
-  for (let i = 0; i < 300; i++)
-    await producer.send({ topic: 'compacted', partition: 0, key: `key ${i % 5}`, value: i === tombstoneAt ? null : `value ${i}` })
-  for (const name of ['trimmed', 'deleted', 'made-anew']) {
-    for (let i = 0; i < 50; i++) await producer.send({ topic: name, partition: 0, value: `${name} ${i}`.repeat(10) })
-  }
-  await admin.deleteRecords([{ topic: 'trimmed', partition: 0, beforeOffset: 33 }])
-  await admin.deleteTopics(['deleted', 'made-anew'])
-  await admin.createTopics([topic('made-anew', 1, {})])
-  await producer.send({ topic: 'made-anew', partition: 0, value: 'after the deletion' })
-  await admin.incrementalAlterConfigs([
-    { type: 'broker', name: '', operations: [{ operation: 'set', name: 'log.cleaner.backoff.ms', value: '100' }] },
-    { type: 'broker', name: '1', operations: [{ operation: 'set', name: 'log.cleaner.io.buffer.load.factor', value: '0.8' }] },
-  ])
-
-  const consumer = kafka.consumer({ groupId: 'readers', autoOffsetReset: 'earliest', autoCommit: false })
-  consumer.subscribe(['orders'])
-  while ((await consumer.poll({ maxWaitMs: 1000 })).length === 0);
-  await consumer.commit([{ topic: 'orders', partition: 0, offset: 7, metadata: 'half way' }])
-  await consumer.close()
-  await admin.alterGroupOffsets('nobody', [
-    { topic: 'orders', partition: 1, offset: 3 },
-    { topic: 'compacted', partition: 0, offset: 150 },
-  ])
-  await admin.alterGroupOffsets('deleted', [{ topic: 'orders', partition: 1, offset: 3 }])
-  await admin.deleteGroups(['deleted'])
-  await isCompacted(bootstrap)
-  return replicationFactor === 1 ? produceHalf(bootstrap) : { topic: '', last: '', lastOffset: -1, next: '' }
-}
-
-async function isCompacted(bootstrap: string): Promise<void> {
-  for (let i = 0; i < 300; i++) {
-    const { topics } = await readContents(bootstrap)
-    const [partition] = topics.find(({ name }) => name === 'compacted')!.partitions
-    if (partition!.batches.length < partition!.endOffset / 2) return
-    await new Promise(resolve => setTimeout(resolve, 200))
-  }
-  throw new Error('the compacted topic was not compacted within a minute')
-}
-
-async function produceHalf(bootstrap: string): Promise<UnfinishedProducer> {
-  const client = await connect(bootstrap)
-  const { producerId, producerEpoch } = await client.ask(InitProducerId, 4, { transactionalId: null, transactionTimeoutMs: 60_000 })
-  const batch = (baseSequence: number) =>
-    encodeBatch({ records: records(`one ${baseSequence}`, `two ${baseSequence}`), codec: 0, producerId, producerEpoch, baseSequence })
-  let lastOffset = -1
-  for (const sequence of [0, 2, 4]) lastOffset = (await produce(client, 'counted', batch(sequence))).baseOffset
-  client.close()
-  return { topic: 'counted', last: batch(4).toString('base64'), lastOffset, next: batch(6).toString('base64') }
-}
-
-/** Changes settings of topics until a snapshot has replaced the metadata log. */
-async function changeMetadata(bootstrap: string): Promise<void> {
-  await using kafka = new Kafka({ bootstrapServers: bootstrap })
-  const admin = kafka.admin()
-  const names = [
-    'retention.bytes',
-    'segment.ms',
-    'segment.jitter.ms',
-    'flush.ms',
-    'delete.retention.ms',
-    'max.message.bytes',
-    'file.delete.delay.ms',
-    'min.compaction.lag.ms',
-  ]
-  const updates = (value: string) =>
-    ['orders', 'trimmed', 'empty', 'made-anew', 'counted'].map(name => ({
-      type: 'topic' as const,
-      name,
-      operations: names.map(key => ({ operation: 'set' as const, name: key, value })),
-    }))
-  for (let i = 0; i * names.length * 5 < ENTRIES_FOR_SNAPSHOT; i++) await admin.incrementalAlterConfigs(updates(String(1_000_000 + i)))
-}
-
-async function recordData(build: string, folder: string): Promise<void> {
-  const save = (name: string, directory: string, facts: object): void => {
-    writeFileSync(join(folder, `${name}.directory.gz`), packDirectory(directory, LEFT_OUT))
-    writeFileSync(join(folder, `${name}.contents.gz`), gzipSync(JSON.stringify(facts), { level: 9 }))
-  }
-  for (const [name, signal] of [
-    ['one-node', 'SIGTERM'],
-    ['one-node-killed', 'SIGKILL'],
-  ] as const) {
-    const directory = mkdtempSync(join(tmpdir(), 'ottla-record-'))
-    const node = await start(build, ['-d', directory, '-p', '0', ...SETTINGS])
-    const producer = await fill(node.bootstrap, 1)
-    await writeServices(node.bootstrap)
-    if (signal === 'SIGTERM') await changeMetadata(node.bootstrap)
-    const services = await readServices(node.bootstrap)
-    const facts = { writtenAtMs: Date.now(), producer, services, contents: await readContents(node.bootstrap) }
-    await end(node, signal)
-    save(name, directory, facts)
-    rmSync(directory, { recursive: true })
-  }
-  const directory = mkdtempSync(join(tmpdir(), 'ottla-record-'))
-  const cluster = await start(build, ['-n', '3', '-d', directory, '-p', '33710'])
-  await fill(cluster.bootstrap, 3)
-  await new Promise(resolve => setTimeout(resolve, FOLLOWERS_COMPACT_MS))
-  execFileSync(process.execPath, [join(build, 'dist/bin/ottla.js'), 'node', 'kill', '3', '-d', directory])
-  await using kafka = new Kafka({ bootstrapServers: cluster.bootstrap })
-  await kafka.producer().send({ topic: 'orders', partition: 0, value: 'node 3 never saw this' })
-  await kafka.close()
-  const facts = { writtenAtMs: Date.now(), contents: await readContents(cluster.bootstrap) }
-  await end(cluster, 'SIGTERM')
-  save('three-nodes', directory, facts)
-  rmSync(directory, { recursive: true })
-}
+import { readInterfaces, routeFacts } from './routes.ts'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { data: { type: 'string' } } })
 const [release] = positionals
-if (release === undefined) throw new Error('name the release: node dist/test/promises/record.js 0.3.0')
+if (release === undefined) throw new Error('name the release: node dist/test/promises/record.js 0.4.0')
 const folder = join(RELEASES_FOLDER, release)
 mkdirSync(folder, { recursive: true })
 if (values.data === undefined) {
   for (const [name, entry] of Object.entries(ENTRIES)) writeFileSync(join(folder, `${name}.d.ts`), collectDeclarations(entry))
   writeFileSync(join(folder, 'commands.txt'), `${[...commandFacts(program()), ...settingFacts(config)].join('\n')}\n`)
+  for (const [name, description] of Object.entries(await readInterfaces(ROOT)))
+    writeFileSync(join(folder, `${name}-routes.txt.gz`), gzipSync(`${routeFacts(description).join('\n')}\n`, { level: 9 }))
 }
-await recordData(values.data ?? ROOT, folder)
+for (const record of [recordDirectories, recordArchives, recordTiered]) await record(values.data ?? ROOT, folder)

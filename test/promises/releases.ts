@@ -1,6 +1,7 @@
 // The releases to which the promises apply: each has a folder in test/golden/releases.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { FACES, nameOf } from '../../build/faces.ts'
 import { built, ROOT } from '../compat/root.ts'
 
@@ -8,7 +9,13 @@ export const RELEASES_FOLDER: string = join(ROOT, 'test/golden/releases')
 
 export const RELEASES: readonly string[] = readdirSync(RELEASES_FOLDER).filter(name => /^\d/.test(name))
 
-export const releasedText = (release: string, file: string): string => readFileSync(join(RELEASES_FOLDER, release, file), 'utf8')
+export function releasedText(release: string, file: string): string {
+  const bytes = readFileSync(join(RELEASES_FOLDER, release, file))
+  return (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString()
+}
+
+/** Returns the releases whose folder has this file. */
+export const releasesWith = (file: string): string[] => RELEASES.filter(release => existsSync(join(RELEASES_FOLDER, release, file)))
 
 /** Today's declaration file of each path that programs import, by the name under which a release records its types. */
 export const ENTRIES: Readonly<Record<string, string>> = Object.fromEntries(

@@ -66,7 +66,9 @@ export async function readServices(bootstrapServers: string): Promise<Services> 
   await using registry = await startSchemaRegistry({ bootstrapServers, port: 0 })
   const answer = await fetch(`${registry.url}/schemas`)
   const schemas = ((await answer.json()) as Record<string, unknown>[]).map(({ subject, version, id }) => [subject, version, id])
-  const transactions = (await admin.transactions.describe(['bank'])).map(({ producerId, state }) => [producerId, state])
+  // A restored cluster has no transactional ids.
+  const transactionalIds = (await admin.transactions.list()).map(({ transactionalId }) => transactionalId)
+  const transactions = (await admin.transactions.describe(transactionalIds)).map(({ producerId, state }) => [producerId, state])
   const access = { users: await admin.users.list(), acls: await admin.acls.list(), quotas: await admin.quotas.list() }
   return { ...access, committed, transactions, shareOffsets, schemas }
 }
