@@ -329,7 +329,10 @@ export class Cluster implements AsyncDisposable {
         const running = this.#nodes.running
         const images = running.map(({ node }) => node!.image)
         const isThere = topic === undefined || images.every(image => image.topics.has(topic))
-        return running.length > 0 && isThere && images.every(image => areInSync(image.topics.values(), topic))
+        if (running.length === 0 || !isThere || !images.every(image => areInSync(image.topics.values(), topic))) return false
+        // A node that has just died or was paused stays in the in-sync sets until the controller notices.
+        const topics = [...images[0]!.topics.values()].filter(({ name }) => name === (topic ?? name))
+        return topics.every(({ partitions }) => partitions.every(({ isr }) => isr.every(member => running.some(({ id }) => id === member))))
       },
       { timeoutMs },
     )

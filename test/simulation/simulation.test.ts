@@ -180,6 +180,25 @@ describe('a simulation', () => {
     ['a failed expectation', ({ expect }) => expect([1, 2, 1]).toHaveNoDuplicates(), {}, /has \[ 1 \] again.*without any fault/s],
     ['a crash before any fault', ({ run, sleep }) => run('app', () => JSON.parse('{')) ?? sleep(10), {}, /app-1 crashes: SyntaxError/],
     ['a forgotten await', ({ expect, kafka }) => void expect(kafka).toHaveLag('nobody', 0), {}, /still waits. Put `await`/],
+    [
+      'a group that left before its first commit',
+      async ({ run, expect, kafka }) => {
+        await kafka.send('orders', 'a')
+        run('app', async () => {
+          const consumer = new Kafka({ brokers: kafka.brokers, logLevel: 0 }).consumer({
+            groupId: 'billing',
+            retry: { retries: 0, restartOnFailure: async () => false },
+          })
+          await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+          await consumer.run({ eachMessage: () => Promise.reject(new Error('a bug')) })
+        })
+        await expect(kafka).toHaveLag('billing', 0)
+      },
+      {},
+      /Expected group billing to have a lag of 0 records, but it has 1/,
+    ],
+    ['a mistyped topic', ({ expect, kafka }) => expect(kafka).not.toHaveRecords('ordres', ['a']), {}, /there is no such topic/],
+    ['a comparison with no limit', ({ expect }) => expect(1).not.toBeLessThan(undefined as never), {}, /the limit must be a number/],
     ['a comparison with no number', ({ expect }) => expect(null).toBeLessThan(1), {}, /must be a number, not null/],
     [
       'a failed expectation that a program catches',

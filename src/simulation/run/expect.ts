@@ -3,7 +3,15 @@
 import { AssertionError } from 'node:assert'
 import { inspect, isDeepStrictEqual as isEqual } from 'node:util'
 import type { Clock } from '../../env/env.ts'
-import { hasCommitted, hasEachOnce, hasLag, hasRecords, type Outcome, settledOutcome } from '../../testing/fixtures/expectations.ts'
+import {
+  type Expectation,
+  failureOf,
+  hasCommitted,
+  hasEachOnce,
+  hasLag,
+  hasRecords,
+  nothingSeen,
+} from '../../testing/fixtures/expectations.ts'
 import type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
 import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
 import type { SimulatedKafka } from '../context.ts'
@@ -39,14 +47,14 @@ const RULES: Readonly<Record<keyof ValueMatchers, Rule>> = {
   toBe: (actual, expected) => [Object.is(actual, expected), `be ${text(expected)}`],
   toEqual: (actual, expected) => [isEqual(actual, expected), `equal ${text(expected)}${firstDifference(actual, expected)}`],
   toHaveLength: ({ length }: unknown[], expected) => [
-    numberOf(length, 'the length') === expected,
+    numberOf(length, 'the length') === numberOf(expected, 'the expected length'),
     `have a length of ${expected}, and it has ${length}`,
   ],
   toContain: (all: string | Iterable<never>, item) => [(typeof all === 'string' ? all : [...all]).includes(item), `contain ${text(item)}`],
-  toBeGreaterThan: (actual, limit) => [numberOf(actual) > limit, `be greater than ${limit}`],
-  toBeGreaterThanOrEqual: (actual, limit) => [numberOf(actual) >= limit, `be at least ${limit}`],
-  toBeLessThan: (actual, limit) => [numberOf(actual) < limit, `be less than ${limit}`],
-  toBeLessThanOrEqual: (actual, limit) => [numberOf(actual) <= limit, `be at most ${limit}`],
+  toBeGreaterThan: (actual, limit) => [numberOf(actual) > numberOf(limit, 'the limit'), `be greater than ${limit}`],
+  toBeGreaterThanOrEqual: (actual, limit) => [numberOf(actual) >= numberOf(limit, 'the limit'), `be at least ${limit}`],
+  toBeLessThan: (actual, limit) => [numberOf(actual) < numberOf(limit, 'the limit'), `be less than ${limit}`],
+  toBeLessThanOrEqual: (actual, limit) => [numberOf(actual) <= numberOf(limit, 'the limit'), `be at most ${limit}`],
   toHaveNoDuplicates: (items: readonly unknown[]) => {
     const again = items.filter((item, index) => items.findIndex(other => isEqual(other, item)) < index)
     return [again.length === 0, `have no duplicates${again.length === 0 ? '' : `, but it has ${text(again)} again`}`]
@@ -90,44 +98,44 @@ function valueMatchers(
   return Object.fromEntries(matchers)
 }
 
-type Look = () => Outcome | Promise<Outcome>
-
 function kafkaMatchers(kafka: TestKafka, { faults, clock, waiting }: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
-  // A partition without a leader looks empty, and a group in a rebalance looks as if it had nothing to read.
-  const comes = (look: Look, group?: string): Promise<Outcome> =>
-    settledOutcome(kafka, isNot, async () => {
+  const comes = (expectation: Expectation, group?: string): Promise<string | undefined> => {
+    const look = async () => {
       const obstacle = faults.isCalm ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
-      return obstacle === undefined ? look() : { pass: isNot, message: `Expected a moment to look at the cluster, but ${obstacle}` }
-    })
+      return obstacle === undefined ? expectation.look() : nothingSeen(obstacle)
+    }
+    return failureOf(kafka, { ...expectation, look }, isNot)
+  }
   // "These records and no others" must still hold when the programs have come to rest.
-  const stays = async (look: Look): Promise<Outcome> => {
-    const first = await comes(look)
-    if (isNot || !first.pass) return first
+  const stays = async (expectation: Expectation): Promise<string | undefined> => {
+    const failure = await comes(expectation)
+    if (isNot || failure !== undefined) return failure
     const since = clock.now()
     const quiet = () => ({ waitedMs: clock.now() - since, sinceFaultMs: faults.sinceFaultMs })
     await kafka.wait({}, async () => (faults.isCalm && (await isAtRest(kafka.view, quiet()))) || undefined)
-    return comes(async () => ({ ...(await look()), isFinal: true }))
+    return comes({ ...expectation, look: async () => ({ ...(await expectation.look()), isFinal: true }) })
   }
-  const holds = async (outcome: Promise<Outcome>): Promise<void> => {
-    waiting.add(outcome)
-    const { pass, message } = await outcome.finally(() => waiting.delete(outcome))
-    if (pass === isNot) throw new AssertionError({ message: isNot ? `Did not expect ${message}` : message, stackStartFn: holds })
+  const holds = async (failure: Promise<string | undefined>): Promise<void> => {
+    waiting.add(failure)
+    const message = await failure.finally(() => waiting.delete(failure))
+    if (message !== undefined) throw new AssertionError({ message, stackStartFn: holds })
   }
   return {
-    toHaveRecords: (topic, values) => holds(stays(() => hasRecords(kafka, topic, values, isEqual))),
-    toHaveCommitted: (group, topic, offset) => holds(comes(() => hasCommitted(kafka, group, topic, offset))),
-    toHaveLag: (group, lag) => holds(comes(() => hasLag(kafka, group, lag), group)),
-    toHaveEachOnce: (topic, values, by = value => value) => holds(stays(() => hasEachOnce(kafka, topic, values, { by, equals: isEqual }))),
+    toHaveRecords: (topic, values) => holds(stays(hasRecords(kafka, topic, values, isEqual))),
+    toHaveCommitted: (group, topic, offset) => holds(comes(hasCommitted(kafka, group, topic, offset))),
+    toHaveLag: (group, lag) => holds(comes(hasLag(kafka, group, lag), group)),
+    toHaveEachOnce: (topic, values, by = value => value) => holds(stays(hasEachOnce(kafka, topic, values, { by, equals: isEqual }))),
   }
 }
 
+/** During an election or a rebalance, programs are about to do more work. */
 function whyUnsteady({ view }: TestKafka, groupId: string | undefined): string | undefined {
   const leaderless = view.topics().find(topic => topic.partitions.some((_, partition) => view.range(topic, partition) === undefined))
   if (leaderless !== undefined) return `a partition of ${leaderless.name} has no leader`
   const group = groupId === undefined ? undefined : view.group(groupId)
   if (group === undefined) return undefined
   const reads = group.members.some(({ assignment }) => assignment.length > 0)
-  const isSteady = group.state === 'Stable' ? reads : group.state === 'Empty' && view.committed(group.groupId).length > 0
+  const isSteady = group.state === 'Stable' ? reads : group.state === 'Empty'
   return isSteady ? undefined : `group ${groupId} is ${group.state}${reads ? '' : ', and reads no partition'}`
 }
 

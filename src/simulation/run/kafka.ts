@@ -8,7 +8,8 @@ import { KafkaError, TOPIC_ALREADY_EXISTS } from '../../protocol/errors.ts'
 import { decodeBatch } from '../../protocol/records.ts'
 import { isAbortMarker } from '../../protocol/txn-marker.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
-import { ClusterView, type PartitionRecords } from '../../testing/fixtures/cluster-view.ts'
+import { ClusterView, type PartitionRecords, type ViewedCluster } from '../../testing/fixtures/cluster-view.ts'
+import type { GroupReaders } from '../../testing/fixtures/group-readers.ts'
 import { TestKafka } from '../../testing/fixtures/test-kafka.ts'
 import type { SimulatedCluster } from '../cluster/cluster.ts'
 import { storedBatches } from '../cluster/stored-batches.ts'
@@ -23,16 +24,17 @@ export interface KafkaParts {
   readonly cluster: SimulatedCluster
   /** Partitions that clients have fetched from, as `topic-partition`. */
   readonly fetched: ReadonlySet<string>
+  readonly readers: GroupReaders
   readonly timeoutMs: number
 }
 
-export function simulatedKafka({ env, cluster, fetched, timeoutMs }: KafkaParts): TestKafka {
+export function simulatedKafka({ env, cluster, fetched, readers, timeoutMs }: KafkaParts): TestKafka {
   const client = new Kafka(env, { bootstrapServers: cluster.brokers.join(), clientId: 'test' })
   const admin = client.admin({ timeoutMs })
   const missing = (name: string) => () => {
     throw new Error(`A simulation has no kafka.${name}: each run has a new cluster, and fault() causes faults.`)
   }
-  const view = viewOf(cluster)
+  const view = viewOf(cluster, readers)
   const createTopic = async (name: string, numPartitions: number, configs: Record<string, string>): Promise<void> => {
     const isNew = view.topic(name) === undefined
     await admin.createTopics([{ name, numPartitions, configs }]).catch(error => {
@@ -70,8 +72,8 @@ async function waitFor<T>(clock: Clock, timeoutMs: number, look: () => Promise<T
 }
 
 /** Leaves out brokers that stand still: they may take themselves for leaders that they no longer are. */
-export function viewOf({ nodes, world }: SimulatedCluster): ClusterView {
-  return new ClusterView({
+export function viewOf({ nodes, world }: SimulatedCluster, readers?: GroupReaders): ClusterView {
+  const viewed: ViewedCluster = {
     get brokers() {
       return nodes.flatMap(({ node, serves, host }) => (serves && host.pausedUntil <= world.now ? [node!.broker] : []))
     },
@@ -79,7 +81,8 @@ export function viewOf({ nodes, world }: SimulatedCluster): ClusterView {
       const { host, directory } = nodes.find(({ node }) => [...(node?.broker.replicas.all() ?? [])].includes(leader))!
       return committedRecords(leader, { storage: host.storage, directory }, offset)
     },
-  })
+  }
+  return new ClusterView(viewed, { readers })
 }
 
 /** Reads as a consumer with read_committed does. The bytes come from the disk at once: a read of the log would end with its broker. */

@@ -9,6 +9,7 @@ import { currentProcess } from '../../env/real/sandbox/process.ts'
 import { Sandbox } from '../../env/real/sandbox/sandbox.ts'
 import { pathOf } from '../../env/real/sandbox/test-file.ts'
 import { SimWorld } from '../../env/sim/world.ts'
+import { GroupReaders } from '../../testing/fixtures/group-readers.ts'
 import { SimulatedCluster } from '../cluster/cluster.ts'
 import type { Program, Simulation, SimulationBody } from '../context.ts'
 import type { Profile } from '../draw-plan.ts'
@@ -98,6 +99,7 @@ class Run {
   readonly #ended = new Promise<Failure | undefined>(resolve => {
     this.#end = resolve
   })
+  readonly #readers = new GroupReaders()
   readonly #abort = () => this.#refuse(this.#scenario.signal.reason)
 
   constructor(scenario: Scenario, plan: Plan, watching: Watching) {
@@ -107,7 +109,7 @@ class Run {
     const world = new SimWorld(plan.seed, { whenQuiet: callback => sandbox.whenQuiet(callback) })
     const story = new Story(world)
     const fail = (error: unknown) => this.#end({ error, isRefusal: false })
-    const intercept = watchRequests({
+    const watch = watchRequests({
       onStep: step => this.#injector.reached(step),
       onRequest: exchange => {
         if (watching.notesActs) this.#acts.push({ atMs: story.nowMs, text: requestAct(exchange) })
@@ -115,6 +117,7 @@ class Run {
         return this.#history.note(exchange)
       },
     })
+    const intercept = this.#readers.before(watch)
     const { nodes } = scenario.settings
     const properties = propertiesOf(scenario.settings)
     this.#cluster = new SimulatedCluster(world, { nodes, properties, intercept: () => intercept, fail: reason => fail(new Error(reason)) })
@@ -179,7 +182,7 @@ class Run {
     const { world, sandbox, fail } = this.#stage
     const env = world.env(TEST_HOST)
     const { timeoutMs } = this.#scenario.settings
-    const kafka = simulatedKafka({ env, cluster: this.#cluster, fetched: this.#history.fetched, timeoutMs })
+    const kafka = simulatedKafka({ env, cluster: this.#cluster, fetched: this.#history.fetched, readers: this.#readers, timeoutMs })
     // The body may catch a failed expectation and try again. A program may not.
     const onFailure = (error: Error): void => {
       const caller = currentProcess()
