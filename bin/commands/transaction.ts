@@ -50,7 +50,7 @@ async function listHanging(options: ClientOptions): Promise<void> {
         String(it.partition),
         String(it.startOffset),
         producerOf(it),
-        new Date(it.lastTimestamp).toISOString(),
+        new Date(it.lastTimestamp).toJSON() ?? String(it.lastTimestamp),
       ])
       await print(table(['TOPIC', 'PARTITION', 'START OFFSET', 'PRODUCER', 'LAST RECORD'], rows))
       const [{ topic, partition, startOffset }] = hanging as [OpenTransaction]

@@ -27,6 +27,8 @@ export const DELETE_HORIZON_BIT = 0x40
 
 const CRC_COVERS_FROM = 21
 const MAX_SEQUENCE = 0x7fffffff
+/** The largest number that fits an int64. Long.MAX_VALUE is read as 2^63, which would be written as a negative time. */
+const LARGEST_INT64 = 2 ** 63 - 1024
 
 /** Size of the whole batch in bytes, computed from its length field. That field may be wrong: compare it with the bytes available. */
 export const batchSize = (b: Uint8Array, p: number): number => int32(b, p + 8) + LOG_OVERHEAD
@@ -57,6 +59,8 @@ export function exactProducerId(b: Uint8Array, p: number): ProducerId {
   return Number.isSafeInteger(id) ? id : viewOf(b).getBigInt64(p + 43)
 }
 
+export const exactBaseTimestamp = (b: Uint8Array, p: number): bigint => viewOf(b).getBigInt64(p + 27)
+
 /** Sequence number of the last record; -1 if the batch has none. Sequence numbers wrap from 2^31-1 to 0. */
 export function lastSequence(b: Uint8Array, p: number): number {
   const first = baseSequence(b, p)
@@ -81,8 +85,10 @@ export const setLeaderEpoch = (b: Uint8Array, p: number, epoch: number): void =>
 export const setMagic = (b: Uint8Array, p: number): void => void (b[p + 16] = BATCH_MAGIC)
 export const setAttributes = (b: Uint8Array, p: number, value: number): void => setInt16(b, p + 21, value)
 export const setLastOffsetDelta = (b: Uint8Array, p: number, delta: number): void => setInt32(b, p + 23, delta)
-export const setBaseTimestamp = (b: Uint8Array, p: number, timestamp: number): void => setInt64(b, p + 27, timestamp)
-export const setMaxTimestamp = (b: Uint8Array, p: number, timestamp: number): void => setInt64(b, p + 35, timestamp)
+export const setBaseTimestamp = (b: Uint8Array, p: number, timestamp: number): void =>
+  setInt64(b, p + 27, Math.min(timestamp, LARGEST_INT64))
+export const setMaxTimestamp = (b: Uint8Array, p: number, timestamp: number): void =>
+  setInt64(b, p + 35, Math.min(timestamp, LARGEST_INT64))
 export const setProducerId = (b: Uint8Array, p: number, id: ProducerId): void =>
   typeof id === 'bigint' ? viewOf(b).setBigInt64(p + 43, id) : setInt64(b, p + 43, id)
 export const setProducerEpoch = (b: Uint8Array, p: number, epoch: number): void => setInt16(b, p + 51, epoch)

@@ -18,6 +18,7 @@ import {
   MAX_ARRAY_LENGTH,
   MAX_STRING_BYTES,
   MAX_TAGGED_FIELDS,
+  roundedInt64,
   text,
   uuid,
   uvarint,
@@ -43,11 +44,17 @@ const RUNTIME = {
   text,
   uuid,
   uvarint,
+  roundedInt64,
   wideInt64,
   EMPTY: Buffer.alloc(0),
 }
 /** The function that decodes an int64 beyond 2^53. */
-const WIDE: Record<Layout['wide'], keyof typeof RUNTIME> = { refused: 'wideInt64', clamped: 'clampedInt64', exact: 'exactInt64' }
+const WIDE: Record<Layout['wide'], keyof typeof RUNTIME> = {
+  refused: 'wideInt64',
+  clamped: 'clampedInt64',
+  rounded: 'roundedInt64',
+  exact: 'exactInt64',
+}
 
 export function compileDecoder(name: string, fields: Fields, version: number, flexible: boolean): Decoder {
   const factory = PRECOMPILED.decoders[name] ?? (new Function('rt', 'name', decoderSource(fields, version, flexible)) as CodecFactory)

@@ -112,20 +112,22 @@ class EncoderSource {
 
   #write(run: Run, layout: Layout, x: string, path: string): void {
     const fixed = fixedSize(layout)
-    if (layout.kind === 'i64') run.fixed(8, this.#int64(x))
+    if (layout.kind === 'i64') run.fixed(8, this.#int64(x, layout))
     else if (fixed !== undefined) run.fixed(fixed, FIXED[layout.kind]!(x))
     else if (layout.kind === 'struct') this.#nested(run, layout, x, path)
     else this.#sized(run, layout, x, path)
   }
 
-  #int64(x: string): string {
+  #int64(x: string, { wide }: Layout): string {
+    const takesAny = wide === 'clamped' || wide === 'rounded'
+    const wideValue = takesAny ? `Math.abs(${x}) < 2 ** 63 ? BigInt(${x}) : ${x}` : x
     const [high, low] = [this.#name('h'), this.#name('l')]
     return `const ${high} = typeof ${x} === 'bigint' ? NaN : Math.floor(${x} / 4294967296)
 if (${high} <= 2097151 && ${high} >= -2097152) {
 const ${low} = (${x} - ${high} * 4294967296) >>> 0
 ${I32(high)}
 ${I32(low)}
-} else p = putWideInt64(b, p, ${x})`
+} else p = putWideInt64(b, p, ${wideValue})`
   }
 
   #nested(run: Run, layout: Layout, x: string, path: string): void {

@@ -45,6 +45,11 @@ export function exactInt64(high: number, low: number): bigint {
   return (BigInt(high) << 32n) + BigInt(low)
 }
 
+/** An int64 beyond 2^53 that is only shown or compared. */
+export function roundedInt64(high: number, low: number): number {
+  return high * 2 ** 32 + low
+}
+
 /** An int64 beyond 2^53 of which only the sign matters. */
 export function clampedInt64(high: number): number {
   return high < 0 ? -(2 ** 63) : 2 ** 63

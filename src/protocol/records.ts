@@ -88,6 +88,8 @@ export interface OpenBatch {
   readonly bytes: Buffer
   readonly baseOffset: number
   readonly baseTimestamp: number
+  /** Set if `baseTimestamp` is beyond 2^53, and so rounded. */
+  readonly exactBaseTimestamp: bigint | undefined
   /** The timestamp of all records, if it is the time of their append. */
   readonly appendTime: number | undefined
 }
@@ -101,11 +103,13 @@ export function openBatch(b: Buffer, p: number, limits: { maxBytes: number }): O
   checkFraming(b, p)
   if (!batch.crcIsValid(b, p)) throw new ProtocolError(`batch with checksum ${batch.crc(b, p)}, its bytes have ${batch.computeCrc(b, p)}`)
   const { bytes, start, end } = openBody(b, p, limits)
+  const baseTimestamp = batch.baseTimestamp(b, p)
   return {
     walk: new RecordWalk(bytes, start, end, batch.recordCount(b, p)),
     bytes,
     baseOffset: batch.baseOffset(b, p),
-    baseTimestamp: batch.baseTimestamp(b, p),
+    baseTimestamp,
+    exactBaseTimestamp: Number.isSafeInteger(baseTimestamp) ? undefined : batch.exactBaseTimestamp(b, p),
     appendTime: batch.hasLogAppendTime(b, p) ? batch.maxTimestamp(b, p) : undefined,
   }
 }
@@ -115,9 +119,17 @@ export function offsetIn(opened: OpenBatch): number {
   return safe(opened.baseOffset + opened.walk.offsetDelta, 'offset')
 }
 
-/** The timestamp of that record. @throws ProtocolError if it is beyond 2^53 */
+/** The timestamp of that record. Beyond 2^53, as for a time in nanoseconds, it is the nearest number. */
 export function timestampIn(opened: OpenBatch): number {
-  return safe(opened.appendTime ?? opened.baseTimestamp + opened.walk.timestampDelta, 'timestamp')
+  return Number(exactTimestampIn(opened))
+}
+
+/** As `timestampIn`, but a bigint wherever a number might be rounded. One such record must not change the times of its neighbours. */
+export function exactTimestampIn({ appendTime, baseTimestamp, exactBaseTimestamp, walk }: OpenBatch): number | bigint {
+  if (appendTime !== undefined) return appendTime
+  const timestamp = baseTimestamp + walk.timestampDelta
+  if (exactBaseTimestamp === undefined && Number.isSafeInteger(walk.timestampDelta) && Number.isSafeInteger(timestamp)) return timestamp
+  return BigInt.asIntN(64, (exactBaseTimestamp ?? BigInt(baseTimestamp)) + walk.exactTimestampDelta())
 }
 
 /** Decodes a whole batch from outside. Parameters and errors are those of `openBatch`; every record is checked. */
@@ -149,7 +161,7 @@ export function rebuildBatch(
   o: { codec: Codec; level?: number | undefined; renumber: boolean },
 ): Buffer {
   const count = batch.recordCount(b, p)
-  const records = o.renumber ? renumbered(body, count) : body.bytes.subarray(body.start, body.end)
+  const records = o.renumber ? renumbered(body, count, batch.hasLogAppendTime(b, p)) : body.bytes.subarray(body.start, body.end)
   const rebuilt = withRecords(b, p, { packed: compress(o.codec, records, o.level), codec: o.codec })
   if (o.renumber) {
     batch.setLastOffsetDelta(rebuilt, 0, count - 1)
@@ -172,7 +184,8 @@ export function withRecords(b: Buffer, p: number, { packed, codec }: { readonly 
 /** The most bytes by which renumbering can lengthen a record: the shortest offset delta and length replaced by the longest. */
 const RENUMBER_GROWTH_BYTES = 8
 
-function renumbered(body: BatchBody, count: number): Buffer {
+/** @param hasAppendTime  readers ignore the times of the records, so a delta beyond 2^53 becomes 0 */
+function renumbered(body: BatchBody, count: number, hasAppendTime: boolean): Buffer {
   const { bytes } = body
   const out = Buffer.allocUnsafe(body.end - body.start + count * RENUMBER_GROWTH_BYTES)
   const walk = new RecordWalk(bytes, body.start, body.end, count)
@@ -181,9 +194,10 @@ function renumbered(body: BatchBody, count: number): Buffer {
     const keySize = Math.max(walk.keySize, 0)
     const valueSize = Math.max(walk.valueSize, 0)
     const headersSize = walk.end - walk.headersStart
+    const timestampDelta = hasAppendTime && !Number.isSafeInteger(walk.timestampDelta) ? 0 : walk.timestampDelta
     const size =
       1 +
-      sizeOfVarlong(walk.timestampDelta) +
+      sizeOfVarlong(timestampDelta) +
       sizeOfVarint(walk.index) +
       sizeOfVarint(walk.keySize) +
       keySize +
@@ -193,7 +207,7 @@ function renumbered(body: BatchBody, count: number): Buffer {
       headersSize
     p = writeVarint(out, p, size)
     out[p++] = 0
-    p = writeVarlong(out, p, walk.timestampDelta)
+    p = writeVarlong(out, p, timestampDelta)
     p = writeVarint(out, p, walk.index)
     p = writeVarint(out, p, walk.keySize)
     p += bytes.copy(out, p, walk.keyStart, walk.keyStart + keySize)
@@ -425,6 +439,18 @@ export class RecordWalk implements RecordView {
   /** The value of the current record, as a view of its bytes. */
   value(): Buffer | null {
     return bytesAt(this.#bytes, this.valueStart, this.valueSize)
+  }
+
+  /** `timestampDelta` of the current record, with all of its 64 bits. */
+  exactTimestampDelta(): bigint {
+    // The delta follows the byte of attributes.
+    let p = this.end - this.sizeBytes + 1
+    let zigZag = 0n
+    for (let shift = 0n, byte = 0x80; byte > 0x7f; shift += 7n) {
+      byte = this.#bytes[p++]!
+      zigZag |= BigInt(byte & 0x7f) << shift
+    }
+    return (zigZag >> 1n) ^ -(zigZag & 1n)
   }
 
   /** Decodes the headers of the current record. */

@@ -52,8 +52,8 @@ export interface Layout {
   readonly optional: boolean
   /** True if a string keeps its int16 length in flexible versions. */
   readonly rigid: boolean
-  /** How an int64 beyond 2^53 is decoded: not at all, as the largest or smallest int64, or as a bigint. */
-  readonly wide: 'refused' | 'clamped' | 'exact'
+  /** How an int64 beyond 2^53 is decoded: not at all, as the largest or smallest int64, as the nearest number, or as a bigint. */
+  readonly wide: 'refused' | 'clamped' | 'rounded' | 'exact'
   readonly element: Field<unknown, boolean, unknown> | undefined
   readonly fields: Fields | undefined
 }
@@ -115,6 +115,11 @@ export class Field<T, O extends boolean, I> {
   /** For an int64 that is only compared, such as a time that a client sends in nanoseconds: all values beyond 2^53 then mean the same. */
   clamped(): Field<T, O, I> {
     return new Field({ ...this.layout, wide: 'clamped' })
+  }
+
+  /** For an int64 in an answer that other programs have filled, such as the time of a record. One odd value must not fail the answer. */
+  rounded(): Field<T, O, I> {
+    return new Field({ ...this.layout, wide: 'rounded' })
   }
 }
 

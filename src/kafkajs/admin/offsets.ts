@@ -63,7 +63,7 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
     async fetchTopicOffsetsByTimestamp(topic, timestamp) {
       checkName('topic', topic)
       const spec = timestamp == null ? 'latest' : { timestamp: Math.floor(Number(timestamp)) }
-      check(spec === 'latest' || Number.isSafeInteger(spec.timestamp), 'timestamp', timestamp, 'a time in milliseconds since 1970')
+      check(spec === 'latest' || Number.isFinite(spec.timestamp), 'timestamp', timestamp, 'a time in milliseconds since 1970')
       return brokers.read(async cluster => {
         const partitions = await partitionIds(cluster, topic)
         const offsets = await lookUp(cluster, topic, partitions, spec)

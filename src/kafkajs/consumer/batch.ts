@@ -1,6 +1,6 @@
 // The records of one fetch as kafkajs shows them: numbers as text, headers by name.
 import type { MakeRecord } from '../../client/engine.ts'
-import { type RecordHeader, timestampIn } from '../../protocol/records.ts'
+import { exactTimestampIn, type RecordHeader } from '../../protocol/records.ts'
 import type { Batch, IHeaders, RecordBatchEntry } from '../types.ts'
 
 export interface Fetched {
@@ -37,7 +37,7 @@ export function messageMaker(): MakeRecord<RecordBatchEntry> {
     return {
       magicByte: 2,
       attributes: 0,
-      timestamp: String(timestampIn(opened)),
+      timestamp: String(exactTimestampIn(opened)),
       offset: textOf(offset),
       key: walk.key(),
       value: walk.value(),

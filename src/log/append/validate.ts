@@ -4,7 +4,7 @@
 //
 // Changes to the batch:
 // - maxTimestamp becomes the largest timestamp of the records, because some clients send 0, -1 or that of the first record. On a topic with
-//   LogAppendTime it becomes the present time, and the attribute bit is set.
+//   LogAppendTime it becomes the present time, and the attribute bit is set. There, times beyond 2^53 are replaced too.
 // - The records are compressed again when the topic's compression.type demands another codec.
 // - Offset deltas become 0, 1, 2 …
 //
@@ -264,14 +264,15 @@ interface Walked {
   readonly ok: true
   readonly maxTimestamp: number
   readonly indexOfMaxTimestamp: number
-  /** Offset deltas are 0, 1, 2 … */
+  /** Offset deltas are 0, 1, 2 …, and all timestamp deltas can stay. Otherwise the records are written anew. */
   readonly consecutive: boolean
 }
 
 /** Checks each record. This is the hot loop: it allocates nothing while the records are valid. */
 function walk(b: Buffer, body: BatchBody, config: ValidateConfig, now: number): Walked | Rejected {
   const count = batch.recordCount(b, 0)
-  const base = batch.baseTimestamp(b, 0)
+  const isStamped = config.messageTimestampType === 'LogAppendTime'
+  const base = isStamped ? 0 : batch.baseTimestamp(b, 0)
   if (!Number.isSafeInteger(base)) return rejected(INVALID_TIMESTAMP, `The batch's base timestamp ${base} is beyond 2^53`)
   const window = acceptedTimestamps(config, now)
   const { oldest, newest } = window
@@ -295,8 +296,12 @@ function walk(b: Buffer, body: BatchBody, config: ValidateConfig, now: number): 
       if (keyNeeded && record.keySize < 0) {
         note(errors, record.index, 'A record of a compacted topic needs a key')
       } else if ((timestamp < oldest || timestamp > newest) && timestamp !== -1) {
-        badTimestamps = true
-        note(errors, record.index, `The timestamp ${timestamp} is not within [${oldest}, ${newest}]`)
+        // With LogAppendTime any time is taken. A delta beyond 2^53 is dropped when the records are written anew.
+        if (isStamped) consecutive = false
+        else {
+          badTimestamps = true
+          note(errors, record.index, `The timestamp ${timestamp} is not within [${oldest}, ${newest}]`)
+        }
       }
     }
   } catch (error) {
@@ -345,6 +350,7 @@ function levelOf(config: ValidateConfig, codec: Codec): number | undefined {
 /** @returns whether the batch changed, so that its checksum is no longer right */
 function setTimestamp(b: Buffer, maxTimestamp: number, logAppendTime: boolean): boolean {
   if (batch.hasLogAppendTime(b, 0) === logAppendTime && batch.maxTimestamp(b, 0) === maxTimestamp) return false
+  if (!Number.isSafeInteger(batch.baseTimestamp(b, 0))) batch.setBaseTimestamp(b, 0, maxTimestamp)
   if (logAppendTime) batch.setAttributes(b, 0, batch.attributes(b, 0) | batch.LOG_APPEND_TIME_BIT)
   batch.setMaxTimestamp(b, 0, maxTimestamp)
   return true

@@ -22,7 +22,7 @@ export const Produce = api('Produce', 0, '3-13', {
         index: i32,
         errorCode: i16.def(0),
         baseOffset: i64,
-        logAppendTimeMs: i64.def(-1),
+        logAppendTimeMs: i64.rounded().def(-1),
         logStartOffset: i64.in('5+', -1),
         recordErrors: arr({ batchIndex: i32, batchIndexErrorMessage: str.null() }).in('8+'),
         errorMessage: str.null().in('8+'),

@@ -20,7 +20,7 @@ export const ListOffsets = api('ListOffsets', 2, '1-11', {
       partitions: arr({
         partitionIndex: i32,
         errorCode: i16.def(0),
-        timestamp: i64.def(-1),
+        timestamp: i64.rounded().def(-1),
         offset: i64.def(-1),
         leaderEpoch: i32.in('4+', -1),
       }),

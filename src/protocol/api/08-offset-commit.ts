@@ -8,13 +8,13 @@ export const OffsetCommit = api('OffsetCommit', 8, '2-10', {
     generationIdOrMemberEpoch: i32.def(-1),
     memberId: str,
     groupInstanceId: str.null().in('7+'),
-    retentionTimeMs: i64.in('-4', -1),
+    retentionTimeMs: i64.clamped().in('-4', -1),
     topics: arr({
       name: str.in('-9'),
       topicId: uuid.in('10+'),
       partitions: arr({
         partitionIndex: i32,
-        committedOffset: i64,
+        committedOffset: i64.clamped(),
         committedLeaderEpoch: i32.in('6+', -1),
         committedMetadata: str.null(),
       }),

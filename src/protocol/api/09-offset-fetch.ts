@@ -23,7 +23,7 @@ export const OffsetFetch = api('OffsetFetch', 9, '1-10', {
       name: str,
       partitions: arr({
         partitionIndex: i32,
-        committedOffset: i64,
+        committedOffset: i64.rounded(),
         committedLeaderEpoch: i32.in('5+', -1),
         metadata: str.null(),
         errorCode: i16.def(0),
@@ -37,7 +37,7 @@ export const OffsetFetch = api('OffsetFetch', 9, '1-10', {
         topicId: uuid.in('10+'),
         partitions: arr({
           partitionIndex: i32,
-          committedOffset: i64,
+          committedOffset: i64.rounded(),
           committedLeaderEpoch: i32.def(-1),
           metadata: str.null(),
           errorCode: i16.def(0),

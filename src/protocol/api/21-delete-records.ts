@@ -4,7 +4,7 @@ import { api, arr, i16, i32, i64, str } from '../schema.ts'
 export const DeleteRecords = api('DeleteRecords', 21, '0-2', {
   flex: 2,
   request: {
-    topics: arr({ name: str, partitions: arr({ partitionIndex: i32, offset: i64 }) }),
+    topics: arr({ name: str, partitions: arr({ partitionIndex: i32, offset: i64.clamped() }) }),
     timeoutMs: i32,
   },
   response: {

@@ -16,7 +16,7 @@ export const TxnOffsetCommit = api('TxnOffsetCommit', 28, '0-6', {
       topicId: uuid.in('6+'),
       partitions: arr({
         partitionIndex: i32,
-        committedOffset: i64,
+        committedOffset: i64.clamped(),
         committedLeaderEpoch: i32.in('2+', -1),
         committedMetadata: str.null(),
       }),

@@ -18,8 +18,8 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
         name: str,
         partitions: arr({ partitionIndex: i32, partitionSize: i64, offsetLag: i64, isFutureKey: bool }),
       }),
-      totalBytes: i64.in('4+', -1),
-      usableBytes: i64.in('4+', -1),
+      totalBytes: i64.rounded().in('4+', -1),
+      usableBytes: i64.rounded().in('4+', -1),
       isCordoned: bool.in('5+'),
     }),
     /** Only in Ottla: one report if the request wants it (src/metrics/node-report.ts). */

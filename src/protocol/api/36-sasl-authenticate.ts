@@ -8,6 +8,6 @@ export const SaslAuthenticate = api('SaslAuthenticate', 36, '0-2', {
     errorCode: i16.def(0),
     errorMessage: str.null(),
     authBytes: bytes,
-    sessionLifetimeMs: i64.in('1+'),
+    sessionLifetimeMs: i64.rounded().in('1+'),
   },
 })

@@ -16,7 +16,7 @@ export const DescribeProducers = api('DescribeProducers', 61, '0', {
           producerId: receivedProducerId,
           producerEpoch: i32,
           lastSequence: i32.def(-1),
-          lastTimestamp: i64.def(-1),
+          lastTimestamp: i64.rounded().def(-1),
           coordinatorEpoch: i32,
           currentTxnStartOffset: i64.def(-1),
         }),

@@ -6,7 +6,7 @@ export const ListTransactions = api('ListTransactions', 66, '0-2', {
   request: {
     stateFilters: arr(str),
     producerIdFilters: arr(sentProducerId),
-    durationFilter: i64.in('1+', -1),
+    durationFilter: i64.clamped().in('1+', -1),
     transactionalIdPattern: str.null().in('2+'),
   },
   response: {

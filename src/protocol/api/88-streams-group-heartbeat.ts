@@ -7,7 +7,7 @@ const topicInfo = { name: str, partitions: i32, replicationFactor: i16, topicCon
 
 const taskIds = { subtopologyId: str, partitions: arr(i32) }
 
-const taskOffset = { subtopologyId: str, partition: i32, offset: i64 }
+const taskOffset = { subtopologyId: str, partition: i32, offset: i64.clamped() }
 
 const topicPartition = { topic: str, partitions: arr(i32) }
 

@@ -5,7 +5,7 @@ const keyValue = { key: str, value: str }
 
 const topicInfo = { name: str, partitions: i32, replicationFactor: i16, topicConfigs: arr(keyValue) }
 
-const taskOffset = { subtopologyId: str, partition: i32, offset: i64 }
+const taskOffset = { subtopologyId: str, partition: i32, offset: i64.rounded() }
 
 const taskIds = { subtopologyId: str, partitions: arr(i32) }
 

@@ -15,9 +15,9 @@ export const DescribeShareGroupOffsets = api('DescribeShareGroupOffsets', 90, '0
         topicId: uuid,
         partitions: arr({
           partitionIndex: i32,
-          startOffset: i64,
+          startOffset: i64.rounded(),
           leaderEpoch: i32,
-          lag: i64.in('1+', -1),
+          lag: i64.rounded().in('1+', -1),
           errorCode: i16.def(0),
           errorMessage: str.null(),
         }),

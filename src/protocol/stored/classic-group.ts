@@ -5,18 +5,18 @@ import { coordinatorRecord } from './coordinator-record.ts'
 
 export const LegacyOffsetCommit = coordinatorRecord('LegacyOffsetCommit', 0, '0', {
   key: { group: str, topic: str, partition: i32 },
-  value: { offset: i64, metadata: str, commitTimestamp: i64 },
+  value: { offset: i64.rounded(), metadata: str, commitTimestamp: i64.rounded() },
 })
 
 export const OffsetCommit = coordinatorRecord('OffsetCommit', 1, '0-4', {
   key: { group: str, topic: str, partition: i32 },
   flex: 4,
   value: {
-    offset: i64,
+    offset: i64.rounded(),
     leaderEpoch: i32.in('3+', -1),
     metadata: str,
-    commitTimestamp: i64,
-    expireTimestamp: i64.in('1', -1),
+    commitTimestamp: i64.rounded(),
+    expireTimestamp: i64.rounded().in('1', -1),
     topicId: uuid.tag(0, '4+'),
   },
 })

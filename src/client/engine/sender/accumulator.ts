@@ -147,7 +147,10 @@ export function appendToQueue(
   limits: { readonly batchBytes: number; readonly lingerUntilMs: number; readonly deadlineMs: number },
 ): Batch {
   const last = queue.batches[queue.batches.length - 1]
-  const open = last !== undefined && last.state === 'queued' && last.attempts === 0 && last.sizeBytes + item.sizeBytes <= limits.batchBytes
+  const hasSpace =
+    last !== undefined && last.state === 'queued' && last.attempts === 0 && last.sizeBytes + item.sizeBytes <= limits.batchBytes
+  // Records have the distance to the time of the first one. Beside a time in nanoseconds, that distance would be rounded.
+  const open = hasSpace && Math.abs(item.record.timestamp - last.records[0]!.timestamp) < 2 ** 52
   const batch = open ? last : newBatch(queue.topic, queue.partition, limits)
   if (!open) {
     // The previous batch can get no more records, so it need not linger.

@@ -109,7 +109,7 @@ function records(shown: readonly ShownRecord[]): string {
     format === 'null' ? 'null' : `${format === 'hex' ? 'bytes ' : ''}${text}${isCut ? ' …' : ''}`
   const rows = shown.map(({ partition, offset, timestamp, key, value, headers }) => [
     `${partition}/${offset}`,
-    new Date(timestamp).toJSON(),
+    new Date(timestamp).toJSON() ?? String(timestamp),
     textOf(key),
     textOf(value),
     headers.map(header => `${header.name}=${textOf(header.value)}`).join(' '),
