@@ -1,5 +1,6 @@
 // `ottla config …`
 
+import { retentionWarning, withWords } from '../../src/index/command-line/setting-changes.ts'
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { settings, UsageError, whole } from './failure.ts'
@@ -48,12 +49,16 @@ export async function set(texts: readonly string[], options: TargetOptions): Pro
   await withAdmin(options, async admin => {
     await refuseAbsent(admin, target)
     await refuseMistyped(admin, target, operations)
+    const warning = await retentionWarning(admin, { target, operations, nowMs: Date.now() })
     await admin.incrementalAlterConfigs([{ ...target, operations }])
-    for (const { operation, name, ...rest } of operations) {
+    for (const { name, ...rest } of operations) {
       const value = 'value' in rest ? rest.value : null
       if (options.json) await printJson({ ...target, name: target.name, key: name, value })
-      else await print(operation === 'set' ? `${name} is now ${value}.\n` : `${name} is no longer set here.\n`)
+      else await print(value === null ? `${name} is no longer set here.\n` : `${name} is now ${withWords(name, value)}.\n`)
     }
+    if (warning === undefined) return
+    if (options.json) warn(warning)
+    else await print(`${warning}\n`)
   })
 }
 

@@ -1,5 +1,6 @@
 // `ottla topic …`
 
+import { withWords } from '../../src/index/command-line/setting-changes.ts'
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { whole } from './failure.ts'
@@ -19,6 +20,9 @@ export async function create(names: readonly string[], options: CreateOptions): 
   const replicationFactor =
     options.replicationFactor === undefined ? undefined : whole('--replication-factor', options.replicationFactor, 1)
   const configs = settingsWithUnits('-X', options.set)
+  const quantities = Object.entries(configs).flatMap(([key, value]) =>
+    withWords(key, value) === value ? [] : `${key} is ${withWords(key, value)}.\n`,
+  )
   await withAdmin(options, async admin => {
     // Topics are created one at a time. If one is refused, the earlier ones exist and the error names this one.
     for (const name of names) {
@@ -31,7 +35,8 @@ export async function create(names: readonly string[], options: CreateOptions): 
       }
       const { topicId, numPartitions: partitions, replicationFactor: replicas } = made[0]!
       if (options.json) await printJson({ name, topicId, partitions, replicationFactor: replicas })
-      else await print(`Created ${name}: ${counted(partitions, 'partition')}, ${counted(replicas, 'replica')} each.\n`)
+      else
+        await print(`Created ${name}: ${counted(partitions, 'partition')}, ${counted(replicas, 'replica')} each.\n${quantities.join('')}`)
     }
   })
 }

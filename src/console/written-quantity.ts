@@ -14,7 +14,10 @@ const MS: Readonly<Record<string, number>> = {
 /** A number and its unit: `7d`, `1.5h`. */
 const PART = /(\d+(?:\.\d+)?)(ms|min|[smhdw])/gi
 
-/** @returns milliseconds; undefined if the text is no duration, such as a number without a unit */
+/**
+ * @returns milliseconds; undefined if the text is no duration, such as a number without a unit
+ * @throws RangeError for `6M`, which some programs read as 6 months and others as 6 minutes
+ */
 export function durationMs(text: string): number | undefined {
   const iso = /^P(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text)
   if (iso !== null && text.length > 1) {
@@ -22,7 +25,14 @@ export function durationMs(text: string): number | undefined {
     return safe(Math.round(days * MS['d']! + hours * MS['h']! + minutes * MS['m']! + seconds * 1000))
   }
   if (text === '' || text.replace(PART, '') !== '') return undefined
-  return safe(Math.round([...text.matchAll(PART)].reduce((sum, [, count, unit]) => sum + Number(count) * MS[unit!.toLowerCase()]!, 0)))
+  const parts = [...text.matchAll(PART)]
+  const count = parts.find(([, , unit]) => unit === 'M')?.[1]
+  // After hours or before seconds, as in 1H30M, the letter can only mean minutes.
+  if (count !== undefined && !/H[\d.]+M|M[\d.]+S/i.test(text))
+    throw new RangeError(
+      `'${text}' has two meanings: write ${count}m for minutes, or days for months, such as ${Math.round(Number(count) * 30)}d`,
+    )
+  return safe(Math.round(parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * MS[unit!.toLowerCase()]!, 0)))
 }
 
 /**

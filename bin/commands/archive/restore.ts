@@ -1,12 +1,13 @@
 // `ottla restore`: brings back a moment of an archive, into a new directory or into a running cluster.
 import { type RestoreOptions, type RestoreProgress, type RestoreReport, restore as run } from '../../../src/index/archive/restore.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { durationMs, parseTime } from '../../../src/index/command-line/written-time.ts'
+import { parseTime } from '../../../src/index/command-line/written-time.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { print, printJson, remark, remarkInPlace } from '../output.ts'
 import { parseTopics } from '../records/topic-choice.ts'
 import { MOST_NODES } from '../start/start.ts'
+import { durationMs } from '../typed/quantity.ts'
 import { reportText } from './restore-text.ts'
 
 export interface RestoreFlags extends ClientOptions {

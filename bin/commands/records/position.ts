@@ -1,6 +1,7 @@
 // Parses a position in a partition: `consume -o`, `topic delete-records --before`, `group reset-offsets --to-datetime`.
 import { type Position, positionOf } from '../../../src/index/command-line/written-time.ts'
 import { UsageError } from '../failure.ts'
+import { asUsage } from '../typed/quantity.ts'
 
 export type { Position }
 
@@ -9,7 +10,7 @@ export type { Position }
  * @throws UsageError
  */
 export function parsePosition(text: string, option = '-o'): Position {
-  const position = positionOf(text, { nowMs: Date.now(), zone: 'local' })
+  const position = asUsage(() => positionOf(text, { nowMs: Date.now(), zone: 'local' }))
   if (position !== undefined) return position
   throw new UsageError(
     `${option} is '${text}': expected an offset (1234), the last records (-10), beginning, end, or a time (15m for 15 minutes ago, @1700000000000, 2026-01-31, 2026-01-31T12:00:00Z)`,

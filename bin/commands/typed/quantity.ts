@@ -2,7 +2,8 @@
 import * as written from '../../../src/index/command-line/written-time.ts'
 import { settings, UsageError } from '../failure.ts'
 
-export const { durationMs } = written
+/** @throws UsageError for a duration with two meanings, such as `6M` */
+export const durationMs = (text: string): number | undefined => asUsage(() => written.durationMs(text))
 
 /** @throws UsageError for a size with two meanings, such as `10G` */
 export const sizeBytes = (text: string): number | undefined => asUsage(() => written.sizeBytes(text))
@@ -32,7 +33,8 @@ export function settingsWithUnits(option: string, texts: readonly string[]): Rec
   return Object.fromEntries(Object.entries(settings(option, texts)).map(([key, value]) => [key, plainValue(key, value)]))
 }
 
-function asUsage<T>(read: () => T): T {
+/** Turns the refusal of a text into a UsageError. */
+export function asUsage<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { UsageError } from '../../../bin/commands/failure.ts'
+import { parsePosition } from '../../../bin/commands/records/position.ts'
 import { durationMs, durationOption, plainValue, sizeBytes, sizeOption } from '../../../bin/commands/typed/quantity.ts'
 
 describe('durations', () => {
@@ -11,6 +13,11 @@ describe('durations', () => {
     ['1.5h', 5_400_000],
     ['7d', 604_800_000],
     ['2W', 1_209_600_000],
+    ['1H30M', 5_400_000],
+    ['6M30S', 390_000],
+    ['6MIN', 360_000],
+    ['6MS', 6],
+    ['PT6M', 360_000],
     ['PT1H', 3_600_000],
     ['P1DT2H', 93_600_000],
     ['PT0.5S', 500],
@@ -20,6 +27,18 @@ describe('durations', () => {
 
   test.each(['', '7', '-1', 'd', '7 days', 'P', 'PT', '1h!', '99999999999999999d'])('%j is no duration', text => {
     expect(durationMs(text)).toBeUndefined()
+  })
+
+  test.each(['6M', '1.5M', '6M2d'])('%s may mean months, and is refused wherever a duration is read', text => {
+    for (const read of [
+      durationMs,
+      parsePosition,
+      (typed: string) => durationOption('--idle', typed),
+      (typed: string) => plainValue('retention.ms', typed),
+    ]) {
+      expect(() => read(text)).toThrow(UsageError)
+      expect(() => read(text)).toThrow(`'${text}' has two meanings`)
+    }
   })
 
   test('an option takes a number without a unit as milliseconds, and names its form when it is refused', () => {

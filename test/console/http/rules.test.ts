@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Acl, ConsumedRecord } from '../../../src/client/api.ts'
 import { decideAccess } from '../../../src/console/http/reads/access.ts'
-import { inWords } from '../../../src/console/http/reads/settings.ts'
 import { DecodedRecord, viewOf } from '../../../src/console/http/records/decoded.ts'
 import { parseFilter } from '../../../src/console/http/records/filter.ts'
 import {
@@ -15,6 +14,7 @@ import {
   finish,
   type Placed,
 } from '../../../src/console/http/records/listing.ts'
+import { inWords } from '../../../src/console/settings/words.ts'
 
 const ORDER =
   '{"id":9007199254740993,"total":120.5,"paid":true,"note":null,"a.b":1,"card":{"number":"4111"},"items":[{"sku":"A"},{"sku":"B"}]}'

@@ -1,11 +1,11 @@
 // Grants and revokes ACLs.
 import type { Acl as ClientAcl } from '../../../client/api.ts'
 import { CLUSTER_NAME } from '../../../security/authorizer.ts'
+import { brokerSettings } from '../../settings/defaults.ts'
 import type { Context } from '../context.ts'
 import type { Acl, AclChange } from '../contract.ts'
 import { ConsoleError } from '../failure.ts'
 import { aclRow, aclsOf, nameOfWord, principalOf, refuseUnfitOperation } from '../reads/access.ts'
-import { brokerSettings } from '../reads/settings.ts'
 import { CHANGING, ottla, type Plan } from './change.ts'
 
 const RESOURCES_OF_COMMAND = ['topic', 'group', 'transactional-id', 'cluster']

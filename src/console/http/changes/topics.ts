@@ -1,18 +1,19 @@
 // Changes of topics: create, add partitions, empty, delete, and settings.
 import { sleep } from '../../../env/env.ts'
 import { plainText } from '../../../util/quote.ts'
+import { retentionWarning, UNCOUNTED_LOSS } from '../../settings/retention.ts'
+import { inWords } from '../../settings/words.ts'
 import { counted, listed, verb } from '../../state/words.ts'
 import { plainValue } from '../../written-quantity.ts'
 import type { Context } from '../context.ts'
 import type { AddPartitions, CreateTopic, DeleteTopic, EmptyTopic, SetSettings } from '../contract.ts'
 import { ConsoleError, failureOf, unless } from '../failure.ts'
-import { describeSettings, inWords } from '../reads/settings.ts'
+import { describeSettings } from '../reads/settings.ts'
 import { SCHEMAS_TOPIC } from '../schemas/sources.ts'
 import { CHANGING, ottla, type Plan, withPartitions } from './change.ts'
 
 const SPREADING = { attempts: 40, pauseMs: 50 }
 const FOR_GOOD = 'This cannot be undone.'
-const LIMITS_OF_RETENTION: ReadonlySet<string> = new Set(['retention.ms', 'retention.bytes'])
 
 const assignments = (settings: SetSettings['settings']): string[] =>
   Object.entries(settings).map(([name, value]) => `${name}=${value ?? ''}`)
@@ -117,16 +118,18 @@ export async function setSettings(context: Context, { topic, settings }: SetSett
     from: before.get(name),
     to: value ?? before.get(name)?.defaultValue ?? null,
   }))
-  const limitOf = (value: string | null | undefined) => (Number(value ?? 0) < 0 ? Number.POSITIVE_INFINITY : Number(value ?? 0))
-  const deletesMore = changes.some(({ name, from, to }) =>
-    LIMITS_OF_RETENTION.has(name) ? limitOf(to) < limitOf(from?.value) : name === 'cleanup.policy' && to !== from?.value,
-  )
+  const loss = await retentionWarning(client.admin, {
+    target: { type: 'topic', name: topic },
+    operations,
+    nowMs: context.env.clock.wallTime(),
+  })
+  const hasNewPolicy = changes.some(({ name, from, to }) => name === 'cleanup.policy' && to !== from?.value)
   return {
     text: `Topic ${topic} gets ${counted(changes.length, 'new setting')}.`,
     details: changes.map(({ name, from, to }) =>
       plainText(`${name}: from ${from?.words ?? 'none'} to ${to === null ? 'its default' : inWords(name, to)}`),
     ),
-    warnings: deletesMore ? ['Records that the new settings do not keep are deleted soon. This cannot be undone.'] : [],
+    warnings: loss !== undefined ? [loss] : hasNewPolicy ? [UNCOUNTED_LOSS] : [],
     command: ottla(setup, 'config set', { names: assignments(settings), options: { '--topic': topic } }),
     execute: () => client.admin.incrementalAlterConfigs(update, CHANGING),
   }

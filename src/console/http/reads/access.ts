@@ -4,12 +4,13 @@ import * as codes from '../../../security/acl/acl.ts'
 import { type AuthorizerOptions, StandardAuthorizer } from '../../../security/acl/standard-authorizer.ts'
 import { type AclOperation, CLUSTER_NAME, RESOURCE_TYPES, type ResourceType } from '../../../security/authorizer.ts'
 import { plainText } from '../../../util/quote.ts'
+import { brokerSettings } from '../../settings/defaults.ts'
+import { sizeInWords } from '../../settings/words.ts'
 import type { Context } from '../context.ts'
 import type { AccessAnswer, AccessQuestion, Acl, AclRow, Page, PageRequest, QuotaRow, UserRow } from '../contract.ts'
 import { ConsoleError, unless } from '../failure.ts'
 import { wordOf } from '../users/rights.ts'
 import { pageOf } from './page.ts'
-import { brokerSettings, sizeInWords } from './settings.ts'
 
 type Question = AccessQuestion & { readonly name: string }
 
