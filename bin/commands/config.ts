@@ -1,6 +1,6 @@
 // `ottla config …`
 
-import { retentionWarning, withWords } from '../../src/index/command-line/setting-changes.ts'
+import { retentionWarning, withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { settings, UsageError, whole } from './failure.ts'

@@ -1,6 +1,6 @@
 // `ottla topic …`
 
-import { withWords } from '../../src/index/command-line/setting-changes.ts'
+import { withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { whole } from './failure.ts'
