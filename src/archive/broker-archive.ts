@@ -2,83 +2,99 @@
 // knows the newest note. One of them writes the notes. While the store is away the broker goes on, and holds nothing back in memory:
 // the records wait in its logs.
 import { TieringTask } from '../broker/tiering/tiering-task.ts'
-import type { ArchivedNode, ArchiveHost, BrokerArchive } from '../broker/upkeep/archive.ts'
+import type { ArchivedLogs, ArchivedNode, ArchiveHost, BrokerArchive } from '../broker/upkeep/archive.ts'
 import { ConfigError } from '../config/config.ts'
-import { type Env, EnvError, type Kv, type Timer, within } from '../env/env.ts'
+import { type Env, EnvError, type Timer, within } from '../env/env.ts'
 import type { ObjectStore } from '../env/objects.ts'
 import { memoryFor, TIME } from '../limits/budgets.ts'
 import { RemoteStorage } from '../log/remote/remote-storage.ts'
 import type { ArchiveReport } from '../metrics/node-report.ts'
 import type { LocalReplica } from '../replication/local-replica.ts'
-import { type ArchivedPartition, partitionIn } from './format/catalogue.ts'
-import type { PartitionId } from './format/names.ts'
-import { lastWholeOf } from './format/notes.ts'
+import { type ArchivedPartition, type PartitionExtent, partitionIn } from './format/catalogue.ts'
+import { compareStamps, type PartitionId } from './format/names.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
-import { RemoteSegments } from './remote-segments.ts'
+import { ArchiveAddress } from './ownership/address.ts'
+import { rememberRefusal } from './ownership/take-over.ts'
+import { noticesOf, type ReportParts, reportOf } from './report.ts'
+import { archivedLogsOf } from './tiered/range.ts'
+import { type NodeView, RemoteSegments } from './tiered/remote-segments.ts'
+import { RemoteWatch } from './tiered/remote-watch.ts'
 import { askerOf, decodeRequest, encodeAnswer } from './writing/codec.ts'
 import { Copier } from './writing/copier.ts'
-import { checkKey } from './writing/fencing.ts'
-import type { HurryReason, StepRequest } from './writing/messages.ts'
+import type { BrokerStanding, HurryReason, StepRequest } from './writing/messages.ts'
 import { NewestNote } from './writing/newest-note.ts'
 import { Participant } from './writing/participant.ts'
-import { bytesBetween } from './writing/plan.ts'
 import { Problems } from './writing/problems.ts'
-import { protectionOf } from './writing/rounds.ts'
 import { Writer } from './writing/writer.ts'
 
-/** How often a broker looks for closed segments, and for the newest note while it knows none. */
-const LOOK_MS = 1000
+/** How often a broker looks for closed segments, and asks a store that has not answered. */
+const POLL_MS = 1000
+/** A node that has no confirmed archive at its address looks again after so many intervals. */
+const SURVEY_INTERVALS = 3
+/** Segments at which readers have failed, and of which the writer is told in the next round. */
+const MAX_SUSPECTS = 16
 
 /** @throws ConfigError if the address or the key file cannot be used */
 export async function openBrokerArchive(env: Env, node: ArchivedNode): Promise<NodeArchive> {
   const place = { address: node.config['archive.address']!, keyFile: node.config['archive.key.file'] || undefined }
-  try {
-    return new NodeArchive(env, node, await openStores(env, place))
-  } catch (error) {
+  const stores = await openStores(env, place).catch((error: unknown) => {
     if (!(error instanceof EnvError)) throw error
     const key = error.code === 'ENOKEY' ? 'archive.key.file' : 'archive.address'
     throw new ConfigError(key, `The archive cannot be opened (${key}): ${error.message}`)
-  }
+  })
+  return new NodeArchive(env, node, { stores, address: await ArchiveAddress.open(env, { stores, ...node }) })
 }
 
-interface Serving {
-  readonly host: ArchiveHost
+interface Serving extends ReportParts {
   readonly copier: Copier
-  readonly participant: Participant
-  readonly writer: Writer
   readonly tiering: TieringTask | undefined
 }
 
-export class NodeArchive implements BrokerArchive {
+export class NodeArchive implements BrokerArchive, NodeView {
   readonly remote: RemoteStorage | undefined
   readonly #env: Env
-  readonly #meta: Kv
+  readonly #node: ArchivedNode
   readonly #stores: ArchiveStores
+  readonly #address: ArchiveAddress
   readonly #newest: NewestNote
   readonly #problems: Problems
-  readonly #fail: (error: Error) => void
+  readonly #source = new RemoteSegments(this)
+  /** By the name of the object. */
+  readonly #suspects = new Map<string, PartitionExtent>()
   #serving: Serving | undefined
   /** Undefined after `close`. */
-  #look: Timer | undefined
+  #poll: Timer | undefined
   /** Requests for an early note since the last one that has ended. They are sent one at a time. */
   #hurryCount = 0
 
-  constructor(env: Env, { config, clusterId, meta, fail }: ArchivedNode, stores: ArchiveStores) {
+  constructor(env: Env, node: ArchivedNode, { stores, address }: { readonly stores: ArchiveStores; readonly address: ArchiveAddress }) {
+    const { config, clusterId, fail } = node
     this.#env = env
-    this.#meta = meta
+    this.#node = node
     this.#stores = stores
-    this.#newest = new NewestNote({ stores, meta, clusterId, logger: env.logger })
+    this.#address = address
+    this.#newest = new NewestNote({ stores, address, clusterId, logger: env.logger })
     this.#problems = new Problems({ logger: env.logger, now: () => env.clock.now(), fail })
-    this.#fail = fail
     if (config['remote.log.storage.system.enable'])
-      this.remote = new RemoteStorage(env, { source: new RemoteSegments(this), maxBytes: memoryFor(env, 'remoteRecords') })
+      this.remote = new RemoteStorage(env, { source: this.#source, maxBytes: memoryFor(env, 'remoteRecords') })
     this.#newest.onChange(() => this.#serving?.tiering?.runSoon())
-    this.#lookIn(0)
+    this.#pollIn(0)
   }
 
   /** It encrypts and decrypts. */
   get store(): ObjectStore {
     return this.#stores.store
+  }
+
+  /** The note in memory may still be one of the store that was at the address a moment ago. Only notes of the right one are kept. */
+  get isConfirmed(): boolean {
+    const [{ keptNote, isConfirmed, hasArchive }, note] = [this.#address, this.#newest.moment?.note]
+    if (!isConfirmed || !hasArchive || note === undefined || keptNote === undefined) return false
+    return keptNote.writerId === note.writerId && compareStamps(keptNote, note) >= 0
+  }
+
+  get damaged(): ReadonlySet<string> {
+    return this.#serving?.participant.damaged ?? NO_NAMES
   }
 
   /** Returns a partition as the newest note has it. */
@@ -87,51 +103,59 @@ export class NodeArchive implements BrokerArchive {
     return moment && partitionIn(moment.catalogue, id)
   }
 
+  readFailed(suspect: PartitionExtent | undefined): void {
+    this.#surveySoon()
+    if (suspect !== undefined && this.#suspects.size < MAX_SUSPECTS) this.#suspects.set(suspect.extent.name, suspect)
+  }
+
+  async archivedLogs(): Promise<ArchivedLogs> {
+    const { address } = this.#stores.plain
+    const { claim } = await this.#address.survey()
+    if (claim?.clusterId !== this.#node.clusterId || !(this.#address.isConfirmed || claim.broker === null))
+      throw new EnvError('ENOENT', `${address} is not the archive that this cluster had`)
+    const logs = await archivedLogsOf(this.#env.clock, this.store)
+    return { ...logs, keepAsItIs: cause => rememberRefusal(this.#node.meta, { ...claim, cause: `${address} ${cause}` }) }
+  }
+
   serve(host: ArchiveHost): void {
-    if (this.#look === undefined) return
-    const [stores, newest, problems] = [this.#stores, this.#newest, this.#problems]
+    if (this.#poll === undefined) return
+    const { broker } = host
+    const parts = { host, stores: this.#stores, address: this.#address, newest: this.#newest, problems: this.#problems }
+    const watched = { source: this.#source, replicas: () => broker.replicas.all(), intervalMs: this.#intervalMs, problems: this.#problems }
+    const watch = this.remote && new RemoteWatch(this.#env.clock, watched)
     const copier = new Copier(this.#env, {
-      nodeId: host.broker.nodeId,
-      store: stores.store,
-      problems,
+      nodeId: broker.nodeId,
+      store: this.store,
+      problems: this.#problems,
       notedOf: replica => this.partitionOf(replica),
+      foundOf: replica => watch?.coverOf(replica)?.unnoted ?? [],
+      checkStore: () => participant.checkStore(),
       triedSegment: (replica, sizeBytes) => this.#triedSegment(replica, sizeBytes),
     })
-    const participant = new Participant({ host, stores, newest, copier, problems })
-    const tiering = this.remote && new TieringTask(host.broker, { counts: this.remote.counts, fail: this.#fail })
-    const writer = new Writer({ host, stores, newest, meta: this.#meta, ask: askerOf(host), problems })
-    this.#serving = { host, copier, participant, tiering, writer }
+    const takeSuspects = () => [...this.#suspects.values()].filter(({ extent }) => this.#suspects.delete(extent.name))
+    const participant: Participant = new Participant({ ...parts, copier, takeSuspects, lackingCount: () => watch?.lackingCount ?? 0 })
+    const tiering = this.remote && new TieringTask(broker, { counts: this.remote.counts, fail: this.#node.fail })
+    const writer = new Writer({ ...parts, meta: this.#node.meta, ask: askerOf(host) })
+    this.#serving = { ...parts, copier, participant, tiering, watch, writer }
   }
 
   async answer(payload: Buffer): Promise<Buffer> {
     const request = decodeRequest(payload)
-    return encodeAnswer(request && this.#serving && (await answerOf(this.#serving, request)))
+    return encodeAnswer(request && this.#serving && (await this.#answerOf(this.#serving, request)))
+  }
+
+  unreadableCount(replica: LocalReplica): number {
+    const { logStartOffset, localStartOffset } = replica.log
+    const cover = this.#address.hasArchive ? this.#serving?.watch?.coverOf(replica) : undefined
+    return cover?.unreadable.reduce((sum, range) => sum + range.endOffset - range.startOffset, 0) ?? localStartOffset - logStartOffset
+  }
+
+  async checkStore(): Promise<void> {
+    if (this.#address.ageMs >= POLL_MS) await this.#problems.quietly(() => this.#address.survey())
   }
 
   report(): ArchiveReport | undefined {
-    if (this.#serving === undefined) return undefined
-    const { host, participant, writer } = this.#serving
-    const { image, replicas, config } = host.broker
-    const note = this.#newest.moment?.note
-    const missing = replicas
-      .all()
-      .filter(replica => replica.isServing && !participant.removed.has(replica.topicId))
-      .map(replica => {
-        const { log, highWatermark } = replica
-        const from = Math.min(highWatermark, Math.max(log.logStartOffset, this.partitionOf(replica)?.endOffset ?? 0))
-        return { records: highWatermark - from, bytes: bytesBetween(log, from, highWatermark) }
-      })
-    const wholeAtMs = Math.max(participant.wholeAtMs, (note && lastWholeOf(note))?.timeMs ?? 0)
-    return {
-      address: this.#stores.plain.address,
-      writerId: writer.writerId ?? -1,
-      intervalMs: config['archive.interval.ms'],
-      wholeAgeMs: wholeAtMs === 0 ? -1 : Math.max(0, this.#env.clock.wallTime() - wholeAtMs),
-      missingRecords: missing.reduce((sum, { records }) => sum + records, 0),
-      missingBytes: missing.reduce((sum, { bytes }) => sum + bytes, 0),
-      lacksCredentials: image.scramCredentials.size > 0 && protectionOf({ host, stores: this.#stores }).by === 'leaving out',
-      problem: this.#problems.first ?? null,
-    }
+    return this.#serving && reportOf(this.#serving)
   }
 
   async stop({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
@@ -147,18 +171,57 @@ export class NodeArchive implements BrokerArchive {
   }
 
   close(): Promise<void> {
-    this.#look?.cancel()
-    this.#look = undefined
+    this.#poll?.cancel()
+    this.#poll = undefined
     this.#problems.close()
     return this.#stores.store.close()
   }
 
-  #lookIn(delayMs: number): void {
-    this.#look = this.#env.clock.setTimer(delayMs, async () => {
-      if (!this.#newest.isLoaded) await this.#problems.watch('reading notes', () => checkKey(this.#stores).then(() => this.#newest.load()))
-      this.#serving?.copier.lookForClosedSegments()
-      if (this.#look !== undefined) this.#lookIn(LOOK_MS)
+  get #intervalMs(): number {
+    return this.#node.config['archive.interval.ms']
+  }
+
+  #pollIn(delayMs: number): void {
+    const [address, newest] = [this.#address, this.#newest]
+    this.#poll = this.#env.clock.setTimer(delayMs, async () => {
+      const isInDoubt = !(address.isConfirmed && address.hasArchive) && address.ageMs >= SURVEY_INTERVALS * this.#intervalMs
+      if (!newest.isLoaded) await this.#problems.watch('reading notes', () => address.survey().then(() => newest.load()))
+      else if (isInDoubt) await this.#problems.quietly(() => address.survey())
+      const serving = this.#serving
+      serving?.copier.lookForClosedSegments()
+      if (newest.isLoaded && address.hasArchive) void serving?.watch?.search()
+      if (serving !== undefined) this.#problems.notice(noticesOf(serving))
+      if (this.#poll !== undefined) this.#pollIn(POLL_MS)
     })
+  }
+
+  /** The drive of a folder may be gone. */
+  #surveySoon(): void {
+    if (this.#address.ageMs >= this.#intervalMs) void this.#problems.quietly(() => this.#address.survey())
+  }
+
+  async #answerOf(serving: Serving, request: StepRequest): Promise<unknown> {
+    const { writer, participant } = serving
+    if (request.step === 'isFailing') return writer.isFailing
+    if (request.step === 'standing') return this.#standingOf(serving)
+    if (request.step === 'hurry') return writer.hurry(request.reason).then(() => true)
+    const answer = await participant.answer(request)
+    if (answer === undefined) this.#surveySoon()
+    return answer
+  }
+
+  #standingOf({ host, writer, participant }: Serving): BrokerStanding {
+    const { known = null, keptNote = null, isConfirmed, hasArchive } = this.#address
+    const { incarnationId, stoppedBrokerEpoch } = this.#node
+    if (host.broker.nodeId !== writer.writerId) this.#surveySoon()
+    return {
+      incarnationId,
+      stoppedBrokerEpoch,
+      met: participant.met,
+      known,
+      keptNote,
+      canWrite: isConfirmed && hasArchive && !writer.isFailing,
+    }
   }
 
   /** A segment of a topic with tiered storage may leave the disk once a note names it. */
@@ -178,10 +241,7 @@ export class NodeArchive implements BrokerArchive {
   }
 }
 
-async function answerOf({ writer, participant }: Serving, request: StepRequest): Promise<unknown> {
-  if (request.step === 'isFailing') return writer.isFailing
-  return request.step === 'hurry' ? writer.hurry(request.reason).then(() => true) : participant.answer(request)
-}
+const NO_NAMES: ReadonlySet<string> = new Set()
 
 async function hurry({ host, writer: { writerId } }: Serving, reason: HurryReason): Promise<void> {
   if (writerId !== undefined) await askerOf(host)(writerId, 'hurry', { reason })

@@ -146,6 +146,7 @@ export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
     deleteRetentionMs: value('delete.retention.ms'),
     producerIdExpirationMs: brokerValue(config, layers, 'producer.id.expiration.ms'),
     ...(tiering && { tiering }),
+    ...(tiering === undefined && value('remote.log.delete.on.disable') && { dropsRemote: true }),
     minInsyncReplicas: value('min.insync.replicas'),
     uncleanLeaderElectionEnable: value('unclean.leader.election.enable'),
   }

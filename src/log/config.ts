@@ -42,6 +42,8 @@ export interface LogConfig {
   readonly producerIdExpirationMs: number
   /** Set for a topic with remote.storage.enable. */
   readonly tiering?: Tiering | undefined
+  /** Tiered storage is off, and remote.log.delete.on.disable is set: the log gives up its remote records. */
+  readonly dropsRemote?: boolean
 }
 
 export interface Tiering {

@@ -34,7 +34,7 @@ export class LogTiers {
     this.#log = log
     this.#storage = storage
     this.configured()
-    if (storage === undefined && this.hasRemote && log.config.tiering !== undefined)
+    if (storage === undefined && this.hasRemote && log.config.dropsRemote !== true)
       log.world.env.logger.log('error', 'cannot read the remote records of a log', { ...log.home.name, advice: NO_STORAGE_ADVICE })
   }
 
@@ -49,9 +49,9 @@ export class LogTiers {
     return this.#remote
   }
 
-  /** Undefined unless the topic and this node have tiered storage. */
+  /** Undefined unless this node has tiered storage, and the log has it or has remote records. */
   get copies(): RemoteLog | undefined {
-    return this.#storage === undefined || this.#log.config.tiering === undefined ? undefined : this.remote
+    return this.#storage === undefined || (this.#log.config.tiering === undefined && !this.hasRemote) ? undefined : this.remote
   }
 
   /** The first offset that has no remote copy, as far as this node knows. */
@@ -65,10 +65,10 @@ export class LogTiers {
     this.#remote = undefined
   }
 
-  /** Tiered storage is turned off only with remote.log.delete.on.disable, so the log then starts on the disk. */
+  /** A missing remote.storage.enable alone deletes nothing: the setting may have been lost with the metadata. */
   configured(): void {
     const log = this.#log
-    if (log.config.tiering !== undefined || !this.hasRemote) return
+    if (log.config.dropsRemote !== true || !this.hasRemote) return
     // A failing disk has already stopped the node.
     alone(log, () => moveStart(log, log.localStartOffset)).catch(() => {})
   }

@@ -11,26 +11,30 @@ export interface NodeReport {
   readonly setAsideBytes: number
   /** One, if the node has a disk budget. */
   readonly diskBudgets: readonly DiskBudgetReport[]
-  /** One, if the node has an archive. */
+  /** One, if the node has an archive or needs one. */
   readonly archives: readonly ArchiveReport[]
 }
 
 export interface ArchiveReport {
+  /** Empty if the node has records that are only in an archive, and was started without one. */
   readonly address: string
   /** The node that writes the notes. */
   readonly writerId: number
   /** archive.interval.ms. */
   readonly intervalMs: number
-  /** Milliseconds since the last moment of which the archive has the whole cluster; -1 if it has none. */
+  /** Milliseconds since the last moment of which the archive has the whole cluster; -1 if none was seen. */
   readonly wholeAgeMs: number
+  /** 'seen'; 'unknown': the store has not answered since the node started; 'damaged': objects of the newest moment are. */
+  readonly wholeness: string
   /** Offsets below the high watermark that no note has yet, in the partitions that this node leads. */
   readonly missingRecords: number
   /** An estimate of their size. */
   readonly missingBytes: number
   /** True if the cluster has users, and neither a key file nor a cluster secret with which their credentials could be encrypted. */
   readonly lacksCredentials: boolean
-  /** The error that keeps this node from its work for the archive; null if there is none. */
+  /** The error that keeps this node from its work for the archive, or else what an operator must know; null if all is well. */
   readonly problem: string | null
+  readonly furtherProblems: readonly string[]
 }
 
 /** Sizes are in bytes. The part of `usedBytes` that is neither read, unread nor kept is the node's own files. */

@@ -22,6 +22,8 @@ export const PLAIN_BLOCK_BYTES = 64 * 1024
 export const STORED_BLOCK_BYTES = PLAIN_BLOCK_BYTES + OVERHEAD_BYTES
 /** So many blocks are passed to the store as one chunk. */
 const BLOCKS_PER_CHUNK = 8
+/** The id of a key has 16 hexadecimal digits. */
+const MAX_DAMAGED_DIGITS = 4
 
 /** `get` throws ENOKEY if the object was encrypted with another key, and ECORRUPT if it is damaged or not encrypted. */
 export function encryptedObjects(store: ObjectStore, { key, random }: { readonly key: ArchiveKey; readonly random: Random }): ObjectStore {
@@ -84,6 +86,9 @@ async function readPlain(store: ObjectStore, archiveKey: ArchiveKey, name: strin
   const damaged = (why: string): EnvError => new EnvError('ECORRUPT', `${name} in ${store.address} ${why}`)
   const keyId = keyIdOf(stored)
   if (keyId === undefined) throw damaged('is damaged, or was stored without a key')
+  // Ids are random, so that of another key differs in more.
+  if ([...keyId].filter((digit, i) => digit !== archiveKey.id[i]).length <= MAX_DAMAGED_DIGITS && keyId !== archiveKey.id)
+    throw damaged('is damaged: the id of its key is wrong')
   if (keyId !== archiveKey.id)
     throw new EnvError('ENOKEY', `${name} in ${store.address} needs the key with the id ${keyId}, but the key file has ${archiveKey.id}`)
   if (stored.length < askedBytes && stored.length % STORED_BLOCK_BYTES === 0) throw damaged('is damaged: its end is missing')

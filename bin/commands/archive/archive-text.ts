@@ -1,5 +1,5 @@
 // Formats the results of `ottla archive`. Does no I/O.
-import type { ArchivedTopic, ArchiveSummary, Verdict } from '../../../src/index/archive/keeping.ts'
+import type { ArchivedTopic, ArchiveSummary, RepairVerdict, Verdict } from '../../../src/index/archive/keeping.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
 import { visible } from '../output.ts'
@@ -37,7 +37,18 @@ export function summaryText(summary: ArchiveSummary, nowMs: number): string {
   return `${lines.join('\n')}\n${topics}${faultsText(summary.faults)}`
 }
 
-export function verdictText({ noteCount, intactCount, newestIntactMs, sizeBytes, faults }: Verdict): string {
+export function verdictText(verdict: Verdict | RepairVerdict): string {
+  const found = checkText(verdict)
+  if (!('repaired' in verdict)) return verdict.faults.length === 0 ? found : `${found}\nTo store these objects again, add --repair.\n`
+  const repaired = verdict.repaired.length === 0 ? '' : `Repaired:${faultsText(verdict.repaired)}\n`
+  if (verdict.faults.length === 0) return repaired + found
+  const cause = verdict.lacksCluster
+    ? 'No running cluster has answered, and only its disks may have the rest.'
+    : 'No disk has the rest as it was stored.'
+  return `${repaired}${found}\n${cause} \`ottla restore --skip-damaged\` brings back all that is intact.\n`
+}
+
+function checkText({ noteCount, intactCount, newestIntactMs, sizeBytes, faults }: Verdict): string {
   if (noteCount === 0) return 'The archive has no moment yet.\n'
   const read = `Read ${sizeText(sizeBytes)} of records for ${counted(noteCount, 'moment')}.`
   if (faults.length === 0) return `${read} All checksums are right.\n`

@@ -17,24 +17,26 @@ export async function status(address: string, flags: ArchiveFlags): Promise<void
   await (flags.json ? printJson(summary) : print(summaryText(summary, Date.now())))
 }
 
-export async function verify(address: string, flags: ArchiveFlags & { readonly newest?: true }): Promise<void> {
-  const verdict = await withArchive(address, flags, archive =>
-    archives.verifyArchive(archive, {
-      isNewestOnly: flags.newest === true,
-      onProgress: ({ noteCount, ofNotes, sizeBytes }) => remarkInPlace(`${noteCount} of ${ofNotes} moments, ${sizeText(sizeBytes)}  `),
-    }),
+export async function verify(address: string, flags: ArchiveFlags & { readonly newest?: true; readonly repair?: true }): Promise<void> {
+  const options: archives.VerifyOptions = {
+    isNewestOnly: flags.newest === true,
+    onProgress: ({ noteCount, ofNotes, sizeBytes }) => remarkInPlace(`${noteCount} of ${ofNotes} moments, ${sizeText(sizeBytes)}  `),
+  }
+  const onWait = () => remark('\nAsking the cluster to store records again.\n')
+  const verdict = await withArchive(address, flags, (archive, env) =>
+    flags.repair ? archives.repairArchive(env, archive, { ...options, onWait }) : archives.verifyArchive(archive, options),
   ).finally(() => remark('\n'))
   if (verdict.faults.length > 0 || verdict.noteCount === 0) process.exitCode = FAILED
   await (flags.json ? printJson(verdict) : print(verdictText(verdict)))
 }
 
 export async function removeTopic(address: string, topic: string, flags: ArchiveFlags): Promise<void> {
-  const { found, removal } = await withArchive(address, flags, async (archive, { clock }) => {
+  const { found, removal } = await withArchive(address, flags, async (archive, env) => {
     const found = await archives.findTopic(archive, topic)
     if (found.topicIds.length === 0)
       throw new UsageError(`the archive has no topic '${visible(topic)}'. To see its topics: ottla archive status ${pasted(address)}`)
     const onWait = () => remark('Waiting up to 90 s until its cluster, if it runs, has stopped copying it.\n')
-    return { found, removal: flags.execute && (await archives.removeTopic(clock, archive, { topicIds: found.topicIds, onWait })) }
+    return { found, removal: flags.execute && (await archives.removeTopic(env, archive, { topicIds: found.topicIds, onWait })) }
   })
   if (flags.json) return printJson({ topic, ...found, executed: removal !== undefined, ...removal })
   const which = found.topicIds.length === 1 ? topic : `the ${found.topicIds.length} topics that had the name ${topic}`
@@ -59,7 +61,9 @@ export async function handOver(address: string, flags: ArchiveFlags & { readonly
   })
   if (flags.json) return printJson({ from, to, executed: flags.execute === true })
   const others = `Cluster ${from} can then no longer write to it. Its moments, and records that it keeps only there, are deleted after archive.retention.ms.\n`
-  const effect = to === from ? '' : others
+  const itself =
+    'If another copy of this cluster has written here, stop it first. Its newer records are deleted after archive.retention.ms.\n'
+  const effect = to === from ? itself : others
   if (flags.execute) await print(`Cluster ${to} writes to the archive from its next attempt on.\n${effect}`)
   else await print(`This would let cluster ${to} write to the archive.\n${effect}To do it, add --execute.\n`)
 }

@@ -13,6 +13,7 @@ export function addArchive(ottla: Command): void {
   command('verify <archive>')
     .description('Read everything and compare the checksums. Exits with 1 if an object is missing or damaged.')
     .option('--newest', 'only the objects of the newest moment')
+    .option('--repair', 'store damaged objects again: from their copies, or from the disks of the running cluster')
     .action(async (address, options) => (await import('./archive.ts')).verify(address, options))
   command('remove-topic <archive> <topic>')
     .description('Remove the records of a topic from all moments, for good; it is not archived again. Only shows it without --execute.')

@@ -45,6 +45,7 @@ function salvageText({ nodeId, metadata, partitions }: Recovered, executed: bool
     NO_RETENTION,
     `Topics that keep all their records: ${topics.join(', ') || 'none'}`,
     'The records of other topics go to logs/set-aside at the next start (ottla set-aside list).',
+    'With tiered storage, start the node with its archive: the logs take their old records from there.',
     '',
     executed
       ? 'The damaged files are kept as meta.damaged-N. Start the node with its usual command, and check its settings, users and ACLs.\n'

@@ -57,12 +57,14 @@ function quorumLine({ quorum, quorumError }: ClusterStatus): string {
   return `Quorum: ${facts.join(', ')}\n`
 }
 
+const NOT_WHOLE: Readonly<Record<string, string>> = { unknown: 'state unknown, because it has not answered', damaged: 'DAMAGED' }
+
 function archiveLine({ archive }: ClusterStatus): string {
   if (archive === undefined) return ''
-  const { address, wholeAgeMs, missingRecords, missingBytes } = archive
-  const whole = wholeAgeMs === null ? 'no whole moment yet' : `whole up to ${durationText(wholeAgeMs)} ago`
+  const { address, wholeAgeMs, wholeness, missingRecords, missingBytes } = archive
+  const whole = wholeAgeMs === null ? (NOT_WHOLE[wholeness] ?? 'no whole moment yet') : `whole up to ${durationText(wholeAgeMs)} ago`
   const missing = `${missingRecords.toLocaleString('en-US')} newer record${missingRecords === 1 ? '' : 's'} (${sizeText(missingBytes)}) missing`
-  return `Archive: ${visible(address)}, ${whole}${missingRecords === 0 ? '' : `, ${missing}`}\n`
+  return `Archive: ${visible(address)}, ${whole}${missingRecords === 0 || wholeness === 'unknown' ? '' : `, ${missing}`}\n`
 }
 
 function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {

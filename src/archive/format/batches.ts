@@ -4,11 +4,13 @@ import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { crc32c } from '../../util/crc32c.ts'
 import type { ArchivedPartition, Extent } from './catalogue.ts'
-import { damaged, type ObjectReader } from './envelope.ts'
+import { damaged, type ObjectReader, unlessLost } from './envelope.ts'
 
 /** Offset, length, leader epoch, magic and CRC. The CRC of a batch covers all bytes after these. */
 const UNCOVERED_BYTES = 21
 const READ_BYTES = 8 * 1024 * 1024
+/** A longer batch has a damaged length. */
+const MAX_BATCH_BYTES = 16 * READ_BYTES
 
 /** The facts that an extent has about its batches. Its checksum and the CRC of each batch together cover every byte, and their order. */
 export class BatchSummary {
@@ -27,6 +29,14 @@ export class BatchSummary {
     this.#sizeBytes += batch.batchSize(b, p)
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp(b, p))
   }
+}
+
+export interface BatchVisitor {
+  add(b: Buffer, p: number): void
+}
+
+export function visitBatches(chunk: Buffer, visitors: readonly BatchVisitor[]): void {
+  for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) for (const visitor of visitors) visitor.add(chunk, p)
 }
 
 /**
@@ -61,6 +71,24 @@ export async function* readExtent(store: ObjectReader, extent: Extent): AsyncGen
   }
 }
 
+/**
+ * Reads an object whose checksum is not known, up to its first damage.
+ * @param visit  gets each whole batch with a right checksum, and returns false to stop
+ * @throws EnvError if the store does not answer
+ */
+export async function scanObject(store: ObjectReader, name: string, visit: (b: Buffer, p: number) => boolean): Promise<void> {
+  const all = { baseOffset: 0, endOffset: Number.POSITIVE_INFINITY }
+  let rest: Buffer = Buffer.alloc(0)
+  for (let position = 0; ; position += READ_BYTES) {
+    const bytes = (await unlessLost(store.get(name, { position, length: READ_BYTES }))) ?? Buffer.alloc(0)
+    const chunk = Buffer.concat([rest, bytes])
+    const { checkedBytes, fault } = checkBatches(chunk, all, new BatchSummary())
+    for (let p = 0; p < checkedBytes; p += batch.batchSize(chunk, p)) if (!visit(chunk, p)) return
+    rest = chunk.subarray(checkedBytes)
+    if (fault !== undefined || bytes.length < READ_BYTES || rest.length > MAX_BATCH_BYTES) return
+  }
+}
+
 interface Checked {
   /** The batches between the offsets of the extent lie from `start` to `end`. */
   readonly start: number
@@ -70,7 +98,7 @@ interface Checked {
   readonly fault: string | undefined
 }
 
-function checkBatches(chunk: Buffer, { baseOffset, endOffset }: Extent, summary: BatchSummary): Checked {
+function checkBatches(chunk: Buffer, { baseOffset, endOffset }: Pick<Extent, 'baseOffset' | 'endOffset'>, summary: BatchSummary): Checked {
   let [start, end, p] = [0, 0, 0]
   while (p + BATCH_HEADER_BYTES <= chunk.length) {
     const next = p + batch.batchSize(chunk, p)

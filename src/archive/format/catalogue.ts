@@ -49,6 +49,11 @@ export interface ArchivedPartition extends PartitionId {
   readonly extents: readonly Extent[]
 }
 
+/** An extent with its partition. */
+export interface PartitionExtent extends PartitionId {
+  readonly extent: Extent
+}
+
 /** Partitions by topic id and by partition number. */
 export type Catalogue = Map<Uuid, Map<number, ArchivedPartition>>
 export type ReadonlyCatalogue = ReadonlyMap<Uuid, ReadonlyMap<number, ArchivedPartition>>
@@ -116,7 +121,11 @@ export function isCovered({ logStartOffset, endOffset, extents }: ArchivedPartit
  * election has removed records, or if the log is that of a follower. Two logs with the same leader epoch at an offset are equal up to there
  * (KIP-101). Offsets before the first known epoch of either side count as equal.
  */
-export function agreedEndOffset(archived: ArchivedPartition, epochs: readonly EpochEntry[], logEndOffset: number): number {
+export function agreedEndOffset(
+  archived: Pick<ArchivedPartition, 'endOffset' | 'epochs'>,
+  epochs: readonly EpochEntry[],
+  logEndOffset: number,
+): number {
   const endOffset = Math.min(archived.endOffset, logEndOffset)
   const epochAt = (entries: readonly EpochEntry[], offset: number) => entries.findLast(entry => entry.startOffset <= offset)?.epoch
   const differing = [...archived.epochs, ...epochs]

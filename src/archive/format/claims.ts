@@ -1,9 +1,10 @@
 // A claim says which cluster may write to an archive, and with which key. The one with the highest epoch counts. Claims are never
 // encrypted, so that a reader can say which key it lacks.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
+import type { Packable } from '../../util/pack.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { encodeEnvelope, readEnvelope, unlessLost } from './envelope.ts'
-import { CLAIMS, claimName, epochOfClaim } from './names.ts'
+import { encodeEnvelope, exists, readEnvelope, unlessLost } from './envelope.ts'
+import { CLAIMS, COPIES, claimName, copyName, epochOfClaim } from './names.ts'
 
 export interface Claim {
   readonly epoch: number
@@ -16,6 +17,8 @@ export interface Claim {
   readonly timeMs: number
   /** The registration of the broker that writes the notes; null in a claim that hands the archive over to a cluster. */
   readonly broker: { readonly nodeId: number; readonly brokerEpoch: number; readonly incarnationId: Uuid } | null
+  /** The writer answers a question this often (questions.ts), in milliseconds. Missing in a hand-over, and in claims of release 0.3.0. */
+  readonly intervalMs?: number
 }
 
 type StoredClaim = [
@@ -24,17 +27,19 @@ type StoredClaim = [
   keyId: string | null,
   timeMs: number,
   broker: [nodeId: number, brokerEpoch: number, incarnationId: Uuid] | null,
+  intervalMs?: number,
 ]
 
-export function encodeClaim({ clusterId, writerId, keyId, timeMs, broker }: Claim): Buffer {
+export function encodeClaim({ clusterId, writerId, keyId, timeMs, broker, intervalMs }: Claim): Buffer {
   const stored: StoredClaim = [clusterId, writerId, keyId, timeMs, broker && [broker.nodeId, broker.brokerEpoch, broker.incarnationId]]
-  return encodeEnvelope('claim', stored)
+  return encodeEnvelope('claim', intervalMs === undefined ? (stored as Packable[]) : [...(stored as Packable[]), intervalMs])
 }
 
 /** @throws as `readEnvelope` */
 export async function readClaim(plain: ObjectStore, epoch: number): Promise<Claim> {
-  const [clusterId, writerId, keyId, timeMs, by] = await readEnvelope<StoredClaim>(plain, 'claim', claimName(epoch))
-  return { epoch, clusterId, writerId, keyId, timeMs, broker: by && { nodeId: by[0], brokerEpoch: by[1], incarnationId: by[2] } }
+  const [clusterId, writerId, keyId, timeMs, by, intervalMs] = await readEnvelope<StoredClaim>(plain, 'claim', claimName(epoch))
+  const broker = by && { nodeId: by[0], brokerEpoch: by[1], incarnationId: by[2] }
+  return { epoch, clusterId, writerId, keyId, timeMs, broker, ...(intervalMs === undefined ? {} : { intervalMs }) }
 }
 
 /** Returns whether an epoch is taken, also by a damaged claim. */
@@ -55,15 +60,21 @@ export async function isHandedOver(plain: ObjectStore, afterEpoch: number, befor
  * @throws EnvError if the store does not answer
  */
 export async function newestClaim(plain: ObjectStore): Promise<{ readonly claim: Claim | undefined; readonly highestEpoch: number }> {
-  let highestEpoch = 0
-  for await (const { name } of listAll(plain, CLAIMS)) {
-    highestEpoch = epochOfClaim(name) ?? 0
-    if (highestEpoch > 0) break
-  }
-  while (await isClaimed(plain, highestEpoch + 1)) highestEpoch++
-  for (let epoch = highestEpoch; epoch > 0 && (await isClaimed(plain, epoch)); epoch--) {
+  let highestEpoch = (await listEpochs(plain, CLAIMS).next()).value ?? (await listEpochs(plain, copyName(CLAIMS)).next()).value ?? 0
+  const isTaken = async (epoch: number) => (await isClaimed(plain, epoch)) || exists(plain, copyName(claimName(epoch)))
+  while (await isTaken(highestEpoch + 1)) highestEpoch++
+  for (let epoch = highestEpoch; epoch > 0; epoch--) {
     const claim = await unlessLost(readClaim(plain, epoch))
     if (claim !== undefined) return { claim, highestEpoch }
+    if (!(await isTaken(epoch))) break
   }
   return { claim: undefined, highestEpoch }
+}
+
+/** Yields the epochs of the claims or of their copies, the highest first. */
+export async function* listEpochs(plain: ObjectStore, prefix: string): AsyncGenerator<number, undefined> {
+  for await (const { name } of listAll(plain, prefix)) {
+    const epoch = epochOfClaim(name.replace(COPIES, ''))
+    if (epoch !== undefined) yield epoch
+  }
 }

@@ -4,9 +4,12 @@ import type { ObjectStore } from '../../env/objects.ts'
 import { readProducerBatch } from '../../log/batches/producer-batch.ts'
 import type { OpenTransaction } from '../../log/producers/producer-state.ts'
 import type { AbortedTransaction } from '../../log/segments/aborted-index.ts'
+import type { EpochEntry } from '../../log/state/epochs.ts'
 import * as batch from '../../protocol/batch.ts'
+import type { Packable } from '../../util/pack.ts'
+import { readExtent, visitBatches } from './batches.ts'
 import type { Extent } from './catalogue.ts'
-import { encodeEnvelope, readEnvelope } from './envelope.ts'
+import { encodeEnvelope, readEnvelope, unlessLost } from './envelope.ts'
 import { descriptionName } from './names.ts'
 
 const INDEX_INTERVAL_BYTES = 128 * 1024
@@ -32,6 +35,14 @@ export interface Description {
   readonly endOffset: number
   /** The first offset of the oldest transaction that is open at the end; otherwise `endOffset`. */
   readonly stableOffset: number
+  /** Missing in descriptions of release 0.3.0. */
+  readonly segment?: SegmentFacts
+}
+
+/** The facts that a note has about a segment. With them, a segment that is found by its name need not be read. */
+export interface SegmentFacts extends Pick<Extent, 'sizeBytes' | 'checksum' | 'maxTimestamp'> {
+  /** The leader epochs of the log up to the end of the segment, ascending. */
+  readonly epochs: readonly EpochEntry[]
 }
 
 export class Describer {
@@ -86,9 +97,10 @@ type StoredDescription = [
   openAtStart: StoredOpen[],
   openAtEnd: StoredOpen[],
   endOffset: number,
+  segment?: [sizeBytes: number, checksum: number, maxTimestamp: number, epochs: [epoch: number, startOffset: number][]],
 ]
 
-export function encodeDescription({ index, aborted, openAtStart, openAtEnd, endOffset }: Description): Buffer {
+export function encodeDescription({ index, aborted, openAtStart, openAtEnd, endOffset, segment }: Description): Buffer {
   const storeOpen = ({ producerId, firstOffset }: OpenTransaction): StoredOpen => [producerId, firstOffset]
   const stored: StoredDescription = [
     index.map(({ offset, position, maxTimestampBefore }) => [offset, position, maxTimestampBefore]),
@@ -97,13 +109,16 @@ export function encodeDescription({ index, aborted, openAtStart, openAtEnd, endO
     openAtEnd.map(storeOpen),
     endOffset,
   ]
-  return encodeEnvelope('description', stored)
+  if (segment !== undefined)
+    stored[5] = [segment.sizeBytes, segment.checksum, segment.maxTimestamp, segment.epochs.map(each => [each.epoch, each.startOffset])]
+  return encodeEnvelope('description', stored as Packable[])
 }
 
 /** @param segment  an extent of kind `segment` @throws as `readEnvelope` */
 export async function readDescription(store: ObjectStore, segment: Pick<Extent, 'name'>): Promise<Description> {
   const stored = await readEnvelope<StoredDescription>(store, 'description', descriptionName(segment.name))
-  const [index, aborted, openAtStart, openAtEnd, endOffset] = stored
+  const [index, aborted, openAtStart, openAtEnd, endOffset, facts] = stored
+  const epochs = facts?.[3].map(([epoch, startOffset]) => ({ epoch, startOffset })) ?? []
   const loadOpen = ([producerId, firstOffset]: StoredOpen): OpenTransaction => ({ producerId, firstOffset })
   return {
     index: index.map(([offset, position, maxTimestampBefore]) => ({ offset, position, maxTimestampBefore })),
@@ -117,5 +132,31 @@ export async function readDescription(store: ObjectStore, segment: Pick<Extent, 
     openAtEnd: openAtEnd.map(loadOpen),
     endOffset,
     stableOffset: openAtEnd[0]?.[1] ?? endOffset,
+    ...(facts && { segment: { sizeBytes: facts[0], checksum: facts[1], maxTimestamp: facts[2], epochs } }),
   }
+}
+
+/** Returns the description with the facts of its segment. */
+export function withFacts(description: Description, { sizeBytes, checksum, maxTimestamp, epochs }: SegmentFacts): Description {
+  const before = epochs.filter(({ startOffset }) => startOffset < description.endOffset)
+  return { ...description, segment: { sizeBytes, checksum, maxTimestamp, epochs: before } }
+}
+
+/**
+ * Returns the transactions that are open where an archived segment ends. If the segment is lost, so are their records.
+ * @throws EnvError if the store does not answer
+ */
+export async function openAfter(store: ObjectStore, segment: Extent | undefined): Promise<readonly OpenTransaction[]> {
+  if (segment === undefined) return []
+  const described = await unlessLost(readDescription(store, segment))
+  if (described?.endOffset === segment.endOffset) return described.openAtEnd
+  // The description is lost, or an unclean election has removed the end of the segment.
+  return (await unlessLost(describe(store, segment, described?.openAtStart ?? [])))?.openAtEnd ?? []
+}
+
+/** Makes a description by reading the segment up to the end of the extent. @throws as `readExtent` */
+export async function describe(store: ObjectStore, segment: Extent, openAtStart: readonly OpenTransaction[]): Promise<Description> {
+  const describer = new Describer(openAtStart)
+  for await (const chunk of readExtent(store, { ...segment, baseOffset: 0 })) visitBatches(chunk, [describer])
+  return describer.finish(segment.endOffset)
 }

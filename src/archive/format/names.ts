@@ -1,5 +1,5 @@
 // The names of the objects in an archive. Listings are sorted by name, so claims and notes count down: the newest
-// one is the first of its listing. Every other name ends with a stamp and eight random digits, and is never given to other records.
+// one is the first of its listing. Names of metadata and records end with a stamp and eight random digits, and are never used again.
 import type { Random } from '../../env/env.ts'
 import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
 
@@ -9,6 +9,10 @@ export const METADATA = 'metadata/'
 export const SEGMENTS = 'segments/'
 export const TAILS = 'tails/'
 export const REMOVED = 'removed/'
+export const COPIES = 'copies/'
+export const IDENTITY = 'identity'
+export const QUESTION = 'roll-call/question'
+export const ANSWER = 'roll-call/answer'
 
 /** A place in the history of an archive. Each writer has a higher epoch than the one before, and numbers its notes from 0. */
 export interface Stamp {
@@ -47,6 +51,11 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return a.epoch - b.epoch || a.sequence - b.sequence
 }
 
+/** The name of the second object with the same bytes (envelope.ts). */
+export function copyName(name: string): string {
+  return COPIES + name
+}
+
 export function claimName(epoch: number): string {
   return CLAIMS + countedDown(epoch)
 }
@@ -82,8 +91,18 @@ export function tailName(nodeId: number, origin: Origin): string {
 }
 
 /** The name of a segment, or of a part of an open one. */
-export function segmentName({ topicId, partition }: PartitionId, baseOffset: number, origin: Origin): string {
-  return `${segmentsOfTopic(topicId)}${partition}/${String(baseOffset).padStart(20, '0')}-${stamped(origin)}.log`
+export function segmentName(id: PartitionId, baseOffset: number, origin: Origin): string {
+  return `${segmentsOfPartition(id)}${String(baseOffset).padStart(20, '0')}-${stamped(origin)}.log`
+}
+
+/** Returns undefined if the name is not that of a segment or a part. */
+export function baseOffsetOfSegment(name: string): number | undefined {
+  const [, digits] = /^segments\/[\da-f]{32}\/\d+\/(\d{20})-e\d+-n\d+-[\da-f]{8}\.log$/.exec(name) ?? []
+  return digits === undefined ? undefined : Number(digits)
+}
+
+export function segmentsOfPartition({ topicId, partition }: PartitionId): string {
+  return `${segmentsOfTopic(topicId)}${partition}/`
 }
 
 export function descriptionName(segment: string): string {

@@ -4,8 +4,8 @@
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, applyChanges, type Catalogue, type CatalogueChanges, EXTENT_KINDS, type Extent } from './catalogue.ts'
-import { encodeEnvelope, isLost, readEnvelope } from './envelope.ts'
-import { NOTES, type NoteName, nameOf, noteName, parseNoteName } from './names.ts'
+import { encodeEnvelope, exists, isLost, readEnvelope } from './envelope.ts'
+import { COPIES, compareStamps, copyName, NOTES, type NoteName, nameOf, noteName, parseNoteName } from './names.ts'
 
 export interface NoteHeader extends NoteName {
   readonly clusterId: Uuid
@@ -42,10 +42,25 @@ export interface LostNote {
 export const IDLE_NOTE_MS = 300_000
 export const PARALLEL_READS = 16
 
-/** Yields the names of the notes, the newest first. Their times descend too, unless a clock was set back. */
+/**
+ * Yields the names of the notes, the newest first. Their times descend too, unless a clock was set back.
+ * A copy without its note counts only if it is newer than all notes, because release 0.3.0 leaves the copies of expired ones.
+ */
 export async function* listNotes(store: ObjectStore): AsyncGenerator<NoteName> {
-  for await (const { name } of listAll(store, NOTES)) {
-    const note = parseNoteName(name)
+  const notes = listUnder(store, NOTES)
+  const { value: first } = await notes.next()
+  for await (const copy of listUnder(store, copyName(NOTES))) {
+    if (first !== undefined && compareStamps(copy, first) <= 0) break
+    yield copy
+  }
+  if (first !== undefined) yield first
+  yield* notes
+}
+
+/** Yields the names of the notes or of their copies, the newest first. */
+export async function* listUnder(store: ObjectStore, prefix: string): AsyncGenerator<NoteName, undefined> {
+  for await (const { name } of listAll(store, prefix)) {
+    const note = parseNoteName(name.replace(COPIES, ''))
     if (note !== undefined) yield note
   }
 }
@@ -71,6 +86,11 @@ export async function findMoment(
     }
   }
   return { moment: undefined, lost }
+}
+
+/** Returns whether the store has the note or its copy, whole or damaged. */
+export async function hasNote(store: ObjectStore, note: NoteName): Promise<boolean> {
+  return (await exists(store, noteName(note))) || exists(store, copyName(noteName(note)))
 }
 
 /** Returns the names of all notes, the newest first. */
@@ -144,7 +164,7 @@ type StoredPartition = [
   extents: StoredExtent[],
 ]
 /** Many extents lie in one object, so its name is stored once. */
-type StoredPartitions = [objects: string[], partitions: StoredPartition[]]
+export type StoredPartitions = [objects: string[], partitions: StoredPartition[]]
 type StoredNote = [
   clusterId: Uuid,
   metadata: string,
@@ -180,7 +200,7 @@ export async function readNote(store: ObjectStore, name: NoteName): Promise<Note
   }
 }
 
-function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartitions {
+export function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartitions {
   const objects = new Map<string, number>()
   const storeExtent = ({ kind, name, position, sizeBytes, checksum, baseOffset, endOffset, ...times }: Extent): StoredExtent => {
     if (!objects.has(name)) objects.set(name, objects.size)
@@ -201,7 +221,7 @@ function storePartitions(partitions: readonly ArchivedPartition[]): StoredPartit
   return [[...objects.keys()], stored]
 }
 
-function loadPartitions([objects, partitions]: StoredPartitions): ArchivedPartition[] {
+export function loadPartitions([objects, partitions]: StoredPartitions): ArchivedPartition[] {
   const loadExtent = (stored: StoredExtent): Extent => {
     const [kind, object, position, sizeBytes, checksum, baseOffset, endOffset, maxTimestamp, copiedAtMs] = stored
     const name = objects[object]!

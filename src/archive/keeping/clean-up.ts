@@ -2,11 +2,24 @@
 //
 // The oldest kept note is a full one. An object that it does not name is named by no later note either, unless it was still on its way at
 // that time; `acceptsFrom` of the note tells these apart by their names. So few notes are read, and a late listing only delays the work.
+// In doubt nothing is deleted: without a moment that has all partitions, or if a note that may name older objects cannot be read.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import { partitionsIn } from '../format/catalogue.ts'
 import { unlessLost } from '../format/envelope.ts'
-import { compareStamps, descriptionName, METADATA, type NoteName, noteName, SEGMENTS, stampOf, TAILS } from '../format/names.ts'
-import { chainOf, lastWholeOf, type Moment, type Note, type NoteHeader, noteNamesOf, readNote } from '../format/notes.ts'
+import {
+  COPIES,
+  compareStamps,
+  copyName,
+  descriptionName,
+  METADATA,
+  NOTES,
+  type NoteName,
+  noteName,
+  SEGMENTS,
+  stampOf,
+  TAILS,
+} from '../format/names.ts'
+import { chainOf, lastWholeOf, listUnder, type Moment, type Note, type NoteHeader, noteNamesOf, readNote } from '../format/notes.ts'
 
 export interface Deleted {
   readonly objectCount: number
@@ -15,6 +28,7 @@ export interface Deleted {
 }
 
 const PARALLEL_DELETIONS = 8
+const NOTHING: Deleted = { objectCount: 0, sizeBytes: 0 }
 
 /**
  * @param newest  it stays however old it is, and so does the last consistent note
@@ -22,25 +36,32 @@ const PARALLEL_DELETIONS = 8
  * @throws EnvError of the store
  */
 export async function deleteExpired(store: ObjectStore, newest: Moment, keptFromMs: number): Promise<Deleted> {
+  if (lastWholeOf(newest.note) === null) return NOTHING
   // The listing may lack the note that took these over from an expired one.
   const named = new Set(objectsOf({ metadata: newest.note.metadata, changed: [...partitionsIn(newest.catalogue)] }))
   const notes = await noteNamesOf(store)
   const oldest = await oldestKept(store, expiredOf(notes, newest.note, keptFromMs))
-  if (oldest === undefined) return { objectCount: 0, sizeBytes: 0 }
+  if (oldest === undefined) return NOTHING
   for (const name of objectsOf(oldest)) named.add(name)
-  // The first note of a later writer may build on a note before `oldest`.
-  for (const first of notes.filter(({ epoch, sequence }) => epoch > oldest.epoch && sequence === 0))
-    for (const name of objectsOf(await unlessLost(readNote(store, first)))) named.add(name)
-  // The newest first, so that no note is left without its chain.
+  // The first note of a later writer may build on a note before `oldest`, and may name segments that were found by their names.
+  for (const first of firstNotesAfter(notes, oldest)) {
+    const note = await unlessLost(readFirstOfChain(store, first.name))
+    if (note === undefined && !first.isAlone) return NOTHING
+    for (const name of objectsOf(note)) named.add(name)
+  }
+  // The copies first, so that none looks like that of a lost note. Then the newest first, so that no note is left without its chain.
   const doomed = notes.filter(note => compareStamps(note, oldest) < 0).map(noteName)
+  const copies: string[] = []
+  for await (const copy of listUnder(store, copyName(NOTES))) if (compareStamps(copy, oldest) < 0) copies.push(copyName(noteName(copy)))
+  await deleteAll(store, copies)
   await deleteAll(store, doomed)
   let [objectCount, sizeBytes] = [doomed.length, 0]
   const pendingFrom = { epoch: oldest.epoch, sequence: oldest.acceptsFrom }
-  for (const prefix of [METADATA, TAILS, SEGMENTS]) {
+  for (const prefix of [copyName(METADATA), METADATA, TAILS, SEGMENTS]) {
     const names: string[] = []
     for await (const object of listAll(store, prefix)) {
       const stamp = stampOf(object.name)
-      if (stamp === undefined || compareStamps(stamp, pendingFrom) >= 0 || named.has(object.name)) continue
+      if (stamp === undefined || compareStamps(stamp, pendingFrom) >= 0 || named.has(object.name.replace(COPIES, ''))) continue
       names.push(object.name)
       sizeBytes += object.sizeBytes
     }
@@ -66,6 +87,16 @@ export function expiredOf(notes: readonly NoteName[], newest: NoteHeader, keptFr
   return notes.slice(keptCount)
 }
 
+/**
+ * Returns the earliest listed note of each later writer. If it is alone, its writer may have left only half of it.
+ * @param notes  the newest first
+ */
+function firstNotesAfter(notes: readonly NoteName[], oldest: NoteName): { readonly name: NoteName; readonly isAlone: boolean }[] {
+  return notes.flatMap((name, i) =>
+    name.epoch > oldest.epoch && notes[i + 1]?.epoch !== name.epoch ? [{ name, isAlone: notes[i - 1]?.epoch !== name.epoch }] : [],
+  )
+}
+
 function objectsOf(note: Pick<Note, 'metadata' | 'changed'> | undefined): string[] {
   if (note === undefined) return []
   const extents = note.changed.flatMap(partition => partition.extents)
@@ -80,10 +111,14 @@ export async function deleteAll(store: ObjectStore, names: readonly string[]): P
 /** Returns the full note with which the chain of the first readable note begins. */
 async function oldestKept(store: ObjectStore, expired: readonly NoteName[]): Promise<Note | undefined> {
   for (const name of expired) {
-    const note = await unlessLost(readNote(store, name))
-    const [first] = note === undefined ? [] : chainOf(note)
-    const full = first === undefined ? note : await unlessLost(readNote(store, first))
+    const full = await unlessLost(readFirstOfChain(store, name))
     if (full !== undefined) return full
   }
   return undefined
+}
+
+async function readFirstOfChain(store: ObjectStore, name: NoteName): Promise<Note> {
+  const note = await readNote(store, name)
+  const [first] = chainOf(note)
+  return first === undefined ? note : readNote(store, first)
 }

@@ -18,9 +18,17 @@ export type Entry =
  */
 export async function* readHistory(store: ObjectStore, names: readonly NoteName[]): AsyncGenerator<Entry[]> {
   const oldestFirst = names.toReversed()
+  const seen = new Set(names.map(noteName))
   let last: Entry | undefined
   for (let i = 0; i < oldestFirst.length; i += PARALLEL_READS) {
-    const entries = await Promise.all(oldestFirst.slice(i, i + PARALLEL_READS).map(name => entryOf(store, name)))
+    const entries: Entry[] = []
+    for (const entry of await Promise.all(oldestFirst.slice(i, i + PARALLEL_READS).map(name => entryOf(store, name)))) {
+      // A note that the listing lacks may have a copy.
+      const unlisted = (entry.note === undefined ? [] : chainOf(entry.note)).filter(name => !seen.has(noteName(name)))
+      for (const name of unlisted) seen.add(noteName(name))
+      const found = await Promise.all(unlisted.map(name => entryOf(store, name)))
+      entries.push(...found.filter(({ note }) => note !== undefined), entry)
+    }
     yield entries.map(entry => (last = inChain(store, entry, last)))
   }
 }

@@ -2,19 +2,20 @@
 // its cluster stops copying it. Then its own objects are deleted. Tails hold other topics too, so they are stored again with zeros in
 // its place, which leaves all positions as the notes have them. The work can be repeated at any time.
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
-import { type Clock, EnvError, sleep } from '../../env/env.ts'
+import { type Env, EnvError, sleep } from '../../env/env.ts'
 import { listAll, type ObjectStore } from '../../env/objects.ts'
-import { topicResource } from '../../metadata/image/image.ts'
+import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { encodeEnvelope, unlessLost } from '../format/envelope.ts'
 import { readMetadata } from '../format/metadata.ts'
 import { compareStamps, removalName, type Stamp, segmentsOfTopic, stampOf, TAILS } from '../format/names.ts'
 import { findMoment, IDLE_NOTE_MS, noteNamesOf } from '../format/notes.ts'
 import type { OpenedArchive } from '../format/open.ts'
+import { tellOfChange } from '../ownership/roll-call.ts'
 import { deleteAll } from './clean-up.ts'
 import { readHistory } from './history.ts'
 
-/** A running cluster sees the mark within 30 s, and drops the topic with its next note. */
+/** A running cluster is told of the mark, and drops the topic with its next note. */
 const WAIT_FOR_CLUSTER_MS = 90_000
 const LOOK_MS = 1000
 
@@ -47,7 +48,7 @@ export async function findTopic({ store }: OpenedArchive, name: string): Promise
     if (topic !== undefined) topicIds.add(topic.topicId)
     newest = {
       exists: topic !== undefined,
-      isTiered: image.configs.get(topicResource(name))?.get('remote.storage.enable')?.trim().toLowerCase() === 'true',
+      isTiered: topic !== undefined && tieredTopicsOf(image).includes(topic),
     }
   }
   if (newest.isTiered)
@@ -57,12 +58,12 @@ export async function findTopic({ store }: OpenedArchive, name: string): Promise
 
 /** @param o.onWait  is called if a running cluster has to drop the topic first @throws EnvError of the store */
 export async function removeTopic(
-  clock: Clock,
+  env: Pick<Env, 'clock' | 'random'>,
   { plain, store }: OpenedArchive,
   o: { readonly topicIds: readonly Uuid[]; readonly onWait?: () => void },
 ): Promise<Removal> {
-  for (const topicId of o.topicIds) await plain.put(removalName(topicId), encodeEnvelope('removal', [clock.wallTime()]))
-  const isStillNoted = !(await untilDropped(clock, store, o))
+  for (const topicId of o.topicIds) await plain.put(removalName(topicId), encodeEnvelope('removal', [env.clock.wallTime()]))
+  const isStillNoted = !(await untilDropped(env, store, o))
   const names: string[] = []
   for (const topicId of o.topicIds) for await (const { name } of listAll(store, segmentsOfTopic(topicId))) names.push(name)
   const { tails, settledBefore } = await tailsOf(store, new Set(o.topicIds))
@@ -79,7 +80,12 @@ export async function removeTopic(
   return { deletedCount: names.length, rewrittenCount, isStillNoted }
 }
 
-async function untilDropped(clock: Clock, store: ObjectStore, o: Parameters<typeof removeTopic>[2]): Promise<boolean> {
+async function untilDropped(
+  env: Pick<Env, 'clock' | 'random'>,
+  store: ObjectStore,
+  o: Parameters<typeof removeTopic>[2],
+): Promise<boolean> {
+  const { clock } = env
   const until = clock.now() + WAIT_FOR_CLUSTER_MS
   for (let lookCount = 0; ; lookCount++) {
     const { moment } = await findMoment(store)
@@ -87,6 +93,8 @@ async function untilDropped(clock: Clock, store: ObjectStore, o: Parameters<type
     const mayBeRunning = clock.wallTime() - moment.note.timeMs < 2 * IDLE_NOTE_MS
     if (!mayBeRunning || clock.now() >= until) return false
     if (lookCount === 0) o.onWait?.()
+    // Again each time, because the store may list the mark late.
+    await tellOfChange(env, store)
     await sleep(clock, Math.min(5, lookCount + 1) * LOOK_MS)
   }
 }

@@ -1,6 +1,6 @@
 // Reads every object that a kept note names, once, and compares all checksums. The cluster may go on writing and deleting meanwhile.
 import type { ObjectStore } from '../../env/objects.ts'
-import { readExtent } from '../format/batches.ts'
+import { forEachAtOnce } from '../../util/at-once.ts'
 import {
   type ArchivedPartition,
   applyChanges,
@@ -10,13 +10,16 @@ import {
   partitionIn,
   partitionsIn,
 } from '../format/catalogue.ts'
-import { readDescription } from '../format/description.ts'
-import { isLost, type ObjectReader, unlessLost } from '../format/envelope.ts'
+import { listEpochs } from '../format/claims.ts'
+import { type ObjectReader, unlessLost } from '../format/envelope.ts'
 import { readMetadata } from '../format/metadata.ts'
-import { type NoteName, noteName } from '../format/names.ts'
-import { chainOf, type Note, noteNamesOf, readNote } from '../format/notes.ts'
+import { CLAIMS, COPIES, claimName, copyName, IDENTITY, type NoteName, noteName } from '../format/names.ts'
+import { chainOf, hasNote, type Note, noteNamesOf, PARALLEL_READS, readNote } from '../format/notes.ts'
 import type { OpenedArchive } from '../format/open.ts'
+import { checkExtent, checkPair, type Damage, lossOf } from './damage.ts'
 import { type Entry, readHistory } from './history.ts'
+
+type CheckedArchive = Pick<OpenedArchive, 'plain' | 'store' | 'removedTopics'>
 
 export interface Verdict {
   readonly noteCount: number
@@ -33,6 +36,10 @@ export interface Verdict {
 export interface VerifyOptions {
   /** Checks only the objects of the newest note. */
   readonly isNewestOnly: boolean
+  /** Default: 4. */
+  readonly objectsAtOnce?: number
+  /** Gets the damage as it is found. The verdict has it even if this function repairs it. */
+  readonly onDamage?: (damages: readonly Damage[]) => Promise<void>
   readonly onProgress?: (checked: Pick<Verdict, 'noteCount' | 'sizeBytes'> & { readonly ofNotes: number }) => void
 }
 
@@ -41,14 +48,17 @@ const PARALLEL_OBJECTS = 4
 const WINDOW_BYTES = 4 * 1024 * 1024
 
 /** @throws EnvError if the store does not answer. PackError if an object needs a newer release */
-export async function verifyArchive(archive: OpenedArchive, { isNewestOnly, onProgress }: VerifyOptions): Promise<Verdict> {
+export async function verifyArchive(archive: CheckedArchive, options: VerifyOptions): Promise<Verdict> {
+  const { isNewestOnly, onProgress } = options
   const { store } = archive
   const all = await noteNamesOf(store)
   const names = isNewestOnly ? await newestChainOf(store, all) : all
-  const check = new Check(archive)
+  const check = new Check(archive, options)
+  await check.claims()
   for await (const entries of readHistory(store, names)) {
     if (isNewestOnly) await check.onlyNote(entries, names[0]!)
     else await check.add(entries.filter(entry => !isUnfinished(entry, all)))
+    await check.copiesOf(entries, all)
     onProgress?.({ ...check.verdict, ofNotes: isNewestOnly ? 1 : names.length })
   }
   return check.verdict
@@ -70,23 +80,31 @@ function isUnfinished(entry: Entry, all: readonly NoteName[]): boolean {
 interface Work {
   readonly note: Note
   readonly metadata: string | undefined
-  readonly extents: readonly Extent[]
+  readonly extents: readonly Place[]
+}
+
+interface Place {
+  readonly partition: ArchivedPartition
+  readonly extent: Extent
 }
 
 class Check {
-  readonly #archive: OpenedArchive
+  readonly #archive: CheckedArchive
+  readonly #options: VerifyOptions
   /** Two copies go through the notes: the first finds the new extents of a group, the second judges its notes afterwards. */
   readonly #ahead: Catalogue = new Map()
   readonly #judged: Catalogue = new Map()
   #metadata: string | undefined
   /** Why an extent or the metadata cannot be read, by `keyOf` or name. */
-  readonly #lost = new Map<string, string>()
+  readonly #lost = new Map<string, Damage>()
+  readonly #told = new Set<Damage>()
   readonly #faults = new Set<string>()
   readonly #counts = { noteCount: 0, intactCount: 0, sizeBytes: 0 }
   #newestIntactMs: number | null = null
 
-  constructor(archive: OpenedArchive) {
+  constructor(archive: CheckedArchive, options: VerifyOptions) {
     this.#archive = archive
+    this.#options = options
   }
 
   get verdict(): Verdict {
@@ -96,6 +114,33 @@ class Check {
   async add(entries: readonly Entry[]): Promise<void> {
     await this.#read(entries.flatMap(({ note }) => (note === undefined ? [] : [this.#workOf(note)])))
     for (const entry of entries) await this.#judge(entry)
+  }
+
+  /** A claim without a sound copy may be half of one, on which nothing builds. */
+  async claims(): Promise<void> {
+    const { plain } = this.#archive
+    const names = new Set([IDENTITY])
+    for (const prefix of [CLAIMS, copyName(CLAIMS)]) for await (const epoch of listEpochs(plain, prefix)) names.add(claimName(epoch))
+    for (const name of [...names].slice(0, this.#options.isNewestOnly ? 2 : undefined))
+      await this.#addOneOfTwo(await checkPair(plain, name))
+  }
+
+  /** The last note of a writer may be stored only once, or only in part. */
+  async copiesOf(entries: readonly Entry[], all: readonly NoteName[]): Promise<void> {
+    const isLast = ({ epoch, sequence }: NoteName) => all.find(each => each.epoch === epoch)?.sequence === sequence
+    await forEachAtOnce(entries, this.#options.objectsAtOnce ?? PARALLEL_READS, async ({ name }) => {
+      const damage = await checkPair(this.#archive.store, noteName(name))
+      if (damage?.kind === 'both of two') return (await hasNote(this.#archive.store, name)) ? this.#options.onDamage?.([damage]) : undefined
+      const isUnfinished = damage?.kind === 'one of two' && isLast(name) && (damage.isMissing || name.epoch !== all[0]!.epoch)
+      await this.#addOneOfTwo(damage, { isUnfinished })
+    })
+  }
+
+  /** The moments are intact without it. Objects of release 0.3.0 have no copy, so a missing copy is no fault. */
+  async #addOneOfTwo(damage: Damage | undefined, { isUnfinished = false } = {}): Promise<void> {
+    if (damage?.kind !== 'one of two') return
+    if (!isUnfinished && !(damage.isMissing && damage.name.startsWith(COPIES))) this.#faults.add(damage.cause)
+    await this.#options.onDamage?.([damage])
   }
 
   /** Goes through a chain, and checks one note of it as if it were a full one. */
@@ -108,69 +153,63 @@ class Check {
   }
 
   #workOf(note: Note): Work {
-    const extents = this.#keptOf(note.changed).flatMap(change => {
+    const changes = this.#keptOf(note.changed).map(change => {
       const known = new Set(note.chain.length > 0 ? [] : partitionIn(this.#ahead, change)?.extents.map(keyOf))
-      return change.extents.filter(extent => !known.has(keyOf(extent)))
+      return { ...change, extents: change.extents.filter(extent => !known.has(keyOf(extent))) }
     })
     const metadata = note.metadata === this.#metadata ? undefined : note.metadata
     follow(this.#ahead, note)
     this.#metadata = note.metadata
+    const extents = changes.flatMap(change => change.extents.map(extent => ({ partition: partitionIn(this.#ahead, change)!, extent })))
     return { note, metadata, extents }
   }
 
   async #read(works: readonly Work[]): Promise<void> {
     const { store } = this.#archive
-    for (const { metadata } of works) if (metadata !== undefined) await this.#attempt(metadata, () => readMetadata(store, metadata))
-    const objects = new Map<string, Extent[]>()
-    for (const extent of works.flatMap(({ extents }) => extents)) {
-      if (!objects.has(extent.name)) objects.set(extent.name, [])
-      objects.get(extent.name)!.push(extent)
+    for (const { metadata: name } of works) {
+      if (name === undefined) continue
+      const loss = await lossOf(readMetadata(store, name))
+      if (loss === undefined) await this.#addOneOfTwo(await checkPair(store, name))
+      else this.#lost.set(name, { kind: 'both of two', name, cause: loss.message })
     }
-    const queue = objects.values()
-    const readers = Array.from({ length: PARALLEL_OBJECTS }, async () => {
-      for (const extents of queue) {
-        const reader = inWindows(store)
-        for (const extent of extents.sort((a, b) => a.position - b.position))
-          await this.#attempt(keyOf(extent), () => this.#readExtent(reader, extent))
+    const objects = new Map<string, Place[]>()
+    for (const place of works.flatMap(({ extents }) => extents)) {
+      if (!objects.has(place.extent.name)) objects.set(place.extent.name, [])
+      objects.get(place.extent.name)!.push(place)
+    }
+    await forEachAtOnce([...objects.values()], this.#options.objectsAtOnce ?? PARALLEL_OBJECTS, async places => {
+      const reading = { reader: inWindows(store), onRead: (sizeBytes: number) => void (this.#counts.sizeBytes += sizeBytes) }
+      for (const place of places.sort((a, b) => a.extent.position - b.extent.position)) {
+        const damage = await checkExtent(store, place, reading)
+        if (damage !== undefined) this.#lost.set(keyOf(place.extent), damage)
       }
     })
-    await Promise.all(readers)
-  }
-
-  async #readExtent(reader: ObjectReader, extent: Extent): Promise<void> {
-    for await (const chunk of readExtent(reader, extent)) this.#counts.sizeBytes += chunk.length
-    if (extent.kind === 'segment') await readDescription(this.#archive.store, extent)
-  }
-
-  async #attempt(key: string, read: () => Promise<unknown>): Promise<void> {
-    try {
-      await read()
-    } catch (error) {
-      if (!isLost(error)) throw error
-      this.#lost.set(key, error.message)
-    }
   }
 
   async #judge(entry: Entry): Promise<void> {
-    const faults = entry.note === undefined ? [entry.lost.message] : this.#faultsOf(entry.note)
+    const { holes, damages } = entry.note === undefined ? { holes: [entry.lost.message], damages: [] } : this.#faultsOf(entry.note)
+    const faults = [...holes, ...damages.map(({ cause }) => cause)]
+    const untold = damages.filter(damage => !this.#told.has(damage))
     // The cluster deletes an expired note before its objects.
-    const isNew = faults.some(fault => !this.#faults.has(fault))
-    if (isNew && !(await isThere(this.#archive.store, entry.name))) return
+    const isNew = untold.length > 0 || faults.some(fault => !this.#faults.has(fault))
+    if (isNew && !(await hasNote(this.#archive.store, entry.name))) return
     for (const fault of faults) this.#faults.add(fault)
+    for (const damage of untold) this.#told.add(damage)
+    if (untold.length > 0) await this.#options.onDamage?.(untold)
     this.#counts.noteCount++
     if (faults.length > 0) return
     this.#counts.intactCount++
     this.#newestIntactMs = entry.name.timeMs
   }
 
-  #faultsOf(note: Note): string[] {
+  #faultsOf(note: Note): { readonly holes: readonly string[]; readonly damages: readonly Damage[] } {
     follow(this.#judged, note)
     const holes = this.#keptOf(note.changed)
       .filter(change => !isCovered(partitionIn(this.#judged, change)!))
       .map(({ topicId, partition }) => `${noteName(note)} has a hole in partition ${partition} of the topic with the id ${topicId}`)
-    if (this.#lost.size === 0) return holes
+    if (this.#lost.size === 0) return { holes, damages: [] }
     const keys = this.#keptOf([...partitionsIn(this.#judged)]).flatMap(({ extents }) => extents.map(keyOf))
-    return [...holes, ...[note.metadata, ...keys].flatMap(key => this.#lost.get(key) ?? [])]
+    return { holes, damages: [...new Set([note.metadata, ...keys].flatMap(key => this.#lost.get(key) ?? []))] }
   }
 
   #keptOf(partitions: readonly ArchivedPartition[]): ArchivedPartition[] {
@@ -185,11 +224,6 @@ function follow(catalogue: Catalogue, note: Note): void {
 
 function keyOf({ name, position }: Extent): string {
   return `${name} ${position}`
-}
-
-async function isThere(store: ObjectStore, note: NoteName): Promise<boolean> {
-  const { objects } = await store.list({ prefix: noteName(note), limit: 1 })
-  return objects.length > 0
 }
 
 /** For ascending ranges of one object. A damaged block of an encrypted window fails only the ranges in it. */

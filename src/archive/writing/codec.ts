@@ -2,12 +2,14 @@
 // because a later release may add some.
 import type { ArchiveHost } from '../../broker/upkeep/archive.ts'
 import * as json from '../../http/schema.ts'
-import { choice, extensible, flag, list, number, orNull, pair, type Schema, text, whole } from '../../http/schema.ts'
+import { choice, extensible, flag, list, number, optional, orNull, pair, type Schema, text, whole } from '../../http/schema.ts'
 import type { EpochEntry } from '../../log/state/epochs.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
-import { type ArchivedPartition, EXTENT_KINDS, type Extent } from '../format/catalogue.ts'
+import { type ArchivedPartition, EXTENT_KINDS, type Extent, type PartitionExtent } from '../format/catalogue.ts'
 import type { NoteName } from '../format/names.ts'
-import type { AskStep, Copied, RoundId, StepName, StepRequest, Steps } from './messages.ts'
+import type { KnownArchive, ToldArchive } from '../ownership/standing.ts'
+import type { ClaimId } from './fencing.ts'
+import type { AskStep, BrokerStanding, Copied, RoundId, StepName, StepRequest, Steps } from './messages.ts'
 
 type RequestOf<N extends StepName> = Steps[N]['request']
 type AnswerOf<N extends StepName> = Steps[N]['answer']
@@ -46,6 +48,11 @@ const PARTITION = extensible<ArchivedPartition>({
   extents: list(EXTENT),
 })
 
+const PARTITION_EXTENTS = list(extensible<PartitionExtent>({ topicId: ID, partition: whole(), extent: EXTENT }))
+const KNOWN = orNull(extensible<KnownArchive>({ id: text(), generation: whole(), sinceMs: number() }))
+/** Release 0.3.0 takes every step that it does not know for one of a round, and passes it over only if it names a round. */
+const NO_ROUND: RoundId = { epoch: 0, writerId: '', number: 0 }
+
 const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>>; readonly answer: Schema<AnswerOf<N>> } } = {
   begin: {
     request: extensible<RequestOf<'begin'>>({
@@ -54,14 +61,21 @@ const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>
       sequence: whole(),
       acceptsFrom: whole(),
       removed: list(ID),
+      archive: optional(extensible<ToldArchive>({ known: KNOWN, isConfirmed: flag() })),
+      damaged: optional(list(text())),
     }),
-    answer: extensible<AnswerOf<'begin'>>({ newer: orNull(NOTE_NAME), oldestPending: whole() }),
+    answer: extensible<AnswerOf<'begin'>>({ newer: orNull(NOTE_NAME), oldestPending: whole(), suspects: optional(PARTITION_EXTENTS) }),
   },
   pause: { request: extensible<RequestOf<'pause'>>({ round }), answer: DONE },
   cut: { request: extensible<RequestOf<'cut'>>({ round, of: choice(['positions', 'records']) }), answer: DONE },
   resume: {
     request: extensible<RequestOf<'resume'>>({ round }),
-    answer: extensible<AnswerOf<'resume'>>({ wasPaused: flag(), exact: PARTITION_SET, metadataOffset: whole() }),
+    answer: extensible<AnswerOf<'resume'>>({
+      wasPaused: flag(),
+      exact: PARTITION_SET,
+      metadataOffset: whole(),
+      lackingCount: optional(whole()),
+    }),
   },
   copy: {
     request: extensible<RequestOf<'copy'>>({ round }),
@@ -70,6 +84,18 @@ const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>
   noted: { request: extensible<RequestOf<'noted'>>({ round, newest: NOTE_NAME, wholeAtMs: number() }), answer: DONE },
   hurry: { request: extensible<RequestOf<'hurry'>>({ reason: choice(['segment', 'stop']) }), answer: DONE },
   isFailing: { request: extensible<object>({}), answer: flag() },
+  standing: {
+    request: extensible<object>({}),
+    answer: extensible<BrokerStanding>({
+      incarnationId: text(),
+      stoppedBrokerEpoch: whole(undefined, -1),
+      met: list(extensible<ClaimId>({ epoch: whole(), writerId: text() })),
+      known: KNOWN,
+      keptNote: orNull(NOTE_NAME),
+      canWrite: flag(),
+    }),
+  },
+  patch: { request: extensible<RequestOf<'patch'>>({ damaged: PARTITION_EXTENTS }), answer: json.either(list(whole()), choice(['busy'])) },
 }
 
 /** @returns undefined for a step of a later release @throws ProtocolError */
@@ -86,7 +112,7 @@ export function encodeAnswer(answer: unknown): Buffer {
 /** As with other messages between brokers, an answer that cannot be read counts as none. */
 export function askerOf({ broker }: { readonly broker: Pick<ArchiveHost['broker'], 'ask'> }): AskStep {
   return async (brokerId, step, request) => {
-    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, ...request })) })
+    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, round: NO_ROUND, ...request })) })
     try {
       return answer === undefined || answer.payload.length === 0 ? undefined : parse(answer.payload, STEPS[step].answer)
     } catch (error) {

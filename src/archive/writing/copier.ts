@@ -19,6 +19,7 @@ import {
   isWorthCopyingAnew,
   type LedLog,
   nextOfBacklog,
+  nextRepair,
   nextReplacement,
   segmentsEndOf,
 } from './plan.ts'
@@ -37,8 +38,24 @@ export interface CopierOptions {
   readonly problems: Problems
   /** Returns the partition as the newest note has it. */
   readonly notedOf: (replica: LocalReplica) => ArchivedPartition | undefined
+  /** Returns the segments of a partition that were found by their names, and that no note has. */
+  readonly foundOf: (replica: LocalReplica) => readonly Extent[]
+  /** Rejects if the objects that were just stored are not in the writer's archive. */
+  readonly checkStore: () => Promise<void>
   /** @param sizeBytes  undefined if the segment was not stored */
   readonly triedSegment: (replica: LocalReplica, sizeBytes: number | undefined) => void
+}
+
+/** The word of the writer at the beginning of a round. */
+export interface RoundFacts {
+  /** The note for which objects are named now. */
+  readonly stamp: Stamp
+  readonly writerId: string
+  /** As in the newest note. */
+  readonly acceptsFrom: number
+  readonly removed: ReadonlySet<Uuid>
+  /** The names of objects whose records are to be copied anew. */
+  readonly damaged: ReadonlySet<string>
 }
 
 /** One leadership of a partition. */
@@ -71,10 +88,7 @@ export class Copier {
   /** Partitions for which a replacement may be due. */
   readonly #unchecked = new Set<Led>()
   readonly #uploads = new Set<Upload>()
-  /** The note for which objects are named now. */
-  #stamp: Stamp = { epoch: 0, sequence: 0 }
-  /** As in the newest note. */
-  #acceptsFrom = 0
+  #round: RoundFacts = { stamp: { epoch: 0, sequence: 0 }, writerId: '', acceptsFrom: 0, removed: new Set(), damaged: new Set() }
   #tail: { readonly stamp: Stamp; readonly stored: Promise<unknown> } | undefined
   #checkAllAt = 0
   #backlogsEnded: (() => void) | undefined
@@ -88,16 +102,19 @@ export class Copier {
    * Forgets the copies that are noted, or that no note will accept.
    * @returns the lowest sequence among the other ones, and among the uploads under way
    */
-  begin(stamp: Stamp, acceptsFrom: number, removed: ReadonlySet<Uuid>): number {
-    this.#stamp = stamp
-    this.#acceptsFrom = acceptsFrom
+  begin(round: RoundFacts): number {
+    const { stamp, removed, damaged } = round
+    // An archive that was emptied counts its epochs anew, so stamps do not tell its copies from those before.
+    const isAnother = stamp.epoch === this.#round.stamp.epoch && round.writerId !== this.#round.writerId
+    this.#round = round
+    if (damaged.size > 0) this.#checkAllAt = 0
     const pending = [...this.#uploads, ...(this.#tail === undefined ? [] : [this.#tail])].map(upload => upload.stamp)
-    for (const led of this.#led.values()) if (!isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
+    for (const led of this.#led.values()) if (isAnother || !isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
     for (const led of this.#led.values()) {
       if (led.copies.length === 0) continue
       const noted = new Set(this.#o.notedOf(led.replica)?.extents.map(({ name }) => name))
       led.copies = led.copies.filter(({ name }) => !noted.has(name) && this.#isAccepted(stampOf(name)!))
-      led.copies = [...this.#changeOf(led).extents]
+      led.copies = this.#changeOf(led).extents.filter(extent => led.copies.some(({ name }) => name === extent.name))
       pending.push(...led.copies.map(({ name }) => stampOf(name)!))
     }
     return pending.filter(each => this.#isAccepted(each)).reduce((least, { sequence }) => Math.min(least, sequence), stamp.sequence)
@@ -109,7 +126,8 @@ export class Copier {
     const cut = ends.filter(end => this.#mayCopy(end)).map(end => ({ ...end, led: this.#ledOf(end) }))
     const backlogs = cut.flatMap(({ led, endOffset }) => {
       const baseOffset = this.#isNoted(led, endOffset) ? endOffset : this.#changeOf(led, endOffset).endOffset
-      return baseOffset >= endOffset
+      // Remote records that the archive lacks leave a hole, behind which nothing can be noted.
+      return baseOffset >= endOffset || baseOffset < led.replica.log.localStartOffset
         ? []
         : [{ led, baseOffset, endOffset, sizeBytes: bytesBetween(led.replica.log, baseOffset, endOffset) }]
     })
@@ -169,11 +187,11 @@ export class Copier {
   /** Returns true if the newest note is known to have the partition as it is up to this offset. */
   #isNoted({ replica, copies, agreed }: Led, endOffset: number): boolean {
     const isSame = agreed?.endOffset === endOffset && agreed.logStartOffset >= replica.log.logStartOffset
-    return isSame && copies.length === 0 && agreed === this.#o.notedOf(replica)
+    return isSame && copies.length === 0 && agreed === this.#o.notedOf(replica) && this.#o.foundOf(replica).length === 0
   }
 
   #changeOf(led: Led, maxEndOffset?: number): ArchivedPartition {
-    return changeOf(this.#o.notedOf(led.replica), logOf(led), led.copies, maxEndOffset)
+    return changeOf(this.#o.notedOf(led.replica), logOf(led), [...this.#o.foundOf(led.replica), ...led.copies], maxEndOffset)
   }
 
   /** The partition as it will be when all copies are noted. */
@@ -201,7 +219,7 @@ export class Copier {
 
   async #storeTail(backlogs: readonly { readonly led: Led; readonly baseOffset: number; readonly endOffset: number }[]): Promise<void> {
     if (backlogs.length === 0) return this.#o.problems.forget('copying new records')
-    const stamp = this.#stamp
+    const { stamp } = this.#round
     const ranges = backlogs.map(({ led: { replica, leaderEpoch }, baseOffset, endOffset }) => ({
       replica,
       leaderEpoch,
@@ -210,6 +228,7 @@ export class Copier {
     }))
     const stored = this.#o.problems.watch('copying new records', async () => {
       const results = await uploadTail(this.#destination(tailName(this.#o.nodeId, { ...stamp, nonce: randomId(this.#env.random) })), ranges)
+      await this.#o.checkStore()
       for (const [i, result] of results.entries()) if (!(result instanceof KafkaError)) this.#keep(backlogs[i]!.led, result)
       const failedAt = results.findIndex(result => result instanceof KafkaError && !isOvertaken(result))
       if (failedAt !== -1) throw inPartition(ranges[failedAt]!.replica, results[failedAt] as KafkaError)
@@ -225,7 +244,7 @@ export class Copier {
       const mayCopySegment = uploads.length === 0
       const copy = isStillLed(led) ? nextOfBacklog(this.#archivedOf(led), logOf(led), { endOffset, mayCopySegment }) : undefined
       if (copy === undefined) this.#backlogs.delete(led)
-      else void this.#upload({ led, copy, purpose: 'backlog', stamp: this.#stamp })
+      else void this.#upload({ led, copy, purpose: 'backlog', stamp: this.#round.stamp })
     }
     if (this.#backlogs.size === 0) this.#backlogsEnded?.()
     for (const led of this.#unchecked) {
@@ -233,13 +252,19 @@ export class Copier {
       if (this.#backlogs.has(led) || this.#uploadsOf(led).length > 0) continue
       this.#unchecked.delete(led)
       const copy = isStillLed(led) ? this.#nextReplacement(led) : undefined
-      if (copy !== undefined) void this.#upload({ led, copy, purpose: 'replacement', stamp: this.#stamp })
+      if (copy !== undefined && copy.baseOffset >= led.replica.log.localStartOffset)
+        void this.#upload({ led, copy, purpose: 'replacement', stamp: this.#round.stamp })
     }
   }
 
   #nextReplacement(led: Led): Copy | undefined {
     const [archived, log, nowMs] = [this.#archivedOf(led), logOf(led), this.#env.clock.wallTime()]
     const { highWatermark } = led.replica
+    const repair = nextRepair(archived, led.replica.log.localStartOffset, this.#round.damaged)
+    if (repair !== undefined) {
+      led.copiedAnewTo = undefined
+      return repair
+    }
     if (led.replica.log.config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs))
       led.copiedAnewTo ??= archived.logStartOffset
     const from = Math.max(led.copiedAnewTo ?? Number.POSITIVE_INFINITY, archived.logStartOffset)
@@ -273,13 +298,14 @@ export class Copier {
     this.#startUploads()
   }
 
-  #store({ led, copy, stamp }: Upload): Promise<Extent> {
+  async #store({ led, copy, stamp }: Upload): Promise<Extent> {
     const { replica, leaderEpoch } = led
     const range = { replica, leaderEpoch, baseOffset: copy.baseOffset, endOffset: copy.endOffset }
     const destination = this.#destination(segmentName(replica, copy.baseOffset, { ...stamp, nonce: randomId(this.#env.random) }))
-    if (copy.kind === 'part') return uploadPart(destination, range)
     const before = segmentsOf(this.#archivedOf(led)).find(({ endOffset }) => endOffset === copy.baseOffset)
-    return uploadSegment(destination, range, before)
+    const extent = await (copy.kind === 'part' ? uploadPart(destination, range) : uploadSegment(destination, range, before))
+    await this.#o.checkStore()
+    return extent
   }
 
   /** @returns false if no note will accept the copy */
@@ -290,7 +316,7 @@ export class Copier {
   }
 
   #isAccepted({ epoch, sequence }: Stamp): boolean {
-    return epoch === this.#stamp.epoch && sequence >= this.#acceptsFrom
+    return epoch === this.#round.stamp.epoch && sequence >= this.#round.acceptsFrom
   }
 
   #uploadsOf(led: Led): Upload[] {

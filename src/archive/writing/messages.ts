@@ -2,9 +2,12 @@
 //   begin → pause → cut (positions) → cut (records) → resume → copy → (the writer stores the note) → noted
 // Between `pause` and `resume` no transaction begins or ends, and the positions of groups are cut before the records. So the ends of all
 // partitions fit together, although each broker takes them at another moment. codec.ts has their form.
+// Brokers of release 0.3.0 send none of the optional fields, and answer neither `standing` nor `patch`.
 import type { Uuid } from '../../util/uuid.ts'
-import type { ArchivedPartition } from '../format/catalogue.ts'
+import type { ArchivedPartition, PartitionExtent } from '../format/catalogue.ts'
 import type { NoteName } from '../format/names.ts'
+import type { KnownArchive, ToldArchive } from '../ownership/standing.ts'
+import type { ClaimId } from './fencing.ts'
 
 export interface RoundId {
   /** The epoch of the writer's claim. */
@@ -26,12 +29,17 @@ export interface Steps {
       readonly acceptsFrom: number
       /** Topics that are not archived. */
       readonly removed: readonly Uuid[]
+      readonly archive?: ToldArchive
+      /** The names of objects of the newest note that are damaged or missing. */
+      readonly damaged?: readonly string[]
     }
     readonly answer: {
       /** A note of an earlier writer that this one has missed. The broker then takes no part in the round. */
       readonly newer: NoteName | null
       /** The lowest sequence in the names of the broker's objects that no note has yet. */
       readonly oldestPending: number
+      /** Segments that the broker could not read for a consumer. */
+      readonly suspects?: readonly PartitionExtent[]
     }
   }
   readonly pause: { readonly request: { readonly round: RoundId }; readonly answer: true }
@@ -45,6 +53,8 @@ export interface Steps {
       readonly exact: PartitionSet
       /** The broker's offset in the metadata log. */
       readonly metadataOffset: number
+      /** The number of its logs with remote records that the newest note does not name. */
+      readonly lackingCount?: number
     }
   }
   /** The broker stores the records up to its cut. The writer repeats the step while the answer is 'busy'. */
@@ -62,6 +72,26 @@ export interface Steps {
   readonly hurry: { readonly request: { readonly reason: HurryReason }; readonly answer: true }
   /** A broker asks one that would be the writer before it whether it has failed for so long that the next one should write. */
   readonly isFailing: { readonly request: object; readonly answer: boolean }
+  /** A broker asks the others before it claims the archive. */
+  readonly standing: { readonly request: object; readonly answer: BrokerStanding }
+  /**
+   * The broker stores these extents of one object again, as far as its disk has them. The answer has their positions. The writer repeats
+   * the step while the answer is 'busy'.
+   */
+  readonly patch: { readonly request: { readonly damaged: readonly PartitionExtent[] }; readonly answer: readonly number[] | 'busy' }
+}
+
+/** The facts that one broker has about the archive and its writers. */
+export interface BrokerStanding {
+  readonly incarnationId: Uuid
+  /** The broker epoch of its process before this one, if that stopped in order; otherwise -1. */
+  readonly stoppedBrokerEpoch: number
+  /** The claims of the last writers from which this process has had a step. */
+  readonly met: readonly ClaimId[]
+  readonly known: KnownArchive | null
+  readonly keptNote: NoteName | null
+  /** It has the cluster's archive at its address, and does not fail to write there. */
+  readonly canWrite: boolean
 }
 
 /** segment: a segment may leave the disk once a note names it. stop: the broker is about to stop. */

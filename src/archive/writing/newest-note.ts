@@ -1,20 +1,21 @@
-// The newest note of this cluster, with its catalogue, as every broker keeps it in memory. Its name is also kept in `meta`: a store may
-// list a note late, and a broker must not go on from an older one after it has deleted segments that only the newer one names.
-import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
-import type { Kv, Logger } from '../../env/env.ts'
+// The newest note of this cluster, with its catalogue, as every broker keeps it in memory. Its name is also kept in `meta`
+// (../ownership/address.ts).
+import type { Logger } from '../../env/env.ts'
 import { shellWord } from '../../util/quote.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { applyChanges, type Catalogue, partitionsIn } from '../format/catalogue.ts'
 import { type Claim, isHandedOver } from '../format/claims.ts'
-import { unlessLost } from '../format/envelope.ts'
-import { compareStamps, type NoteName, noteName, parseNoteName } from '../format/names.ts'
+import { putTwice, unlessLost } from '../format/envelope.ts'
+import { readMetadata } from '../format/metadata.ts'
+import { compareStamps, type NoteName, nameOf, noteName } from '../format/names.ts'
 import { chainOf, encodeNote, findMoment, headerOf, type Moment, type Note, readMoment, readNote } from '../format/notes.ts'
 import type { ArchiveStores } from '../format/open.ts'
+import type { ArchiveAddress } from '../ownership/address.ts'
 import { isOwn } from './fencing.ts'
 
 interface NewestNoteOptions {
   readonly stores: ArchiveStores
-  readonly meta: Kv
+  readonly address: Pick<ArchiveAddress, 'keptNote' | 'keep'>
   readonly clusterId: Uuid
   readonly logger: Logger
 }
@@ -71,6 +72,11 @@ export class NewestNote {
     })
   }
 
+  /** Returns false if the store is not the one that has the note. @throws EnvError if the store does not answer */
+  async isInStore(): Promise<boolean> {
+    return this.moment !== undefined && isOwn(this.#o.stores.plain, this.moment.note)
+  }
+
   /** Reads the chain of the note, and stores the note anew if a part is lost. @throws EnvError if the store does not answer */
   keepReadable(): Promise<void> {
     return this.#inTurn(async () => {
@@ -111,7 +117,7 @@ export class NewestNote {
   }
 
   async #readKept(): Promise<Moment | undefined> {
-    const kept = parseNoteName(String(await this.#o.meta.get(NEWEST_NOTE_KEY)))
+    const kept = this.#o.address.keptNote
     const moment = kept && (await unlessLost(readMoment(this.#o.stores.store, kept)))
     return moment?.note.clusterId === this.#o.clusterId ? moment : undefined
   }
@@ -125,9 +131,9 @@ export class NewestNote {
     const { stores, logger } = this.#o
     const { note, catalogue } = moment
     if ((await unlessLost(readMoment(stores.store, note))) !== undefined) return moment
-    if (!(await isOwn(stores.plain, note)) || (await unlessLost(stores.store.get(note.metadata))) === undefined) return undefined
+    if (!(await isOwn(stores.plain, note)) || (await unlessLost(readMetadata(stores.store, note.metadata))) === undefined) return undefined
     const full = { ...note, chain: [] }
-    await stores.store.put(noteName(note), encodeNote({ ...full, changed: [...partitionsIn(catalogue)], dropped: [] }))
+    await putTwice(stores.store, noteName(note), encodeNote({ ...full, changed: [...partitionsIn(catalogue)], dropped: [] }))
     logger.log('warn', 'stored a note of the archive anew', {
       cause: 'it or an earlier one was damaged or deleted',
       advice: `run ottla archive verify ${shellWord(stores.plain.address)}`,
@@ -146,7 +152,7 @@ export class NewestNote {
   }
 
   #keepName(note: NoteName): Promise<void> {
-    return this.#o.meta.batch([{ type: 'put', key: NEWEST_NOTE_KEY, value: Buffer.from(noteName(note)) }], { sync: true })
+    return this.#o.address.keep(nameOf(note))
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {

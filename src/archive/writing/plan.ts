@@ -124,6 +124,15 @@ export function nextReplacement(
   }
 }
 
+/** Returns the copy that replaces the first extent in a damaged object whose records are on the disk; undefined if there is none. */
+export function nextRepair(archived: ArchivedPartition, localStartOffset: number, damaged: ReadonlySet<string>): Copy | undefined {
+  const startOf = ({ baseOffset }: Extent) => Math.max(baseOffset, archived.logStartOffset)
+  const extent = archived.extents.find(each => damaged.has(each.name) && startOf(each) >= localStartOffset)
+  return (
+    extent && { kind: segmentsOf(archived).includes(extent) ? 'segment' : 'part', baseOffset: startOf(extent), endOffset: extent.endOffset }
+  )
+}
+
 /** Returns the closed segment that holds an offset, from there on; undefined if there is none that ends at or before `maxEndOffset`. */
 export function closedSegmentFrom({ segments }: LedLog, baseOffset: number, maxEndOffset: number): Copy | undefined {
   const closed = segments.slice(0, -1).find(({ endOffset }) => endOffset > baseOffset)

@@ -10,6 +10,7 @@ const WORKS = [
   'copying new records',
   'copying a backlog',
   'copying segments',
+  'finding segments',
   'deleting old objects',
 ] as const
 export type Work = (typeof WORKS)[number]
@@ -21,6 +22,8 @@ const EXPECTED = [EnvError, KafkaError, ProtocolError, PackError]
 export class Problems {
   readonly #o: { readonly logger: Logger; readonly now: () => number; readonly fail: (error: Error) => void }
   readonly #open = new Map<Work, { readonly cause: string; readonly loggedAt: number }>()
+  /** The subjects of the notices that are logged, and still hold. */
+  #noticed: ReadonlySet<string> = new Set()
   #isClosed = false
 
   constructor(o: { readonly logger: Logger; readonly now: () => number; readonly fail: (error: Error) => void }) {
@@ -33,17 +36,33 @@ export class Problems {
   }
 
   /** Runs the work, and notes how it ended. An error that comes from neither the store nor a log stops the node. */
-  async watch<T>(work: Work, run: () => Promise<T>): Promise<T | undefined> {
-    try {
+  watch<T>(work: Work, run: () => Promise<T>): Promise<T | undefined> {
+    return this.watchPart(work, async () => {
       const result = await run()
-      if (this.#open.delete(work)) this.#o.logger.log('info', 'reached the archive again', { work })
+      this.succeeded(work)
       return result
-    } catch (error) {
-      if (this.#isClosed) return undefined
-      if (EXPECTED.some(kind => error instanceof kind)) this.#failed(work, error as Error)
-      else this.#o.fail(error as Error)
-      return undefined
-    }
+    })
+  }
+
+  /** As `watch`, for a part of the work. Its success does not end a problem. */
+  watchPart<T>(work: Work, run: () => Promise<T>): Promise<T | undefined> {
+    return this.#attempt(run, error => this.#failed(work, error))
+  }
+
+  /** For work that is tried again later, and fails only together with other work. */
+  quietly<T>(run: () => Promise<T>): Promise<T | undefined> {
+    return this.#attempt(run, error => this.#o.logger.log('debug', 'put off work for the archive', { cause: error.message }))
+  }
+
+  succeeded(work: Work): void {
+    if (this.#open.delete(work)) this.#o.logger.log('info', 'reached the archive again', { work })
+  }
+
+  /** Logs the notices that are new. @param notices  all that hold now, by their subject */
+  notice(notices: ReadonlyMap<string, string>): void {
+    for (const [subject, cause] of notices)
+      if (!this.#noticed.has(subject)) this.#o.logger.log('warn', 'the archive needs attention', { cause })
+    this.#noticed = new Set(notices.keys())
   }
 
   /** This node has no such work now. */
@@ -54,6 +73,17 @@ export class Problems {
   /** The calls that the closing ends are no problems. */
   close(): void {
     this.#isClosed = true
+  }
+
+  async #attempt<T>(run: () => Promise<T>, onExpected: (error: Error) => void): Promise<T | undefined> {
+    try {
+      return await run()
+    } catch (error) {
+      if (this.#isClosed) return undefined
+      if (EXPECTED.some(kind => error instanceof kind)) onExpected(error as Error)
+      else this.#o.fail(error as Error)
+      return undefined
+    }
   }
 
   #failed(work: Work, error: Error): void {

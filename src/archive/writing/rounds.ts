@@ -1,5 +1,5 @@
 // Leads the rounds (messages.ts) under one claim, and stores their notes. writer-core.ts decides when.
-import type { ArchiveHost } from '../../broker/upkeep/archive.ts'
+import { ARCHIVE_FEATURE, type ArchiveHost } from '../../broker/upkeep/archive.ts'
 import { within } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import { copyImage, type MetadataImage } from '../../metadata/image/image.ts'
@@ -7,12 +7,15 @@ import { encodeSnapshot } from '../../metadata/image/snapshot.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import { hashOf } from '../../util/hmac.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { type CatalogueChanges, partitionIn, type ReadonlyCatalogue } from '../format/catalogue.ts'
+import { type CatalogueChanges, type PartitionExtent, partitionIn, type ReadonlyCatalogue } from '../format/catalogue.ts'
 import type { Claim } from '../format/claims.ts'
+import { putTwice } from '../format/envelope.ts'
 import { encodeMetadata, type Protection } from '../format/metadata.ts'
-import { metadataName, nameOf, noteName, randomId } from '../format/names.ts'
+import { compareStamps, metadataName, nameOf, noteName, randomId, stampOf } from '../format/names.ts'
 import { encodeNote, IDLE_NOTE_MS, lastWholeOf, type Note, type NoteHeader } from '../format/notes.ts'
 import { type ArchiveStores, removedTopicsOf } from '../format/open.ts'
+import type { ArchiveAddress } from '../ownership/address.ts'
+import type { ToldArchive } from '../ownership/standing.ts'
 import { isInForce } from './fencing.ts'
 import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
 import type { NewestNote } from './newest-note.ts'
@@ -22,13 +25,31 @@ import type { WriterEffect, WriterEvent } from './writer-core.ts'
 /** A reader needs all notes of a chain, and they are deleted together. */
 const MAX_CHAIN_NOTES = 180
 const MAX_CHAIN_MS = 3_600_000
-const LOOK_FOR_REMOVALS_MS = 30_000
+/** `remove-topic` tells the writer of its mark, but not that of release 0.3.0. Listings cost most, so there are few. */
+const LIST_REMOVALS_MS = IDLE_NOTE_MS
+/** Limits the step `begin`. Further objects follow when these are replaced. */
+const MAX_DAMAGED_NAMES = 10_000
 
 export interface RoundParts {
   readonly host: ArchiveHost
   readonly stores: ArchiveStores
+  readonly address: ArchiveAddress
   readonly newest: NewestNote
   readonly ask: AskStep
+}
+
+/** The writer's check of the archive (../keeping/self-check.ts). */
+interface DamageCheck {
+  readonly damaged: readonly string[]
+  suspect(suspects: readonly PartitionExtent[]): Promise<void>
+}
+
+/** Returns the ids of the live brokers that have an archive, in the order in which they become the writer. */
+export function archivingBrokers({ brokers }: MetadataImage): number[] {
+  return [...brokers.values()]
+    .filter(({ fenced, features }) => !fenced && features.some(({ name }) => name === ARCHIVE_FEATURE.name))
+    .sort((a, b) => Number(a.shuttingDown) - Number(b.shuttingDown) || a.brokerId - b.brokerId)
+    .map(({ brokerId }) => brokerId)
 }
 
 type EffectOf<Type> = Extract<WriterEffect, { type: Type }>
@@ -43,17 +64,29 @@ interface Cut {
   readonly wasPaused: boolean
   /** The ends of all partitions are exact. */
   readonly isComplete: boolean
+  /** As in the step `resume`, for all brokers. */
+  readonly lackingCount: number
 }
 
 export class Rounds {
   readonly #parts: RoundParts
   readonly #claim: Claim
+  readonly #check: DamageCheck
+  /** The word of this writer on its archive, which holds for the whole claim. */
+  readonly #told: ToldArchive
   #removed: { readonly topics: ReadonlySet<Uuid>; readonly listedAt: number } | undefined
   #metadata: { readonly name: string; readonly offset: number; readonly hash: string } | undefined
 
-  constructor(parts: RoundParts, claim: Claim) {
+  constructor(parts: RoundParts, claim: Claim, check: DamageCheck) {
     this.#parts = parts
     this.#claim = claim
+    this.#check = check
+    this.#told = { known: parts.address.known ?? null, isConfirmed: parts.address.isConfirmed }
+  }
+
+  /** The next round lists the removed topics. */
+  forgetRemovals(): void {
+    this.#removed = undefined
   }
 
   /** Leads a round up to its note, which is not stored yet. @throws EnvError of the store */
@@ -67,20 +100,21 @@ export class Rounds {
     const { note: before, catalogue = new Map() } = newest.moment ?? {}
     const partitions = archivedPartitionsOf(cut.image, removed)
     const { isWhole, ...changes } = changesOf(catalogue, { partitions, answers, lastCutMs: lastCutMs ?? before?.timeMs ?? 0 })
+    if (this.#namesOldObjects(changes)) return { type: 'replaced' }
     const isConsistent = isWhole && cut.wasPaused
     const metadata = await this.#storeMetadata(cut.image)
     const isDue = isNoteDue(before, { ...changes, ...this.#claim, timeMs: cut.timeMs, metadata, isConsistent })
     if (isDue) this.#warnOfSkipped(catalogue, changes, cut.image)
     const note = isDue ? this.#noteOf(cut, { metadata, isConsistent, changes }) : undefined
-    return { type: 'copied', cut: { round, brokerIds: cut.brokerIds, timeMs: cut.timeMs, isWhole }, note }
+    return { type: 'copied', cut: { round, brokerIds: cut.brokerIds, timeMs: cut.timeMs, isWhole, lackingCount: cut.lackingCount }, note }
   }
 
-  /** Stores the note, if there is one. @throws EnvError of the store */
+  /** Stores the note, if there is one. An idle cluster checks its claim too, so it notices an archive that is gone. @throws EnvError of the store */
   async confirm(note: Note | undefined): Promise<WriterEvent> {
     const { stores, newest } = this.#parts
+    if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
     if (note !== undefined) {
-      if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
-      await stores.store.put(noteName(note), encodeNote(note))
+      await putTwice(stores.store, noteName(note), encodeNote(note))
       if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
       await newest.add(note)
     }
@@ -101,6 +135,13 @@ export class Rounds {
     return (this.#ownNote?.sequence ?? -1) + 1
   }
 
+  /** Segments that were found by name may come back only in the first note of a claim, which the clean-up reads. */
+  #namesOldObjects({ changed }: CatalogueChanges): boolean {
+    const own = this.#ownNote
+    const isOld = (name: string) => own !== undefined && compareStamps(stampOf(name)!, { epoch: own.epoch, sequence: own.acceptsFrom }) < 0
+    return changed.some(({ extents }) => extents.some(({ name }) => isOld(name)))
+  }
+
   /** @returns undefined if this writer had missed a note */
   async #cut(round: RoundId, brokerIds: readonly number[], removed: ReadonlySet<Uuid>): Promise<Cut | undefined> {
     const { host, newest } = this.#parts
@@ -111,8 +152,11 @@ export class Rounds {
       sequence,
       acceptsFrom,
       removed: [...removed],
+      archive: this.#told,
+      damaged: this.#check.damaged.slice(0, MAX_DAMAGED_NAMES),
     }
     const begun = await this.#askAll(brokerIds, 'begin', begin)
+    void this.#check.suspect([...begun.values()].flatMap(({ suspects = [] }) => suspects))
     const missed = [...begun.values()].find(({ newer }) => newer !== null)?.newer
     if (missed != null) return void (await newest.moveTo(missed))
     const timeMs = host.broker.env.clock.wallTime()
@@ -133,6 +177,7 @@ export class Rounds {
       acceptsFrom: Math.min(sequence, ...[...begun.values()].map(({ oldestPending }) => oldestPending)),
       wasPaused: ends.every(({ wasPaused }) => wasPaused),
       isComplete: archivedPartitionsOf(image, removed).every(id => exact.has(keyOf(id))),
+      lackingCount: ends.reduce((sum, { lackingCount = 0 }) => sum + lackingCount, 0),
     }
   }
 
@@ -186,15 +231,14 @@ export class Rounds {
     const hash = hashOf('sha256', Buffer.concat(encodeSnapshot(image))).toString('hex')
     const origin = { epoch: this.#claim.epoch, sequence: this.#nextSequence, nonce: randomId(env.random) }
     const name = hash === this.#metadata?.hash ? this.#metadata.name : metadataName(origin)
-    if (name !== this.#metadata?.name) await this.#parts.stores.store.put(name, encodeMetadata(image, protectionOf(this.#parts)))
+    if (name !== this.#metadata?.name) await putTwice(this.#parts.stores.store, name, encodeMetadata(image, protectionOf(this.#parts)))
     this.#metadata = { name, offset: image.offset, hash }
     return name
   }
 
   async #removedTopics(): Promise<ReadonlySet<Uuid>> {
-    const { env, config } = this.#parts.host.broker
-    const now = env.clock.now()
-    if (this.#removed === undefined || now - this.#removed.listedAt >= Math.min(LOOK_FOR_REMOVALS_MS, 3 * config['archive.interval.ms']))
+    const now = this.#parts.host.broker.env.clock.now()
+    if (this.#removed === undefined || now - this.#removed.listedAt >= LIST_REMOVALS_MS)
       this.#removed = { topics: await removedTopicsOf(this.#parts.stores.plain), listedAt: now }
     return this.#removed.topics
   }

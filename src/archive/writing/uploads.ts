@@ -1,14 +1,11 @@
 // Copies batches from the logs of this broker into objects. They pass through memory 1 MiB at a time.
 import type { ObjectStore } from '../../env/objects.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
-import type { OpenTransaction } from '../../log/producers/producer-state.ts'
-import * as batch from '../../protocol/batch.ts'
 import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
-import { BatchSummary, readExtent } from '../format/batches.ts'
+import { BatchSummary, type BatchVisitor, visitBatches } from '../format/batches.ts'
 import type { Extent } from '../format/catalogue.ts'
-import { Describer, encodeDescription, readDescription } from '../format/description.ts'
-import { unlessLost } from '../format/envelope.ts'
+import { Describer, encodeDescription, openAfter, withFacts } from '../format/description.ts'
 import { descriptionName } from '../format/names.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -38,10 +35,10 @@ export async function uploadPart({ store, name, copiedAtMs }: Destination, range
 /** @param before  the archived segment that ends where this one begins @throws as `uploadPart` */
 export async function uploadSegment(destination: Destination, range: LogRange, before: Extent | undefined): Promise<Extent> {
   const { store, name } = destination
-  // If the segment before is lost, so are the records of the transactions that were open in it.
-  const describer = new Describer((before && (await unlessLost(openAtEndOf(store, before)))) ?? [])
+  const describer = new Describer(await openAfter(store, before))
+  const { entries: epochs } = range.replica.log.epochs
   const extent = await uploadPart(destination, range, describer)
-  await store.put(descriptionName(name), encodeDescription(describer.finish(range.endOffset)))
+  await store.put(descriptionName(name), encodeDescription(withFacts(describer.finish(range.endOffset), { ...extent, epochs })))
   return { ...extent, kind: 'segment' }
 }
 
@@ -73,19 +70,31 @@ export async function uploadTail({ store, name, copiedAtMs }: Destination, range
   return results
 }
 
-async function* batchesOf(range: LogRange, visitors: readonly { add(b: Buffer, p: number): void }[]): AsyncGenerator<Buffer> {
-  const { replica, endOffset } = range
-  for (let offset = range.baseOffset; offset < endOffset; ) {
-    checkReadable(range, offset)
-    const slice = await replica.log.read({ offset, endOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
+async function* batchesOf(range: LogRange, visitors: readonly BatchVisitor[]): AsyncGenerator<Buffer> {
+  for await (const chunk of readBatches(range.replica.log, range, offset => checkReadable(range, offset))) {
+    visitBatches(chunk, visitors)
+    yield chunk
+  }
+}
+
+/**
+ * Yields batches of a log, many in each buffer. A buffer is valid until the next one is asked for.
+ * @param check  is called before and after each read, and may throw
+ * @throws KafkaError if the log cannot be read
+ */
+export async function* readBatches(
+  log: LocalReplica['log'],
+  { baseOffset, endOffset }: Pick<LogRange, 'baseOffset' | 'endOffset'>,
+  check: (offset: number) => void,
+): AsyncGenerator<Buffer> {
+  for (let offset = baseOffset; offset < endOffset; ) {
+    check(offset)
+    const slice = await log.read({ offset, endOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
     try {
-      checkReadable(range, offset)
+      check(offset)
       // Compaction has removed the rest of the range.
       if (slice.sizeBytes === 0) return
-      for (const chunk of slice.chunks) {
-        visitBatches(chunk, visitors)
-        yield chunk
-      }
+      yield* slice.chunks
     } finally {
       releaseAll(slice.leases ?? [])
     }
@@ -96,18 +105,5 @@ async function* batchesOf(range: LogRange, visitors: readonly { add(b: Buffer, p
 function checkReadable({ replica, leaderEpoch }: LogRange, offset: number): void {
   // A follower may cut its log at any time.
   if (replica.leader?.leaderEpoch !== leaderEpoch) throw new KafkaError(NOT_LEADER_OR_FOLLOWER)
-  if (offset < replica.log.logStartOffset) throw new KafkaError(OFFSET_OUT_OF_RANGE)
-}
-
-function visitBatches(chunk: Buffer, visitors: readonly { add(b: Buffer, p: number): void }[]): void {
-  for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) for (const visitor of visitors) visitor.add(chunk, p)
-}
-
-async function openAtEndOf(store: ObjectStore, segment: Extent): Promise<readonly OpenTransaction[]> {
-  const { openAtStart, openAtEnd, endOffset } = await readDescription(store, segment)
-  if (endOffset === segment.endOffset) return openAtEnd
-  // An unclean election has removed the end of that segment.
-  const describer = new Describer(openAtStart)
-  for await (const chunk of readExtent(store, { ...segment, baseOffset: 0 })) visitBatches(chunk, [describer])
-  return describer.finish(segment.endOffset).openAtEnd
+  if (offset < replica.log.localStartOffset) throw new KafkaError(OFFSET_OUT_OF_RANGE)
 }

@@ -1,8 +1,8 @@
 // Decides whether this broker writes the notes, when the next round begins, and what follows a failure. A core: no I/O, no clock.
 // writer.ts performs the effects, and answers each piece of work with one event.
 //
-// The writer is the live broker with the lowest id among those that have an archive. While it fails to write, the next one stands in.
-// Brokers may disagree on that for a moment; the claims in the store settle it (fencing.ts).
+// The writer is the live broker with the lowest id among those that have an archive. While it fails to write, or has the wrong address, the
+// next one stands in. Brokers may disagree on that for a moment; the claims in the store settle it (fencing.ts).
 //
 // An attempt:  poll → claim (once) → store the note of a failed attempt (if any) → round → confirm → announce
 import { assert } from '../../util/assert.ts'
@@ -77,6 +77,10 @@ interface Term {
   lastCutMs: number | undefined
   /** As in the step `noted`. */
   wholeAtMs: number
+  /** As in the last finished round. */
+  lackingCount: number
+  /** The next attempt makes a new claim. */
+  isSpent: boolean
 }
 
 /** A round whose records are copied. */
@@ -88,6 +92,8 @@ export interface RoundCut {
   readonly timeMs: number
   /** No partition is behind. */
   readonly isWhole: boolean
+  /** The number of logs with remote records that no note had named when it began. */
+  readonly lackingCount: number
 }
 
 export type WriterEvent =
@@ -101,8 +107,12 @@ export type WriterEvent =
   /** Nothing was copied, because the cut has a flaw that the next one may not have. */
   | { readonly type: 'inexact' }
   | { readonly type: 'confirmed'; readonly newest: NoteHeader }
-  /** The claim is not in force any more. */
+  /** The claim is not in force any more, or cannot have the next note. */
   | { readonly type: 'replaced' }
+  /** This broker has another archive than the cluster's at its address, and another broker has the right one. */
+  | { readonly type: 'misplaced' }
+  /** The writer is to begin with a new claim. It may come at any time. */
+  | { readonly type: 'renew' }
   /** The store has refused the work, or has not answered. The work may have taken effect. */
   | { readonly type: 'failed' }
 
@@ -111,6 +121,8 @@ export type WriterEffect =
   | { readonly type: 'setTimer'; readonly at: number }
   | { readonly type: 'answer'; readonly ids: readonly number[] }
   | { readonly type: 'poll' | 'claim' | 'readChain' | 'cleanUp' }
+  /** The claim is given up. */
+  | { readonly type: 'endTerm' }
   /** Another broker is the writer. */
   | { readonly type: 'resign' }
   /** `waitsForExactCut`: the round ends at a cut that would make the first note that is not consistent. */
@@ -146,6 +158,12 @@ export function isFailing({ failingSince }: WriterState, now: number): boolean {
 }
 
 export function step(writer: WriterState, event: WriterEvent, now: number): WriterEffect[] {
+  const { term } = writer
+  const effects = handle(writer, event, now)
+  return term !== undefined && term !== writer.term ? [{ type: 'endTerm' }, ...effects] : effects
+}
+
+function handle(writer: WriterState, event: WriterEvent, now: number): WriterEffect[] {
   if (writer.phase.name === 'closed') return event.type === 'hurry' ? [{ type: 'answer', ids: [event.id] }] : []
   switch (event.type) {
     case 'timer':
@@ -156,7 +174,15 @@ export function step(writer: WriterState, event: WriterEvent, now: number): Writ
     case 'polled':
       return polled(writer, event, now)
     case 'claimed':
-      writer.term = { claim: event.claim, roundCount: 0, unconfirmed: undefined, lastCutMs: undefined, wholeAtMs: 0 }
+      writer.term = {
+        claim: event.claim,
+        roundCount: 0,
+        unconfirmed: undefined,
+        lastCutMs: undefined,
+        wholeAtMs: 0,
+        lackingCount: 0,
+        isSpent: false,
+      }
       writer.failingSince = undefined
       return beginRound(writer)
     case 'copied':
@@ -173,6 +199,12 @@ export function step(writer: WriterState, event: WriterEvent, now: number): Writ
     case 'replaced':
       writer.term = undefined
       return endAttempt(writer, now, POLL_MS)
+    case 'renew':
+      if (writer.term !== undefined) writer.term.isSpent = true
+      return []
+    case 'misplaced':
+      writer.failingSince = Number.NEGATIVE_INFINITY
+      return endAttempt(writer, now)
     case 'failed':
       writer.failingSince ??= writer.attempt.startedAt
       writer.inexactSince = undefined
@@ -182,6 +214,7 @@ export function step(writer: WriterState, event: WriterEvent, now: number): Writ
       return []
     case 'close':
       writer.phase = { name: 'closed' }
+      writer.term = undefined
       return answer([...writer.attempt.hurried, ...writer.hurried])
   }
 }
@@ -210,6 +243,7 @@ function polled(
   }
   // A broker that is cut off still finds itself in its image, and would claim the archive back.
   if (!hasLease) return endAttempt(writer, now, POLL_MS)
+  if (writer.term?.isSpent === true) writer.term = undefined
   if (writer.term !== undefined) return writer.term.unconfirmed === undefined ? beginRound(writer) : confirm(writer, undefined)
   writer.phase = { name: 'claiming' }
   return [{ type: 'claim' }]
@@ -242,6 +276,7 @@ function confirmed(writer: WriterState, newest: NoteHeader): WriterEffect[] {
   term.unconfirmed = undefined
   if (cut === undefined) return beginRound(writer)
   term.lastCutMs = cut.timeMs
+  term.lackingCount = cut.lackingCount
   term.wholeAtMs = cut.isWhole && newest.isConsistent ? cut.timeMs : Math.max(term.wholeAtMs, newest.lastConsistent?.timeMs ?? 0)
   writer.phase = { name: 'announcing' }
   return [{ type: 'announce', cut, newest: nameOf(newest), wholeAtMs: term.wholeAtMs }]
@@ -256,9 +291,10 @@ function announced(writer: WriterState, now: number): WriterEffect[] {
   return [{ type: 'readChain' }]
 }
 
-/** Ends an attempt that has succeeded. Old objects are deleted beside the next ones. */
+/** Ends an attempt that has succeeded. Old objects are deleted beside the next ones, but not while a log may need them. */
 function finish(writer: WriterState, now: number): WriterEffect[] {
-  if (now < writer.cleanUpAt || writer.retentionMs === Number.POSITIVE_INFINITY) return endAttempt(writer, now)
+  if (now < writer.cleanUpAt || writer.retentionMs === Number.POSITIVE_INFINITY || writer.term!.lackingCount > 0)
+    return endAttempt(writer, now)
   writer.cleanUpAt = Number.POSITIVE_INFINITY
   return [{ type: 'cleanUp' }, ...endAttempt(writer, now)]
 }

@@ -1,22 +1,21 @@
 // Performs the effects of writer-core.ts, which decides who writes the notes and when.
-import { ARCHIVE_FEATURE } from '../../broker/upkeep/archive.ts'
 import { type Kv, type Timer, within } from '../../env/env.ts'
-import type { MetadataImage } from '../../metadata/image/image.ts'
+import { tieredTopicsOf } from '../../metadata/image/image.ts'
+import type { Claim } from '../format/claims.ts'
 import { randomId } from '../format/names.ts'
+import type { Question } from '../format/questions.ts'
 import { deleteExpired } from '../keeping/clean-up.ts'
-import { claimArchive } from './fencing.ts'
-import type { HurryReason } from './messages.ts'
+import { SelfCheck } from '../keeping/self-check.ts'
+import { Answerer } from '../ownership/roll-call.ts'
+import { checkTakeOver } from '../ownership/take-over.ts'
+import { handOver, putClaim } from './fencing.ts'
+import type { BrokerStanding, HurryReason, Steps } from './messages.ts'
 import type { Problems } from './problems.ts'
-import { type RoundParts, Rounds, retentionMsOf } from './rounds.ts'
+import { archivingBrokers, type RoundParts, Rounds, retentionMsOf } from './rounds.ts'
 import { isFailing, newWriter, POLL_MS, step, type WriterEffect, type WriterEvent, type WriterState, writerIdOf } from './writer-core.ts'
 
-/** Returns the ids of the live brokers that have an archive, in the order in which they become the writer. */
-function archivingBrokers({ brokers }: MetadataImage): number[] {
-  return [...brokers.values()]
-    .filter(({ fenced, features }) => !fenced && features.some(({ name }) => name === ARCHIVE_FEATURE.name))
-    .sort((a, b) => Number(a.shuttingDown) - Number(b.shuttingDown) || a.brokerId - b.brokerId)
-    .map(({ brokerId }) => brokerId)
-}
+/** Records that are copied anew take one round to be stored, and one to be noted. */
+const ROUNDS_FOR_REPAIR = 3
 
 interface WriterParts extends RoundParts {
   readonly meta: Kv
@@ -28,7 +27,10 @@ export class Writer {
   readonly #state: WriterState
   /** Those of the newest claim of this broker. */
   #rounds: Rounds | undefined
+  readonly #check: SelfCheck
   #timer: Timer | undefined
+  /** For the work beside the rounds, while this broker has a claim. */
+  #duties: Timer | undefined
   /** By the id of a request for an early round. */
   readonly #answers = new Map<number, () => void>()
   #hurryCount = 0
@@ -37,6 +39,7 @@ export class Writer {
     const { nodeId, config, env } = parts.host.broker
     this.#parts = parts
     this.#state = newWriter({ nodeId, intervalMs: config['archive.interval.ms'], retentionMs: retentionMsOf(parts.host) }, env.clock.now())
+    this.#check = new SelfCheck({ ...parts, renew: () => this.#tell({ type: 'renew' }) })
     this.#tell({ type: 'timer' })
   }
 
@@ -81,6 +84,10 @@ export class Writer {
           this.#answers.delete(id)
         }
         return
+      case 'endTerm':
+        this.#duties?.cancel()
+        this.#check.stop()
+        return
       case 'resign':
         problems.forget('writing notes')
         problems.forget('deleting old objects')
@@ -94,7 +101,7 @@ export class Writer {
       case 'confirm':
         return void this.#write(() => this.#rounds!.confirm(effect.note))
       case 'announce':
-        return void this.#rounds!.announce(effect).then(() => this.#tell({ type: 'announced' }))
+        return void this.#write(() => this.#announce(effect))
       case 'readChain':
         return void this.#write(() => newest.keepReadable().then(() => ({ type: 'chainRead' })))
       case 'cleanUp':
@@ -103,7 +110,7 @@ export class Writer {
   }
 
   async #write(work: () => Promise<WriterEvent>): Promise<void> {
-    this.#tell((await this.#parts.problems.watch('writing notes', work)) ?? { type: 'failed' })
+    this.#tell((await this.#parts.problems.watchPart('writing notes', work)) ?? { type: 'failed' })
   }
 
   /** Asks the brokers before this one in their order, up to the first that does not say that it fails. */
@@ -111,37 +118,109 @@ export class Writer {
     const { host } = this.#parts
     const failingIds: number[] = []
     for (const id of archivingBrokers(host.broker.image)) {
-      if (id === host.broker.nodeId || !(await this.#saysItFails(id))) break
+      if (id === host.broker.nodeId || (await this.#askBriefly(id, 'isFailing')) !== true) break
       failingIds.push(id)
     }
     return { type: 'polled', order: archivingBrokers(host.broker.image), failingIds, hasLease: host.hasLease() }
   }
 
   /** A dead broker is not waited for. It leaves the order when the controller has noticed. */
-  async #saysItFails(brokerId: number): Promise<boolean> {
+  async #askBriefly<N extends 'isFailing' | 'standing'>(brokerId: number, name: N): Promise<Steps[N]['answer'] | undefined> {
     const { host, ask } = this.#parts
-    let isFailing = false
-    const answered = ask(brokerId, 'isFailing', {}).then(answer => (isFailing = answer === true))
-    await within(host.broker.env.clock, POLL_MS, answered)
-    return isFailing
+    let answer: Steps[N]['answer'] | undefined
+    await within(
+      host.broker.env.clock,
+      POLL_MS,
+      ask(brokerId, name, {}).then(given => (answer = given)),
+    )
+    return answer
+  }
+
+  async #standingsOf(brokerIds: readonly number[]): Promise<Map<number, BrokerStanding>> {
+    const answers = await Promise.all(brokerIds.map(async id => [id, await this.#askBriefly(id, 'standing')] as const))
+    return new Map(answers.flatMap(([id, standing]) => (standing === undefined ? [] : [[id, standing]])))
+  }
+
+  /** Learns what other brokers know of the cluster's archive. @returns `canWrite`: one of them has it at its address */
+  async #learnFrom(brokerIds: readonly number[]): Promise<{ readonly isNews: boolean; readonly canWrite: boolean }> {
+    const { host, address } = this.#parts
+    const others = [...(await this.#standingsOf(brokerIds.filter(id => id !== host.broker.nodeId))).values()]
+    let isNews = false
+    for (const { known } of others) isNews = (await address.learn(known)) || isNews
+    return { isNews, canWrite: others.some(({ canWrite, known }) => canWrite && (known === null || known.id === address.known?.id)) }
   }
 
   async #claim(): Promise<WriterEvent> {
-    const { host, stores, newest, meta } = this.#parts
+    const { host, stores, address, newest, meta } = this.#parts
     const { env, image, nodeId, clusterId } = host.broker
+    const { intervalMs } = this.#state
+    const others = await this.#learnFrom(archivingBrokers(image))
+    const survey = await address.survey()
+    const isKnown = survey.standing === 'own'
+    if (others.canWrite && !isKnown && survey.standing !== 'handed over') return { type: 'misplaced' }
+    const askBrokers = () => this.#standingsOf(archivingBrokers(host.broker.image))
+    if (survey.claim !== undefined)
+      await checkTakeOver(stores, { env, nodeId, intervalMs, image, meta, askBrokers }, survey.claim, { isKnown })
+    // The question to the last writer takes its time.
+    if (this.#state.phase.name === 'closed' || !host.hasLease()) return { type: 'replaced' }
+    await address.settle(survey)
     const { brokerEpoch, incarnationId } = image.brokers.get(nodeId)!
-    const own = { clusterId, writerId: randomId(env.random), timeMs: env.clock.wallTime() }
-    const claim = await claimArchive(stores, { nodeId, image, meta }, { ...own, broker: { nodeId, brokerEpoch, incarnationId } })
+    const own = { clusterId, writerId: randomId(env.random), keyId: stores.keyId, timeMs: env.clock.wallTime(), intervalMs }
+    const claim = await putClaim(stores, { ...own, broker: { nodeId, brokerEpoch, incarnationId } }, survey.highestEpoch)
     await newest.findFor(claim)
     env.logger.log('info', 'became the writer of the archive', { address: stores.plain.address, epoch: claim.epoch })
-    this.#rounds = new Rounds(this.#parts, claim)
+    this.#rounds = new Rounds(this.#parts, claim, this.#check)
+    this.#dutiesIn(0, { claim, answerer: new Answerer(stores.store, question => this.#act(question)) })
     return { type: 'claimed', claim }
   }
 
+  /** A broker that takes no part may have the cluster's archive, which this one has missed. */
+  async #announce(effect: Extract<WriterEffect, { type: 'announce' }>): Promise<WriterEvent> {
+    const { host, address, problems } = this.#parts
+    await this.#rounds!.announce(effect)
+    problems.succeeded('writing notes')
+    const absent = await this.#learnFrom(archivingBrokers(host.broker.image).filter(id => !effect.cut.brokerIds.includes(id)))
+    if (absent.isNews || (absent.canWrite && !address.isConfirmed)) this.#tell({ type: 'renew' })
+    return { type: 'announced' }
+  }
+
+  /** Questions are answered beside the rounds, because a round may take a minute. */
+  #dutiesIn(delayMs: number, term: { readonly claim: Claim; readonly answerer: Answerer }): void {
+    const { host, problems } = this.#parts
+    const { clock } = host.broker.env
+    const isOver = () => this.#state.term?.claim !== term.claim
+    this.#duties = clock.setTimer(delayMs, async () => {
+      if (isOver()) return
+      const startedAt = clock.now()
+      this.#check.poll()
+      // A broker that is cut off from its cluster must not keep the others from the archive.
+      const hasPolled = host.hasLease() && (await problems.quietly(() => term.answerer.poll().then(() => true)))
+      if (!isOver()) this.#dutiesIn(Math.max(0, startedAt + this.#state.intervalMs / (hasPolled === true ? 1 : 4) - clock.now()), term)
+    })
+  }
+
+  async #act({ about, damaged }: Question): Promise<void> {
+    this.#rounds!.forgetRemovals()
+    await this.#check.checkNow(damaged)
+    for (let count = 0; count < (about === 'repair' ? ROUNDS_FOR_REPAIR : 1); count++) await this.hurry('segment')
+  }
+
   async #cleanUp(): Promise<void> {
-    const { host, stores, newest } = this.#parts
-    const { clock, logger } = host.broker.env
-    const deleted = await deleteExpired(stores.store, newest.moment!, clock.wallTime() - this.#state.retentionMs)
-    if (deleted.objectCount > 0) logger.log('info', 'deleted old objects of the archive', { ...deleted })
+    const { host, stores, address, newest } = this.#parts
+    const { env, image, clusterId } = host.broker
+    const keptFromMs = env.clock.wallTime() - this.#state.retentionMs
+    if (this.#check.damaged.length > 0 || (!address.isConfirmed && tieredTopicsOf(image).length > 0)) return
+    const deleted = await deleteExpired(stores.store, newest.moment!, keptFromMs)
+    if (deleted.objectCount > 0) env.logger.log('info', 'deleted old objects of the archive', { ...deleted })
+    if (address.isConfirmed) return
+    // A new archive that reaches as far back as the old one would needs no confirmation.
+    const { identity, highestEpoch } = await address.survey()
+    if (
+      identity !== undefined &&
+      identity.timeMs > (address.known?.sinceMs ?? 0) &&
+      identity.timeMs < keptFromMs &&
+      (await newest.isInStore())
+    )
+      await handOver(env, { ...stores, highestEpoch }, clusterId)
   }
 }

@@ -14,6 +14,7 @@ import { answerPositions, GROUP_POSITIONS } from '../disk-budget/positions.ts'
 import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
 import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
 import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
+import { answerUnreadable, UNREADABLE } from '../tiering/unreadable.ts'
 import { writeMarkers } from '../transactions/markers.ts'
 import { ARCHIVE_MESSAGE, answerArchive, type BrokerArchive } from '../upkeep/archive.ts'
 
@@ -53,6 +54,8 @@ export const BROKER_MESSAGES = {
   budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
   /** A follower asks its leader where the records on its disk begin, and what it must know of those before. */
   localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
+  /** A leader that cannot read remote records asks whether another replica can. */
+  unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, question) => answerUnreadable(broker, archive, question)),
   /** A step of a round of the archive (src/archive/writing/messages.ts). */
   archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
 }

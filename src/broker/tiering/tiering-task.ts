@@ -68,7 +68,7 @@ export class TieringTask {
     if (isDue)
       this.#dueMs = env.clock.now() + Math.min(config['remote.log.manager.task.interval.ms'], config['log.retention.check.interval.ms'])
     this.#o.counts.keepOnly(image.topics)
-    const queue = replicas.all().filter(({ log }) => log.config.tiering !== undefined)
+    const queue = replicas.all().filter(({ log }) => log.tiers.copies !== undefined)
     if (isDue) for (const topic of new Set(queue.map(replica => replica.topic))) this.#warnOfCompaction(topic)
     const work = async () => {
       for (let replica = queue.pop(); replica !== undefined && this.#phase !== 'closed'; replica = queue.pop())

@@ -4,18 +4,28 @@ import type { Config } from '../../config/config.ts'
 import type { Pause } from '../../coordinators/runtime/coordinator-runtime.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
+import type { EpochEntry } from '../../log/state/epochs.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
 import type { ArchiveReport } from '../../metrics/node-report.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import { bytes, schema } from '../../protocol/schema.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 
 /** A broker with an archive has it in its registration. It has no levels, so older releases store it as it is. */
 export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
 
-/** The entry of `meta` in which the archive keeps the name of its newest note. */
+// The entries of the archive in `meta`.
+
+/** The name of the newest note of the cluster's archive that this node has had. */
 export const NEWEST_NOTE_KEY = Buffer.from('archive/newest-note')
+/** The identity of the cluster's archive. */
+export const KNOWN_ARCHIVE_KEY = Buffer.from('archive/identity')
+/** A claim after which this node writes nothing until a hand-over, such as one of another copy of its directory. */
+export const OTHER_COPY_KEY = Buffer.from('archive/other-copy')
+/** When the archive is read again, in milliseconds since 1970. */
+export const NEXT_CHECK_KEY = Buffer.from('archive/next-check')
 
 /** The archives of two brokers talk to each other. An answer without bytes says that the broker takes no part. */
 export const ARCHIVE_MESSAGE = codecOfSchemas(
@@ -30,6 +40,10 @@ export interface ArchivedNode {
   readonly config: Config
   readonly clusterId: Uuid
   readonly meta: Kv
+  /** Stands for this process. */
+  readonly incarnationId: Uuid
+  /** The broker epoch of the process before this one, if that stopped in order; otherwise -1. */
+  readonly stoppedBrokerEpoch: number
   /** Stops the node. */
   readonly fail: (error: Error) => void
 }
@@ -37,6 +51,12 @@ export interface ArchivedNode {
 export interface BrokerArchive {
   /** The archived segments as logs read them. Undefined without remote.log.storage.system.enable. */
   readonly remote: RemoteStorage | undefined
+  /** For a node that has lost metadata, before it opens its logs. @throws EnvError if the store is away, or is not the cluster's archive */
+  archivedLogs(): Promise<ArchivedLogs>
+  /** The number of remote offsets of a log that this node cannot read, as far as it knows. */
+  unreadableCount(replica: LocalReplica): number
+  /** Brings `unreadableCount` up to date with a store that has gone away. Never rejects. */
+  checkStore(): Promise<void>
   /** The broker has registered, and leads its partitions. */
   serve(host: ArchiveHost): void
   answer(payload: Buffer): Promise<Buffer>
@@ -45,6 +65,27 @@ export interface BrokerArchive {
   /** Ends the copying. In an orderly stop it first waits a few seconds for one more note. Archived records can be read until `close`. */
   stop(o: { readonly isOrderly: boolean }): Promise<void>
   close(): Promise<void>
+}
+
+export interface ArchivedLogs {
+  /** The topics with tiered storage at the newest moment; undefined if that is not known. */
+  readonly tieredTopics: readonly { readonly name: string; readonly topicId: Uuid }[] | undefined
+  /**
+   * Returns the closed segments of a partition; undefined if there is none of this history.
+   * @param known  the first leader epochs of the log
+   * @throws EnvError if the store does not answer
+   */
+  logOf(id: { readonly topicId: Uuid; readonly partition: number }, known: Pick<ArchivedLog, 'epochs'>): Promise<ArchivedLog | undefined>
+  /** The node writes and deletes nothing there until a hand-over. @param cause  continues a sentence that begins with the address */
+  keepAsItIs(cause: string): Promise<void>
+}
+
+export interface ArchivedLog {
+  readonly logStartOffset: number
+  /** Exclusive. No transaction is open there. */
+  readonly endOffset: number
+  /** Ascending. */
+  readonly epochs: readonly EpochEntry[]
 }
 
 export interface ArchiveHost {

@@ -30,8 +30,6 @@ const MAX_HELD_PER_BYTE = 4
 export interface LocalLog extends SourcedLog {
   readonly topic: string
   readonly epochs: LeaderEpochs
-  readonly logStartOffset: number
-  readonly localStartOffset: number
   /** As `abortedWithin`, for the transactions whose marker is on the disk. */
   locallyAborted(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]>
 }
@@ -100,7 +98,8 @@ export class RemoteLog {
     const { localStartOffset } = this.log
     const stable = this.#stable
     const copy = this.#lastCopy === undefined ? undefined : this.segments.find(({ key }) => key === stable?.key)
-    return copy === undefined ? localStartOffset : Math.max(localStartOffset, Math.min(copy.endOffset, stable!.offset))
+    if (copy === undefined) return localStartOffset
+    return Math.max(localStartOffset, Math.min(copy.endOffset, stable!.offset, this.#world.source.find(this.log)!.keptOffset))
   }
 
   /** Brings `archivedOffset` up to the newest copy. It stays as it is while the store is away. */
@@ -272,7 +271,10 @@ export class RemoteLog {
         this.#findAborted({ ...range, startOffset: Math.max(range.startOffset, log.logStartOffset) }),
       ])
       const checked = checkBlock(stored, place, log.epochs)
-      if (typeof checked === 'string') throw new EnvError('ECORRUPT', `${segment.key} is damaged: ${checked}`)
+      if (typeof checked === 'string') {
+        segment.foundDamaged?.()
+        throw new EnvError('ECORRUPT', `${segment.key} is damaged: ${checked}`)
+      }
       const bounds = { offset: range.startOffset, endOffset: range.endOffset, maxBytes: checked.length, minOneBatch: false }
       const { end, nextOffset } = cutWholeBatches(checked, bounds)
       return { ...range, bytes: checked.subarray(0, end), nextOffset, aborted }

@@ -16,14 +16,18 @@ export interface SourcedLog {
   readonly topicId: Uuid
   readonly partition: number
   readonly epochs: { readonly entries: readonly EpochEntry[] }
+  readonly logStartOffset: number
+  readonly localStartOffset: number
   readonly logEndOffset: number
 }
 
 export interface RemoteRecords {
   /** A leader has deleted the records below, so the source may have dropped them. */
   readonly logStartOffset: number
-  /** Oldest first. Each ends where the next one begins. */
+  /** Oldest first. Each ends where the next one begins, unless segments are lost. */
   readonly segments: readonly RemoteSegment[]
+  /** Records from here on must stay on the disk, even if they have a copy. */
+  readonly keptOffset: number
 }
 
 /** Its functions reject with an EnvError if the place is away, or if the segment is missing or damaged. */
@@ -39,6 +43,8 @@ export interface RemoteSegment {
   describe(): Promise<SegmentDescription>
   /** Reads record batches as they stand in a segment file. */
   read(position: number, length: number): Promise<Buffer>
+  /** The bytes that `read` gave are not those of the log. */
+  foundDamaged?(): void
 }
 
 export interface SegmentDescription {

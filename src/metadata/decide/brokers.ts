@@ -254,16 +254,18 @@ export interface ClosedLeader extends BrokerIncarnation {
   readonly topicId: Uuid
   readonly partition: number
   readonly leaderEpoch: number
+  /** The replicas that may lead next. Empty: any. */
+  readonly successors?: readonly number[]
 }
 
 /**
- * Gives the leadership to another eligible replica, because the leader's disk has no space for opening its log. The log is sound: the
- * replica stays eligible if too few others are in sync.
+ * Gives the leadership to another eligible replica, because the leader's disk has no space for opening its log, or because the leader
+ * cannot read its remote records. The log is sound: the replica stays eligible if too few others are in sync.
  * @returns BROKER_ID_NOT_REGISTERED | STALE_BROKER_EPOCH | ELIGIBLE_LEADERS_NOT_AVAILABLE if no other replica can lead, so that the leader
  *   stays
  */
 export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader, context: DecisionContext): Decision<ApiError> {
-  const { brokerId, topicId, partition, leaderEpoch } = leader
+  const { brokerId, topicId, partition, leaderEpoch, successors = [] } = leader
   const broker = currentBroker(image, leader)
   if ('errorCode' in broker) return { records: [], response: broker }
   const topic = image.topicsById.get(topicId)
@@ -272,9 +274,10 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   if (topic === undefined || before === undefined || before.leader !== brokerId || before.leaderEpoch !== leaderEpoch)
     return { records: [], response: SUCCESS }
   const { isServing, isAvailable } = presence(image)
+  const mayLead = (id: number) => successors.length === 0 || successors.includes(id)
   const state = changePartition(before, {
-    isServing,
-    isAvailable: id => id !== brokerId && isAvailable(id),
+    isServing: id => mayLead(id) && isServing(id),
+    isAvailable: id => id !== brokerId && mayLead(id) && isAvailable(id),
     minInsyncReplicas: minInsyncReplicas(image, context, topic.name),
     uncleanElectionEnabled: false,
     leaving: brokerId,

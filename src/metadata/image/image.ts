@@ -216,6 +216,13 @@ export function topicResource(name: string): string {
   return `topic/${name}`
 }
 
+/** Returns the topics with remote.storage.enable. Brokers have no default for it. */
+export function tieredTopicsOf({ topics, configs }: MetadataImage): TopicImage[] {
+  return [...topics.values()].filter(
+    ({ name }) => configs.get(topicResource(name))?.get('remote.storage.enable')?.trim().toLowerCase() === 'true',
+  )
+}
+
 /** Without an id: the resource for the defaults of all brokers. */
 export function brokerResource(brokerId?: number): string {
   return `broker/${brokerId ?? ''}`

@@ -1,16 +1,33 @@
 // Opens the archive of a broker, and gives it the parts that it needs (src/broker/upkeep/archive.ts).
 import type { Broker } from '../../broker/broker.ts'
-import { ARCHIVE_FEATURE, type BrokerArchive, NEWEST_NOTE_KEY, type OpenArchive } from '../../broker/upkeep/archive.ts'
+import { withoutStorageTexts } from '../../broker/tiering/unreadable.ts'
+import { ARCHIVE_FEATURE, type BrokerArchive, KNOWN_ARCHIVE_KEY, NEWEST_NOTE_KEY, type OpenArchive } from '../../broker/upkeep/archive.ts'
 import { type Config, ConfigError } from '../../config/config.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
+import { type MetadataImage, tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
 import { TIERING_FEATURE } from '../../metadata/image/release.ts'
+import type { ArchiveReport } from '../../metrics/node-report.ts'
+import type { Replicas } from '../../replication/replicas.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
+import { takeRangesFromArchive } from '../recovery/tiered-logs.ts'
 import type { Registration } from './registration.ts'
 
+const NO_ARCHIVE = {
+  address: '',
+  writerId: -1,
+  intervalMs: 0,
+  wholeAgeMs: -1,
+  wholeness: 'unknown',
+  missingRecords: 0,
+  missingBytes: 0,
+  lacksCredentials: false,
+}
+
 interface NodeParts {
+  readonly directory: string
   readonly config: Config
   readonly meta: Kv
   readonly lifetime: Lifetime
@@ -25,20 +42,38 @@ interface BrokerParts {
   readonly registration: Registration
 }
 
-/** @returns undefined if the configuration names no archive @throws ConfigError */
-export async function openArchive(
+/** @returns undefined if the configuration names no archive @throws ConfigError; EnvError as `takeRangesFromArchive` */
+export async function openArchive(env: Env, parts: NodeParts): Promise<BrokerArchive | undefined> {
+  const { directory, meta, member } = parts
+  const archive = await openNamedArchive(env, parts)
+  await takeRangesFromArchive(env, { directory, meta, nodeId: member.identity.nodeId, image: member.publisher.image, archive })
+  return archive
+}
+
+async function openNamedArchive(
   env: Env,
   { config, meta, lifetime, member, archive: open }: NodeParts,
 ): Promise<BrokerArchive | undefined> {
+  const { identity, incarnationId, publisher } = member
   if (!config['archive.address']) {
     if (config['remote.log.storage.system.enable'])
       env.logger.log('warn', 'ignored remote.log.storage.system.enable', { cause: 'tiered storage needs an archive (--archive)' })
-    return void (await warnOfFormerArchive(env, meta))
+    return void (await warnOfFormerArchive(env, meta, publisher.image))
   }
   if (open === undefined) throw new ConfigError('archive.address', 'Nodes that are started in this way cannot have an archive')
-  const archive = await open(env, { config, clusterId: member.identity.clusterId, meta, fail: lifetime.fail })
+  const { clusterId, previousBrokerEpoch: stoppedBrokerEpoch } = identity
+  const archive = await open(env, { config, clusterId, meta, incarnationId, stoppedBrokerEpoch, fail: lifetime.fail })
   lifetime.owns('archive', () => archive.close())
   return archive
+}
+
+/** A node that has remote records and no tiered storage reports them, also if it has no archive. */
+export function archiveReports(archive: BrokerArchive | undefined, replicas: Replicas): ArchiveReport[] {
+  const report = archive?.report()
+  const unreadable = archive?.remote === undefined ? withoutStorageTexts(replicas.all()) : []
+  const [problem, ...furtherProblems] = [report?.problem ?? [], ...(report?.furtherProblems ?? []), ...unreadable].flat()
+  if (problem === undefined) return report === undefined ? [] : [report]
+  return [{ ...(report ?? NO_ARCHIVE), problem, furtherProblems }]
 }
 
 /** The features by which a broker's registration tells of its archive. */
@@ -61,12 +96,16 @@ export function serveArchive({ lifetime, member }: NodeParts, { archive, broker,
   lifetime.owns('last round of the archive', () => archive.stop({ isOrderly: lifetime.failure === undefined }))
 }
 
-/** A forgotten option would otherwise end the backup without a word. */
-async function warnOfFormerArchive({ logger }: Env, meta: Kv): Promise<void> {
+/** A forgotten option would otherwise end the backup without a word. With tiered topics, the node goes on remembering its archive. */
+async function warnOfFormerArchive({ logger }: Env, meta: Kv, image: MetadataImage): Promise<void> {
   if ((await meta.get(NEWEST_NOTE_KEY)) === undefined) return
   logger.log('warn', 'started without the archive that this node had', {
     effect: 'new records are not backed up',
     advice: 'if that is a mistake, start it again with --archive',
   })
-  await meta.batch([{ type: 'delete', key: NEWEST_NOTE_KEY }], { sync: false })
+  if (tieredTopicsOf(image).length > 0) return
+  await meta.batch(
+    [NEWEST_NOTE_KEY, KNOWN_ARCHIVE_KEY].map(key => ({ type: 'delete', key })),
+    { sync: false },
+  )
 }

@@ -14,6 +14,7 @@ import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
+import { GiveWayTask } from '../../broker/tiering/unreadable.ts'
 import type { BrokerArchive, OpenArchive } from '../../broker/upkeep/archive.ts'
 import { CompactionTask } from '../../broker/upkeep/compaction.ts'
 import { RetentionTask } from '../../broker/upkeep/retention.ts'
@@ -29,6 +30,7 @@ import type { DiskSpace } from '../../limits/disk-space.ts'
 import { LogStore } from '../../log/log-store.ts'
 import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
+import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
@@ -43,7 +45,7 @@ import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
-import { featuresOf, openArchive, serveArchive } from './archive.ts'
+import { archiveReports, featuresOf, openArchive, serveArchive } from './archive.ts'
 import { openAuthorizer } from './authorizer.ts'
 import { NodeCertificates } from './certificates.ts'
 import { openLogins } from './client-logins.ts'
@@ -133,6 +135,7 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   const brokerEpoch = await register(o, serving, recovered, listening)
   serve(env, o, serving, listening)
   serveArchive(o, serving)
+  watchRemoteRecords(env, o, serving)
   const { server } = listening
   return { broker: serving.broker, brokerEpoch, listeners: server.listeners, keys, traffic: () => server.traffic }
 }
@@ -229,7 +232,7 @@ async function reportRuined(env: Env, { lifetime, member }: BrokerRoleOptions, c
   }
 }
 
-/** Asks the controller to let another replica lead. Without one this broker stays the leader, and leads when its disk has space. */
+/** Asks the controller to let another replica lead. Without one this broker stays the leader. */
 async function yieldLeadership(env: Env, { lifetime, member }: BrokerRoleOptions, leader: Omit<ClosedLeader, 'brokerId'>): Promise<void> {
   const { identity, controller } = member
   try {
@@ -272,7 +275,7 @@ function openBroker(
       setAsideBytes: await replication.store.setAsideBytes(),
       certificates: listenerKeys.ends.all,
       diskBudgets: replication.grants.own === undefined ? [] : [await replication.grants.own.report()],
-      archives: [replication.archive?.report()].filter(report => report !== undefined),
+      archives: archiveReports(replication.archive, replicas),
     }),
     unsentBytes: () => unsent.bytes,
   })
@@ -392,6 +395,15 @@ function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { b
   lifetime.owns('disk space', () => diskSpace.close())
   diskSpace.start()
   gate.open()
+}
+
+function watchRemoteRecords(env: Env, o: BrokerRoleOptions, { broker, archive, registration }: Serving): void {
+  if (o.member.others === undefined || (archive?.remote === undefined && tieredTopicsOf(broker.image).length === 0)) return
+  const task = new GiveWayTask(broker, {
+    archive,
+    yieldLeadership: leader => yieldLeadership(env, o, { ...leader, brokerEpoch: registration.brokerEpoch }),
+  })
+  o.lifetime.owns('watch of remote records', () => void task.close())
 }
 
 function isOldDirectory(env: Env, { directory, member }: BrokerRoleOptions, { seen }: DirectoryMemory): boolean {

@@ -6,6 +6,7 @@
 // The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is
 // as before, recovered, or waits for the same command again.
 
+import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
 import { type Env, EnvError, type Kv } from '../../env/env.ts'
 import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
 import { rangeOf, readRecord, THIS_RELEASE } from '../../metadata/image/release.ts'
@@ -24,6 +25,7 @@ import { lastSetAside, salvage } from '../directory/meta/salvage.ts'
 import { type KnownNetwork, networkOperation, readNetwork } from '../membership/known-nodes.ts'
 import { markOperation, type RecoveryMark, readMark } from './mark.ts'
 import { type PartitionOutcome, planRecovery } from './plan.ts'
+import { hadTiering, markLogsInDoubt } from './tiered-logs.ts'
 
 /** More entries and elections than the lost voters can have had without this node. */
 const OFFSET_STEP = 100_000_000
@@ -72,12 +74,14 @@ export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recove
   const isUsed = await refuseForeignDirectory(env.disk, o.directory)
   const setAside = await lastSetAside(env.disk, o.directory)
   if (!isUsed && setAside === undefined) throw refusal(`${o.directory} is not the data directory of a node.`)
-  const whole = await recoverIn(env, { ...o, isSalvaged: false }).catch(error => (isDamage(error) ? 'damaged' : Promise.reject(error)))
+  const whole = await recoverIn(env, { ...o, dataDirectory: o.directory, isSalvaged: false }).catch(error =>
+    isDamage(error) ? 'damaged' : Promise.reject(error),
+  )
   if (typeof whole === 'object') return whole
   const source = whole === 'damaged' ? 'meta' : setAside
   if (source === undefined) throw refusal(`${o.directory} belongs to no cluster.`)
   const work = async (directory: string): Promise<Recovered> => {
-    const left = await recoverIn(env, { ...o, directory, isSalvaged: true })
+    const left = await recoverIn(env, { ...o, directory, dataDirectory: o.directory, isSalvaged: true })
     if (left === 'empty') throw new EnvError('ECORRUPT', 'the identity of the node is lost')
     return left
   }
@@ -89,7 +93,8 @@ export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recove
 
 const isDamage = (error: unknown): boolean => error instanceof EnvError && error.code === 'ECORRUPT'
 
-type Attempt = RecoverOptions & Pick<Recovered, 'isSalvaged'>
+/** In a salvage, `directory` is a folder in the node's `dataDirectory`. */
+type Attempt = RecoverOptions & Pick<Recovered, 'isSalvaged'> & { readonly dataDirectory: string }
 
 async function recoverIn(env: Env, o: Attempt): Promise<Recovered | 'empty'> {
   const { directory } = o
@@ -204,7 +209,7 @@ async function write(
   env: Env,
   { identity, log, network }: Survivor,
   image: MetadataImage,
-  { meta, store }: { readonly meta: Kv; readonly store: QuorumStore },
+  { meta, store, dataDirectory, isSalvaged, startsEmpty }: Attempt & { readonly meta: Kv; readonly store: QuorumStore },
 ): Promise<Recovery> {
   const { nodeId, directoryId } = identity
   const voters = [{ nodeId, directoryId }]
@@ -212,6 +217,9 @@ async function write(
   const endOffset = (Math.floor(log.endOffset / OFFSET_STEP) + 2) * OFFSET_STEP
   const epoch = log.vote.epoch + EPOCH_STEP
   const recovery = { id: uuidFromBytes(env.random.bytes(16)), offset: endOffset }
+  if (isSalvaged || hadTiering(image)) await markLogsInDoubt(env.disk, dataDirectory, { isSalvaged, startsEmpty })
+  // With an old name of a note, the archive would take this directory for an old copy.
+  if (isSalvaged) await meta.batch([{ type: 'delete', key: NEWEST_NOTE_KEY }], { sync: false })
   await meta.batch([markOperation({ recovery, unfinished: 'recover' })], { sync: true })
   await store.write({ vote: { epoch, votedFor: -1 }, endOffset: log.endOffset })
   await store.installSnapshot({ endOffset, epoch, chunks: [encodeVoters(voters), ...encodeSnapshot(image)], removed: [] })

@@ -51,6 +51,8 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
         missingBytes: i64,
         lacksCredentials: bool,
         problem: str.null(),
+        wholeness: str.tag(FIRST_OWN_TAG, '2+', 'seen'),
+        furtherProblems: arr(str).tag(FIRST_OWN_TAG + 1, '2+', []),
       }).tag(FIRST_OWN_TAG + 1, '2+', []),
     }).tag(FIRST_OWN_TAG, '2+', []),
   },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { partitionsIn } from '../../../src/archive/format/catalogue.ts'
-import { descriptionName, noteName } from '../../../src/archive/format/names.ts'
+import { copyName, descriptionName, noteName } from '../../../src/archive/format/names.ts'
 import { encodeNote, findMoment, type NoteHeader, noteNamesOf } from '../../../src/archive/format/notes.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
 import { deleteExpired, expiredOf } from '../../../src/archive/keeping/clean-up.ts'
@@ -114,6 +114,7 @@ describe('verify', () => {
       const second = (await noteNamesOf(store)).at(-2)!
       for (const name of [extents[0]!.name, descriptionName(extents[0]!.name), extents.at(-1)!.name, note.metadata, noteName(second)]) {
         const bytes = await store.get(name)
+        await store.delete(copyName(name))
         const changes = [
           () =>
             store.put(
@@ -148,7 +149,7 @@ describe('removing a topic', () => {
       await produceAll()
       const archive = await open(archived)
       const { topicIds, exists } = await findTopic(archive, 'private')
-      const removal = await removeTopic(archived.cluster.clientEnv.clock, archive, { topicIds })
+      const removal = await removeTopic(archived.cluster.clientEnv, archive, { topicIds })
       expect([exists, removal.isStillNoted, removal.rewrittenCount > 0]).toEqual([true, false, true])
       await produceAll()
       expect(await holds(archived, 'record of private')).toBe(false)

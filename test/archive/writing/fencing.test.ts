@@ -192,11 +192,15 @@ test('a node with another address, or another key, says so and copies nothing', 
     async archived => {
       const { cluster } = archived
       await writeFile(cluster.world.env(hostOf(3)).disk, '/key', Buffer.from(KEY))
-      await Promise.all([
-        cluster.start(1),
-        cluster.start(2, { 'archive.address': 's3://other' }),
-        cluster.start(3, { 'archive.key.file': '/key' }),
-      ])
+      await Promise.all([1, 2, 3].map(id => cluster.start(id, id === 1 ? {} : { 'archive.address': '' })))
+      await archived.until('the first note', () => true)
+      for (const [id, slip] of [
+        [2, { 'archive.address': 's3://other' }],
+        [3, { 'archive.key.file': '/key' }],
+      ] as const) {
+        await cluster.stop(id)
+        await cluster.start(id, slip)
+      }
       await archived.createTopic('t', { partitions: 3 })
       await archived.produce('t', numbers(20))
       await archived.sleep(10_000)

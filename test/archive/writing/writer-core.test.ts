@@ -42,7 +42,13 @@ testConversations(new URL('scenarios/', import.meta.url), () => {
         const [sequence] = numbers('note')
         const lastConsistent = newest.isConsistent ? newest : newest.lastConsistent
         if (sequence !== undefined) newest = { sequence, timeMs, isConsistent: isWhole, lastConsistent } as Note
-        const cut = { round: { epoch: 0, writerId: 'w', number: 0 }, brokerIds: [], timeMs, isWhole }
+        const cut = {
+          round: { epoch: 0, writerId: 'w', number: 0 },
+          brokerIds: [],
+          timeMs,
+          isWhole,
+          lackingCount: numbers('lacking')[0] ?? 0,
+        }
         return { type, cut, note: sequence === undefined ? undefined : newest }
       }
       case 'confirmed':

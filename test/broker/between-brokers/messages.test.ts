@@ -73,6 +73,7 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
       { starts: [{ logStartOffset: 2, localStartOffset: 9, epochs: [{ epoch: 1, startOffset: 2 }], producers: Buffer.from([7]) }] },
     ],
   ],
+  unreadable: [[{ partitions: [{ topicId, partition: 1, unreadableCount: 9 }] }, { partitions: [{ topicId, partition: 1 }] }]],
   archive: [[{ payload: Buffer.from('{"step":"hurry","reason":"stop"}') }, { payload: Buffer.from('true') }]],
   budgetOrder: [
     [

@@ -95,7 +95,16 @@ orders           2         3  6/6      1:1 2:1
   })
 
   test('says how much the archive lacks, why a node cannot copy, and which node has no archive', () => {
-    const archive = { address: 's3://b/shop', writerId: 1, intervalMs: 10_000, wholeAgeMs: 4000, lacksCredentials: false, problem: null }
+    const archive = {
+      address: 's3://b/shop',
+      writerId: 1,
+      intervalMs: 10_000,
+      wholeAgeMs: 4000,
+      wholeness: 'seen',
+      lacksCredentials: false,
+      problem: null,
+      furtherProblems: [],
+    }
     const load = (...archives: ArchiveReport[]) => {
       const report = { releases: [], slowFlushMs: 0, certificates: [], setAsideBytes: 0, diskBudgets: [], archives }
       return { sizeBytes: 0, usableBytes: 0, report }

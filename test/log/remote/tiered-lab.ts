@@ -25,7 +25,8 @@ export class TieredLab extends Lab {
 
   constructor(seed: number, o: { config?: Partial<LogConfig>; cacheBytes?: number } = {}) {
     super(seed, { config: { segmentBytes: 500, retentionMs: -1, tiering: TIERING, ...o.config } })
-    const find = () => (this.source === 'unknown' ? undefined : { logStartOffset: 0, segments: this.copies })
+    const find = () =>
+      this.source === 'unknown' ? undefined : { logStartOffset: 0, segments: this.copies, keptOffset: Number.POSITIVE_INFINITY }
     this.remote = () => (this.storage = new RemoteStorage(this.env, { source: { find }, maxBytes: o.cacheBytes ?? 1 << 20 }))
   }
 

@@ -114,10 +114,13 @@ describe('retention of the whole log', () => {
       { config: { retentionMs: 1000 } },
     ))
 
-  test('without tiered storage the log starts on the disk again', () =>
+  test('without tiered storage the log starts on the disk again, but only if the deletion was allowed', () =>
     withRemote(async lab => {
       await lab.expireLocal()
       lab.log.configure({ ...lab.config, tiering: undefined })
+      await lab.log.deleteSegmentsBelowStart(0)
+      expect(lab.log.logStartOffset).toBe(0)
+      lab.log.configure({ ...lab.config, tiering: undefined, dropsRemote: true })
       await lab.until(() => lab.log.logStartOffset === 25)
       expect((await lab.reopen()).logStartOffset).toBe(25)
     }))

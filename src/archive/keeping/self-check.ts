@@ -1,0 +1,215 @@
+// The writer reads the whole archive again and again (verify.ts), at a limited rate, and repairs what it finds:
+// 1. from other objects (damage.ts);
+// 2. in place, from the disk of any broker that has the records (patch.ts);
+// 3. for the newest moment only: the leaders copy the records anew, or the writer begins with a new claim.
+// The objects of the newest moment that are left are `damaged`. Their records stay on the disks, and the status names them.
+import { NEXT_CHECK_KEY } from '../../broker/upkeep/archive.ts'
+import { EnvError, type Kv, sleep } from '../../env/env.ts'
+import type { ObjectStore } from '../../env/objects.ts'
+import { type PartitionExtent, partitionIn } from '../format/catalogue.ts'
+import { noteName } from '../format/names.ts'
+import { chainOf, noteNamesOf } from '../format/notes.ts'
+import { removedTopicsOf } from '../format/open.ts'
+import type { Problems } from '../writing/problems.ts'
+import { archivingBrokers, type RoundParts, retentionMsOf } from '../writing/rounds.ts'
+import { checkExtent, checkPair, type Damage, repairFromStore } from './damage.ts'
+import { verifyArchive } from './verify.ts'
+
+/** A request counts as at least so many bytes, which limits the rate of requests too. */
+const REQUEST_BYTES = 100_000
+const LEAST_PERIOD_INTERVALS = 30
+const MAX_PERIOD_MS = 30 * 86_400_000
+/** A request to the store is repeated so often, because a pass may take days. */
+const ATTEMPTS = 10
+
+interface SelfCheckParts extends Pick<RoundParts, 'host' | 'stores' | 'newest' | 'ask'> {
+  readonly meta: Kv
+  readonly problems: Problems
+  /** Makes the writer begin with a new claim, a full note and new metadata. */
+  readonly renew: () => void
+}
+
+export class SelfCheck {
+  readonly #parts: SelfCheckParts
+  /** Damaged records that no broker could store again, by object and position. */
+  readonly #lost = new Map<string, PartitionExtent>()
+  /** Repairs run one after another, because two of them may change one object. Never rejects. */
+  #repairing: Promise<unknown> = Promise.resolve()
+  /** Undefined until `meta` was read. In milliseconds since 1970. */
+  #dueAtMs: number | undefined
+  /** Stands for the pass that is under way. */
+  #pass: object | undefined
+
+  constructor(parts: SelfCheckParts) {
+    this.#parts = parts
+  }
+
+  /** The names of the objects of the newest moment that are damaged or missing. */
+  get damaged(): string[] {
+    for (const [key, lost] of this.#lost) if (this.#inNewest(lost) === undefined) this.#lost.delete(key)
+    return [...new Set([...this.#lost.values()].map(({ extent }) => extent.name))]
+  }
+
+  /** Begins a pass if one is due. */
+  poll(): void {
+    const { host, newest, problems } = this.#parts
+    const { config, env } = host.broker
+    if (this.#pass !== undefined || newest.moment === undefined || config['archive.verify.bytes.per.second'] === 0) return
+    if (env.clock.wallTime() < (this.#dueAtMs ?? 0)) return
+    const pass = (this.#pass = {})
+    void problems.quietly(() => this.#run(pass)).then(() => this.#pass === pass && (this.#pass = undefined))
+  }
+
+  /** This broker is no longer the writer. */
+  stop(): void {
+    this.#pass = undefined
+  }
+
+  /** Checks extents at which a reader has failed. Never rejects. */
+  suspect(suspects: readonly PartitionExtent[]): Promise<void> {
+    const isNew = ({ extent }: PartitionExtent) => !this.#lost.has(placeOf(extent))
+    return this.#inTurn(async () => this.#repair(await this.#check(suspects.filter(isNew))))
+  }
+
+  /** Checks these extents, all that are known as lost, and the metadata and notes of the newest moment. Never rejects. */
+  checkNow(damaged: readonly PartitionExtent[]): Promise<void> {
+    return this.#inTurn(async () => {
+      const { stores, newest } = this.#parts
+      const all = new Map([...this.#lost.values(), ...damaged].map(each => [placeOf(each.extent), each]))
+      const damages = await this.#check([...all.values()])
+      for (const name of newest.moment === undefined ? [] : this.#pairsOfNewest())
+        damages.push(...[await checkPair(stores.store, name)].filter(each => each !== undefined))
+      for (const key of all.keys())
+        if (!damages.some(each => each.kind === 'records' && placeOf(each.extent) === key)) this.#lost.delete(key)
+      await this.#repair(damages)
+    })
+  }
+
+  async #run(pass: object): Promise<void> {
+    const { host, stores, meta } = this.#parts
+    const { clock } = host.broker.env
+    const [startMs, intervalMs] = [clock.wallTime(), host.broker.config['archive.interval.ms']]
+    // Damage is to be found while earlier moments and the disks still have the records, and soon in a new archive.
+    const periodOf = (ageMs: number) =>
+      Math.min(MAX_PERIOD_MS, retentionMsOf(host) / 2, Math.max(LEAST_PERIOD_INTERVALS * intervalMs, ageMs / 2))
+    const isFirst = this.#dueAtMs === undefined
+    this.#dueAtMs = startMs + periodOf(0)
+    if (isFirst) {
+      const keptMs = Number(String((await meta.get(NEXT_CHECK_KEY)) ?? 0))
+      this.#dueAtMs = Math.max(this.#dueAtMs, Math.min(keptMs, startMs + periodOf(Number.POSITIVE_INFINITY)))
+      return
+    }
+    const [plain, store] = [this.#paced(stores.plain, pass), this.#paced(stores.store, pass)]
+    const oldestMs = (await noteNamesOf(store)).at(-1)?.timeMs ?? startMs
+    const onDamage = (damages: readonly Damage[]) => this.#inTurn(() => this.#repair(damages))
+    await verifyArchive({ plain, store, removedTopics: await removedTopicsOf(plain) }, { isNewestOnly: false, objectsAtOnce: 1, onDamage })
+    if (this.#lost.size > 0) await this.checkNow([])
+    this.#dueAtMs = startMs + periodOf(startMs - oldestMs)
+    // After a restart, known damage is to be found again soon.
+    const value = Buffer.from(String(this.damaged.length === 0 ? this.#dueAtMs : 0))
+    if (this.#pass === pass) await meta.batch([{ type: 'put', key: NEXT_CHECK_KEY, value }], { sync: false })
+  }
+
+  /** The same store at the rate of archive.verify.bytes.per.second. It fails when the pass is stopped. */
+  #paced(store: ObjectStore, pass: object): ObjectStore {
+    const { env, config } = this.#parts.host.broker
+    const paced = async <T>(request: () => Promise<T>, bytesOf: (result: T) => number): Promise<T> => {
+      for (let attempt = 1; ; attempt++) {
+        if (this.#pass !== pass) throw new EnvError('ECANCELED', 'the check of the archive was stopped')
+        const startedAt = env.clock.now()
+        const [result] = await Promise.allSettled([request()])
+        const isAway = result.status === 'rejected' && !['ENOENT', 'ECORRUPT'].includes(result.reason.code) && attempt < ATTEMPTS
+        const bytes = Math.max(REQUEST_BYTES, result.status === 'fulfilled' ? bytesOf(result.value) : 0)
+        const pauseMs = isAway ? config['archive.interval.ms'] : (1000 * bytes) / config['archive.verify.bytes.per.second']
+        await sleep(env.clock, Math.max(0, startedAt + pauseMs - env.clock.now()))
+        if (result.status === 'fulfilled') return result.value
+        if (!isAway) throw result.reason
+      }
+    }
+    return {
+      address: store.address,
+      get: (name, range) =>
+        paced(
+          () => store.get(name, range),
+          bytes => bytes.length,
+        ),
+      list: options =>
+        paced(
+          () => store.list(options),
+          () => 0,
+        ),
+      put: (name, body, options) => store.put(name, body, options),
+      delete: name => store.delete(name),
+      close: () => store.close(),
+    }
+  }
+
+  async #check(extents: readonly PartitionExtent[]): Promise<Damage[]> {
+    const damages: Damage[] = []
+    for (const place of extents) {
+      const { moment } = this.#parts.newest
+      const partition = moment && partitionIn(moment.catalogue, place)
+      const damage = partition && (await checkExtent(this.#parts.stores.store, { partition, extent: place.extent }))
+      if (damage !== undefined) damages.push(damage)
+    }
+    return damages
+  }
+
+  async #repair(damages: readonly Damage[]): Promise<void> {
+    const { host, stores, renew } = this.#parts
+    if (damages.length === 0 || !(await this.#parts.newest.isInStore())) return
+    const tell = ({ cause }: Damage, effect: string) => host.broker.env.logger.log('warn', 'found damage in the archive', { cause, effect })
+    const objects = new Map<string, (Damage & PartitionExtent)[]>()
+    for (const damage of damages) {
+      if (damage.kind === 'records') objects.set(damage.name, [...(objects.get(damage.name) ?? []), damage])
+      else if (await repairFromStore(stores.store, damage)) {
+        if (damage.kind !== 'one of two' || !damage.isMissing) tell(damage, 'it is stored again')
+      } else if (this.#pairsOfNewest().includes(damage.name)) {
+        tell(damage, 'the newest moment is stored anew')
+        renew()
+      }
+    }
+    for (const extents of objects.values()) {
+      const left = await this.#patch(extents)
+      const isKnown = left.length > 0 && left.every(({ extent }) => this.#lost.has(placeOf(extent)))
+      for (const { extent } of extents) this.#lost.delete(placeOf(extent))
+      const inNewest = left.filter(each => this.#inNewest(each) !== undefined)
+      for (const { topicId, partition, extent } of inNewest) this.#lost.set(placeOf(extent), { topicId, partition, extent })
+      if (left.length === 0) tell(extents[0]!, 'it is stored again')
+      else if (!isKnown) tell(extents[0]!, inNewest.length > 0 ? 'no disk has the same bytes' : 'only earlier moments lack these records')
+    }
+  }
+
+  /** Asks one broker after another. @returns the extents that none of them could store again */
+  async #patch(extents: readonly PartitionExtent[]): Promise<readonly PartitionExtent[]> {
+    const { host, ask } = this.#parts
+    let left = extents.map(({ topicId, partition, extent }) => ({ topicId, partition, extent }))
+    for (const brokerId of archivingBrokers(host.broker.image)) {
+      let answer: Awaited<ReturnType<typeof ask<'patch'>>> = 'busy'
+      while (answer === 'busy' && left.length > 0) answer = await ask(brokerId, 'patch', { damaged: left })
+      const patched = answer === 'busy' ? [] : (answer ?? [])
+      left = left.filter(({ extent }) => !patched.includes(extent.position))
+    }
+    return left
+  }
+
+  #pairsOfNewest(): string[] {
+    const note = this.#parts.newest.moment?.note
+    return note === undefined ? [] : [note.metadata, ...[...chainOf(note), note].map(noteName)]
+  }
+
+  #inNewest(place: PartitionExtent): PartitionExtent['extent'] | undefined {
+    const { moment } = this.#parts.newest
+    return moment && partitionIn(moment.catalogue, place)?.extents.find(extent => placeOf(extent) === placeOf(place.extent))
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#repairing.then(() => this.#parts.problems.quietly(work))
+    this.#repairing = done
+    return done
+  }
+}
+
+function placeOf({ name, position }: PartitionExtent['extent']): string {
+  return `${name} ${position}`
+}

@@ -1,0 +1,78 @@
+// Decides whether the store at a node's address is the archive of its cluster. A core: no I/O.
+//
+// A node keeps two things in `meta`: the identity of its cluster's archive, and the name of the newest note that it knows there. An empty
+// mount point or a mistyped address matches neither. The cluster then makes a backup there all the same, but it remembers nothing of
+// it, and no record leaves a disk for it, until a hand-over confirms the address.
+import type { Uuid } from '../../util/uuid.ts'
+import type { Claim } from '../format/claims.ts'
+import type { Identity } from '../format/identity.ts'
+import type { NoteName } from '../format/names.ts'
+
+/** The archive that a cluster takes for its own. Brokers pass it on, and the newest one counts. */
+export interface KnownArchive {
+  readonly id: string
+  /** 1 for the first archive of a cluster, and one more for each that a hand-over has confirmed. */
+  readonly generation: number
+  /** When the cluster took it, in milliseconds since 1970. */
+  readonly sinceMs: number
+}
+
+/** The word of a writer on the archive that it writes to. */
+export interface ToldArchive {
+  readonly known: KnownArchive | null
+  readonly isConfirmed: boolean
+}
+
+/**
+ * - own: the cluster's archive.
+ * - new: the store is empty, and the node knows of no archive.
+ * - handed over: the newest claim gives the archive to this cluster.
+ * - empty, another, older copy: the node knows of an archive, and this is not it.
+ * - foreign: another cluster writes to it.
+ */
+export type Standing = 'own' | 'new' | 'handed over' | 'empty' | 'another' | 'older copy' | 'foreign'
+
+export interface Remembered {
+  readonly clusterId: Uuid
+  /** Undefined before the first round, after a restore, and in a directory of release 0.3.0. */
+  readonly known: KnownArchive | undefined
+  readonly keptNote: NoteName | undefined
+}
+
+/** The facts of a store. */
+export interface Found {
+  /** The newest claim that can be read. */
+  readonly claim: Claim | undefined
+  /** The highest epoch that is taken; 0 if there is none. */
+  readonly highestEpoch: number
+  readonly identity: Identity | undefined
+  /** The store has the kept note. */
+  readonly hasKeptNote: boolean
+  /** It has that note, or the claim of its writer. */
+  readonly hasKeptClaim: boolean
+  /** It has that note, a later one, or a later claim. */
+  readonly reachesKeptNote: boolean
+}
+
+export function standingOf({ clusterId, known, keptNote }: Remembered, found: Found): Standing {
+  const { claim, highestEpoch, identity } = found
+  if (claim !== undefined && claim.clusterId !== clusterId) return 'foreign'
+  if (claim?.broker === null) return 'handed over'
+  if (found.hasKeptNote) return 'own'
+  if (known === undefined && keptNote === undefined) return highestEpoch === 0 ? 'new' : 'own'
+  if (highestEpoch === 0 && identity === undefined) return 'empty'
+  const isSame = known !== undefined && identity !== undefined ? known.id === identity.id : found.hasKeptClaim
+  if (!isSame) return 'another'
+  return keptNote === undefined || found.reachesKeptNote ? 'own' : 'older copy'
+}
+
+/** Returns whether a writer takes the store for the cluster's archive. */
+export function isAccepted(standing: Standing): boolean {
+  return standing === 'own' || standing === 'new' || standing === 'handed over'
+}
+
+/** Two first archives arise if a blank node began one while no other broker answered. The older one counts then. */
+export function isNewer(a: KnownArchive, b: KnownArchive | undefined): boolean {
+  if (b === undefined) return true
+  return a.id !== b.id && (a.generation - b.generation || b.sinceMs - a.sinceMs || Number(a.id < b.id)) > 0
+}

@@ -1,0 +1,135 @@
+// Remote records that this broker cannot read, because it has no archive or the wrong one. A leader with such records gives way to an
+// in-sync replica that can read more of them.
+import type { Timer } from '../../env/env.ts'
+import { GrowingPause } from '../../env/growing-pause.ts'
+import { NO_STORAGE_ADVICE } from '../../log/tiers.ts'
+import type { ClosedLeader } from '../../metadata/decide/brokers.ts'
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
+import { arr, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Broker } from '../broker.ts'
+import type { BrokerArchive } from '../upkeep/archive.ts'
+
+const PARTITION = { topicId: uuid, partition: i32 }
+/** The question has the number of offsets that the leader cannot read, and the answer the partitions in which this broker lacks fewer. */
+export const UNREADABLE = codecOfSchemas(
+  schema('question about remote records', '0', { flex: 0, fields: { partitions: arr({ ...PARTITION, unreadableCount: i64 }) } }),
+  schema('answer about remote records', '0', { flex: 0, fields: { partitions: arr(PARTITION) } }),
+)
+
+type Question = ReturnType<typeof UNREADABLE.request.decode>
+type Answer = ReturnType<typeof UNREADABLE.response.decode>
+
+const POLL_MS = 500
+/** While no other replica can read more, they are asked less and less often. */
+const PAUSES = { firstMs: POLL_MS, longestMs: 10_000 }
+const MAX_SENTENCES = 10
+
+function unreadableCount(archive: BrokerArchive | undefined, replica: LocalReplica): number {
+  const { logStartOffset, localStartOffset } = replica.log
+  return archive?.remote === undefined ? localStartOffset - logStartOffset : archive.unreadableCount(replica)
+}
+
+export async function answerUnreadable({ replicas }: Broker, archive: BrokerArchive | undefined, question: Question): Promise<Answer> {
+  const better = () =>
+    question.partitions.filter(({ topicId, partition, unreadableCount: count }) => {
+      const replica = replicas.replicaOf(topicId, partition)
+      return replica !== undefined && unreadableCount(archive, replica) < count
+    })
+  // The store may be away for all brokers, and only the leader has tried to read.
+  if (better().length > 0) await archive?.checkStore()
+  return { partitions: better() }
+}
+
+interface GiveWayOptions {
+  readonly archive: BrokerArchive | undefined
+  readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId' | 'brokerEpoch'>) => Promise<void>
+}
+
+export class GiveWayTask {
+  readonly #broker: Broker
+  readonly #o: GiveWayOptions
+  readonly #pause = new GrowingPause(PAUSES)
+  /** Undefined after `close`. */
+  #timer: Timer | undefined
+  /** The leaderships that the last question was about, and when it may be repeated. */
+  #asked = { key: '', untilMs: 0 }
+
+  constructor(broker: Broker, o: GiveWayOptions) {
+    this.#broker = broker
+    this.#o = o
+    this.#wait()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  #wait(): void {
+    this.#timer = this.#broker.env.clock.setTimer(POLL_MS, async () => {
+      await this.#run()
+      if (this.#timer !== undefined) this.#wait()
+    })
+  }
+
+  async #run(): Promise<void> {
+    const { replicas, image, nodeId, env } = this.#broker
+    const lacking = replicas
+      .all()
+      .filter(replica => replica.isServing && replica.log.tiers.hasRemote && unreadableCount(this.#o.archive, replica) > 0)
+      .map(replica => {
+        const { topic, topicId, partition, leaderEpoch } = replica
+        const others = image.topicsById.get(topicId)?.partitions[partition]?.isr.filter(id => id !== nodeId) ?? []
+        return { topic, topicId, partition, leaderEpoch, others, unreadableCount: unreadableCount(this.#o.archive, replica) }
+      })
+    const key = lacking.map(({ topicId, partition, leaderEpoch, others }) => `${topicId} ${partition} ${leaderEpoch} ${others}`).join()
+    if (key !== this.#asked.key) this.#pause.reset()
+    else if (env.clock.now() < this.#asked.untilMs) return
+    this.#asked = { key, untilMs: env.clock.now() + this.#pause.next() }
+    const answers = new Map<number, Answer | undefined>()
+    const asking = [...new Set(lacking.flatMap(({ others }) => others))].map(async id => {
+      answers.set(id, await this.#broker.ask(id, 'unreadable', { partitions: lacking.filter(({ others }) => others.includes(id)) }))
+    })
+    await Promise.all(asking)
+    for (const { topic, topicId, partition, leaderEpoch, others } of lacking) {
+      const successors = others.filter(id =>
+        answers.get(id)?.partitions.some(each => each.topicId === topicId && each.partition === partition),
+      )
+      if (successors.length === 0 || this.#timer === undefined) continue
+      env.logger.log('warn', 'gave up a leadership', {
+        topic,
+        partition,
+        cause: 'another replica can read its remote records, and this one cannot',
+      })
+      await this.#o.yieldLeadership({ topicId, partition, leaderEpoch, successors })
+    }
+  }
+}
+
+/** @param cause  continues the sentence, and may end with an advice */
+export function unreadableText(
+  { topic, partition }: LocalReplica,
+  { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
+  cause: string,
+): string {
+  const giveUp = `Only if they are lost for good: ottla topic delete-records ${topic}:${partition} --before ${endOffset}`
+  return `offsets ${startOffset} to ${endOffset - 1} of ${topic}-${partition} cannot be read: ${cause}. ${giveUp}`
+}
+
+/** For a node without tiered storage: a sentence for each log with remote records. */
+export function withoutStorageTexts(replicas: readonly LocalReplica[]): string[] {
+  const cause = `they are only in the archive, so ${NO_STORAGE_ADVICE}`
+  const tiered = replicas.filter(({ log }) => log.tiers.hasRemote)
+  return limitedSentences(
+    tiered.map(each => unreadableText(each, { startOffset: each.log.logStartOffset, endOffset: each.log.localStartOffset }, cause)),
+  )
+}
+
+/** @param sentences  those on partitions come last */
+export function limitedSentences(sentences: readonly string[]): string[] {
+  const restCount = sentences.length - MAX_SENTENCES
+  return restCount <= 1
+    ? [...sentences]
+    : [...sentences.slice(0, MAX_SENTENCES), `old records of ${restCount} more partitions cannot be read`]
+}
