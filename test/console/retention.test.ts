@@ -43,6 +43,15 @@ test.each([
   }),
 )
 
+test('a default of all brokers that is removed gives way to log.retention.hours', () =>
+  withNode(async ({ world, env }) => {
+    await using kafka = new Kafka(world.env('client'), { bootstrapServers: 'broker:9092' })
+    const [admin, target, name] = [kafka.admin(), { type: 'broker', name: '' } as const, 'log.retention.ms']
+    await admin.createTopics([{ name: 'plain' }])
+    await admin.incrementalAlterConfigs([{ ...target, operations: [{ operation: 'set', name, value: '-1' }] }])
+    expect(await retentionWarning(admin, { target, operations: [{ name }], nowMs: env.clock.wallTime() })).toContain('older than 7 days')
+  }))
+
 test.each([
   ['retention.ms', '360000', '360000 (6 minutes)'],
   ['retention.ms', '-1', '-1 (no limit)'],

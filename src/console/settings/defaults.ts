@@ -15,11 +15,17 @@ const UNLISTED_DEFAULTS: ReadonlyMap<string, readonly string[]> = new Map([
 export async function defaultOf(admin: Admin, { name, source, synonyms }: ConfigEntry): Promise<string | null> {
   const listed = synonyms.find(synonym => synonym.source !== source)
   const keys = UNLISTED_DEFAULTS.get(name)
-  if (listed !== undefined || keys === undefined) return listed?.value ?? null
+  if (listed !== undefined) return inTopicUnit(listed.name, listed.value)
+  if (keys === undefined) return null
   const values = await brokerSettings(admin, keys)
   const first = values.findIndex(value => value !== null)
-  const unitMs = unitMsOf(keys[first] ?? '')
-  return unitMs === undefined || unitMs === 1 ? (values[first] ?? null) : String(Math.max(-1, Number(values[first]) * unitMs))
+  return first === -1 ? null : inTopicUnit(keys[first]!, values[first]!)
+}
+
+/** Topics have their times in milliseconds, brokers also in minutes and hours. */
+function inTopicUnit(brokerKey: string, value: string | null): string | null {
+  const unitMs = unitMsOf(brokerKey) ?? 1
+  return value === null || unitMs === 1 ? value : String(Math.max(-1, Number(value) * unitMs))
 }
 
 /** Returns the values that one broker has. Null: it has none, or does not show it to this user. */
