@@ -121,3 +121,17 @@ test('a snapshot with another number of nodes, or on a disk, is refused', async 
   await expect(startCluster({ from, onDisk: true })).rejects.toThrow('leave out directory and onDisk')
   await expect(startCluster({ from: 'seed.ottla' as never })).rejects.toThrow('from must be a snapshot, as cluster.snapshot() returns it')
 })
+
+test('two clusters from one snapshot give out different producer ids', { timeout: 30_000 }, async () => {
+  const newProducerId = async ({ bootstrapServers }: { readonly bootstrapServers: string }, transactionalId: string) => {
+    await using kafka = new Kafka({ bootstrapServers })
+    await kafka.producer({ transactionalId }).transaction(() => undefined)
+    return (await kafka.admin().describeTransactions([transactionalId]))[0]!.producerId
+  }
+  await using original = await startCluster({ nodes: 1 })
+  await newProducerId(original, 'before')
+  const from = await original.snapshot()
+  await using first = await startCluster({ from })
+  await using second = await startCluster({ from })
+  expect(await newProducerId(first, 'after')).not.toBe(await newProducerId(second, 'after'))
+})
