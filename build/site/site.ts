@@ -17,7 +17,7 @@ const POLICY =
   "default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'"
 
 /** The modules that stand-ins.ts replaces. */
-const NEEDS_NODE = /^(node:.*|re2js|node-forge|.*\/(real\/clock|own-output|native\/package|portable-script)\.ts|\.\/time\.ts)$/
+const NEEDS_NODE = /^(node:.*|re2js|node-forge|.*\/(real\/clock|own-output|native\/binaries|portable-script)\.ts|\.\/time\.ts)$/
 
 async function bundleCluster(plugin: Plugin): Promise<OutputChunk> {
   const standIns: Plugin = {
@@ -34,7 +34,7 @@ async function bundleCluster(plugin: Plugin): Promise<OutputChunk> {
     transform: { target: BROWSERS },
     plugins: [standIns, plugin],
     onwarn(warning) {
-      // util/native/binaries.ts looks whether Node has zstd.
+      // compression/zstd.ts names functions that only later releases of Node have.
       if (warning.code !== 'IMPORT_IS_UNDEFINED') throw new Error(warning.message)
     },
   })

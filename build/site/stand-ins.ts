@@ -53,6 +53,10 @@ export function afterMicrotasks(callback: () => void): void {
   tasks.port2.postMessage(null)
 }
 
+/** A page has no native code: JavaScript computes the checksums. */
+export const loadBinary = (): undefined => undefined
+export const hasOwnZstd = (): boolean => false
+
 function unavailable(): never {
   throw new Error('This needs Node, and is not available in a browser')
 }
@@ -62,7 +66,6 @@ export {
   unavailable as default,
   unavailable as createDecipheriv,
   unavailable as createPrivateKey,
-  unavailable as loadNativePackage,
   unavailable as portableScript,
   unavailable as Readable,
   unavailable as RE2JSSyntaxException,
