@@ -143,12 +143,21 @@ console.log(value, error instanceof KafkaError, error instanceof ErrorOfClient, 
     RUN_MS,
   )
 
-  test(
-    'in jest, the cluster of the first test file serves the later ones in that worker, also with codecs that it has not used before',
-    () => {
+  test.each([
+    ['native', []],
+    ['portable', ['--require', './no-codecs.js']],
+  ])(
+    'in jest, the cluster of the first test file serves the later ones in that worker, also with %s codecs that it has not used before',
+    (_, flags) => {
       const imports = "const { expect, test } = require('ottla/jest')\nconst { Kafka } = require('ottla')\n"
       const files = {
         'jest.config.js': 'module.exports = {}',
+        // Jest has native code of its own, so `--no-addons` would stop it.
+        'no-codecs.js': `const { dlopen } = process
+process.dlopen = (module, file, ...rest) => {
+  if (/snappy|lz4|zstd/.test(file)) throw new Error('no binary')
+  return dlopen(module, file, ...rest)
+}`,
         'by-name.js': `const Sequencer = require('@jest/test-sequencer').default
 module.exports = class extends Sequencer { sort = tests => [...tests].sort((a, b) => (a.path < b.path ? -1 : 1)) }`,
         'in-one-worker/1.test.js': `${imports}test('starts it', async ({ kafka, topic }) => {
@@ -163,7 +172,7 @@ module.exports = class extends Sequencer { sort = tests => [...tests].sort((a, b
 }, 30_000)`,
       }
       const args = ['--runInBand', '--testSequencer', './by-name.js', 'in-one-worker']
-      const { status, output } = run(files, 'node_modules/jest/bin/jest.js', ...args)
+      const { status, output } = run(files, ...flags, 'node_modules/jest/bin/jest.js', ...args)
       expect(output).toMatch(/Tests: +5 passed, 5 total/)
       expect(output).not.toMatch(/torn down|did not exit/)
       expect(status).toBe(0)
