@@ -7,6 +7,10 @@
 export { ConfigError, parseProperties } from './config/config.ts'
 export type { NodeTls } from './config/given-tls.ts'
 export {
+  type AbortedRecords,
+  type DamagedPartition,
+  type MissingOffsets,
+  type ReplacedMetadata,
   type RestoredGroup,
   type RestoredPartition,
   type RestoredTopic,

@@ -4,6 +4,7 @@ export const OK = 0
 export const FAILED = 1
 export const USAGE = 2
 export const UNREACHABLE = 3
+export const NO_BACKUP = 4
 
 /** The command line is not valid. */
 export class UsageError extends Error {}

@@ -5,7 +5,9 @@ const EXAMPLES = `
 Examples:
   ottla restore s3://bucket/shop --data ./again                       shows what the newest moment has
   ottla restore s3://bucket/shop --data ./again -n 3 --execute        then: ottla start --data ./again -n 3
-  ottla restore /mnt/backup --prefix restored. -t 'orders*' --at 2h   topics as they were two hours ago, into a running cluster`
+  ottla restore /mnt/backup --prefix restored. -t 'orders*' --at 2h   topics as they were two hours ago, into a running cluster
+
+The exit code is 4 if the store answers and has no backup at that address, and 1 if it does not answer.`
 
 /** @param client  adds the options of commands that talk to a broker */
 export function addRestore(ottla: Command, client: (command: Command) => Command): void {
@@ -31,6 +33,7 @@ export function addRestore(ottla: Command, client: (command: Command) => Command
     .option('-r, --replication-factor <n>', 'replicas of each topic (default: as it had, or the number of nodes if that is less)')
     .option('--keep-records', 'give every topic retention.ms=-1 and retention.bytes=-1, so that old records are not deleted at once')
     .option('--accept-inconsistent', 'take the newest transactions and positions even if the end of some partition is missing')
+    .option('--skip-damaged', 'restore all that is intact of a damaged archive, and list the missing offsets')
     .option('--archive-key-file <file>', 'file with the key of an encrypted archive')
     .option('--cluster-secret-file <file>', 'file with the secret of the archived cluster; needed for its users if the archive has no key')
     .option('--execute', 'do it')

@@ -1,5 +1,5 @@
 // The text that `ottla restore` prints: the moment, its topics and groups, what is missing, and the next step.
-import type { RestoredTopic, RestoreOptions, RestoreReport } from '../../../src/index/archive/restore.ts'
+import type { MissingOffsets, RestoredTopic, RestoreOptions, RestoreReport } from '../../../src/index/archive/restore.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { table } from '../output/table.ts'
 import { pasted, visible } from '../output.ts'
@@ -14,7 +14,15 @@ export function reportText(report: RestoreReport, options: RestoreOptions): stri
   const age = ageMs < 3 * DAY_MS ? durationText(ageMs) : `${Math.round(ageMs / DAY_MS)} days`
   const head = `${executed ? 'Restored' : 'Would restore'} ${timeText(timeMs)} (${age} ago) of cluster ${archivedClusterId}.`
   const rows = table(['TOPIC', 'PARTITIONS', 'REPLICAS', 'OFFSETS', 'SIZE'], topics.map(rowOf)).trimEnd()
-  const parts = [[head], [topics.length === 0 ? 'No topics.' : rows], contentsOf(report), warningsOf(report), nextSteps(report, options)]
+  const warnings = [...damageWarnings(report), ...warningsOf(report, options)].map(line => `Warning: ${line}`)
+  const parts = [
+    [head],
+    [topics.length === 0 ? 'No topics.' : rows],
+    contentsOf(report),
+    damageOf(report),
+    warnings,
+    nextSteps(report, options),
+  ]
   return `${parts.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n')}\n`
 }
 
@@ -33,13 +41,51 @@ function contentsOf({ groups, users, aclCount, transactions: { committed, aborte
   ].filter(line => line !== false)
 }
 
+/** Lists every lost offset, and then the causes. */
+function damageOf({ damagedPartitions }: RestoreReport): string[] {
+  if (damagedPartitions.length === 0) return []
+  const rangeOf = ({ firstOffset, lastOffset }: Pick<MissingOffsets, 'firstOffset' | 'lastOffset'>) =>
+    firstOffset === lastOffset ? `${firstOffset}` : `${firstOffset} to ${lastOffset}`
+  const lines = damagedPartitions.flatMap(({ topic, partition, missing, aborted }) => [
+    `  ${topic}-${partition}: ${missing.map(rangeOf).join(', ')}`,
+    ...aborted.map(each => `    aborted, because its end may be lost: the transaction of producer ${each.producerId} at ${rangeOf(each)}`),
+  ])
+  const causes = new Set(damagedPartitions.flatMap(({ missing }) => missing.map(({ cause }) => `  ${cause}`)))
+  return ['Missing offsets:', ...lines, 'Causes:', ...causes]
+}
+
+const WHEN_DAMAGED: ReadonlyMap<string, string> = new Map([
+  [
+    '__consumer_offsets',
+    'Commits of groups are missing. A group may read records again, or have no position and follow auto.offset.reset.',
+  ],
+  ['__share_group_state', 'Acknowledgements of share groups are missing. A group may get records again, or have no position.'],
+  ['__transaction_state', 'Decisions on transactions are missing. An open transaction is aborted unless its commit is certain.'],
+  ['_schemas', 'Schemas are missing. Records that name them cannot be decoded, and the registry may give their ids to new schemas.'],
+])
+
+function damageWarnings({ damagedPartitions, mayHavePartialTransactions, replacedMetadata: replaced }: RestoreReport): string[] {
+  const warnings = [
+    ...[...WHEN_DAMAGED].map(([name, warning]) => damagedPartitions.some(({ topic }) => topic === name) && warning),
+    replaced !== null &&
+      `${replaced.cause}. Topics, settings, users and ACLs are those of ${replaced.isLater ? 'a later' : 'an earlier'} moment: ${replaced.object}.`,
+    replaced !== null &&
+      replaced.unnamedTopics.length > 0 &&
+      `The names and settings of these topics are lost: ${replaced.unnamedTopics.join(', ')}.`,
+    mayHavePartialTransactions &&
+      'Transactions may be restored in part: committed in some partitions, while their other records are missing or aborted.',
+  ]
+  return warnings.filter(line => line !== false)
+}
+
 const WHY_NO_USERS = {
   'left out': 'the archive has neither a key file nor a cluster secret to encrypt their credentials',
   'no cluster secret': 'their credentials are encrypted with the secret of the old cluster. Add --cluster-secret-file FILE',
   'wrong cluster secret': 'the cluster secret is not that of the old cluster',
 } as const
 
-function warningsOf({ timeMs, consistentTimeMs, topics, groups, damagedMoments, removedTopics, missingUsers }: RestoreReport): string[] {
+function warningsOf(report: RestoreReport, { skipDamaged }: RestoreOptions): string[] {
+  const { timeMs, consistentTimeMs, topics, groups, damagedMoments, removedTopics, missingUsers } = report
   const old = topics.filter(({ isPastRetention }) => isPastRetention).map(({ name }) => name)
   const behind = topics.flatMap(({ name, partitions }) =>
     partitions.flatMap(({ partition, behindSinceMs: sinceMs }) =>
@@ -48,6 +94,9 @@ function warningsOf({ timeMs, consistentTimeMs, topics, groups, damagedMoments, 
   )
   const warnings = [
     damagedMoments.length > 0 && `${counted(damagedMoments.length, 'later moment')} cannot be read: ${damagedMoments.at(-1)!.cause}.`,
+    skipDamaged !== true &&
+      damagedMoments.some(({ cause }) => cause.includes('metadata/')) &&
+      '--skip-damaged restores the later records with the metadata of another moment.',
     behind.length > 0 && `These partitions end earlier: ${some(behind)}.`,
     consistentTimeMs === null &&
       'This moment is not consistent. Transactions may lack records, and groups may be ahead of what they wrote.',
@@ -60,7 +109,7 @@ function warningsOf({ timeMs, consistentTimeMs, topics, groups, damagedMoments, 
     old.length > 0 && `Retention will delete old records of ${namesText(old)} within minutes. --keep-records prevents that.`,
     ...groups.map(({ groupId, refusal }) => refusal !== null && `The positions of ${visible(groupId)} were not set: ${refusal}.`),
   ]
-  return warnings.filter(line => line !== false).map(line => `Warning: ${line}`)
+  return warnings.filter(line => line !== false)
 }
 
 function nextSteps({ executed, clusterId }: RestoreReport, { dataDirectory, nodes = 1 }: RestoreOptions): string[] {

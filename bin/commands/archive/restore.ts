@@ -3,7 +3,7 @@ import { type RestoreOptions, type RestoreProgress, type RestoreReport, restore 
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
 import { parseTime } from '../../../src/index/command-line/written-time.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
-import { UsageError, whole } from '../failure.ts'
+import { NO_BACKUP, UsageError, whole } from '../failure.ts'
 import { print, printJson, remark, remarkInPlace } from '../output.ts'
 import { parseTopics } from '../records/topic-choice.ts'
 import { MOST_NODES } from '../start/start.ts'
@@ -19,6 +19,7 @@ export interface RestoreFlags extends ClientOptions {
   readonly replicationFactor?: string
   readonly keepRecords?: true
   readonly acceptInconsistent?: true
+  readonly skipDamaged?: true
   readonly archiveKeyFile?: string
   readonly clusterSecretFile?: string
   readonly execute?: true
@@ -62,6 +63,7 @@ function optionsOf(archive: string, flags: RestoreFlags): RestoreOptions {
     clusterSecretFile: flags.clusterSecretFile,
     keepRecords: flags.keepRecords === true,
     acceptInconsistent: flags.acceptInconsistent === true,
+    skipDamaged: flags.skipDamaged === true,
     execute: flags.execute === true,
   }
 }
@@ -96,6 +98,7 @@ async function untilSignal(options: RestoreOptions): Promise<RestoreReport> {
 
 /** The command line's advice for these codes is about a broker or about `ottla start`. The messages of a restore have their own. */
 function withoutAdvice(error: Error & { readonly codeName?: string }): Error {
+  if ('isWithoutBackup' in error) return Object.assign(new Error(error.message), { exitCode: NO_BACKUP })
   return error.name === 'EnvError' || error.codeName === 'TOPIC_ALREADY_EXISTS' || error.codeName === 'UNSUPPORTED_VERSION'
     ? new Error(error.message)
     : error

@@ -27,7 +27,14 @@ export interface GroupTargets {
 export async function restoredGroups(log: AsyncIterable<Buffer>, targets: GroupTargets): Promise<RecordOfGroup[]> {
   const offsets = new CommittedOffsets()
   const groups = new Map<string, RecordOfGroup>()
-  const keep = (key: string, record: RecordOfGroup) => (record.value === null ? groups.delete(key) : groups.set(key, record))
+  // A group that changes its kind deletes its old records, but the archive may have lost that batch.
+  const kinds = new Map<string, string>()
+  const kindOf = (record: RecordOfGroup): string => ('kind' in record ? record.kind : 'classic')
+  const keep = (key: string, record: RecordOfGroup): void => {
+    if (record.value === null) return void groups.delete(key)
+    groups.set(key, record)
+    kinds.set(record.groupId, kindOf(record))
+  }
   const memberless = { members: [], protocol: null, leader: null, currentStateTimestamp: targets.nowMs }
   const reader = new GroupLogReader({
     offset: record => offsets.replay(record),
@@ -36,7 +43,8 @@ export async function restoredGroups(log: AsyncIterable<Buffer>, targets: GroupT
     member: record => outlivesMembers(record) && keep(`${record.kind} ${record.type} ${record.groupId}`, limitedTopics(record, targets)),
   })
   for await (const chunk of log) reader.read(chunk)
-  return [...groups.values(), ...offsets.groupIds().flatMap(groupId => positionsOf(groupId, offsets, targets))]
+  const current = [...groups.values()].filter(record => kindOf(record) === kinds.get(record.groupId))
+  return [...current, ...offsets.groupIds().flatMap(groupId => positionsOf(groupId, offsets, targets))]
 }
 
 /** The record `topics` of a consumer group is the regular expression of a member. */

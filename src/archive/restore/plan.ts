@@ -1,19 +1,22 @@
 // The plan of a restore: the topics with the batches of each log, and the groups. Making it changes nothing, and reads only
-// notes, metadata and the internal topics. nodes.ts writes a plan into data directories, and running-cluster.ts into a cluster.
+// notes, metadata and the internal topics; with `skipsDamaged` it reads all records. nodes.ts writes a plan into data directories,
+// and running-cluster.ts into a cluster.
 import { OFFSETS_TOPIC, type RecordOfGroup } from '../../coordinators/group/records.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { SHARE_TOPIC, type ShareRecord } from '../../coordinators/share-state/records.ts'
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { type Clock, EnvError } from '../../env/env.ts'
-import type { ObjectStore } from '../../env/objects.ts'
 import { type MetadataImage, type TopicImage, topicResource } from '../../metadata/image/image.ts'
 import { LEADER_EPOCH_STEP } from '../../node/recovery/plan.ts'
 import { forEachAtOnce } from '../../util/at-once.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, partitionIn, sizeOf } from '../format/catalogue.ts'
 import type { Moment } from '../format/notes.ts'
+import { type DamagedLog, findDamage, isHole, type NamedLog, readLog } from './archived-log.ts'
 import { type GroupTargets, restoredGroups, restoredShares } from './groups.ts'
-import { findSource, readLog, type Source, type SourceOptions, withRetries } from './source.ts'
+import type { RestoreArchive } from './opening.ts'
+import type { DamagedPartition } from './report.ts'
+import { findSource, type Source, type SourceOptions } from './source.ts'
 import { type OpenTransactions, readOpenTransactions, withEndedTransactions } from './transactions.ts'
 
 export const SCHEMAS_TOPIC = '_schemas'
@@ -27,8 +30,6 @@ export interface PlanOptions extends SourceOptions {
   readonly withSchemas: boolean
   /** True: every topic gets retention.ms=-1 and retention.bytes=-1. */
   readonly endsRetention?: boolean | undefined
-  /** Topics whose records were removed from the archive. */
-  readonly removed?: ReadonlySet<Uuid> | undefined
 }
 
 export interface RestorePlan {
@@ -38,6 +39,8 @@ export interface RestorePlan {
   /** Names of wanted topics that were removed from the archive. */
   readonly removedTopics: readonly string[]
   readonly transactions: OpenTransactions
+  /** The logs with lost offsets, also those of the internal topics. */
+  readonly damaged: readonly DamagedPartition[]
   /** The records of each partition of __consumer_offsets, and of __share_group_state. */
   readonly groups: readonly (readonly RecordOfGroup[])[]
   readonly shares: readonly (readonly ShareRecord[])[]
@@ -63,22 +66,35 @@ export interface PlannedLog extends Pick<ArchivedPartition, 'partition' | 'logSt
 }
 
 /** @throws EnvError ENOENT if the archive has no such time or topic; ECORRUPT; the errors of the store */
-export async function planRestore(clock: Clock, archive: ObjectStore, options: PlanOptions): Promise<RestorePlan> {
-  const store = withRetries(clock, archive)
+export async function planRestore(clock: Clock, archive: RestoreArchive, options: PlanOptions): Promise<RestorePlan> {
+  const { store } = archive
   const source = await findSource(store, options)
   const cut = source.consistent ?? { ...source.latest, image: source.image }
-  const stateTopic = cut.image.topics.get(TRANSACTIONS_TOPIC)
-  const stateLogs = stateTopic?.partitions.map(({ partition }) =>
-    readLog(store, TRANSACTIONS_TOPIC, archivedLog(cut, stateTopic, partition)),
-  )
-  const transactions = await readOpenTransactions(stateLogs ?? [])
-  const reading = { store, cut, transactions }
-
   const wanted = chooseTopics(source, options)
-  const isRemoved = ({ topicId }: TopicImage) => options.removed?.has(topicId) === true
-  const topics = wanted
-    .filter(topic => !isRemoved(topic))
-    .map(topic => ({ ...plannedTopic(source.image, topic, options), logs: plannedLogs(topic, source.latest, reading) }))
+  const isRemoved = ({ topicId }: TopicImage) => archive.removedTopics.has(topicId)
+  const restored = wanted.filter(topic => !isRemoved(topic))
+  const internalLogs = (name: string) => archivedLogs(cut, cut.image.topics.get(name))
+  const logs = [
+    ...restored.flatMap(topic => archivedLogs(source.latest, topic)),
+    ...[OFFSETS_TOPIC, SHARE_TOPIC, TRANSACTIONS_TOPIC].flatMap(internalLogs),
+  ]
+  const damages = new Map<string, DamagedLog | undefined>()
+  if (options.skipsDamaged === true)
+    await forEachAtOnce(logs, LOGS_AT_ONCE, async log => void damages.set(keyOf(log), await findDamage(archive, log)))
+  const damaged = logs.flatMap(log => damageIn(log, damages.get(keyOf(log))))
+  const read = (log: NamedLog) => readLog(store, log, damages.get(keyOf(log)))
+  const transactions = await readOpenTransactions(
+    internalLogs(TRANSACTIONS_TOPIC).map(log => ({
+      batches: read(log),
+      certainFromOffset: damages.get(keyOf(log))?.parts.findLast(isHole)?.lastOffset ?? 0,
+    })),
+  )
+  const reading = { read, cut, transactions }
+
+  const topics = restored.map(topic => ({
+    ...plannedTopic(source.image, topic, options),
+    logs: plannedLogs(topic, source.latest, reading),
+  }))
   const targets: GroupTargets = {
     topicIds: new Map([...cut.image.topics.values()].map(({ name, topicId }) => [name, topicId])),
     endOffsets: new Map(topics.map(({ topicId, logs }) => [topicId, logs.map(({ endOffset }) => endOffset)])),
@@ -88,7 +104,16 @@ export async function planRestore(clock: Clock, archive: ObjectStore, options: P
   const shares = await readInternal(SHARE_TOPIC, reading, log => restoredShares(log, targets))
   const removedTopics = wanted.filter(isRemoved).map(({ name }) => name)
   const kept = options.topics === undefined ? groups : withPositions(groups, shares)
-  return { source, topics, removedTopics, transactions, groups: kept, shares }
+  return { source, topics, removedTopics, transactions, damaged, groups: kept, shares }
+}
+
+const keyOf = ({ topicId, partition }: ArchivedPartition): string => `${topicId} ${partition}`
+
+/** Returns nothing if the log has lost no offset. */
+function damageIn({ topic, partition }: NamedLog, damage: DamagedLog | undefined): DamagedPartition[] {
+  const missing = damage?.parts.filter(isHole).map(({ mayHideMarker: _, ...offsets }) => offsets) ?? []
+  const aborted = damage?.aborted.map(({ hole: _, ...records }) => records) ?? []
+  return missing.length === 0 ? [] : [{ topic, partition, missing, aborted }]
 }
 
 function chooseTopics({ image, latest }: Source, { topics: wanted, withSchemas }: PlanOptions): TopicImage[] {
@@ -128,13 +153,13 @@ export function plannedTopic(
 }
 
 interface Reading {
-  readonly store: ObjectStore
+  readonly read: (log: NamedLog) => AsyncIterable<Buffer>
   /** The moment of transactions and groups. */
   readonly cut: Moment & { readonly image: MetadataImage }
   readonly transactions: OpenTransactions
 }
 
-function plannedLogs(topic: TopicImage, moment: Moment, { store, cut, transactions }: Reading) {
+function plannedLogs(topic: TopicImage, moment: Moment, { read, cut, transactions }: Reading) {
   return topic.partitions.map(state => {
     const log = archivedLog(moment, topic, state.partition)
     const { partition, logStartOffset, endOffset, behindSinceMs, extents } = log
@@ -142,15 +167,20 @@ function plannedLogs(topic: TopicImage, moment: Moment, { store, cut, transactio
     const consistentEndOffset = archivedLog(cut, topic, partition).endOffset
     const ending = { committing: transactions.committing, consistentEndOffset, endOffset, leaderEpoch, timeMs: moment.note.timeMs }
     const facts = { sizeBytes: sizeOf(extents), oldestTimestamp: extents[0]?.maxTimestamp ?? -1 }
-    const batches = (): AsyncIterable<Buffer> => withEndedTransactions(readLog(store, topic.name, log), ending)
+    const batches = (): AsyncIterable<Buffer> => withEndedTransactions(read(log), ending)
     return { partition, logStartOffset, endOffset, behindSinceMs, leaderEpoch, ...facts, batches } satisfies PlannedLog
   })
 }
 
 /** The catalogue lacks a partition that was created after the cut. */
-function archivedLog({ catalogue }: Moment, { topicId }: TopicImage, partition: number): ArchivedPartition {
+function archivedLog({ catalogue }: Moment, { name, topicId }: TopicImage, partition: number): NamedLog {
   const id = { topicId, partition }
-  return partitionIn(catalogue, id) ?? { ...id, logStartOffset: 0, endOffset: 0, epochs: [], behindSinceMs: null, extents: [] }
+  const log = partitionIn(catalogue, id) ?? { ...id, logStartOffset: 0, endOffset: 0, epochs: [], behindSinceMs: null, extents: [] }
+  return { ...log, topic: name }
+}
+
+function archivedLogs(moment: Moment, topic: TopicImage | undefined): NamedLog[] {
+  return topic?.partitions.map(({ partition }) => archivedLog(moment, topic, partition)) ?? []
 }
 
 /** Returns the result of `read` for each partition of an internal topic, up to the cut. */

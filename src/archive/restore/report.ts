@@ -1,5 +1,6 @@
 // The report of a restore, before and after it is carried out.
 import type { RecordOfGroup } from '../../coordinators/group/records.ts'
+import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { configOf } from './nodes.ts'
 import type { PlannedTopic, RestorePlan } from './plan.ts'
 import { sizeOfTopic } from './progress.ts'
@@ -23,6 +24,15 @@ export interface RestoreReport {
   readonly consistentTimeMs: number | null
   /** Moments after `timeMs` that are damaged in the archive, the newest first. */
   readonly damagedMoments: readonly { readonly timeMs: number; readonly cause: string }[]
+  /** The offsets that `skipDamaged` has left out, by topic and partition, also in Kafka's internal topics. Empty if none is lost. */
+  readonly damagedPartitions: readonly DamagedPartition[]
+  /**
+   * True if the cluster used transactions, and `skipDamaged` has left something out. A transaction may then be committed in some
+   * partitions, while its records in a damaged one are missing or aborted.
+   */
+  readonly mayHavePartialTransactions: boolean
+  /** Says which metadata `skipDamaged` has taken for the lost ones of the moment; null if the moment has its own. */
+  readonly replacedMetadata: ReplacedMetadata | null
   /** By name, without Kafka's internal topics. */
   readonly topics: readonly RestoredTopic[]
   /** Topics that the cluster had, but that were removed from the archive. */
@@ -40,6 +50,50 @@ export interface RestoreReport {
   } | null
   /** The number of ACLs. */
   readonly aclCount: number
+}
+
+/** A partition that has lost records in a damaged or missing object. All other records keep their offsets. */
+export interface DamagedPartition {
+  /** The name of the topic in the archive. */
+  readonly topic: string
+  /** Its number. */
+  readonly partition: number
+  /** Ascending. */
+  readonly missing: readonly MissingOffsets[]
+  /** Transactions that are restored as aborted in this partition, because their end may lie among the missing offsets. */
+  readonly aborted: readonly AbortedRecords[]
+}
+
+/** Offsets whose records are lost. */
+export interface MissingOffsets {
+  /** The first lost offset. */
+  readonly firstOffset: number
+  /** The last lost offset. */
+  readonly lastOffset: number
+  /** Names the object and its damage. */
+  readonly cause: string
+}
+
+/** The intact records of a transaction whose end is lost. Only consumers with `read_uncommitted` get them. */
+export interface AbortedRecords {
+  /** The id that their producer had. */
+  readonly producerId: number
+  /** The offset of the first record. */
+  readonly firstOffset: number
+  /** The offset of the last record. Records of other producers may lie between the two. */
+  readonly lastOffset: number
+}
+
+/** The metadata of another moment: its topics, settings, users and ACLs. */
+export interface ReplacedMetadata {
+  /** Names the object with the moment's own metadata, and its damage. */
+  readonly cause: string
+  /** The name of the object that was taken. */
+  readonly object: string
+  /** True if that object is newer than the moment. */
+  readonly isLater: boolean
+  /** The names, `unnamed-` and an id, of the topics that only the lost metadata knew. They may be Kafka's internal topics. */
+  readonly unnamedTopics: readonly string[]
 }
 
 /** A topic of a restore. */
@@ -82,7 +136,7 @@ export interface RestoredGroup {
 
 /** Returns the report of a preview for a directory. @param topics  those of the plan, with their new number of replicas */
 export function reportOf(plan: RestorePlan, topics: readonly PlannedTopic[], nowMs: number): RestoreReport {
-  const { latest, consistent, lost, image, missingUsers } = plan.source
+  const { latest, consistent, lost, image, missingUsers, replaced } = plan.source
   const isPastRetention = (topic: PlannedTopic): boolean => {
     const { cleanupPolicy, retentionMs } = configOf(topic, image)
     const isOld = topic.logs.some(({ oldestTimestamp }) => oldestTimestamp >= 0 && nowMs - oldestTimestamp > retentionMs)
@@ -95,6 +149,10 @@ export function reportOf(plan: RestorePlan, topics: readonly PlannedTopic[], now
     timeMs: latest.note.timeMs,
     consistentTimeMs: consistent?.note.timeMs ?? null,
     damagedMoments: lost.map(({ note, cause }) => ({ timeMs: note.timeMs, cause })),
+    damagedPartitions: plan.damaged,
+    // Other metadata may not know the topic of transactions by its name.
+    mayHavePartialTransactions: image.topics.has(TRANSACTIONS_TOPIC) ? plan.damaged.length > 0 : (replaced?.unnamedTopics.length ?? 0) > 0,
+    replacedMetadata: replaced ?? null,
     topics: topics.map(topic => ({
       name: topic.name,
       archivedName: topic.name,

@@ -3,10 +3,9 @@
 import type { KafkaSettings } from '../../client/kafka.ts'
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { type Env, EnvError } from '../../env/env.ts'
-import type { ObjectStore } from '../../env/objects.ts'
-import { openArchive } from '../format/open.ts'
 import { restoreDirectory } from './directory.ts'
 import { type NodeTarget, refuseUsedDirectory, restoreNodes, topicsOfCluster } from './nodes.ts'
+import { type RestoreArchive, withArchive } from './opening.ts'
 import { type PlanOptions, planRestore } from './plan.ts'
 import type { ProgressOptions } from './progress.ts'
 import { type RestoreReport, reportOf } from './report.ts'
@@ -36,22 +35,12 @@ export async function restoreArchive(env: Env, options: ArchiveRestore): Promise
   const { target, signal } = options
   signal?.throwIfAborted()
   if ('directory' in target) await refuseUsedDirectory(env.disk, target.directory)
-  const { store, removedTopics } = await openArchive(env, { address: options.archive, keyFile: options.keyFile })
-  const stop = () => void store.close()
-  signal?.addEventListener('abort', stop)
-  try {
-    return await restoreFrom(env, store, { ...options, removed: removedTopics })
-  } catch (error) {
-    throw signal?.aborted === true && error instanceof EnvError && error.code === 'ECANCELED' ? signal.reason : error
-  } finally {
-    signal?.removeEventListener('abort', stop)
-    await store.close()
-  }
+  return withArchive(env, { ...options, address: options.archive }, archive => restoreFrom(env, archive, options))
 }
 
-async function restoreFrom(env: Env, store: ObjectStore, options: ArchiveRestore): Promise<RestoreReport> {
+async function restoreFrom(env: Env, archive: RestoreArchive, options: ArchiveRestore): Promise<RestoreReport> {
   const { target } = options
-  const plan = await planRestore(env.clock, store, { ...options, withSchemas: !('cluster' in target) })
+  const plan = await planRestore(env.clock, archive, { ...options, withSchemas: !('cluster' in target) })
   if (options.executes && options.acceptsInconsistent !== true) refuseHalfTransactions(plan.source)
   if ('cluster' in target) return restoreIntoCluster(env, plan, { ...options, ...target })
   if (plan.source.missingUsers?.cause === 'wrong cluster secret')

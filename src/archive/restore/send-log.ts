@@ -8,7 +8,7 @@ import type { TopicPartition } from '../../protocol/assignment/topic-partition.t
 import * as batch from '../../protocol/batch.ts'
 import * as errors from '../../protocol/errors.ts'
 import { FIRST_RESTORED_PRODUCER_ID, MAX_OFFSET_STEP } from '../../protocol/stored/restored-batches.ts'
-import { emptyBatch } from './source.ts'
+import { emptyBatch } from './archived-log.ts'
 
 const REQUEST_BYTES = 1024 * 1024
 /** The last version that names topics. */

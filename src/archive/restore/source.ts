@@ -1,19 +1,21 @@
-// The moment of an archive that a restore brings back, and the records of its logs.
-import { type Clock, EnvError, sleep } from '../../env/env.ts'
-import { GrowingPause } from '../../env/growing-pause.ts'
+// The moment of an archive that a restore brings back.
+import { EnvError } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
-import * as batch from '../../protocol/batch.ts'
-import { CODEC_NONE } from '../../protocol/compression.ts'
-import { encodeBatch } from '../../protocol/records.ts'
-import { readPartition } from '../format/batches.ts'
-import { type ArchivedPartition, isCovered } from '../format/catalogue.ts'
 import { isLost } from '../format/envelope.ts'
 import { type ArchivedMetadata, readMetadata } from '../format/metadata.ts'
-import { compareStamps, type NoteName } from '../format/names.ts'
+import { compareStamps, METADATA, type NoteName } from '../format/names.ts'
 import { findMoment, type LostNote, listNotes, type Moment, type NoteHeader, readMoment, readNote } from '../format/notes.ts'
+import { nearestMetadata } from './damage/nearest-metadata.ts'
+import { isEmpty, NoBackupError, SKIP_ADVICE } from './opening.ts'
+import type { ReplacedMetadata } from './report.ts'
 
-export interface Source extends ArchivedMetadata {
+interface MetadataOfMoment extends ArchivedMetadata {
+  /** Undefined if the metadata are the moment's own. */
+  readonly replaced?: ReplacedMetadata | undefined
+}
+
+export interface Source extends MetadataOfMoment {
   /** The last note at or before the wanted time. Records and metadata come from it. */
   readonly latest: Moment
   /** The last consistent note up to that one, from which transactions and groups come. Undefined if none is known or wanted. */
@@ -29,39 +31,58 @@ export interface SourceOptions {
   readonly acceptsInconsistent?: boolean | undefined
   /** As in `readMetadata`. */
   readonly clusterSecret?: string | undefined
+  /** True: the intact records of damaged objects are restored, and other metadata stand in for lost ones. */
+  readonly skipsDamaged?: boolean | undefined
 }
 
-/** @throws EnvError ENOENT if the archive has no note for that time; the errors of the store */
-export async function findSource(store: ObjectStore, { atMs, acceptsInconsistent, clusterSecret }: SourceOptions): Promise<Source> {
+/** @throws NoBackupError; EnvError ENOENT if the archive has no note for that time; the errors of the store */
+export async function findSource(store: ObjectStore, options: SourceOptions): Promise<Source> {
+  const { atMs, acceptsInconsistent, clusterSecret, skipsDamaged } = options
   const { moment, lost: newer } = await findMoment(store, atMs)
   const lost = [...newer]
-  const found = moment && (await newestWhole(store, moment.note, { fits: () => true, lost, clusterSecret }))
-  if (found === undefined) throw await whyNoMoment(store, lost)
-  const { image, missingUsers, ...latest } = found
+  const found = moment && (await newestWhole(store, moment.note, { fits: () => true, lost, clusterSecret, skipsDamaged }))
+  if (found === undefined) throw await whyNoMoment(store, lost, options)
+  const { image, missingUsers, replaced, ...latest } = found
   const { isConsistent, lastConsistent } = latest.note
   const earlier = isConsistent || acceptsInconsistent === true ? null : lastConsistent
-  const consistent = earlier && (await newestWhole(store, earlier, { fits: note => note.isConsistent, lost: [] }))
-  return { image, missingUsers, latest, consistent: isConsistent ? found : (consistent ?? undefined), lost }
+  const consistent = earlier && (await newestWhole(store, earlier, { fits: note => note.isConsistent, lost: [], skipsDamaged }))
+  return { image, missingUsers, replaced, latest, consistent: isConsistent ? found : (consistent ?? undefined), lost }
 }
 
-interface Search extends Pick<SourceOptions, 'clusterSecret'> {
+interface Search extends Pick<SourceOptions, 'clusterSecret' | 'skipsDamaged'> {
   readonly fits: (note: NoteHeader) => boolean
   /** Gets the notes that cannot be used. */
   readonly lost: LostNote[]
 }
 
+/** The cluster has no intact metadata at all, so no earlier moment can help. */
+class NoMetadataError extends EnvError {}
+
 /** Returns the newest moment up to the note `from` that fits, and that can be read with its metadata. */
-async function newestWhole(store: ObjectStore, from: NoteName, search: Search): Promise<(Moment & ArchivedMetadata) | undefined> {
+async function newestWhole(store: ObjectStore, from: NoteName, search: Search): Promise<(Moment & MetadataOfMoment) | undefined> {
   for await (const name of notesFrom(store, from)) {
     try {
       const note = await readNote(store, name)
-      if (search.fits(note)) return { ...(await readMetadata(store, note.metadata, search)), ...(await readMoment(store, name)) }
+      if (search.fits(note)) return await withMetadata(store, note, search)
     } catch (error) {
-      if (!isLost(error)) throw error
+      if (!isLost(error) || error instanceof NoMetadataError) throw error
       search.lost.push({ note: name, cause: error.message })
     }
   }
   return undefined
+}
+
+async function withMetadata(store: ObjectStore, note: NoteHeader, search: Search): Promise<Moment & MetadataOfMoment> {
+  const own = await readMetadata(store, note.metadata, search).catch((error: unknown) => {
+    if (isLost(error) && search.skipsDamaged === true) return error
+    throw error
+  })
+  const moment = await readMoment(store, note)
+  if (!(own instanceof EnvError)) return { ...own, ...moment }
+  const nearest = await nearestMetadata(store, moment, search)
+  if (nearest === undefined) throw new NoMetadataError('ECORRUPT', `${own.message}. No other object under ${METADATA} is intact.`)
+  const { replacement, ...metadata } = nearest
+  return { ...metadata, ...moment, replaced: { ...replacement, cause: own.message } }
 }
 
 /** A listing may still lack the first one. */
@@ -70,73 +91,18 @@ async function* notesFrom(store: ObjectStore, from: NoteName): AsyncGenerator<No
   for await (const name of listNotes(store)) if (compareStamps(name, from) < 0) yield name
 }
 
-async function whyNoMoment(store: ObjectStore, lost: readonly LostNote[]): Promise<EnvError> {
-  if (lost.length > 0) return new EnvError('ECORRUPT', `${store.address} has no moment that can be read: ${lost[0]!.cause}`)
+async function whyNoMoment(store: ObjectStore, lost: readonly LostNote[], { skipsDamaged }: SourceOptions): Promise<EnvError> {
+  if (lost.length > 0) {
+    const { cause } = lost[0]!
+    const advice = skipsDamaged !== true && cause.includes(METADATA) ? `. If the archive has other metadata, ${SKIP_ADVICE}` : ''
+    return new EnvError('ECORRUPT', `${store.address} has no moment that can be read: ${cause}${advice}`)
+  }
   let oldestMs = Number.POSITIVE_INFINITY
   for await (const { timeMs } of listNotes(store)) oldestMs = Math.min(oldestMs, timeMs)
-  if (oldestMs === Number.POSITIVE_INFINITY)
-    return new EnvError('ENOENT', `${store.address} has no backup yet. Its cluster has not finished the first copy.`)
+  if (oldestMs === Number.POSITIVE_INFINITY) {
+    const message = `${store.address} has no backup yet. Its cluster has not finished the first copy`
+    if (await isEmpty(store)) return new NoBackupError('ENOENT', `${message}.`)
+    return new EnvError('ENOENT', `${message}, or the objects under notes/ are lost: the archive has records.`)
+  }
   return new EnvError('ENOENT', `${store.address} begins at ${new Date(oldestMs).toISOString()}. Name that time or a later one.`)
-}
-
-/**
- * Yields the batches of a log. They end exactly at `endOffset`.
- * @throws EnvError ECORRUPT if an object is missing or damaged; the errors of the store
- */
-export async function* readLog(store: ObjectStore, topic: string, log: ArchivedPartition): AsyncGenerator<Buffer> {
-  const { logStartOffset, endOffset } = log
-  let last = { endOffset: logStartOffset, leaderEpoch: 0 }
-  try {
-    if (!isCovered(log)) throw new EnvError('ECORRUPT', `${store.address} lacks some of its offsets`)
-    for await (const chunk of readPartition(store, log)) {
-      last = endOf(chunk)
-      yield chunk
-    }
-  } catch (cause) {
-    if (!isLost(cause)) throw cause
-    const advice = 'Restore an earlier time, or only the other topics. `ottla archive verify` lists all damage.'
-    throw new EnvError('ECORRUPT', `${topic}-${log.partition} cannot be restored: ${cause.message}. ${advice}`, { cause })
-  }
-  // Compaction has removed the last records. Without a batch there, their offsets would be given to new ones.
-  if (last.endOffset < endOffset) yield emptyBatch({ baseOffset: endOffset - 1, endOffset, leaderEpoch: last.leaderEpoch })
-}
-
-/** Returns the offset after the last of these batches, and its leader epoch. */
-export function endOf(chunk: Buffer): { readonly endOffset: number; readonly leaderEpoch: number } {
-  let last = 0
-  for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) last = p
-  return { endOffset: batch.lastOffset(chunk, last) + 1, leaderEpoch: batch.leaderEpoch(chunk, last) }
-}
-
-/** A batch that takes up offsets and has no records, as compaction leaves it. */
-export function emptyBatch(o: { readonly baseOffset: number; readonly endOffset: number; readonly leaderEpoch: number }): Buffer {
-  const b = encodeBatch({ records: [], codec: CODEC_NONE, baseOffset: o.baseOffset, leaderEpoch: o.leaderEpoch })
-  batch.setLastOffsetDelta(b, 0, o.endOffset - o.baseOffset - 1)
-  batch.setCrc(b, 0)
-  return b
-}
-
-const RETRY_FOR_MS = 120_000
-/** The codes of src/env/objects.ts after which another attempt cannot succeed. */
-const LASTING: ReadonlySet<string> = new Set(['ENOENT', 'EINVAL', 'EACCES', 'ENXIO', 'ECORRUPT', 'ENOKEY', 'ECANCELED'])
-
-/** The same store, whose `get` waits two minutes for a store that is away. A short outage must not undo hours of copying. */
-export function withRetries(clock: Clock, store: ObjectStore): ObjectStore {
-  return {
-    address: store.address,
-    put: (name, body, options) => store.put(name, body, options),
-    list: options => store.list(options),
-    delete: name => store.delete(name),
-    close: () => store.close(),
-    async get(name, range) {
-      const pause = new GrowingPause({ firstMs: 100, longestMs: 5000 })
-      for (const untilMs = clock.now() + RETRY_FOR_MS; ; await sleep(clock, pause.next())) {
-        try {
-          return await store.get(name, range)
-        } catch (error) {
-          if (!(error instanceof EnvError) || LASTING.has(error.code) || clock.now() >= untilMs) throw error
-        }
-      }
-    },
-  }
 }

@@ -17,13 +17,21 @@ export interface OpenTransactions {
   readonly abortedCount: number
 }
 
-/** @param logs  the batches of each partition of __transaction_state, up to the consistent cut */
-export async function readOpenTransactions(logs: Iterable<AsyncIterable<Buffer>>): Promise<OpenTransactions> {
+/** A partition of __transaction_state, up to the consistent cut. */
+export interface StateLog {
+  readonly batches: AsyncIterable<Buffer>
+  /** Lost records may have replaced those before this offset. No buffer has batches from both sides of it. */
+  readonly certainFromOffset: number
+}
+
+export async function readOpenTransactions(logs: Iterable<StateLog>): Promise<OpenTransactions> {
   const open = new Map<string, Transaction>()
-  for (const log of logs) {
-    for await (const chunk of log) {
+  for (const { batches, certainFromOffset } of logs) {
+    for await (const chunk of batches) {
+      // An outdated decision to commit would commit the producer's next transaction.
+      const doubt = batch.baseOffset(chunk, 0) < certainFromOffset ? ({ status: 'Ongoing' } as const) : {}
       for (const { transactionalId, value } of readTransactionRecords(chunk)) {
-        if (value !== null && value.partitions.size > 0) open.set(transactionalId, value)
+        if (value !== null && value.partitions.size > 0) open.set(transactionalId, { ...value, ...doubt })
         else open.delete(transactionalId)
       }
     }
@@ -83,7 +91,10 @@ function isWhole(producerId: number, { firstOffset }: OpenInLog, { committing, c
   return firstOffset < consistentEndOffset && committing.has(producerId)
 }
 
-function markerAt(marker: TxnMarker, at: { readonly offset: number; readonly leaderEpoch: number; readonly timestamp: number }): Buffer {
+export function markerAt(
+  marker: TxnMarker,
+  at: { readonly offset: number; readonly leaderEpoch: number; readonly timestamp: number },
+): Buffer {
   const b = encodeTxnMarker({ ...marker, timestamp: at.timestamp })
   batch.setBaseOffset(b, 0, at.offset)
   batch.setLeaderEpoch(b, 0, at.leaderEpoch)

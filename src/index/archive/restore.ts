@@ -23,7 +23,16 @@ import {
 } from '../../util/input/shape.ts'
 
 export type { RestoreProgress } from '../../archive/restore/progress.ts'
-export type { RestoredGroup, RestoredPartition, RestoredTopic, RestoreReport } from '../../archive/restore/report.ts'
+export type {
+  AbortedRecords,
+  DamagedPartition,
+  MissingOffsets,
+  ReplacedMetadata,
+  RestoredGroup,
+  RestoredPartition,
+  RestoredTopic,
+  RestoreReport,
+} from '../../archive/restore/report.ts'
 
 const MOST_NODES = 9
 const PATTERN = having('exec', 'a RegExp')
@@ -62,6 +71,11 @@ const RESTORE_OPTIONS = {
    * such a partition may then come back in half. Default: false, which takes them from the last consistent moment.
    */
   acceptInconsistent: option(flag, false),
+  /**
+   * Restores all that is intact of an archive with damaged or missing objects. `damagedPartitions` of the report lists the lost offsets,
+   * and transactions whose end is lost are aborted. A preview then reads all records, and a restore reads them twice. Default: false.
+   */
+  skipDamaged: option(flag, false),
   /** Carries the restore out. Default: false, which only reports what it would bring back. */
   execute: option(flag, false),
   /** Called whenever records were copied. */
@@ -88,6 +102,7 @@ const OPTIONS = optionsOf(RESTORE_OPTIONS, {
  * @throws TypeError or RangeError if an option is not valid or not known; the message names it
  * @throws EnvError ENOENT if the archive has no such time or topic; ENOKEY if a key is missing or wrong; ECORRUPT if the archive is
  * damaged; EEXIST if the directory is not empty; ENOSPC if its disk is too small
+ * @throws EnvError ENOENT with `isWithoutBackup: true` if the store has answered, and has no backup at that address
  * @throws KafkaError TOPIC_ALREADY_EXISTS, or another refusal of the running cluster
  * @example
  * ```ts

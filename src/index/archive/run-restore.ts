@@ -18,6 +18,7 @@ export function runRestore(options: SettledRestoreOptions): Promise<RestoreRepor
       clusterSecret: clusterSecretFile === undefined ? undefined : await readSecret(env, clusterSecretFile),
       endsRetention: options.keepRecords,
       acceptsInconsistent: options.acceptInconsistent,
+      skipsDamaged: options.skipDamaged,
       executes: options.execute,
       target: cluster === undefined ? { directory: resolve(dataDirectory!), nodeCount: nodes } : { cluster, prefix },
     }),

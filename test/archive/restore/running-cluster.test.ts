@@ -1,7 +1,7 @@
 // Topics are restored into a cluster that runs, at their old offsets.
 import { describe, expect, test } from 'vitest'
+import { emptyBatch } from '../../../src/archive/restore/archived-log.ts'
 import type { ArchiveRestore } from '../../../src/archive/restore/restore.ts'
-import { emptyBatch } from '../../../src/archive/restore/source.ts'
 import { EnvError } from '../../../src/env/env.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { Produce } from '../../../src/protocol/api/00-produce.ts'

@@ -1,5 +1,5 @@
 // An operator's way after a loss: look at the archive, restore a topic beside the old one, and start a whole cluster from it.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
@@ -36,6 +36,41 @@ test('a topic comes back into its cluster, and the whole cluster into three node
   await whileServing<Ready>(['start', '--data', dataDirectory, '-n', '3', '-p', '0', '--json'], async ({ bootstrap }) => {
     expect((await ottla(['consume', 'orders', '--from-beginning', '-e', '-b', bootstrap])).out).toBe('a\nb\n')
   })
+})
+
+test('a flipped bit in the key id of an encrypted object costs its offsets, and the command lists them', { timeout: 120_000 }, async () => {
+  const [archive, dataDirectory] = [join(root, 'damaged'), join(root, 'rest')]
+  writeFileSync(keyFile, 'a key of at least thirty-two characters\n')
+  const start = ['start', '--memory', '-p', '0', '--json', '--archive', archive, ...KEY, '-X', 'archive.interval.ms=200']
+  const archived = (endOffset: number) => {
+    const whole = { topics: [{ partitions: [{ endOffset }] }] }
+    return vi.waitFor(async () => expect(await restore({ archive, keyFile, dataDirectory })).toMatchObject(whole), { timeout: 60_000 })
+  }
+  let tail = ''
+  await whileServing<Ready>(start, async ({ bootstrap }) => {
+    await ottla(['produce', 'orders', '-b', bootstrap], { stdin: 'a\n' })
+    await archived(1)
+    tail = join(archive, 'tails', readdirSync(join(archive, 'tails'))[0]!)
+    await ottla(['produce', 'orders', '-b', bootstrap], { stdin: 'b\n' })
+    await archived(2)
+  })
+  const bytes = readFileSync(tail)
+  bytes[5]! ^= 1
+  writeFileSync(tail, bytes)
+  const into = ['restore', archive, ...KEY, '--data', dataDirectory]
+  expect(await ottla([...into, '--execute'])).toMatchObject({ code: 1, err: expect.stringContaining('--skip-damaged') })
+  const { damagedPartitions } = JSON.parse((await ottla([...into, '--skip-damaged', '--json'])).out)
+  expect(damagedPartitions).toMatchObject([{ topic: 'orders', partition: 0, missing: [{ firstOffset: 0, lastOffset: 0 }] }])
+  const listed = expect.stringContaining('Missing offsets:\n  orders-0: 0\nCauses:\n  tails/')
+  expect(await ottla([...into, '--skip-damaged', '--execute'])).toMatchObject({ code: 0, out: listed })
+  await whileServing<Ready>(['start', '--data', dataDirectory, '-p', '0', '--json'], async ({ bootstrap }) => {
+    expect((await ottla(['consume', 'orders', '--from-beginning', '-e', '-b', bootstrap])).out).toBe('b\n')
+  })
+})
+
+test('an address without a backup has an exit code of its own', async () => {
+  const nothing = ['restore', join(root, 'nothing'), '--data', join(root, 'never'), '--execute']
+  expect(await ottla(nothing)).toMatchObject({ code: 4, err: expect.stringContaining('There is no archive') })
 })
 
 test.each([
