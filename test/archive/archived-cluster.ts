@@ -3,11 +3,13 @@ import { expect } from 'vitest'
 import { readPartition } from '../../src/archive/format/batches.ts'
 import { type ArchivedPartition, partitionIn } from '../../src/archive/format/catalogue.ts'
 import { findMoment, type Moment } from '../../src/archive/format/notes.ts'
-import { openStores } from '../../src/archive/format/open.ts'
+import { openArchive, openStores } from '../../src/archive/format/open.ts'
+import { handOver } from '../../src/archive/writing/fencing.ts'
 import { type Disk, sleep } from '../../src/env/env.ts'
 import type { ObjectStore } from '../../src/env/objects.ts'
 import type { SimStore } from '../../src/env/sim/objects.ts'
 import type { ArchiveReport } from '../../src/metrics/node-report.ts'
+import type { Node } from '../../src/node/node.ts'
 import * as batch from '../../src/protocol/batch.ts'
 import { decodeBatch } from '../../src/protocol/records.ts'
 import { type ClusterOptions, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
@@ -55,6 +57,36 @@ export class ArchivedCluster {
 
   async report(id: number): Promise<ArchiveReport> {
     return (await this.cluster.node(id).broker.report()).archives[0]!
+  }
+
+  /** All problems that the status names, of one node or of all. */
+  async problems(id?: number): Promise<string[]> {
+    const nodes = id === undefined ? this.cluster.nodes : [this.cluster.node(id)]
+    return (await Promise.all(nodes.map(problemsOf))).flat()
+  }
+
+  /** Lets this cluster continue the archive, as `ottla archive hand-over` does. */
+  async handOver(address = ADDRESS): Promise<void> {
+    const { clientEnv, nodes } = this.cluster
+    await handOver(clientEnv, await openArchive(clientEnv, { address }), nodes[0]!.clusterId)
+  }
+
+  /** Removes objects at one moment. @returns puts back exactly the objects of before */
+  remove(prefixes: readonly string[] = ['']): () => void {
+    const objects = () => [...this.server.contents.range({})].filter(([name]) => prefixes.some(prefix => name.startsWith(prefix)))
+    const before = objects()
+    for (const [name] of before) this.server.set(name, undefined)
+    return () => {
+      for (const [name] of objects()) this.server.set(name, undefined)
+      for (const [name, bytes] of before) this.server.set(name, bytes)
+    }
+  }
+
+  /** @param at  the position of the byte. Default: the middle */
+  flip(name: string, at?: number): void {
+    const bytes = Buffer.from(this.server.contents.get(name)!)
+    bytes[at ?? bytes.length >> 1]! ^= 1
+    this.server.set(name, bytes)
   }
 
   /** Waits for a newest note that fulfils the condition. */
@@ -107,6 +139,11 @@ export function withArchive(
     async cluster => body(new ArchivedCluster(cluster, (await openStores(cluster.clientEnv, { address: ADDRESS })).store)),
     { ...options, properties },
   )
+}
+
+export async function problemsOf(node: Node): Promise<string[]> {
+  const { archives } = await node.broker.report()
+  return archives.flatMap(({ problem, furtherProblems }) => (problem === null ? [] : [problem, ...furtherProblems]))
 }
 
 export function numbers(count: number, from = 0): string[] {

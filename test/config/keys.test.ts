@@ -56,6 +56,7 @@ const NOT_KAFKAS = new Set([
   'archive.key.file',
   'archive.interval.ms',
   'archive.retention.ms',
+  'archive.verify.bytes.per.second',
   'disk.budget',
   'disk.budget.policy',
   'retention.keep.unread',

@@ -131,9 +131,15 @@ class Check {
     await forEachAtOnce(entries, this.#options.objectsAtOnce ?? PARALLEL_READS, async ({ name }) => {
       const damage = await checkPair(this.#archive.store, noteName(name))
       if (damage?.kind === 'both of two') return (await hasNote(this.#archive.store, name)) ? this.#options.onDamage?.([damage]) : undefined
-      const isUnfinished = damage?.kind === 'one of two' && isLast(name) && (damage.isMissing || name.epoch !== all[0]!.epoch)
+      const mayBeHalf = damage?.kind === 'one of two' && isLast(name)
+      const isUnfinished = mayBeHalf && (damage.isMissing || (name.epoch !== all[0]!.epoch && (await this.#isShorter(damage))))
       await this.#addOneOfTwo(damage, { isUnfinished })
     })
+  }
+
+  async #isShorter({ name, other }: { readonly name: string; readonly other: string }): Promise<boolean> {
+    const [own, sound] = await Promise.all([name, other].map(each => unlessLost(this.#archive.plain.get(each))))
+    return (own?.length ?? 0) < (sound?.length ?? 0)
   }
 
   /** The moments are intact without it. Objects of release 0.3.0 have no copy, so a missing copy is no fault. */

@@ -15,7 +15,8 @@ import {
 } from '../../metadata/image/image.ts'
 
 export const LEADER_EPOCH_STEP = 100_000
-export const PRODUCER_ID_STEP = 100_000_000
+/** Blocks of ids lie up to 2^24 apart, so this covers more than 100,000 of them. */
+export const PRODUCER_ID_STEP = 2 ** 41
 const RETENTION_KEYS = ['retention.ms', 'retention.bytes']
 const REPLICATION_KEYS = ['default.replication.factor', 'offsets.topic.replication.factor']
 
