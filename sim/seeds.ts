@@ -1,4 +1,5 @@
 // The command line and the result of the simulations that draw everything from their seed: --seeds A..B | --seed N [--trace].
+// The simulations with operators also take --slip NAME, which makes that slip the only one, and --slip none (operators/slips.ts).
 import { parseArgs } from 'node:util'
 import type { SimWorld } from '../src/env/sim/world.ts'
 import { add, type Sum } from './summary.ts'
@@ -8,6 +9,7 @@ const LINES = 15
 
 export interface SeedOptions {
   readonly trace?: (line: string) => void
+  readonly slip?: string | undefined
 }
 
 export interface SeedResult {
@@ -39,19 +41,27 @@ export function resultOf(
  */
 export async function runSeeds(script: string, simulate: (seed: number, options: SeedOptions) => Promise<SeedResult>): Promise<number> {
   const { values } = parseArgs({
-    options: { seeds: { type: 'string', default: '1..20' }, seed: { type: 'string' }, trace: { type: 'boolean', default: false } },
+    options: {
+      seeds: { type: 'string', default: '1..20' },
+      seed: { type: 'string' },
+      trace: { type: 'boolean', default: false },
+      slip: { type: 'string' },
+    },
   })
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(values.seed === undefined ? values.seeds : `${values.seed}..${values.seed}`) ?? []
   if (first === undefined || last === undefined) throw new Error('--seeds takes A..B')
 
+  const { slip } = values
   const sum: Sum = {}
   const failed: number[] = []
   for (let seed = Number(first); seed <= Number(last); seed++) {
-    const { counts, failure } = await simulate(seed, values.trace ? { trace: line => console.log(line) } : {})
+    const { counts, failure } = await simulate(seed, { slip, ...(values.trace && { trace: line => console.log(line) }) })
     add(sum, { seeds: 1, ...counts })
     if (failure === undefined) continue
     failed.push(seed)
-    console.log(`seed ${seed} failed: ${failure}\n  replay: npm run ${script} -- --seed ${seed} --trace`)
+    console.log(
+      `seed ${seed} failed: ${failure}\n  replay: npm run ${script} -- --seed ${seed}${slip === undefined ? '' : ` --slip ${slip}`} --trace`,
+    )
   }
   const facts = Object.entries(sum).map(([name, count]) => `${count} ${name}`)
   console.log(`${facts.join(', ')}; ${failed.length === 0 ? 'all good' : `${failed.length} FAILED: ${failed.join(' ')}`}`)

@@ -1,7 +1,7 @@
 // Plays story.ts for one seed on simulated hosts. The seed draws the number of nodes of each cluster, encryption, tiered storage, the
 // interval of the archive and how long it keeps things. Three of four clusters have faults of their nodes and of their store; the others
 // show that a healthy archive is at most one interval behind.
-import { openBrokerArchive } from '../../src/archive/broker-archive.ts'
+// Most seeds have one disaster instead of three, and an operator who makes a slip in each of the two clusters (../operators/slips.ts).
 import { NOTES } from '../../src/archive/format/names.ts'
 import { openArchive } from '../../src/archive/format/open.ts'
 import { verifyArchive } from '../../src/archive/keeping/verify.ts'
@@ -16,6 +16,10 @@ import { newArchiveKeyText } from '../../src/security/archive-key.ts'
 import { SimulatedCluster } from '../../src/simulation/cluster/cluster.ts'
 import type { Fault } from '../../src/simulation/cluster/faults.ts'
 import { hostOf } from '../../src/simulation/cluster/node.ts'
+import { refuseFalseAlarms } from '../operators/advice.ts'
+import { Mounts } from '../operators/mounts.ts'
+import { Operator } from '../operators/operator.ts'
+import { SlipPlan } from '../operators/slips.ts'
 import { BUSY_UPKEEP } from '../plan.ts'
 import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
 import { Shop } from './shop.ts'
@@ -37,17 +41,20 @@ const RESTORE_ATTEMPTS = 20
 export async function simulateArchive(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
   const world = new SimWorld(seed)
   world.trace.sink = options.trace
-  const site = new SimulatedSite(world)
+  const slips = new SlipPlan(world, options.slip)
   const random = world.stream('shop')
   const logs = { maxBurst: 3, maxValueBytes: 400, segmentBytes: random.pick([2048, 8192, 65_536]), isTiered: random.chance(0.4) }
-  const shop = new Shop(site.office, { ...logs, pauseMs: site.intervalMs / 4 })
+  const site = new SimulatedSite(world, { slips, isTiered: logs.isTiered })
+  // A slip takes many intervals, so the clients are slower in these seeds.
+  const shop = new Shop(site.office, { ...logs, pauseMs: slips.hasSlips ? site.intervalMs : site.intervalMs / 4 })
   const play = async (): Promise<void> => {
     await site.prepare()
-    const broken = await playStory(site, shop, DISASTERS)
+    const broken = await playStory(site, shop, slips.hasSlips ? 1 : DISASTERS)
     if (broken.length > 0) throw new Error(`${broken.length} broken promises:\n${broken.slice(0, 10).join('\n')}`)
+    await site.end()
   }
   const thrown = await world.run(() => Promise.race([site.failed, play()]), { maxMs: MAX_MS }).catch((error: unknown) => error)
-  return resultOf(world, { thrown, hosts: NODE_IDS.map(hostOf), counts: { ...site.counts, ...shop.counts } })
+  return resultOf(world, { thrown, hosts: [...NODE_IDS.map(hostOf), 'office'], counts: { ...site.counts, ...shop.counts } })
 }
 
 class SimulatedSite implements Site {
@@ -66,39 +73,41 @@ class SimulatedSite implements Site {
   readonly intervalMs: number
   /** Is rejected when a node stops for no reason. */
   readonly failed: Promise<never>
-  #fail!: (error: Error) => void
+  #fail!: (error: unknown) => void
   readonly #world: SimWorld
   readonly #random: SeededRandom
   readonly #keyFile: string | undefined
   readonly #retentionMs: number
+  readonly #slips: SlipPlan
+  readonly #isTiered: boolean
+  readonly #key: Buffer
   #cluster!: SimulatedCluster
+  #operator!: Operator
+  /** The time at which the operator had corrected a slip in this cluster. Earlier moments may be damaged or missing. */
+  #correctedMs = 0
   #clusterCount = 0
   #nodeCount: number
   /** The time at which the data were deleted, if the cluster had no fault. */
   #calmEndMs: number | undefined
 
-  constructor(world: SimWorld) {
+  constructor(world: SimWorld, { slips, isTiered }: { readonly slips: SlipPlan; readonly isTiered: boolean }) {
     const random = world.stream('disasters')
     this.#world = world
     this.#random = random
     this.office = world.env('office')
     this.failed = new Promise((_, reject) => (this.#fail = reject))
-    this.intervalMs = random.chance(0.05) ? 10_000 : random.pick([500, 1000])
-    this.#retentionMs = random.pick([2, 4, 1000]) * this.intervalMs
+    this.intervalMs = random.chance(0.05) && !slips.hasSlips ? 10_000 : random.pick([500, 1000])
+    this.#retentionMs = random.pick([2, 4, slips.hasSlips ? 20 : 1000]) * this.intervalMs
     this.#keyFile = random.chance(0.5) ? KEY_FILE : undefined
-    this.#nodeCount = random.pick(NODE_COUNTS)
+    this.#nodeCount = random.pick(slips.nodeCounts(NODE_COUNTS))
+    this.#slips = slips
+    this.#isTiered = isTiered
+    this.#key = Buffer.from(newArchiveKeyText(random))
   }
 
   /** Gives the key to every host. */
   async prepare(): Promise<void> {
-    const key = Buffer.from(newArchiveKeyText(this.#random))
-    for (const { disk } of [this.office, ...NODE_IDS.map(id => this.#world.env(hostOf(id)))]) {
-      const file = await disk.open(KEY_FILE, 'create')
-      await writeFile(file, key)
-      await flushFile(file)
-      await file.close()
-      await disk.syncDirectory('/')
-    }
+    for (const env of [this.office, ...NODE_IDS.map(id => this.#world.env(hostOf(id)))]) await this.#giveKey(env)
   }
 
   async start(): Promise<ServingCluster> {
@@ -112,10 +121,25 @@ class SimulatedSite implements Site {
       'archive.interval.ms': String(this.intervalMs),
       'archive.retention.ms': String(this.#retentionMs),
     }
+    const mounts = new Mounts(this.#store.address, { isOneMachine: this.#random.chance(0.5) })
     const fail = (reason: string): void => this.#fail(new Error(reason))
-    this.#cluster = new SimulatedCluster(this.#world, { nodes: this.#nodeCount, properties, archive: openBrokerArchive, fail })
+    this.#cluster = new SimulatedCluster(this.#world, { nodes: this.#nodeCount, properties, archive: mounts.opener(), fail })
     await this.#cluster.start()
     while (this.#cluster.whatIsMissing() !== '') await this.#sleep(100)
+    if (this.#correctedMs > 0) await this.#operator.audit({ nodes: this.#cluster.nodes })
+    this.#correctedMs = 0
+    this.#operator = new Operator(this.office, String(this.#clusterCount), {
+      cluster: this.#cluster,
+      mounts,
+      keyFile: this.#keyFile,
+      giveKey: env => this.#giveKey(env),
+      intervalMs: this.intervalMs,
+      retentionMs: this.#retentionMs,
+      isTiered: this.#isTiered,
+      deletedBefore: new Map(),
+      counts: this.counts,
+      fail: this.#fail,
+    })
     if (this.#random.chance(0.2)) this.#store.faults = { ...HEALTHY_STORE, lostResponseChance: 0.1, halfWriteChance: 0.2 }
     return { bootstrapServers: this.#cluster.brokers.join(), nodeCount: this.#nodeCount }
   }
@@ -130,11 +154,16 @@ class SimulatedSite implements Site {
 
   async wait(): Promise<void> {
     const random = this.#random
+    if (this.#slips.hasSlips) {
+      await this.#slips.underLoad(this.#operator)
+      this.#correctedMs = this.office.clock.wallTime()
+    }
     const endsAt = this.#world.now + random.between(0, 6 * this.intervalMs + 4000)
     const isCalm = this.#store.faults === HEALTHY_STORE && random.chance(0.3)
     while (this.#world.now < endsAt) {
       if (!isCalm) this.#causeFault()
       await this.#sleep(Math.min(endsAt - this.#world.now, random.between(0, 3 * this.intervalMs)))
+      await refuseFalseAlarms(this.#operator, { isCalm })
     }
     this.#calmEndMs = isCalm ? this.office.clock.wallTime() : undefined
   }
@@ -159,9 +188,9 @@ class SimulatedSite implements Site {
     const random = this.#random
     const nowMs = this.office.clock.wallTime()
     const atMs = random.chance(0.25)
-      ? Math.ceil(random.between(Math.max(fromMs, nowMs - MAX_FAULT_MS - this.#retentionMs), nowMs))
+      ? Math.ceil(random.between(Math.max(fromMs, this.#correctedMs, nowMs - MAX_FAULT_MS - this.#retentionMs), nowMs))
       : undefined
-    this.#nodeCount = random.pick(NODE_COUNTS)
+    this.#nodeCount = random.pick(this.#slips.nodeCounts(NODE_COUNTS))
     const report = await this.#restoreNodes(atMs)
     const wantedMs = Math.min(atMs ?? nowMs, this.#calmEndMs ?? 0)
     if (report.timeMs > (atMs ?? nowMs)) throw new Error(`a restore to ${atMs} brought the later time ${report.timeMs}`)
@@ -178,6 +207,19 @@ class SimulatedSite implements Site {
       this.#world.restart(name)
     }
     return report
+  }
+
+  /** Call it when the clients of the last cluster have ended. */
+  async end(): Promise<void> {
+    if (this.#slips.hasSlips) await this.#slips.atEnd(this.#operator)
+  }
+
+  async #giveKey({ disk }: Env): Promise<void> {
+    const file = await disk.open(KEY_FILE, 'create')
+    await writeFile(file, this.#key)
+    await flushFile(file)
+    await file.close()
+    await disk.syncDirectory('/')
   }
 
   get #store(): SimStore {
@@ -208,7 +250,9 @@ class SimulatedSite implements Site {
     const { faults } = await verifyArchive(archive, { isNewestOnly: false }).finally(() => archive.store.close())
     // The store may have kept half of the newest note, and its writer has died before the next attempt.
     const [newest] = store.list({ prefix: NOTES, limit: 1 }).objects
-    const damage = faults.filter(fault => !fault.startsWith(newest!.name))
+    // An older moment may need an object that the operator has damaged, and whose records no disk has any more.
+    const damaged = [...this.#operator.damaged.keys()]
+    const damage = faults.filter(fault => !fault.startsWith(newest!.name) && !damaged.some(name => fault.includes(name)))
     if (damage.length > 0) throw new Error(`the archive is damaged:\n${damage.join('\n')}`)
   }
 

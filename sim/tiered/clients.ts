@@ -23,6 +23,8 @@ export interface Scene {
   /** By the name of a transaction: its number of records, and how it ended. */
   readonly transactions: Map<string, { readonly count: number; end: 'aborted' | 'in doubt' | 'committed' }>
   readonly counts: Record<'records' | 'records read again' | 'searches by time' | 'DeleteRecords', number>
+  /** Factor for the pauses of the clients. */
+  slowness: number
   isRunning(): boolean
 }
 
@@ -43,7 +45,7 @@ export async function produce(scene: Scene, random: SeededRandom): Promise<void>
       scene.counts.records++
     })
     await Promise.all(sends)
-    await sleep(scene.clock, random.fraction() * 200)
+    await sleep(scene.clock, random.fraction() * 200 * scene.slowness)
   }
   await producer.close()
 }
@@ -52,7 +54,7 @@ export async function produce(scene: Scene, random: SeededRandom): Promise<void>
 export async function transact(scene: Scene, transactionalId: string, random: SeededRandom): Promise<void> {
   for (let number = 0; scene.isRunning(); ) {
     const producer = scene.kafka.producer({ transactionalId, transactionTimeoutMs: 10_000 })
-    for (let isWell = true; isWell && scene.isRunning(); await sleep(scene.clock, random.integer(500))) {
+    for (let isWell = true; isWell && scene.isRunning(); await sleep(scene.clock, random.integer(500) * scene.slowness)) {
       const name = `${transactionalId}${number++}`
       const noted = { count: random.integerBetween(1, 6), end: 'aborted' as 'aborted' | 'in doubt' | 'committed' }
       scene.transactions.set(name, noted)
@@ -76,7 +78,7 @@ export async function transact(scene: Scene, transactionalId: string, random: Se
 /** Reads stretches of old records, which it finds by their time. */
 export async function browse(scene: Scene, random: SeededRandom): Promise<void> {
   const admin = scene.kafka.admin()
-  for (; scene.isRunning(); await sleep(scene.clock, random.integer(1000))) {
+  for (; scene.isRunning(); await sleep(scene.clock, random.integer(1000) * Math.min(2, scene.slowness))) {
     const target = random.pick(ORDERS)
     const name = nameOf(target)
     const [startOffset, endOffset] = [scene.deletedBefore.get(name) ?? 0, scene.acked.get(name) ?? 0]

@@ -1,4 +1,4 @@
-// npm run sim:tiered -- --seeds A..B | --seed N [--trace]
+// npm run sim:tiered -- --seeds A..B | --seed N [--trace] [--slip NAME | none]
 // Simulates clusters whose old records are only in the archive (simulation.ts).
 import { runSeeds } from '../seeds.ts'
 import { simulateTiered } from './simulation.ts'

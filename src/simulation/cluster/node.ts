@@ -30,6 +30,8 @@ export interface ClusterNodeOptions {
   readonly id: number
   /** Name of its host. */
   readonly name: string
+  /** Names of the hosts of the voters. Default: `hostOf`. */
+  readonly voterHostOf?: (id: number) => string
   /** Node ids in ascending order. */
   readonly voters: readonly number[]
   /** True if the voters change during the run. Default: false. */
@@ -50,8 +52,8 @@ export interface ClusterNodeOptions {
 export class ClusterNode {
   readonly id: number
   readonly name: string
-  readonly #o: ClusterNodeOptions
-  readonly #config: Config
+  #o: ClusterNodeOptions
+  #config: Config
   #node: Node | undefined
   readonly #upWaiters: (() => void)[] = []
   #closing: Promise<void> | undefined
@@ -78,24 +80,7 @@ export class ClusterNode {
     this.id = o.id
     this.name = o.name
     this.#o = o
-    const voters = o.voters.map(id => `${id}@${hostOf(id)}:${INTERNAL_PORT}`).join(',')
-    const isVoter = o.voters.includes(o.id)
-    this.#config = parseConfig({
-      'node.id': String(o.id),
-      listeners: `PLAINTEXT://${o.name}:${CLIENT_PORT}`,
-      ...(o.voters.length === 1
-        ? {}
-        : {
-            ...(isVoter || !o.votersChange
-              ? { 'controller.quorum.voters': voters }
-              : { 'controller.quorum.bootstrap.servers': voters.replaceAll(/\d+@/g, '') }),
-            'internal.host': o.name,
-            'internal.port': String(INTERNAL_PORT),
-            'cluster.secret': SECRET,
-          }),
-      ...(isVoter || o.votersChange ? {} : { 'process.roles': 'broker' }),
-      ...o.properties,
-    })
+    this.#config = configOf(o)
   }
 
   get host(): SimHost {
@@ -137,6 +122,19 @@ export class ClusterNode {
       internalPort: INTERNAL_PORT,
       addresses,
     })
+  }
+
+  /** Changes these properties from the next start on. */
+  configure(changes: Readonly<Record<string, string>>): void {
+    this.#o = { ...this.#o, properties: { ...this.#o.properties, ...changes } }
+    this.#config = configOf(this.#o)
+  }
+
+  /** Returns a node with the same id and settings and a copy of the data, in a cluster on other hosts. It does not run yet. */
+  twin(o: Required<Pick<ClusterNodeOptions, 'voterHostOf' | 'archive'>>): ClusterNode {
+    const twin = new ClusterNode({ ...this.#o, ...o, name: o.voterHostOf(this.id) })
+    twin.host.storage.putFolder(twin.directory, this.copyDisk())
+    return twin
   }
 
   start(): void {
@@ -286,6 +284,27 @@ export class ClusterNode {
     const isRefused = this.#refusedProcess === processNumber && /ENOSPC|EDQUOT/.test(reason)
     return isRefused && (this.#node === undefined || this.#closing !== undefined)
   }
+}
+
+function configOf(o: ClusterNodeOptions): Config {
+  const voters = o.voters.map(id => `${id}@${(o.voterHostOf ?? hostOf)(id)}:${INTERNAL_PORT}`).join(',')
+  const isVoter = o.voters.includes(o.id)
+  return parseConfig({
+    'node.id': String(o.id),
+    listeners: `PLAINTEXT://${o.name}:${CLIENT_PORT}`,
+    ...(o.voters.length === 1
+      ? {}
+      : {
+          ...(isVoter || !o.votersChange
+            ? { 'controller.quorum.voters': voters }
+            : { 'controller.quorum.bootstrap.servers': voters.replaceAll(/\d+@/g, '') }),
+          'internal.host': o.name,
+          'internal.port': String(INTERNAL_PORT),
+          'cluster.secret': SECRET,
+        }),
+    ...(isVoter || o.votersChange ? {} : { 'process.roles': 'broker' }),
+    ...o.properties,
+  })
 }
 
 /**
