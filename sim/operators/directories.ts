@@ -20,7 +20,7 @@ export async function bringBackOnlyDirectory(operator: Operator): Promise<void> 
   const node = operator.nodes[0]!
   const before = operator.receipts.copy()
   const copy = await copyDirectory(operator, node)
-  await operator.linger()
+  await operator.linger({ longChance: 0.8 })
   await operator.stopWriting()
   await replaceDirectory(operator, node, copy)
   operator.receipts.goBackTo(before)
@@ -56,7 +56,7 @@ export async function recoverMetadata(operator: Operator): Promise<void> {
 
 /** A snapshot of the running node, or a copy that is packed between a stop and a start. */
 async function copyDirectory(operator: Operator, node: ClusterNode): Promise<FolderCopy> {
-  if (operator.random.chance(0.5)) return node.copyDisk()
+  if (operator.random.chance(0.4)) return node.copyDisk()
   await operator.stop([node], { isCrash: false })
   const copy = node.copyDisk()
   await operator.start([node])

@@ -120,9 +120,9 @@ export class Operator {
   }
 
   /** Lets time pass: often so much that the archive cleans up. The time of a single node is cheaper. */
-  linger(): Promise<void> {
+  linger({ longChance } = { longChance: 0.5 }): Promise<void> {
     const longMs = Math.min(this.nodes.length === 1 ? 20_000 : 8000, 4 * this.place.retentionMs + 2 * this.place.intervalMs)
-    return this.pause(this.random.chance(0.5) ? longMs : this.random.between(0, longMs / 3))
+    return this.pause(this.random.chance(longChance) ? longMs : this.random.between(0, longMs / 3))
   }
 
   pause(ms: number): Promise<void> {
