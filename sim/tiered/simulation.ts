@@ -250,7 +250,8 @@ class TieredSimulation {
   #afterEvent(): void {
     if (this.#eventCount++ % CHECKED_EVERY !== 0) return
     for (const [node, budgetBytes] of this.#budgets) {
-      const usedBytes = budgetBytes === Number.POSITIVE_INFINITY ? 0 : node.host.storage.tree.usedBytes()
+      // A power cut may bring deleted segments back, until the node has started and deleted them again.
+      const usedBytes = budgetBytes === Number.POSITIVE_INFINITY || node.node === undefined ? 0 : node.host.storage.tree.usedBytes()
       if (usedBytes > budgetBytes) this.#fail(new Error(`node ${node.id} holds ${usedBytes} bytes, and its budget is ${budgetBytes}`))
       for (const replica of replicasOf(node).filter(({ log }) => log.config.tiering !== undefined)) {
         const { logStartOffset } = replica.log

@@ -4,7 +4,7 @@ import { simulateTiered } from '../../sim/tiered/simulation.ts'
 test.each([1, 2])(
   'seed %i: records that have left the disks are read whole, through faults of nodes and of the store',
   async seed => {
-    const { failure, counts } = await simulateTiered(seed)
+    const { failure, counts } = await simulateTiered(seed, { slip: 'none' })
     expect(failure).toBeUndefined()
     expect(counts['offsets that are only in the archive']).toBeGreaterThan(100)
   },
