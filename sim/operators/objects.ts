@@ -3,7 +3,7 @@
 
 import { NOTES, noteName, segmentsOfTopic } from '../../src/archive/format/names.ts'
 import { chainOf, findMoment } from '../../src/archive/format/notes.ts'
-import { verifyArchive as repairArchive } from '../../src/archive/keeping/verify.ts'
+import { repairArchive } from '../../src/archive/keeping/repair-request.ts'
 import { replicasOf } from '../budget/judge.ts'
 import type { Operator } from './operator.ts'
 
@@ -69,7 +69,7 @@ async function damageAndGoOn(operator: Operator, fits: (name: string) => boolean
   if (random.chance(0.3)) {
     operator.say('the operator runs verify --repair')
     operator.count('repairs on request')
-    await operator.withArchive(archive => repairArchive(archive, { isNewestOnly: random.chance(0.5) }))
+    await operator.withArchive(archive => repairArchive(operator.env, archive, { isNewestOnly: random.chance(0.5) }))
   }
 }
 

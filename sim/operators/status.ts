@@ -26,7 +26,7 @@ export interface Stretch extends TopicPartition {
 export function statusOf(clock: Clock, nodes: readonly ClusterNode[]): Promise<NodeStatus[]> {
   return Promise.all(
     nodes.map(async ({ id, node, serves }) => {
-      let archive: (ArchiveReport & { furtherProblems?: string[] }) | undefined
+      let archive: ArchiveReport | undefined
       const answered = serves ? node!.broker.report().then(({ archives }) => (archive = archives[0])) : undefined
       if (answered !== undefined) await within(clock, ANSWER_MS, answered)
       const problems = [archive?.problem ?? [], archive?.furtherProblems ?? []].flat()
