@@ -18,7 +18,7 @@ export async function restoreAtLast(operator: Operator): Promise<void> {
   const lost = skipsDamaged ? await damagedStretches(operator) : []
   const node = new ClusterNode({ world, id: 1, name: HOST, voters: [1], fail: reason => place.fail(new Error(reason)) })
   const target = { nodes: [{ env: world.env(HOST), nodeId: node.id, directory: node.directory }] }
-  const options = { archive: store.address, keyFile: place.keyFile, target, replicationFactor: 1, executes: true }
+  const options = { archive: store.address, keyFile: place.keyFile, target, replicationFactor: 1, skipsDamaged, executes: true }
   await restoreArchive(operator.env, options)
   await operator.start([node])
   await operator.audit({ nodes: [node], except: lost })

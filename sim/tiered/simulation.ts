@@ -166,6 +166,8 @@ class TieredSimulation {
       sleep(scene.clock, this.#troubledMs / 2).then(() => readPayments(scene)),
     ])
     clients.catch(this.#fail)
+    // A producer waits only a few seconds for its first metadata, however patient it is afterwards.
+    while (scene.acked.size === 0) await sleep(scene.clock, 10)
     const troubles = Promise.all([this.#troubleNodes(), this.#troubleStore()])
     troubles.catch(this.#fail)
     await sleep(scene.clock, this.#troubledMs - world.now)
