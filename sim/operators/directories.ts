@@ -1,6 +1,7 @@
 // Slips with data directories: an old copy comes back, or the metadata of a single node are recovered from what is left of them.
 import { EnvError, type KvStore } from '../../src/env/env.ts'
 import type { FolderCopy } from '../../src/env/sim/storage.ts'
+import type { SimWorld } from '../../src/env/sim/world.ts'
 import { COPY_FILE } from '../../src/node/directory/meta/copy-file.ts'
 import { recoverQuorum } from '../../src/node/recovery/recover.ts'
 import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
@@ -30,15 +31,23 @@ export async function bringBackOnlyDirectory(operator: Operator): Promise<void> 
 
 /** Both copies of `meta` are damaged. The logs are whole, so no record may be lost and no offset used again. */
 export async function recoverMetadata(operator: Operator): Promise<void> {
-  const { world, random } = operator
   const node = operator.nodes[0]!
-  const { name, directory, host } = node
-  const { stores } = random.chance(0.3) ? operator.firstCopy! : node.copyDisk()
+  const earlier = operator.random.chance(0.3) ? operator.firstCopy! : node.copyDisk()
   await operator.linger()
   await operator.stopWriting()
   await operator.stop([node])
-  host.storage.tree.remove(`${directory}/${COPY_FILE}`)
-  const env = world.restart(name)
+  await recoverWithMetaOf(earlier, { world: operator.world, host: node.name, directory: node.directory })
+  await operator.start([node])
+  operator.startWriting()
+}
+
+/** Runs `ottla quorum recover` on a stopped node whose `meta` has no copy, and is damaged behind the state of an earlier copy. */
+export async function recoverWithMetaOf(
+  { stores }: FolderCopy,
+  { world, host, directory }: { readonly world: SimWorld; readonly host: string; readonly directory: string },
+): Promise<void> {
+  world.host(host).storage.tree.remove(`${directory}/${COPY_FILE}`)
+  const env = world.restart(host)
   // A simulated database has no files. So this door plays the damage: the part of the log before it has the earlier entries.
   const kv: KvStore = {
     async open(path, options) {
@@ -49,9 +58,7 @@ export async function recoverMetadata(operator: Operator): Promise<void> {
     },
   }
   await recoverQuorum({ ...env, kv }, { directory, keep: [], startsEmpty: false, executes: true })
-  world.crash(name, { power: false })
-  await operator.start([node])
-  operator.startWriting()
+  world.crash(host, { power: false })
 }
 
 /** A snapshot of the running node, or a copy that is packed between a stop and a start. */

@@ -1,13 +1,11 @@
 // Damage to the objects of the archive: a flipped bit, or a deletion. The cluster must repair all that its disks still have, and name
 // the rest (advice.ts).
 
-import { NOTES, noteName, segmentsOfTopic } from '../../src/archive/format/names.ts'
+import { COPIES, NOTES, noteName, segmentsOfTopic } from '../../src/archive/format/names.ts'
 import { chainOf, findMoment } from '../../src/archive/format/notes.ts'
 import { repairArchive } from '../../src/archive/keeping/repair-request.ts'
 import { replicasOf } from '../budget/judge.ts'
 import type { Operator } from './operator.ts'
-
-const COPIES = 'copies/'
 
 /** Spares the segments of tiered topics, so no record may be lost. */
 export function damageSpareObject(operator: Operator): Promise<void> {

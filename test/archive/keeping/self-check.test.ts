@@ -1,7 +1,7 @@
 // The archive finds its own damage, and repairs it.
 import { describe, expect, test } from 'vitest'
 import { partitionsIn } from '../../../src/archive/format/catalogue.ts'
-import { noteName } from '../../../src/archive/format/names.ts'
+import { descriptionName, noteName } from '../../../src/archive/format/names.ts'
 import { findMoment } from '../../../src/archive/format/notes.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
 import { repairArchive } from '../../../src/archive/keeping/repair-request.ts'
@@ -85,6 +85,8 @@ describe.each([
       ]
       for (const name of await oneOfEach(archived, keyFile)) {
         for (const change of /^(copies|notes)/.test(name) ? changes.slice(0, 2) : changes) {
+          // The cluster looks at its newest moment after each such command.
+          await archived.sleep(3000)
           change(name)
           const verdict = await repairArchive(archived.cluster.clientEnv, await open(archived, keyFile), { isNewestOnly: false })
           expect(verdict, name).toMatchObject({
@@ -113,11 +115,11 @@ describe.each([
 test('without a cluster, --repair says that one is needed', () =>
   withShop({ keyFile: undefined }, async archived => {
     await archived.cluster.stopAll()
-    const [segment, description] = await oneOfEach(archived)
-    const other = (await archived.names('segments/')).findLast(name => name.endsWith('.description') && name !== description)!
-    for (const name of [segment!, other]) archived.flip(name)
+    const [first, second] = partitionsIn((await findMoment(archived.store)).moment!.catalogue)
+    const [segment, other] = [first!.extents[0]!.name, descriptionName(second!.extents[0]!.name)]
+    for (const name of [segment, other]) archived.flip(name)
     expect(await repairArchive(archived.cluster.clientEnv, await open(archived), { isNewestOnly: false })).toMatchObject({
-      faults: [expect.stringContaining(segment!)],
+      faults: [expect.stringContaining(segment)],
       repaired: [expect.stringContaining(other)],
       lacksCluster: true,
     })

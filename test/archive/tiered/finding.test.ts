@@ -1,10 +1,10 @@
 // A log finds its remote segments without the notes.
 import { expect, test } from 'vitest'
+import { recoverWithMetaOf } from '../../../sim/operators/directories.ts'
 import { encodeDescription, readDescription } from '../../../src/archive/format/description.ts'
 import { descriptionName } from '../../../src/archive/format/names.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
 import { verifyArchive } from '../../../src/archive/keeping/verify.ts'
-import { recoverQuorum } from '../../../src/node/recovery/recover.ts'
 import { TIERED, type TieredCluster, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { ADDRESS, type ArchivedCluster, numbers } from '../archived-cluster.ts'
@@ -119,17 +119,10 @@ test('while a log lacks a segment, the status names its offsets and the clean-up
 
 /** Both copies of `meta` lose all that `later` does, and `ottla quorum recover` is run. */
 async function loseMetadata({ cluster }: TieredCluster, later: () => Promise<void>): Promise<void> {
-  const { storage } = cluster.world.host(hostOf(1))
-  const meta = storage.copyFolder('/data/meta')
+  const earlier = cluster.world.host(hostOf(1)).storage.copyFolder('/data')
   await later()
-  // The file `vote` then shows that `meta` has lost its end.
   await cluster.stop(1)
-  await cluster.start(1)
-  await cluster.stop(1)
-  const env = cluster.world.restart(hostOf(1))
-  for (const name of ['meta', 'meta.copy']) await env.disk.remove(`/data/${name}`)
-  storage.putFolder('/data/meta', meta)
-  expect(await recoverQuorum(env, { directory: '/data', keep: [], startsEmpty: false, executes: true })).toMatchObject({ isSalvaged: true })
+  await recoverWithMetaOf(earlier, { world: cluster.world, host: hostOf(1), directory: '/data' })
 }
 
 test.each([
