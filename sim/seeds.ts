@@ -46,6 +46,7 @@ export async function runSeeds(script: string, simulate: (seed: number, options:
       seed: { type: 'string' },
       trace: { type: 'boolean', default: false },
       slip: { type: 'string' },
+      bail: { type: 'boolean', default: false },
     },
   })
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(values.seed === undefined ? values.seeds : `${values.seed}..${values.seed}`) ?? []
@@ -62,6 +63,7 @@ export async function runSeeds(script: string, simulate: (seed: number, options:
     console.log(
       `seed ${seed} failed: ${failure}\n  replay: npm run ${script} -- --seed ${seed}${slip === undefined ? '' : ` --slip ${slip}`} --trace`,
     )
+    if (values.bail) break
   }
   const facts = Object.entries(sum).map(([name, count]) => `${count} ${name}`)
   console.log(`${facts.join(', ')}; ${failed.length === 0 ? 'all good' : `${failed.length} FAILED: ${failed.join(' ')}`}`)

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { MUTANTS } from './mutants.ts'
+import { SIMULATIONS } from './simulations.ts'
 
 const root = new URL('../../', import.meta.url)
 
@@ -10,7 +11,7 @@ describe.each(MUTANTS)('the planted bug "$name"', ({ caughtBy, also = [], ...cha
       expect(readFileSync(new URL(file, root), 'utf8').split(text)).toHaveLength(2)
       expect(replacement).not.toBe(text)
     }
-    expect(['seeds', 'cluster seeds'].includes(caughtBy) || existsSync(new URL(caughtBy, root))).toBe(true)
+    expect(caughtBy in SIMULATIONS || existsSync(new URL(caughtBy, root))).toBe(true)
   })
 })
 

@@ -1,6 +1,7 @@
 // Bugs that could happen. A check must find each of them, otherwise the checks are not good enough.
 // `npm run mutate` tries them one at a time in a copy of the repository.
 // `text` must occur exactly once in `file` (mutants.test.ts); if you change that place, keep the bug in its new form.
+import { ARCHIVE_MUTANTS } from './planted/archive.ts'
 import { BORDER } from './planted/border.ts'
 import { CLIENT_MUTANTS } from './planted/client.ts'
 import { CONFIG_MUTANTS } from './planted/config.ts'
@@ -27,7 +28,7 @@ export interface Mutant extends Change {
   readonly name: string
   /** Further changes, for a bug that the code prevents in several places. */
   readonly also?: readonly Change[]
-  /** The test file that must fail. `seeds`: a seed of the simulation must fail; `cluster seeds`: a seed of a whole cluster. */
+  /** The test file that must fail, or the simulation of which a seed must (simulations.ts). */
   readonly caughtBy: string
   /** Seeds of whole clusters that also catch it. They are tried before all others. */
   readonly clusterSeeds?: readonly number[]
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PROMISES,
   ...BORDER,
   ...COPIES,
+  ...ARCHIVE_MUTANTS,
   {
     name: 'records are acknowledged before they are flushed',
     file: 'src/log/state/ackable.ts',

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT } from '../compat/root.ts'
 import { MUTANTS, type Mutant } from './mutants.ts'
+import { SIMULATIONS } from './simulations.ts'
 
 const HELP = `npm run mutate [-- options]
   --only WORD   the mutants whose name contains it
@@ -71,15 +72,15 @@ class Copy {
    * @param o.known  seeds that are tried before all others
    * @returns the first seed that failed; 0 if all passed; 'late' if the time was over before
    */
-  failingSeed(count: number, { ofClusters, known }: { readonly ofClusters: boolean; readonly known: readonly number[] }): number | 'late' {
+  failingSeed(count: number, { simulation, known }: { readonly simulation: string; readonly known: readonly number[] }): number | 'late' {
     this.#run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json'], CHECK_MS)
-    for (const seed of known) if (this.#failingSeedIn(seed, seed, { ofClusters }) === seed) return seed
-    return this.#failingSeedIn(1, count, { ofClusters })
+    for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation) === seed) return seed
+    return this.#failingSeedIn(1, count, simulation)
   }
 
-  #failingSeedIn(first: number, last: number, { ofClusters }: { readonly ofClusters: boolean }): number | 'late' {
-    const args = [...(ofClusters ? ['--cluster'] : []), '--seeds', `${first}..${last}`, '--twice', '0', '--bail']
-    const { status, output } = this.#run('dist/sim/main.js', args, SEEDS_MS)
+  #failingSeedIn(first: number, last: number, simulation: string): number | 'late' {
+    const [script, ...args] = SIMULATIONS[simulation]!
+    const { status, output } = this.#run(script, [...args, '--seeds', `${first}..${last}`, '--bail'], SEEDS_MS)
     if (status === 0) return 0
     const seed = /^seed (\d+) failed/m.exec(output)?.[1]
     if (seed === undefined && status !== null) throw new Error(`The seeds could not be played (status ${status}):\n${output.slice(-2000)}`)
@@ -101,9 +102,9 @@ class Copy {
 function tryOut(copy: Copy, mutant: Mutant): Outcome {
   return copy.with(mutant, () => {
     const { caughtBy, clusterSeeds: known = [] } = mutant
-    const test = caughtBy === 'seeds' || caughtBy === 'cluster seeds' ? undefined : copy.failingTest(caughtBy)
-    const ofClusters = caughtBy === 'cluster seeds' || known.length > 0
-    const seed = test === undefined || values.both ? copy.failingSeed(Number(values.seeds), { ofClusters, known }) : undefined
+    const test = caughtBy in SIMULATIONS ? undefined : copy.failingTest(caughtBy)
+    const simulation = known.length > 0 ? 'cluster seeds' : caughtBy in SIMULATIONS ? caughtBy : 'seeds'
+    const seed = test === undefined || values.both ? copy.failingSeed(Number(values.seeds), { simulation, known }) : undefined
     return { mutant, test, seed }
   })
 }
