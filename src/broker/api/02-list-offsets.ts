@@ -154,7 +154,8 @@ function answerTo(replica: LocalReplica, timestamp: number, { version, isCommitt
       return log.config.tiering === undefined ? NOT_FOUND : at(log, log.tiers.copiedOffset)
     default: {
       // Decided before the search, because the log is searched only up to the end offset of this moment.
-      const missing = knowsLatest(replica.leader!) ? NOT_FOUND : unavailable
+      // Without a lease, another leader may have newer records.
+      const missing = knowsLatest(replica.leader!) && !replica.isLeaseOver ? NOT_FOUND : unavailable
       return search(log, timestamp, endOffset).then(found => found ?? missing)
     }
   }

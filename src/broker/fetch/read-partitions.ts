@@ -271,6 +271,8 @@ function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): 
 /** Checks divergence and offset, before anything is read. */
 function check(replica: LocalReplica, requested: RequestedPartition): PartitionRead {
   const { log } = replica
+  // Another leader may have these offsets by now, and OFFSET_OUT_OF_RANGE would make the consumer give up its position.
+  if (requested.fetchOffset > log.logEndOffset && replica.isLeaseOver) return failure(NOT_LEADER_OR_FOLLOWER)
   if (requested.lastFetchedEpoch >= 0) {
     const { epoch, endOffset } = log.epochs.endOffsetFor(requested.lastFetchedEpoch)
     if (epoch < 0 || endOffset < 0 || requested.fetchOffset < log.logStartOffset) return failure(OFFSET_OUT_OF_RANGE)
