@@ -20,8 +20,8 @@ export async function repairArchive(
 ): Promise<RepairVerdict> {
   const { store, claim } = archive
   const left: Damage[] = []
-  const onDamage = async (damages: readonly Damage[]) => {
-    for (const damage of damages) if (!(await repairFromStore(store, damage))) left.push(damage)
+  const onDamage: VerifyOptions['onDamage'] = async (damages, { hasExpired }) => {
+    for (const damage of hasExpired ? [] : damages) if (!(await repairFromStore(store, damage))) left.push(damage)
   }
   const before = await verifyArchive(archive, { ...options, onDamage })
   const { intervalMs } = claim

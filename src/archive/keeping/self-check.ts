@@ -13,7 +13,7 @@ import { removedTopicsOf } from '../format/open.ts'
 import type { Problems } from '../writing/problems.ts'
 import { archivingBrokers, type RoundParts, retentionMsOf } from '../writing/rounds.ts'
 import { checkExtent, checkPair, type Damage, repairFromStore } from './damage.ts'
-import { verifyArchive } from './verify.ts'
+import { type VerifyOptions, verifyArchive } from './verify.ts'
 
 /** A request counts as at least so many bytes, which limits the rate of requests too. */
 const REQUEST_BYTES = 100_000
@@ -46,7 +46,7 @@ export class SelfCheck {
 
   /** The names of the objects of the newest moment that are damaged or missing. */
   get damaged(): string[] {
-    for (const [key, lost] of this.#lost) if (this.#inNewest(lost) === undefined) this.#lost.delete(key)
+    for (const [key, lost] of this.#lost) if (!this.#isInNewest(lost)) this.#lost.delete(key)
     return [...new Set([...this.#lost.values()].map(({ extent }) => extent.name))]
   }
 
@@ -101,7 +101,8 @@ export class SelfCheck {
     }
     const [plain, store] = [this.#paced(stores.plain, pass), this.#paced(stores.store, pass)]
     const oldestMs = (await noteNamesOf(store)).at(-1)?.timeMs ?? startMs
-    const onDamage = (damages: readonly Damage[]) => this.#inTurn(() => this.#repair(damages))
+    const onDamage: VerifyOptions['onDamage'] = (damages, { hasExpired }) =>
+      this.#inTurn(() => this.#repair(hasExpired ? damages.filter(damage => this.#concernsNewest(damage)) : damages))
     await verifyArchive({ plain, store, removedTopics: await removedTopicsOf(plain) }, { isNewestOnly: false, objectsAtOnce: 1, onDamage })
     if (this.#lost.size > 0) await this.checkNow([])
     this.#dueAtMs = startMs + periodOf(startMs - oldestMs)
@@ -164,7 +165,7 @@ export class SelfCheck {
       if (damage.kind === 'records') objects.set(damage.name, [...(objects.get(damage.name) ?? []), damage])
       else if (await repairFromStore(stores.store, damage)) {
         if (damage.kind !== 'one of two' || !damage.isMissing) tell(damage, 'it is stored again')
-      } else if (this.#pairsOfNewest().includes(damage.name)) {
+      } else if (damage.kind === 'both of two' && this.#concernsNewest(damage)) {
         tell(damage, 'the newest moment is stored anew')
         renew()
       }
@@ -173,7 +174,7 @@ export class SelfCheck {
       const left = await this.#patch(extents)
       const isKnown = left.length > 0 && left.every(({ extent }) => this.#lost.has(placeOf(extent)))
       for (const { extent } of extents) this.#lost.delete(placeOf(extent))
-      const inNewest = left.filter(each => this.#inNewest(each) !== undefined)
+      const inNewest = left.filter(each => this.#isInNewest(each))
       for (const { topicId, partition, extent } of inNewest) this.#lost.set(placeOf(extent), { topicId, partition, extent })
       if (left.length === 0) tell(extents[0]!, 'it is stored again')
       else if (!isKnown) tell(extents[0]!, inNewest.length > 0 ? 'no disk has the same bytes' : 'only earlier moments lack these records')
@@ -193,14 +194,21 @@ export class SelfCheck {
     return left
   }
 
+  #concernsNewest(damage: Damage): boolean {
+    if (damage.kind === 'records') return this.#isInNewest(damage)
+    return damage.kind === 'description'
+      ? this.#isInNewest({ ...damage.partition, extent: damage.extent })
+      : this.#pairsOfNewest().includes(damage.name)
+  }
+
   #pairsOfNewest(): string[] {
     const note = this.#parts.newest.moment?.note
     return note === undefined ? [] : [note.metadata, ...[...chainOf(note), note].map(noteName)]
   }
 
-  #inNewest(place: PartitionExtent): PartitionExtent['extent'] | undefined {
+  #isInNewest(place: PartitionExtent): boolean {
     const { moment } = this.#parts.newest
-    return moment && partitionIn(moment.catalogue, place)?.extents.find(extent => placeOf(extent) === placeOf(place.extent))
+    return (moment && partitionIn(moment.catalogue, place))?.extents.some(extent => placeOf(extent) === placeOf(place.extent)) === true
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {

@@ -38,8 +38,11 @@ export interface VerifyOptions {
   readonly isNewestOnly: boolean
   /** Default: 4. */
   readonly objectsAtOnce?: number
-  /** Gets the damage as it is found. The verdict has it even if this function repairs it. */
-  readonly onDamage?: (damages: readonly Damage[]) => Promise<void>
+  /**
+   * Gets the damage of one object as it is found. The verdict has it even if this function repairs it.
+   * @param o.hasExpired  the note that named the object was deleted meanwhile, so the object may be gone for that reason
+   */
+  readonly onDamage?: (damages: readonly Damage[], o: { readonly hasExpired: boolean }) => Promise<void>
   readonly onProgress?: (checked: Pick<Verdict, 'noteCount' | 'sizeBytes'> & { readonly ofNotes: number }) => void
 }
 
@@ -84,6 +87,7 @@ interface Work {
 }
 
 interface Place {
+  readonly note: NoteName
   readonly partition: ArchivedPartition
   readonly extent: Extent
 }
@@ -96,8 +100,7 @@ class Check {
   readonly #judged: Catalogue = new Map()
   #metadata: string | undefined
   /** Why an extent or the metadata cannot be read, by `keyOf` or name. */
-  readonly #lost = new Map<string, Damage>()
-  readonly #told = new Set<Damage>()
+  readonly #lost = new Map<string, string>()
   readonly #faults = new Set<string>()
   readonly #counts = { noteCount: 0, intactCount: 0, sizeBytes: 0 }
   #newestIntactMs: number | null = null
@@ -130,7 +133,7 @@ class Check {
     const isLast = ({ epoch, sequence }: NoteName) => all.find(each => each.epoch === epoch)?.sequence === sequence
     await forEachAtOnce(entries, this.#options.objectsAtOnce ?? PARALLEL_READS, async ({ name }) => {
       const damage = await checkPair(this.#archive.store, noteName(name))
-      if (damage?.kind === 'both of two') return (await hasNote(this.#archive.store, name)) ? this.#options.onDamage?.([damage]) : undefined
+      if (damage?.kind === 'both of two') return this.#tell([damage], name)
       const mayBeHalf = damage?.kind === 'one of two' && isLast(name)
       const isUnfinished = mayBeHalf && (damage.isMissing || (name.epoch !== all[0]!.epoch && (await this.#isShorter(damage))))
       await this.#addOneOfTwo(damage, { isUnfinished })
@@ -146,7 +149,11 @@ class Check {
   async #addOneOfTwo(damage: Damage | undefined, { isUnfinished = false } = {}): Promise<void> {
     if (damage?.kind !== 'one of two') return
     if (!isUnfinished && !(damage.isMissing && damage.name.startsWith(COPIES))) this.#faults.add(damage.cause)
-    await this.#options.onDamage?.([damage])
+    await this.#options.onDamage?.([damage], { hasExpired: false })
+  }
+
+  async #tell(damages: readonly Damage[], note: NoteName): Promise<void> {
+    if (damages.length > 0) await this.#options.onDamage?.(damages, { hasExpired: !(await hasNote(this.#archive.store, note)) })
   }
 
   /** Goes through a chain, and checks one note of it as if it were a full one. */
@@ -166,17 +173,22 @@ class Check {
     const metadata = note.metadata === this.#metadata ? undefined : note.metadata
     follow(this.#ahead, note)
     this.#metadata = note.metadata
-    const extents = changes.flatMap(change => change.extents.map(extent => ({ partition: partitionIn(this.#ahead, change)!, extent })))
+    const extents = changes.flatMap(change =>
+      change.extents.map(extent => ({ note, partition: partitionIn(this.#ahead, change)!, extent })),
+    )
     return { note, metadata, extents }
   }
 
   async #read(works: readonly Work[]): Promise<void> {
     const { store } = this.#archive
-    for (const { metadata: name } of works) {
+    for (const { note, metadata: name } of works) {
       if (name === undefined) continue
       const loss = await lossOf(readMetadata(store, name))
       if (loss === undefined) await this.#addOneOfTwo(await checkPair(store, name))
-      else this.#lost.set(name, { kind: 'both of two', name, cause: loss.message })
+      else {
+        this.#lost.set(name, loss.message)
+        await this.#tell([{ kind: 'both of two', name, cause: loss.message }], note)
+      }
     }
     const objects = new Map<string, Place[]>()
     for (const place of works.flatMap(({ extents }) => extents)) {
@@ -185,37 +197,37 @@ class Check {
     }
     await forEachAtOnce([...objects.values()], this.#options.objectsAtOnce ?? PARALLEL_OBJECTS, async places => {
       const reading = { reader: inWindows(store), onRead: (sizeBytes: number) => void (this.#counts.sizeBytes += sizeBytes) }
+      const damages: Damage[] = []
       for (const place of places.sort((a, b) => a.extent.position - b.extent.position)) {
         const damage = await checkExtent(store, place, reading)
-        if (damage !== undefined) this.#lost.set(keyOf(place.extent), damage)
+        if (damage === undefined) continue
+        this.#lost.set(keyOf(place.extent), damage.cause)
+        damages.push(damage)
       }
+      await this.#tell(damages, places[0]!.note)
     })
   }
 
   async #judge(entry: Entry): Promise<void> {
-    const { holes, damages } = entry.note === undefined ? { holes: [entry.lost.message], damages: [] } : this.#faultsOf(entry.note)
-    const faults = [...holes, ...damages.map(({ cause }) => cause)]
-    const untold = damages.filter(damage => !this.#told.has(damage))
+    const faults = entry.note === undefined ? [entry.lost.message] : this.#faultsOf(entry.note)
     // The cluster deletes an expired note before its objects.
-    const isNew = untold.length > 0 || faults.some(fault => !this.#faults.has(fault))
+    const isNew = faults.some(fault => !this.#faults.has(fault))
     if (isNew && !(await hasNote(this.#archive.store, entry.name))) return
     for (const fault of faults) this.#faults.add(fault)
-    for (const damage of untold) this.#told.add(damage)
-    if (untold.length > 0) await this.#options.onDamage?.(untold)
     this.#counts.noteCount++
     if (faults.length > 0) return
     this.#counts.intactCount++
     this.#newestIntactMs = entry.name.timeMs
   }
 
-  #faultsOf(note: Note): { readonly holes: readonly string[]; readonly damages: readonly Damage[] } {
+  #faultsOf(note: Note): string[] {
     follow(this.#judged, note)
     const holes = this.#keptOf(note.changed)
       .filter(change => !isCovered(partitionIn(this.#judged, change)!))
       .map(({ topicId, partition }) => `${noteName(note)} has a hole in partition ${partition} of the topic with the id ${topicId}`)
-    if (this.#lost.size === 0) return { holes, damages: [] }
+    if (this.#lost.size === 0) return holes
     const keys = this.#keptOf([...partitionsIn(this.#judged)]).flatMap(({ extents }) => extents.map(keyOf))
-    return { holes, damages: [...new Set([note.metadata, ...keys].flatMap(key => this.#lost.get(key) ?? []))] }
+    return [...holes, ...[note.metadata, ...keys].flatMap(key => this.#lost.get(key) ?? [])]
   }
 
   #keptOf(partitions: readonly ArchivedPartition[]): ArchivedPartition[] {

@@ -41,7 +41,7 @@ export async function withArchive<T>(env: Env, options: OpeningOptions, work: (a
     // `openArchive` would close the store after a failure.
     const objects = { open: async () => ({ ...plain, close: async () => undefined }) }
     const { store, keyId, removedTopics } = await openDespiteClaims({ ...env, objects }, options)
-    return await work({ store: withKeyChecked(store), isAuthenticated: keyId !== null, removedTopics })
+    return await work({ store, isAuthenticated: keyId !== null, removedTopics })
   } catch (error) {
     throw signal?.aborted === true && error instanceof EnvError && error.code === 'ECANCELED' ? signal.reason : error
   } finally {
@@ -69,14 +69,6 @@ async function openDespiteClaims(env: Env, options: OpeningOptions) {
 export async function isEmpty(store: ObjectStore): Promise<boolean> {
   for (const prefix of [NOTES, SEGMENTS, TAILS]) if ((await store.list({ prefix, limit: 1 })).objects.length > 0) return false
   return true
-}
-
-/** All objects of an archive have one key. So an object that names another one is damaged there. */
-function withKeyChecked(store: ObjectStore): ObjectStore {
-  const asDamage = (cause: unknown): never => {
-    throw cause instanceof EnvError && cause.code === 'ENOKEY' ? new EnvError('ECORRUPT', cause.message, { cause }) : cause
-  }
-  return { ...store, get: (name, range) => store.get(name, range).catch(asDamage) }
 }
 
 /** A store that has never answered may have a wrong address, and the user should hear of that soon. */

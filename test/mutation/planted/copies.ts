@@ -48,7 +48,7 @@ export const COPIES: readonly Mutant[] = [
   },
   {
     name: 'the archive is claimed by an old copy of a directory at its second start',
-    file: 'src/archive/writing/fencing.ts',
+    file: 'src/archive/ownership/take-over.ts',
     text: 'if (broker.nodeId === nodeId || image.offset > broker.brokerEpoch)',
     replacement: 'if (nodeId < 0)',
     caughtBy: 'test/archive/writing/fencing.test.ts',
