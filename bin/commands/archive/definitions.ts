@@ -20,7 +20,9 @@ export function addArchive(ottla: Command): void {
     .option('--execute', 'do it')
     .action(async (address, topic, options) => (await import('./archive.ts')).removeTopic(address, topic, options))
   command('hand-over <archive>')
-    .description('Let a cluster write to the archive in place of the one that does, or confirm its new address. Only shows it without --execute.')
+    .description(
+      'Let a cluster write to the archive in place of the one that does, or confirm its new address. Only shows it without --execute.',
+    )
     .requiredOption('--to <cluster-id>', 'the id of that cluster, as `ottla cluster status` shows it')
     .option('--execute', 'do it')
     .action(async (address, options) => (await import('./archive.ts')).handOver(address, options))

@@ -1,5 +1,5 @@
 // Mistakes with which a slip of an operator costs records in the archive.
-import type { Mutant } from '../mutants.ts'
+import type { Mutant } from '../../mutants.ts'
 
 export const ARCHIVE_MUTANTS: readonly Mutant[] = [
   {
