@@ -1,4 +1,5 @@
 // Serves an HttpHandler on connections that a LazyPort has accepted, with or without TLS.
+import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { TlsKeys } from '../../env.ts'
 import type { HttpHandler } from '../../http.ts'
@@ -11,7 +12,8 @@ const MOST_HEADER_BYTES = 128 * 1024
 
 /** @param keys  returns the certificate and key for a new connection. Undefined: connections are not encrypted */
 export function connectionServerOf(handler: HttpHandler, keys: (() => TlsKeys) | undefined): ConnectionServer {
-  const server = httpServerOf(handler, { maxHeaderSize: MOST_HEADER_BYTES })
+  const below = new WeakMap<Socket, Socket>()
+  const server = httpServerOf(handler, { maxHeaderSize: MOST_HEADER_BYTES, tcpOf: socket => below.get(socket) ?? socket })
   // At this event Node begins to end connections whose request does not arrive in time. That includes the handshake of TLS.
   server.emit('listening')
   return {
@@ -19,7 +21,11 @@ export function connectionServerOf(handler: HttpHandler, keys: (() => TlsKeys) |
       if (keys === undefined) {
         server.emit('connection', socket)
         socket.resume()
-      } else server.emit('connection', new TLSSocket(socket, { isServer: true, secureContext: secureContext(keys()) }))
+      } else {
+        const encrypted = new TLSSocket(socket, { isServer: true, secureContext: secureContext(keys()) })
+        below.set(encrypted, socket)
+        server.emit('connection', encrypted)
+      }
     },
     close: async () => void server.close(),
   }

@@ -6,6 +6,15 @@ import { envError } from '../errors.ts'
 /** Further connections are closed at once. */
 const MOST_CONNECTIONS = 256
 
+/** Connections in the middle of an answer without chunks, as in HTTP/1.0. An ordinary end would say that the answer is whole. */
+export const UNFINISHED = new WeakSet<Socket>()
+
+/** Ends a TCP connection at once, with a reset if its answer could not show otherwise that it broke off. */
+export function cutOff(socket: Socket): void {
+  if (UNFINISHED.delete(socket) && !socket.destroyed) socket.resetAndDestroy()
+  else socket.destroy()
+}
+
 export interface ConnectionServer {
   /** @param socket  is paused */
   take(socket: Socket): void
@@ -61,7 +70,7 @@ export class LazyPort {
   /** Ends all connections. Idempotent. */
   async close(): Promise<void> {
     this.#listener.close()
-    for (const socket of this.#sockets) socket.destroy()
+    this.#sockets.forEach(cutOff)
     await this.#server?.close()
   }
 

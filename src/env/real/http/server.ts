@@ -1,9 +1,10 @@
 // Serves an HttpHandler on a TCP port.
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { formatAddress } from '../../../util/address.ts'
 import type { HttpAnswer, HttpHandler } from '../../http.ts'
-import { listenOn } from './port.ts'
+import { cutOff, listenOn, UNFINISHED } from './port.ts'
 
 const MOST_BODY_BYTES = 1024 * 1024
 /**
@@ -36,6 +37,8 @@ export interface ServeOptions {
  */
 export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<HttpServer> {
   const server = httpServerOf(handler)
+  const sockets = new Set<Socket>()
+  server.on('connection', socket => sockets.add(socket.once('close', () => sockets.delete(socket))))
   if (o.keepsProcess === false) server.unref().on('connection', socket => socket.unref())
   const { host, port } = await listenOn(server, o)
   let closed: Promise<void> | undefined
@@ -45,21 +48,27 @@ export async function serveHttp(handler: HttpHandler, o: ServeOptions): Promise<
     close() {
       closed ??= new Promise(resolve => {
         server.close(() => resolve())
-        server.closeAllConnections()
+        sockets.forEach(cutOff)
       })
       return closed
     },
   }
 }
 
-/** Returns a server that does not listen yet. */
-export function httpServerOf(handler: HttpHandler, o: { readonly maxHeaderSize?: number } = {}): Server {
-  const server = createServer(o, (request, response) => void answer(handler, request, response))
+/**
+ * Returns a server that does not listen yet.
+ * @param o.tcpOf  returns the socket below one with TLS
+ */
+export function httpServerOf(
+  handler: HttpHandler,
+  { tcpOf = socket => socket, ...o }: { readonly maxHeaderSize?: number; readonly tcpOf?: (socket: Socket) => Socket } = {},
+): Server {
+  const server = createServer(o, (request, response) => void answer(handler, request, response, tcpOf(request.socket)))
   server.keepAliveTimeout = KEEP_ALIVE_MS
   return server
 }
 
-async function answer(handler: HttpHandler, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function answer(handler: HttpHandler, request: IncomingMessage, response: ServerResponse, tcp: Socket): Promise<void> {
   const { socket } = request
   const arrival = { from: socket.remoteAddress ?? '', port: socket.localPort ?? 0, isEncrypted: 'encrypted' in socket }
   const end = new AbortController()
@@ -72,14 +81,20 @@ async function answer(handler: HttpHandler, request: IncomingMessage, response: 
       : await handler({ method, url, headers, body, arrival, signal: end.signal })
   if (result.stream !== undefined && method !== 'HEAD') {
     response.writeHead(result.status, result.headers).flushHeaders()
-    return send(result.stream, response, end.signal)
+    return send(result.stream, response, { tcp, signal: end.signal })
   }
   if (result.stream !== undefined) return void response.writeHead(result.status, result.headers).end()
   // Node leaves out the body of an answer to HEAD, which so has the same headers as one to GET.
   response.writeHead(result.status, { ...result.headers, 'content-length': Buffer.byteLength(result.body) }).end(result.body)
 }
 
-async function send(stream: NonNullable<HttpAnswer['stream']>, response: ServerResponse, signal: AbortSignal): Promise<void> {
+async function send(
+  stream: NonNullable<HttpAnswer['stream']>,
+  response: ServerResponse,
+  { tcp, signal }: { readonly tcp: Socket; readonly signal: AbortSignal },
+): Promise<void> {
+  if (!response.chunkedEncoding) UNFINISHED.add(tcp)
+  response.once('finish', () => UNFINISHED.delete(tcp)).once('timeout', () => cutOff(tcp))
   try {
     for await (const piece of stream) {
       if (response.write(piece)) continue
@@ -89,6 +104,7 @@ async function send(stream: NonNullable<HttpAnswer['stream']>, response: ServerR
     response.end()
   } catch {
     // The client has left, or the stream has failed. Only a missing end can tell the client that the answer is not whole.
+    cutOff(tcp)
     response.destroy()
   }
 }
