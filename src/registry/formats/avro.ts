@@ -61,8 +61,8 @@ class AvroSchema implements ParsedSchema {
     return { name: nameOf(this.#type), json: this.#type.kind === 'bytes' ? `"${bytes.toString('base64')}"` : readData(this.#type, bytes) }
   }
 
-  write(json: string): Buffer {
+  write(json: string, like: Buffer): Buffer {
     const value = fittingJson(json, parseJson)
-    return this.#type.kind === 'bytes' && typeof value === 'string' ? Buffer.from(value, 'base64') : writeData(this.#type, value)
+    return this.#type.kind === 'bytes' && typeof value === 'string' ? Buffer.from(value, 'base64') : writeData(this.#type, value, like)
   }
 }

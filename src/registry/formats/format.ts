@@ -45,7 +45,7 @@ export interface ParsedSchema {
   read(bytes: Buffer): Data
   /**
    * The reverse of `read`. A JSON schema takes any JSON, and does not validate it.
-   * @param like  other bytes of this schema; with PROTOBUF they say which message it is
+   * @param like  the bytes from whose JSON this one was made. Parts that were not edited keep their bytes
    * @throws UnfitDataError
    */
   write(json: string, like: Buffer): Buffer
@@ -68,6 +68,16 @@ export function fittingJson<T>(json: string, parse: (json: string) => T): T {
     return parse(json)
   } catch (error) {
     throw new UnfitDataError(`it is no JSON: ${(error as Error).message}`, { cause: error })
+  }
+}
+
+/** Returns undefined if the data does not fit. */
+export function unlessUnfit<T>(convert: () => T): T | undefined {
+  try {
+    return convert()
+  } catch (error) {
+    if (error instanceof UnfitDataError) return undefined
+    throw error
   }
 }
 

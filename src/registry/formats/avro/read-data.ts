@@ -1,12 +1,13 @@
 // Turns Avro's binary encoding into JSON text. Source: the specification of Avro 1.12, "Binary Encoding" and "Logical Types".
 // The JSON is for people, and differs from Avro's own JSON encoding:
-// - a union is its value, without the name of the branch
+// - a union is its value. If it has several records, the member "@type" names the one that it is; no field can have that name
 // - bytes are Base64, a decimal is a text such as "12.50", and NaN and the infinities are texts
 import { UnfitDataError } from '../format.ts'
 import { JsonNumber } from './json.ts'
-import type { Attributes, AvroType } from './types.ts'
+import type { Attributes, AvroType, UnionType } from './types.ts'
 
 export const MOST_DEPTH = 200
+export const BRANCH_NAME = '@type'
 /** Null and empty records take no bytes, so a few bytes could stand for any number of them. */
 const MOST_VALUES = 1_000_000
 const MOST_DECIMAL_BYTES = 128
@@ -25,6 +26,12 @@ export function scaleOf({ attributes }: { readonly attributes: Attributes }): nu
   const { logicalType, scale } = Object.fromEntries(attributes)
   const digits = scale instanceof JsonNumber ? Number(scale.text) : 0
   return logicalType === 'decimal' && Number.isInteger(digits) && digits >= 0 && digits <= MOST_SCALE ? digits : undefined
+}
+
+/** A value as it was read. */
+export interface Piece {
+  readonly json: string
+  readonly bytes: Buffer
 }
 
 export class DataReader {
@@ -64,14 +71,32 @@ export class DataReader {
       case 'enum':
         return JSON.stringify(this.#oneOf(type.symbols))
       case 'union':
-        return this.value(this.#oneOf(type.branches), depth + 1)
+        return this.#branch(type, depth)
       case 'array':
-        return `[${this.#blocks(() => this.value(type.items, depth + 1))}]`
+        return `[${this.blocks(() => this.value(type.items, depth + 1)).join()}]`
       case 'map':
-        return `{${this.#blocks(() => `${this.#string()}:${this.value(type.values, depth + 1)}`)}}`
+        return `{${this.blocks(() => `${this.#string()}:${this.value(type.values, depth + 1)}`).join()}}`
       case 'record':
         return `{${type.fields.map(field => `${JSON.stringify(field.name)}:${this.value(field.type, depth + 1)}`).join()}}`
     }
+  }
+
+  /** Reads a value, and returns it with its bytes. */
+  piece(type: AvroType): Piece {
+    const start = this.#at
+    const json = this.value(type, 0)
+    return { json, bytes: this.#bytes.subarray(start, this.#at) }
+  }
+
+  /** Reads the items of an array or a map. */
+  blocks<T>(readItem: () => T): T[] {
+    const items: T[] = []
+    for (let count = Number(this.long()); count !== 0; count = Number(this.long())) {
+      // A negative count is followed by the size of the block.
+      if (count < 0) this.long()
+      for (let i = Math.abs(count); i > 0; i--) items.push(readItem())
+    }
+    return items
   }
 
   /** Reads a number of variable length in zigzag encoding. */
@@ -101,14 +126,11 @@ export class DataReader {
     return choices[index]!
   }
 
-  #blocks(readItem: () => string): string {
-    const items: string[] = []
-    for (let count = Number(this.long()); count !== 0; count = Number(this.long())) {
-      // A negative count is followed by the size of the block.
-      if (count < 0) this.long()
-      for (let i = Math.abs(count); i > 0; i--) items.push(readItem())
-    }
-    return items.join()
+  #branch({ branches }: UnionType, depth: number): string {
+    const branch = this.#oneOf(branches)
+    const json = this.value(branch, depth + 1)
+    if (branch.kind !== 'record' || !branches.some(other => other.kind === 'record' && other !== branch)) return json
+    return `{"${BRANCH_NAME}":${JSON.stringify(branch.name.full)}${json === '{}' ? '' : ','}${json.slice(1)}`
   }
 }
 

@@ -1,7 +1,10 @@
-// Turns JSON of the form that read-data.ts gives into Avro's binary encoding. A union takes its first branch that fits.
-import { UnfitDataError } from '../format.ts'
-import { isObject, type Json, JsonNumber } from './json.ts'
-import { MOST_DEPTH, scaleOf } from './read-data.ts'
+// Turns JSON of the form that read-data.ts gives into Avro's binary encoding, as an edit of other bytes.
+// - A value whose JSON is unchanged keeps its bytes. JSON does not show all of them: the branch of a union, blocks, bytes that are no UTF-8.
+// - A union takes the record that "@type" names, else the branch that it had if that fits, else the first one that fits.
+import { UnfitDataError, unlessUnfit } from '../format.ts'
+import { sourcesOf } from '../list-edit.ts'
+import { isObject, type Json, JsonNumber, type JsonObject, jsonText, parseJson, sortedJson } from './json.ts'
+import { BRANCH_NAME, DataReader, MOST_DEPTH, type Piece, readData, scaleOf } from './read-data.ts'
 import { type AvroType, nameOf, type RecordType, type UnionType } from './types.ts'
 
 /** Unions within unions could make the search for branches endless. */
@@ -14,15 +17,24 @@ interface Place {
   readonly depth: number
   /** Shared by all places of one value. */
   readonly search: { misfitCount: number }
+  /** The value that stood here before the edit. */
+  readonly before: Piece | undefined
 }
 
-/** @throws UnfitDataError that names the first field that does not fit */
-export function writeData(type: AvroType, value: Json): Buffer {
-  return write(type, value, { path: 'value', depth: 0, search: { misfitCount: 0 } })
+const STRING: AvroType = { kind: 'string', attributes: [] }
+
+/**
+ * @param like  the bytes before the edit. They are ignored if they do not fit the type
+ * @throws UnfitDataError that names the first field that does not fit
+ */
+export function writeData(type: AvroType, value: Json, like: Buffer): Buffer {
+  const before = unlessUnfit(() => ({ json: readData(type, like), bytes: like }))
+  return write(type, value, { path: 'value', depth: 0, search: { misfitCount: 0 }, before })
 }
 
 function write(type: AvroType, value: Json, place: Place): Buffer {
   if (place.depth > MOST_DEPTH) throw new UnfitDataError(`it is nested more than ${MOST_DEPTH} deep`)
+  if (place.before !== undefined && meaningBefore(place.before) === meaningOf(value)) return place.before.bytes
   const bytes = bytesOf(type, value, place)
   if (bytes === undefined)
     throw new UnfitDataError(`${place.path} must be ${type.kind === 'enum' ? type.symbols.join(', ') : nameOf(type)}`)
@@ -54,37 +66,80 @@ function bytesOf(type: AvroType, value: Json, place: Place): Buffer | undefined 
     case 'union':
       return branchOf(type, value, place)
     case 'array':
-      return Array.isArray(value) ? block(value.map((item, i) => write(type.items, item, inside(place, `[${i}]`)))) : undefined
-    case 'map': {
-      const entry = ([key, item]: [string, Json]) =>
-        Buffer.concat([sized(Buffer.from(key)), write(type.values, item, inside(place, `.${key}`))])
-      return isObject(value) ? block(Object.entries(value).map(entry)) : undefined
-    }
+      return Array.isArray(value) ? array(type.items, value, place) : undefined
+    case 'map':
+      return isObject(value) ? map(type.values, value, place) : undefined
     case 'record':
       return isObject(value) ? record(type, new Map(Object.entries(value)), place) : undefined
   }
 }
 
-const inside = ({ path, depth, search }: Place, step: string): Place => ({ path: `${path}${step}`, depth: depth + 1, search })
+const inside = ({ path, depth, search }: Place, step: string, before: Piece | undefined): Place => ({
+  path: `${path}${step}`,
+  depth: depth + 1,
+  search,
+  before,
+})
+
+/** The same text for JSON that differs only in spaces, escapes and the order of members. */
+const meaningOf = (value: Json): string => jsonText(sortedJson(value))
+
+/** Returns '' for a map that has a key twice, which the parser refuses. */
+function meaningBefore({ json }: Piece): string {
+  try {
+    return meaningOf(parseJson(json))
+  } catch (error) {
+    if (error instanceof SyntaxError) return ''
+    throw error
+  }
+}
+
+const readerOf = ({ before }: Place): DataReader | undefined => before && new DataReader(before.bytes)
+
+function array(type: AvroType, items: readonly Json[], place: Place): Buffer {
+  const reader = readerOf(place)
+  const before = reader?.blocks(() => reader.piece(type)) ?? []
+  const sources = sourcesOf(before.map(meaningBefore), items.map(meaningOf))
+  return block(items.map((item, i) => write(type, item, inside(place, `[${i}]`, before[sources[i] ?? -1]))))
+}
+
+/** The entries keep their order, which an object of JavaScript does not do for keys that are numbers. */
+function map(type: AvroType, value: JsonObject, place: Place): Buffer {
+  const reader = readerOf(place)
+  const entries = reader?.blocks(() => ({ key: reader.piece(STRING), item: reader.piece(type) })) ?? []
+  const before = new Map(entries.map(entry => [JSON.parse(entry.key.json) as string, entry]))
+  const keys = [...new Set([...before.keys(), ...Object.keys(value)])].filter(key => Object.hasOwn(value, key))
+  const entry = (key: string) => [
+    before.get(key)?.key.bytes ?? sized(Buffer.from(key)),
+    write(type, value[key]!, inside(place, `.${key}`, before.get(key)?.item)),
+  ]
+  return block(keys.map(key => Buffer.concat(entry(key))))
+}
 
 function record({ fields }: RecordType, given: ReadonlyMap<string, Json>, place: Place): Buffer {
   const unknown = [...given.keys()].find(name => !fields.some(field => field.name === name))
   if (unknown !== undefined) throw new UnfitDataError(`the schema has no field ${place.path}.${unknown}`)
+  const reader = readerOf(place)
   return Buffer.concat(
     fields.map(({ name, type }) => {
       const value = given.get(name)
       if (value === undefined) throw new UnfitDataError(`${place.path}.${name} is missing`)
-      return write(type, value, inside(place, `.${name}`))
+      return write(type, value, inside(place, `.${name}`, reader?.piece(type)))
     }),
   )
 }
 
 function branchOf({ branches }: UnionType, value: Json, place: Place): Buffer {
+  const reader = readerOf(place)
+  const was = reader && branches[Number(reader.long())]!
+  const before = was && reader?.piece(was)
+  const { [BRANCH_NAME]: name, ...fields } = isObject(value) ? value : {}
+  const named = branches.find(branch => branch.kind === 'record' && branch.name.full === name)
   let inner: UnfitDataError | undefined
-  for (const [index, branch] of branches.entries()) {
+  for (const branch of named === undefined ? new Set([was ?? [], branches].flat()) : [named]) {
     try {
-      const bytes = bytesOf(branch, value, place)
-      if (bytes !== undefined) return Buffer.concat([long(index), bytes])
+      const bytes = bytesOf(branch, named === undefined ? value : fields, { ...place, before: branch === was ? before : undefined })
+      if (bytes !== undefined) return Buffer.concat([long(branches.indexOf(branch)), bytes])
     } catch (error) {
       if (!(error instanceof UnfitDataError) || ++place.search.misfitCount > MOST_MISFITS) throw error
       inner ??= error

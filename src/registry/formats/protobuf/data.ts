@@ -1,10 +1,12 @@
 // Turns Protobuf messages into JSON text and back. Fields keep the names of the schema, and those with their default value are shown.
 // Fact: Confluent's serializers write the place of the message in its file first: a count, then an index for each level of nesting, all as
 // Avro writes numbers. The count 0 stands for the first message.
+import { isDeepStrictEqual } from 'node:util'
 import { type DescMessage, fromBinary, fromJsonString, toBinary, toJsonString } from '@bufbuild/protobuf'
 import { DataReader } from '../avro/read-data.ts'
-import { type Data, UnfitDataError } from '../format.ts'
+import { type Data, UnfitDataError, unlessUnfit } from '../format.ts'
 import type { LinkedSchema } from './compatibility.ts'
+import { edited } from './edit.ts'
 
 /** @throws UnfitDataError */
 export function readMessage(schema: LinkedSchema, bytes: Buffer): Data {
@@ -14,12 +16,20 @@ export function readMessage(schema: LinkedSchema, bytes: Buffer): Data {
 }
 
 /**
- * @param like  bytes of a message of the same type
+ * @param like  bytes of a message of the same type. Fields that are the same in the JSON keep their bytes
  * @throws UnfitDataError
  */
 export function writeMessage(schema: LinkedSchema, json: string, like: Buffer): Buffer {
   const { message, start } = messageOf(schema, like)
-  const written = fitting(() => toBinary(message, fromJsonString(message, json, { registry: schema.registry })))
+  const { registry } = schema
+  const encoded = (text: string) => Buffer.from(fitting(() => toBinary(message, fromJsonString(message, text, { registry }))))
+  const shown = (bytes: Buffer) => readMessage(schema, Buffer.concat([like.subarray(0, start), bytes])).json
+  const [original, after] = [like.subarray(start), encoded(json)]
+  const before = unlessUnfit(() => shown(original))
+  const written = before === undefined ? after : fitting(() => edited(message, registry, { original, before: encoded(before), after }))
+  // Only odd bytes end here, such as two members of one oneof.
+  if (!isDeepStrictEqual(JSON.parse(shown(encoded(shown(written)))), JSON.parse(shown(after))))
+    throw new UnfitDataError('the change cannot be made without touching other fields')
   return Buffer.concat([like.subarray(0, start), written])
 }
 
