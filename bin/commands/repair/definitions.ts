@@ -23,6 +23,7 @@ export function addRedrive(ottla: Command, client: AsClient): void {
       [],
     )
     .option('--max <n>', 'at most this many records')
+    .option('--overwrite', 'also records that replace a newer value, or bring back a deleted key, in a compacted topic')
     .option('--rate <n>', 'records per second (default: no limit)')
     .option('--execute', 'do it; after an interruption, the same command continues')
     .addHelpText(

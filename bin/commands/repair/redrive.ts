@@ -21,6 +21,7 @@ export interface RedriveOptions extends ClientOptions {
   readonly origin?: string
   readonly record: readonly string[]
   readonly max?: string
+  readonly overwrite?: true
   readonly rate?: string
   readonly execute?: true
 }
@@ -57,16 +58,23 @@ export async function sendBack(topic: string, options: RedriveOptions): Promise<
   )
 }
 
-function selectionOf({ error, origin, record, max }: RedriveOptions): Selection {
+function selectionOf({ error, origin, record, max, overwrite }: RedriveOptions): Selection {
   const records = record.map(text => {
     const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(text) ?? []
     if (offset === undefined) throw new UsageError(`--record is '${text}': expected PARTITION:OFFSET, such as 0:41`)
     return { partition: Number(partition), offset: Number(offset) }
   })
-  return { error, origin, records: records.length === 0 ? undefined : records, max: max === undefined ? undefined : whole('--max', max, 1) }
+  return {
+    error,
+    origin,
+    overwrite,
+    records: records.length === 0 ? undefined : records,
+    max: max === undefined ? undefined : whole('--max', max, 1),
+  }
 }
 
-function planText({ topic, waiting, selected, alreadySent, kinds, unsendable }: RedrivePlan, { execute }: RedriveOptions): string {
+function planText(plan: RedrivePlan, { execute, overwrite }: RedriveOptions): string {
+  const { topic, waiting, selected, alreadySent, kinds, unsendable, outdated, warnings } = plan
   const chosen = selected === waiting ? '' : `; ${selected === 0 ? 'none' : selected} of them would be sent back`
   const lines = [
     waiting === 0
@@ -75,6 +83,8 @@ function planText({ topic, waiting, selected, alreadySent, kinds, unsendable }: 
   ]
   if (kinds.length > 0) lines.push('', table(['RECORDS', 'ERROR', 'ORIGIN', 'GROUP', 'LAST', 'EXAMPLE', 'MESSAGE'], kinds.map(rowOf)))
   for (const { count, reason } of unsendable) lines.push(`${counted(count, 'record')} cannot be sent: ${reason}.`)
+  lines.push(...warnings)
+  if (outdated.length > 0 && !overwrite) lines.push('Records that are left out go on waiting. To send them too, add --overwrite.')
   if (alreadySent > 0) lines.push(`${counted(alreadySent, 'record')} ${verb(alreadySent, 'was', 'were')} sent back before.`)
   if (selected > 0 && !execute) lines.push('Nothing was sent. To send them, add --execute. All groups that read an origin get them again.')
   return `${lines.join('\n')}\n`

@@ -41,7 +41,7 @@ interface Format {
   readonly timestamp?: string
   /** The first one that is present counts. */
   readonly error: readonly string[]
-  readonly message?: string
+  readonly message: readonly string[]
   readonly group?: string
   /** Matches all headers that the writer adds. Default: all with the prefix. */
   readonly added?: RegExp
@@ -53,6 +53,12 @@ interface Format {
 
 const PLACE = { topic: 'topic', partition: 'partition', offset: 'offset' }
 const SPRING = { topic: 'original-topic', partition: 'original-partition', offset: 'original-offset', isSpring: true } as const
+const SPRING_KAFKA = {
+  ...SPRING,
+  error: ['exception-cause-fqcn', 'exception-fqcn', 'key-exception-fqcn'],
+  message: ['exception-message', 'key-exception-message'],
+  added: /^(kafka_(dlt-|original-|(key-)?exception-|deliveryAttempt$)|retry_topic-|springDeserializerException)/,
+} as const
 
 const FORMATS: readonly Format[] = [
   // `consumer.run` cuts a copy that is too large for the topic.
@@ -61,7 +67,7 @@ const FORMATS: readonly Format[] = [
     ...PLACE,
     timestamp: 'timestamp',
     error: ['error'],
-    message: 'message',
+    message: ['message'],
     group: 'group',
     content: (_, text) => (text('cut')?.includes('value') ? 'without-value' : 'whole'),
   },
@@ -70,25 +76,19 @@ const FORMATS: readonly Format[] = [
     prefix: '__dlq.errors.',
     ...PLACE,
     error: ['message'],
-    message: 'message',
+    message: ['message'],
     group: 'group',
     content: ({ key = null, value = null }) => (key === null && value === null ? 'without-value' : 'without-headers'),
   },
   // Kafka Connect (KIP-298).
-  { prefix: '__connect.errors.', ...PLACE, error: ['exception.class.name'], message: 'exception.message', group: 'connector.name' },
+  { prefix: '__connect.errors.', ...PLACE, error: ['exception.class.name'], message: ['exception.message'], group: 'connector.name' },
   // Kafka Streams (KIP-1034).
-  { prefix: '__streams.errors.', ...PLACE, error: ['exception'], message: 'message' },
-  // Spring for Apache Kafka.
-  {
-    prefix: 'kafka_dlt-',
-    ...SPRING,
-    error: ['exception-cause-fqcn', 'exception-fqcn', 'key-exception-fqcn'],
-    message: 'exception-message',
-    group: 'original-consumer-group',
-    added: /^(kafka_dlt-|retry_topic-)/,
-  },
+  { prefix: '__streams.errors.', ...PLACE, error: ['exception'], message: ['message'] },
+  // Spring for Apache Kafka (KafkaHeaders). With retry topics only the group has "dlt-" in its name (DeadLetterPublishingRecovererFactory).
+  { prefix: 'kafka_dlt-', ...SPRING_KAFKA, group: 'original-consumer-group' },
+  { prefix: 'kafka_', ...SPRING_KAFKA, group: 'dlt-original-consumer-group' },
   // Spring Cloud Stream.
-  { prefix: 'x-', ...SPRING, error: ['exception-fqcn'], message: 'exception-message', added: /^x-(original|exception)-/ },
+  { prefix: 'x-', ...SPRING, error: ['exception-fqcn'], message: ['exception-message'], added: /^x-(original|exception)-/ },
 ]
 
 const TOPIC_NAME = /^[\w.-]{1,249}$/
@@ -102,17 +102,28 @@ export function deadLetterOf(record: Written): DeadLetter | undefined {
   if (format === undefined) return undefined
   const all = (name: string) => headers.filter(({ key }) => key === format.prefix + name).map(({ value }) => value && Buffer.from(value))
   const text = (name: string | undefined) => (name === undefined ? null : (all(name).at(-1)?.toString() ?? null))
+  const first = (names: readonly string[]) => names.map(text).find(found => found !== null && found !== '')
   const ofOrigin = (name: string | undefined) => (name === undefined ? null : (all(name).at(format.isSpring ? 0 : -1) ?? null))
   const number = (name: string | undefined) => numberOf(ofOrigin(name), format)
   const topic = ofOrigin(format.topic)?.toString() ?? ''
   if (!TOPIC_NAME.test(topic)) return undefined
   return {
     origin: { topic, partition: number(format.partition), offset: number(format.offset), timestamp: number(format.timestamp) },
-    error: (format.error.map(text).find(found => found !== null && found !== '') ?? 'unknown').slice(0, MOST_OF_ERROR),
-    message: text(format.message)?.slice(0, MOST_OF_MESSAGE) ?? null,
+    error: (first(format.error) ?? 'unknown').slice(0, MOST_OF_ERROR),
+    message: first(format.message)?.slice(0, MOST_OF_MESSAGE) ?? null,
     group: text(format.group)?.slice(0, MOST_OF_ERROR) ?? null,
     content: format.content?.(record, text) ?? 'whole',
   }
+}
+
+/** Whether a header of this name may have the message or the stack trace of an error. */
+export function isAboutError(name: string): boolean {
+  return /message|stack|exception|error|reason|cause/i.test(name.replace(/^__\w+\.errors\./, ''))
+}
+
+/** Spring's retry topics have the same headers as its dead letter topics, and differ only by name: orders-retry, orders-retry-1000. */
+export function isOfRetryTopic({ topic, headers }: Written & { readonly topic: string }): boolean {
+  return /-retry(-\d+)?$/.test(topic) && headers.some(({ key }) => key === 'retry_topic-attempts')
 }
 
 /** Returns the headers that the record had before it failed. */

@@ -4,14 +4,17 @@
 // - All redrives of a topic have the same transactional id. A new one fences the one before, and only then reads the position.
 // - A record goes back with its key, value and own headers, and with a new timestamp, so that retention does not delete it at once.
 // - A record that fails again is a new dead letter. It lies after the end that the redrive saw at its start, and waits for the next one.
+// - A record whose key has a newer value or was deleted in a compacted origin is left out, unless the selection asks for it.
 import type { ConsumedRecord, Consumer, Producer, ProducerRecord } from '../../client/api.ts'
 import type { Kafka } from '../../client/kafka.ts'
 import type { Clock, NetworkEnv } from '../../env/env.ts'
 import { KafkaError, POLICY_VIOLATION, PRODUCER_FENCED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
-import { type DeadLetter, deadLetterOf } from './dead-letter.ts'
+import { counted, listed } from '../state/words.ts'
+import { type DeadLetter, isOfRetryTopic } from './dead-letter.ts'
+import { Decisions } from './decisions.ts'
 import { encodePosition, type Position, redriveGroupOf } from './position.ts'
 import { DeadLetterReader, type Unsent } from './records.ts'
-import { advance, advanceTo, type Choice, choose, NO_COPY, NO_ORIGIN, type Progress, payloadOf, type Selection } from './selection.ts'
+import { advance, advanceTo, choose, type Progress, type Selection } from './selection.ts'
 
 export type { Selection }
 
@@ -21,9 +24,11 @@ export interface PlanOptions {
   readonly select?: Selection | undefined
   /** Ends the work. The promise is then rejected with its reason, and a later redrive goes on. */
   readonly signal?: AbortSignal | undefined
+  /** False: compacted origins are not read, so no record is found to be outdated. Default: true. */
+  readonly readsOrigins?: boolean
 }
 
-export interface RedriveOptions extends PlanOptions {
+export interface RedriveOptions extends Omit<PlanOptions, 'readsOrigins'> {
   /** Records per second. Default: no limit. */
   readonly perSecond?: number | undefined
   /** Called after each transaction, with the number of records that this redrive has sent. */
@@ -46,6 +51,10 @@ export interface RedrivePlan {
   readonly kinds: readonly DeadLetterKind[]
   /** The records that pass the selection, but cannot be sent. */
   readonly unsendable: readonly Unsendable[]
+  /** The records that would undo a newer one in a compacted origin. They count as selected only with `overwrite`. */
+  readonly outdated: readonly Unsendable[]
+  /** Sentences about outdated records, and about other harm that the redrive may do. */
+  readonly warnings: readonly string[]
 }
 
 export interface DeadLetterKind {
@@ -75,12 +84,6 @@ export interface RedriveResult {
 type Env = Pick<NetworkEnv, 'clock'>
 type Client = Pick<Kafka, 'openCluster' | 'admin' | 'producer' | 'consumer'>
 
-/** A record of the dead letter topic, with the decision about it. */
-type Step = { readonly record: ConsumedRecord; readonly letter: DeadLetter | undefined } & (
-  | { readonly choice: Exclude<Choice, 'chosen'> }
-  | { readonly choice: 'chosen'; readonly outcome: ProducerRecord | { readonly reason: string; readonly mayPass: boolean } }
-)
-
 const MOST_KINDS = 1000
 const TRANSACTION_RECORDS = 500
 /** At a rate, a transaction has the records of this time. */
@@ -94,34 +97,49 @@ const MAX_REQUEST_BYTES = 100 * 1024 * 1024
  * Reads the dead letters that wait, and returns what `redrive` would do. Changes nothing.
  * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED …
  */
-export async function planRedrive(_env: Env, kafka: Client, { topic, select = {}, signal }: PlanOptions): Promise<RedrivePlan> {
+export async function planRedrive(_env: Env, kafka: Client, options: PlanOptions): Promise<RedrivePlan> {
+  const { topic, select = {}, signal, readsOrigins = true } = options
   const reader = new DeadLetterReader(kafka, signal)
   const counts = { waiting: 0, selected: 0, alreadySent: 0, passed: 0 }
   const kinds = new Map<string, DeadLetterKind>()
-  const reasons = new Map<string, number>()
+  const [reasons, outdated] = [new Map<string, number>(), new Map<string, number>()]
+  const warnings = new Set<string>()
   try {
-    for (const partition of await reader.partitions(topic)) {
+    const partitions = await reader.partitions(topic)
+    const decisions = new Decisions(reader, partitions, { select, compares: readsOrigins })
+    for (const partition of partitions) {
       counts.passed += partition.position.offset - partition.startOffset
       for await (const { records } of reader.chunks(partition)) {
         for (const record of records) {
           const isFull = counts.selected >= (select.max ?? Number.POSITIVE_INFINITY)
-          const step = await decide(reader, partition.position, isFull ? { records: [] } : select, record)
+          const step = await decisions.about(record, partition.position, isFull ? { records: [] } : select)
           if (step.choice !== 'sent-before') counts.waiting++
           else if (choose(NOTHING_SENT, select, record, step.letter) === 'chosen') counts.alreadySent++
-          if (step.choice !== 'chosen') continue
-          if ('reason' in step.outcome) count(reasons, step.outcome.reason)
-          else {
-            counts.selected++
-            addToKinds(kinds, record, step.letter!)
-          }
+          if ('outdated' in step && step.outdated !== undefined) count(outdated, step.outdated)
+          if ('reason' in step) count(reasons, step.reason)
+          if (!('send' in step)) continue
+          counts.selected++
+          addToKinds(kinds, record, step.letter!)
+          if (isOfRetryTopic(record)) warnings.add(`${topic} is a retry topic of Spring, which tries its records again by itself.`)
         }
       }
     }
+    const unknown = decisions.newest?.unknownTopics ?? []
+    if (unknown.length > 0) warnings.add(`This user may not see whether ${listed(unknown)} is compacted. If so, newer values are replaced.`)
   } finally {
     await reader.close()
   }
   const sorted = [...kinds.values()].sort((a, b) => b.count - a.count)
-  return { topic, groupId: redriveGroupOf(topic), ...counts, kinds: sorted, unsendable: unsendableOf(reasons) }
+  const fate = select.overwrite ? 'Sent all the same' : 'Left out'
+  return {
+    topic,
+    groupId: redriveGroupOf(topic),
+    ...counts,
+    kinds: sorted,
+    unsendable: unsendableOf(reasons),
+    outdated: unsendableOf(outdated),
+    warnings: [...[...outdated].map(([reason, number]) => `${fate}: ${counted(number, 'record')} that ${reason}.`), ...warnings],
+  }
 }
 
 const NOTHING_SENT: Position = { offset: 0, sent: [], sentCount: 0 }
@@ -147,7 +165,9 @@ export async function redrive(env: Env, kafka: Client, options: RedriveOptions):
   const run: Run = { ...options, clock: env.clock, reader, producer, consumer, sent: 0, nextSendMs: 0, reasons: new Map() }
   try {
     await producer.transaction(() => undefined)
-    for (const partition of await reader.partitions(topic, consumer)) await redrivePartition(run, partition)
+    const partitions = await reader.partitions(topic, consumer)
+    const decisions = new Decisions(reader, partitions, { select: options.select ?? {}, compares: true })
+    for (const partition of partitions) await redrivePartition(run, decisions, partition)
     return { sent: run.sent, unsendable: unsendableOf(run.reasons) }
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== PRODUCER_FENCED) throw error
@@ -169,28 +189,34 @@ interface Run extends RedriveOptions {
   nextSendMs: number
 }
 
-async function redrivePartition(run: Run, partition: Unsent): Promise<void> {
+async function redrivePartition(run: Run, decisions: Decisions, partition: Unsent): Promise<void> {
   const { reader, select = {}, perSecond = Number.POSITIVE_INFINITY } = run
   const batchSize = Math.min(TRANSACTION_RECORDS, Math.ceil(perSecond * TRANSACTION_SECONDS))
   let progress: Progress = { position: partition.position, hasGap: false }
   let batch: ProducerRecord[] = []
+  let isDue = false
   const commit = async () => {
     await send(run, partition, batch, progress.position)
     batch = []
+    isDue = false
   }
   const isFull = () => run.sent + batch.length >= (select.max ?? Number.POSITIVE_INFINITY)
   for await (const { records, nextOffset } of reader.chunks(partition)) {
     for (const record of records) {
       if (isFull()) return commit()
-      const step = await decide(reader, partition.position, select, record)
-      if (step.choice === 'chosen') {
-        const { outcome } = step
-        if (!('reason' in outcome)) batch.push(outcome)
-        else if (!outcome.mayPass) count(run.reasons, outcome.reason)
-        else {
-          await commit()
-          throw new KafkaError(UNKNOWN_TOPIC_OR_PARTITION, `${outcome.reason}: create it, or choose the dead letters of other origins`)
-        }
+      let step = await decisions.about(record, partition.position)
+      if ('send' in step && !isDue) {
+        // The wait lies outside the transaction, which holds readers back. The origin may get newer records meanwhile.
+        await pause(run.clock, run.nextSendMs - run.clock.now(), run.signal)
+        isDue = true
+        decisions.newest?.expire()
+        step = await decisions.about(record, partition.position)
+      }
+      if ('send' in step) batch.push(step.send)
+      else if ('reason' in step && !step.mayPass) count(run.reasons, step.reason)
+      else if ('reason' in step) {
+        await commit()
+        throw new KafkaError(UNKNOWN_TOPIC_OR_PARTITION, `${step.reason}: create it, or choose the dead letters of other origins`)
       }
       progress = advance(progress, select, record.offset, step.choice)
       if (batch.length >= batchSize) await commit()
@@ -210,8 +236,6 @@ async function send(run: Run, { topic, partition }: Unsent, records: readonly Pr
     const advice = 'send all of them, or the oldest ones first'
     throw new KafkaError(POLICY_VIOLATION, `too many single dead letters of ${topic}-${partition} were sent out of order: ${advice}`)
   }
-  // Outside the transaction, which holds readers back.
-  if (records.length > 0) await pause(clock, run.nextSendMs - clock.now(), signal)
   signal?.throwIfAborted()
   if (records.length > 0) run.nextSendMs = clock.now() + (records.length * 1000) / perSecond
   await producer.transaction(async transaction => {
@@ -220,20 +244,6 @@ async function send(run: Run, { topic, partition }: Unsent, records: readonly Pr
   })
   run.sent += records.length
   if (records.length > 0) run.onProgress?.(run.sent)
-}
-
-async function decide(reader: DeadLetterReader, position: Position, selection: Selection, record: ConsumedRecord): Promise<Step> {
-  const letter = deadLetterOf(record)
-  const choice = choose(position, selection, record, letter)
-  if (choice !== 'chosen') return { record, letter, choice }
-  const unsendable = (reason: string, mayPass = false): Step => ({ record, letter, choice, outcome: { reason, mayPass } })
-  if (letter === undefined) return unsendable(NO_ORIGIN)
-  const { topic, partition } = letter.origin
-  const partitionCount = await reader.partitionCount(topic)
-  if (partitionCount === 0) return unsendable(`the origin ${topic} does not exist`, true)
-  const payload = payloadOf(record, letter, letter.content === 'whole' ? undefined : await reader.original(letter))
-  if (payload === undefined) return unsendable(NO_COPY)
-  return { record, letter, choice, outcome: { topic, ...(partition !== null && partition < partitionCount && { partition }), ...payload } }
 }
 
 function addToKinds(kinds: Map<string, DeadLetterKind>, { partition, offset, timestamp }: ConsumedRecord, letter: DeadLetter): void {

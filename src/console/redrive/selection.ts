@@ -1,7 +1,7 @@
 // Decides for each record of a dead letter topic whether a redrive sends it, and moves the position past it. Pure.
 import type { ConsumedRecord } from '../../client/api.ts'
 import { type DeadLetter, ownHeaders } from './dead-letter.ts'
-import { type Filter, type Position, passes, wasSent, withRange } from './position.ts'
+import { encodePosition, type Filter, type Position, passes, wasSent, withRange } from './position.ts'
 
 /** Without any field: all dead letters that have not been sent back. */
 export interface Selection extends Filter {
@@ -9,10 +9,15 @@ export interface Selection extends Filter {
   readonly records?: readonly { readonly partition: number; readonly offset: number }[] | undefined
   /** At most so many, partition by partition and the oldest first. */
   readonly max?: number | undefined
+  /** Also those that undo a newer value or a deletion in a compacted origin. */
+  readonly overwrite?: boolean | undefined
 }
 
 /** `sent-before` and `other` stay where they are. A `chosen` record is sent, or is passed over for good if it cannot be. */
 export type Choice = 'sent-before' | 'other' | 'chosen'
+
+/** A `left-out` record passes the selection, but goes on waiting. */
+export type Outcome = Choice | 'left-out'
 
 export type Payload = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>
 
@@ -21,6 +26,8 @@ export const NO_COPY = 'the dead letter has no copy of the record, and the origi
 
 /** An original is older than its dead letter, but the clock of its producer may be ahead. */
 const CLOCK_SKEW_MS = 1000
+/** The part of a position's metadata that the gaps of left-out records may fill. The rest is for later selections. */
+const MOST_GAP_BYTES = 3072
 
 export function choose(
   position: Position,
@@ -38,24 +45,44 @@ export interface Progress {
   readonly position: Position
   /** True once a record was left in place. The offset stays there, and later records are kept as ranges. */
   readonly hasGap: boolean
+  /** The first offset of the range that sent records are added to. Default: 0. */
+  readonly rangeStart?: number
+  /** The records that were left out since the last one that was sent, and the offset after them. */
+  readonly leftOut?: { readonly count: number; readonly endOffset: number } | undefined
 }
 
 /** Returns the progress after the record at `offset`. Records must come in their order. */
-export function advance({ position, hasGap }: Progress, selection: Selection, offset: number, choice: Choice): Progress {
-  if (choice === 'other') return { position: hasGap ? position : { ...position, offset }, hasGap: true }
+export function advance(progress: Progress, selection: Selection, offset: number, outcome: Outcome): Progress {
+  const { position, hasGap, rangeStart = 0, leftOut } = progress
+  if (outcome === 'other' || outcome === 'left-out') {
+    const waiting = outcome === 'other' ? leftOut : { count: (leftOut?.count ?? 0) + 1, endOffset: offset + 1 }
+    return { position: hasGap ? position : { ...position, offset }, hasGap: true, rangeStart, leftOut: waiting }
+  }
   if (!hasGap) {
-    const sentCount = Math.max(0, position.sentCount - (choice === 'sent-before' ? 1 : 0))
+    const sentCount = Math.max(0, position.sentCount - (outcome === 'sent-before' ? 1 : 0))
     return { position: { ...position, offset: offset + 1, sentCount }, hasGap }
   }
-  if (choice === 'sent-before') return { position, hasGap }
+  if (outcome === 'sent-before') return { position, hasGap, rangeStart: leftOut?.endOffset ?? rangeStart }
   const { error, origin, records } = selection
-  const range = records === undefined ? { error, origin, from: 0, until: offset + 1 } : { from: offset, until: offset + 1 }
-  return { position: { ...position, sent: withRange(position.sent, range), sentCount: position.sentCount + 1 }, hasGap }
+  const sentFrom = (from: number, count: number): Progress => {
+    const range = records === undefined ? { error, origin, from, until: offset + 1 } : { from: offset, until: offset + 1 }
+    return {
+      position: { ...position, sent: withRange(position.sent, range), sentCount: position.sentCount + count },
+      hasGap,
+      rangeStart: from,
+    }
+  }
+  const next = sentFrom(leftOut?.endOffset ?? rangeStart, 1)
+  if (leftOut === undefined || records !== undefined) return next
+  // A position holds some hundred gaps. Further left-out records are passed over for good, so that the redrive can go on.
+  return (encodePosition(next.position)?.metadata.length ?? Number.POSITIVE_INFINITY) <= MOST_GAP_BYTES
+    ? next
+    : sentFrom(rangeStart, leftOut.count + 1)
 }
 
 /** Markers of transactions take offsets after the last record. */
-export function advanceTo({ position, hasGap }: Progress, nextOffset: number): Progress {
-  return { position: hasGap ? position : { ...position, offset: nextOffset }, hasGap }
+export function advanceTo(progress: Progress, nextOffset: number): Progress {
+  return progress.hasGap ? progress : { ...progress, position: { ...progress.position, offset: nextOffset } }
 }
 
 /**

@@ -1,7 +1,7 @@
 // The headers of each writer of dead letters, and the position of a redrive.
 import { expect, test } from 'vitest'
-import { type DeadLetter, deadLetterOf, ownHeaders } from '../../../src/console/redrive/dead-letter.ts'
-import { decodePosition, encodePosition, type Position } from '../../../src/console/redrive/position.ts'
+import { type DeadLetter, deadLetterOf, isOfRetryTopic, ownHeaders } from '../../../src/console/redrive/dead-letter.ts'
+import { decodePosition, encodePosition, type Position, wasSent } from '../../../src/console/redrive/position.ts'
 import { advance, advanceTo, choose, type Progress, type Selection } from '../../../src/console/redrive/selection.ts'
 
 const headersOf = (prefix: string, values: Record<string, string | Buffer>) =>
@@ -26,10 +26,18 @@ test.each([
       ...headersOf('retry_topic-', { attempts: '2' }),
     ],
   ],
+  [
+    'Spring with @RetryableTopic',
+    [
+      ...headersOf('kafka_', { ...SPRING_PLACE, 'original-timestamp-type': 'CreateTime', 'dlt-original-consumer-group': 'g' }),
+      ...headersOf('kafka_', { 'exception-fqcn': 'Wrapper', 'exception-cause-fqcn': 'E', 'key-exception-stacktrace': 'at …' }),
+      ...headersOf('retry_topic-', { attempts: '2', 'backoff-timestamp': '1' }),
+    ],
+  ],
   ['Spring Cloud Stream', headersOf('x-', { ...SPRING_PLACE, 'exception-fqcn': 'E' })],
   ['a record that has failed twice', [...headersOf('__dlq.errors.', { topic: 'old' }), ...headersOf('dlq.', { ...PLACE, error: 'E' })]],
 ])('origin and error are read, and the headers are taken off: %s', (_, added) => {
-  const own = headersOf('x-', { trace: '7' })
+  const own = [...headersOf('x-', { trace: '7' }), ...headersOf('kafka_', { correlationId: '8' })]
   const headers = [...own, ...added]
   expect(deadLetterOf({ headers })).toMatchObject({ origin: { topic: 'orders', partition: 2, offset: 41 }, error: 'E' })
   expect(ownHeaders(headers)).toEqual(own)
@@ -91,4 +99,25 @@ test('the position stays small when errors alternate, and refuses more single re
   expect(encodePosition(stored.position)!.metadata.length).toBeLessThan(60)
   const singles = Array.from({ length: 500 }, (_, i) => ({ from: 1000 + 2 * i, until: 1001 + 2 * i }))
   expect(encodePosition({ offset: 0, sent: singles, sentCount: 500 })).toBeUndefined()
+})
+
+test.each([
+  ['orders-retry', true],
+  ['orders-retry-2000', true],
+  ['orders-dlt', false],
+  ['orders-retry-dlt', false],
+])('%s is a retry topic of Spring: %s', (topic, isRetry) => {
+  expect(isOfRetryTopic({ topic, headers: headersOf('retry_topic-', { attempts: '2' }) })).toBe(isRetry)
+  expect(isOfRetryTopic({ topic, headers: headersOf('dlq.', PLACE) })).toBe(false)
+})
+
+test('left-out records go on waiting as far as the position holds them, and sent ones never do', () => {
+  let progress: Progress = { position: { offset: 0, sent: [], sentCount: 0 }, hasGap: false }
+  const offsets = Array.from({ length: 3000 }, (_, offset) => offset)
+  for (const offset of offsets) progress = advance(progress, {}, offset, offset % 3 === 2 ? 'chosen' : 'left-out')
+  const position = decodePosition(encodePosition(progress.position)!)
+  const waiting = offsets.filter(offset => !wasSent(position, offset, undefined))
+  expect(waiting.slice(0, 500)).toEqual(offsets.filter(offset => offset % 3 !== 2).slice(0, 500))
+  expect(waiting.filter(offset => offset % 3 === 2)).toEqual([])
+  expect(waiting.length).toBe(3000 - position.sentCount)
 })

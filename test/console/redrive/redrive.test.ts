@@ -131,3 +131,75 @@ test('large compressed dead letters are unpacked a few at a time, and each is re
   await reader.close()
   expect(offsets.map(String)).toEqual(['0,1,2,3,4', '5,6'])
 })
+
+async function compactedSceneOf(kafka: TestKafka) {
+  const scene = await sceneOf(kafka)
+  const table = await kafka.createTopic({ config: { 'cleanup.policy': 'compact' } })
+  const write = (key: string, value: string | null) => kafka.send(table, value, { key })
+  const failAt = (offset: number | null, key: string | null, value: string | null) => {
+    const place = offset === null ? {} : { 'dlq.partition': '0', 'dlq.offset': String(offset) }
+    return kafka.send(scene.topic, value, { ...(key && { key }), headers: { 'dlq.topic': table, ...place } })
+  }
+  const values = async () => Object.fromEntries((await kafka.recordsOf(table)).map(({ key, value }) => [key, value]))
+  return { ...scene, table, write, failAt, values }
+}
+
+test('records that would undo newer ones in a compacted origin are left out, and wait until they are asked for', async ({ kafka }) => {
+  await using scene = await compactedSceneOf(kafka)
+  for (const [offset, key] of ['alice', 'carol', 'bob', 'dave'].entries()) {
+    await scene.write(key, 'old')
+    await scene.failAt(offset, key, 'old')
+  }
+  await scene.write('alice', 'new')
+  await scene.write('bob', null)
+  expect(await scene.plan()).toMatchObject({
+    selected: 2,
+    warnings: [
+      `Left out: 1 record that would replace a newer value in the compacted topic ${scene.table}.`,
+      `Left out: 1 record that would bring back a key that was deleted from the compacted topic ${scene.table}.`,
+    ],
+  })
+  expect(await scene.run()).toMatchObject({ sent: 2 })
+  await expect.poll(() => scene.plan()).toMatchObject({ waiting: 2, selected: 0, alreadySent: 2 })
+  expect(await scene.values()).toEqual({ alice: 'new', bob: null, carol: 'old', dave: 'old' })
+  expect(await scene.run({ select: { overwrite: true } })).toMatchObject({ sent: 2 })
+  await expect.poll(scene.values).toEqual({ alice: 'old', bob: 'old', carol: 'old', dave: 'old' })
+})
+
+test.for([
+  ['its key has no later record', ['a=1', 'b=2'], [0, 'a', '1'], 1],
+  ['its writer has serialized the value again', ['a=1'], [0, 'a', '1.0'], 1],
+  ['the later record has the same value', ['a=1', 'a=2', 'a=1'], [0, 'a', '1'], 1],
+  ['it is the last tombstone of its key', ['a=1', 'a'], [1, 'a', null], 1],
+  ['it names no offset, and has the present value', ['a=1'], [null, 'a', '1'], 1],
+  ['it names no offset, and its key has another value', ['a=2'], [null, 'a', '1'], 0],
+  ['it is a tombstone before a newer value', ['a', 'a=2'], [0, 'a', null], 0],
+  ['it is of an earlier topic, and its key has another value', ['a=2'], [7, 'a', '1'], 0],
+  ['it has no key', ['a=1'], [0, null, '1'], 0],
+] as const)('a dead letter of a compacted topic is sent only if it undoes nothing: %s', async ([, log, letter, sent], { kafka }) => {
+  await using scene = await compactedSceneOf(kafka)
+  for (const [key, value = null] of log.map(each => each.split('='))) await scene.write(key!, value)
+  await scene.failAt(letter[0], letter[1], letter[2])
+  expect(await scene.plan()).toMatchObject({ selected: sent })
+  expect(await scene.run()).toMatchObject({ sent })
+})
+
+test('a newer value counts behind an open transaction, and when it arrives during the redrive', async ({ kafka }) => {
+  await using scene = await compactedSceneOf(kafka)
+  for (const [offset, key] of ['a', 'b', 'c'].entries()) {
+    await scene.write(key, 'old')
+    await scene.failAt(offset, key, 'old')
+  }
+  await using producer = scene.kafka.producer({ transactionalId: 'open' })
+  await producer.transaction(async transaction => {
+    await transaction.send({ topic: scene.table, key: 'other', value: 'x' })
+    await scene.write('c', 'new')
+    const setTimer = (_: number, callback: () => void) => {
+      void scene.write('b', 'new').then(callback)
+      return { cancel: () => undefined }
+    }
+    const clock = Object.assign(Object.create(scene.env.clock), { now: () => 0, setTimer })
+    expect(await redrive({ clock }, scene.kafka, { topic: scene.topic, perSecond: 1 })).toMatchObject({ sent: 1 })
+  })
+  await expect.poll(scene.values).toMatchObject({ a: 'old', b: 'new', c: 'new' })
+})

@@ -47,7 +47,7 @@ export class Redrives {
     this.#queued.add(topic)
     const plan = Promise.allSettled([kept?.plan]).then(() => {
       this.#queued.delete(topic)
-      return planRedrive(this.#env, this.#kafka, { topic, signal: this.#end.signal })
+      return planRedrive(this.#env, this.#kafka, { topic, signal: this.#end.signal, readsOrigins: false })
     })
     if (kept === undefined && this.#plans.size >= MOST_TOPICS) this.#plans.delete(this.#plans.keys().next().value!)
     this.#plans.set(topic, { version, plan })
@@ -90,7 +90,7 @@ export async function describeDeadLetters({ client }: Context, { topic }: { read
 
 export async function sendBack({ env, client, setup, signal }: Context, { topic, rate, ...select }: Redrive): Promise<Plan> {
   await client.partitionsOf(topic)
-  const { selected, alreadySent, kinds, unsendable } = await planRedrive(env, client.kafka, { topic, select, signal })
+  const { selected, alreadySent, kinds, unsendable, outdated, warnings } = await planRedrive(env, client.kafka, { topic, select, signal })
   const names = [...new Set(kinds.map(({ origin }) => origin))]
   await client.rights.require(names.map(name => ({ operation: 'WRITE', resource: 'topic', name })))
   const origins = listed(names)
@@ -101,16 +101,20 @@ export async function sendBack({ env, client, setup, signal }: Context, { topic,
     '--origin': select.origin,
     '--record': records,
     '--max': select.max,
+    '--overwrite': select.overwrite,
     '--rate': rate,
     '--execute': true,
   }
   return {
     text:
       selected === 0
-        ? `No such record of ${topic} waits to be sent back.`
+        ? outdated.length > 0
+          ? `No record of ${topic} goes back.`
+          : `No such record of ${topic} waits to be sent back.`
         : `${counted(selected, 'record')} ${verb(selected, 'goes', 'go')} back to ${origins}${pace}.`,
     details: kinds.map(({ count, error, origin }) => `${counted(count, 'record')} of ${origin}: ${plainText(error)}`),
     warnings: [
+      ...warnings,
       ...(selected === 0 ? [] : [`Every group that reads ${origins} gets them, also one in which they have not failed.`]),
       ...(alreadySent === 0 ? [] : [`Sent back before, and left out: ${counted(alreadySent, 'record')}.`]),
       ...unsendable.map(({ reason, count }) => `${counted(count, 'record')} cannot be sent: ${reason}`),

@@ -76,7 +76,7 @@ export interface Produce {
 
 /**
  * Writes a record again, to the same partition. A part that is left out keeps its bytes. Text in place of a part that has a schema is read
- * as JSON, and written with that schema.
+ * as JSON, and written with that schema. Its fields that were not edited keep their bytes too.
  */
 export interface Resend extends Partial<Pick<Produce, 'key' | 'value' | 'headers'>> {
   readonly topic: string
@@ -117,6 +117,8 @@ export interface Redrive {
   readonly origin?: string
   readonly records?: readonly { readonly partition: number; readonly offset: number }[]
   readonly max?: number
+  /** Also records that replace a newer value, or bring back a deleted key, in a compacted origin. Without it they go on waiting. */
+  readonly overwrite?: boolean
   /** Records per second. */
   readonly rate?: number
 }

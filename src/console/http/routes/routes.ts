@@ -47,7 +47,7 @@ const DECODING: Fields<contract.Decoding> = {
   topic,
   keyFormat: FORMAT,
   valueFormat: FORMAT,
-  hide: optional(list(name('A field'), 'Fields to hide: value.card.number, key, header.token', { maxItems: 50 })),
+  hide: optional(list(name('A field, or several with commas'), 'Fields to hide: value.card.number, key, header.token', { maxItems: 50 })),
 }
 const SELECTION: Fields<contract.Selection> = {
   ...DECODING,
@@ -224,7 +224,8 @@ export const ROUTES: readonly Route[] = [
     summary: 'Download records as a file',
     request: { ...SELECTION, from: optional(position('Default: beginning')), limit: optional(whole('Default: all', 1)) },
     answerType: 'application/x-ndjson',
-    answer: 'A line for each record, with topic, partition, offset, timestamp, key, value and headers',
+    answer:
+      'A line for each record, with topic, partition, offset, timestamp, key, value and headers. `original` has the bytes of a decoded key or value',
     needs: [['READ', 'topic']],
     budget: 'follows',
   }),
@@ -296,6 +297,7 @@ export const ROUTES: readonly Route[] = [
       origin: optional(topic),
       records: optional(list(object({ partition, offset }), 'Only these', { minItems: 1, maxItems: 1000 })),
       max: optional(whole('At most so many', 1)),
+      overwrite: optional(flag('Also records that replace a newer value, or bring back a deleted key, in a compacted topic')),
       rate: optional(whole('Records per second', 1)),
     },
     needs: [

@@ -4,7 +4,7 @@
 import { asFailure, type FetchedBatches, fetchBatches, recordsIn } from '../../../client/engine.ts'
 import { countLags } from '../../../metrics/lag.ts'
 import { KafkaError, TOPIC_AUTHORIZATION_FAILED } from '../../../protocol/errors.ts'
-import { deadLetterOf } from '../../redrive/dead-letter.ts'
+import { deadLetterOf, isOfRetryTopic } from '../../redrive/dead-letter.ts'
 import { STANDSTILL_MS } from '../../why/causes.ts'
 import { applyRecord } from '../../why/history.ts'
 import {
@@ -143,7 +143,8 @@ export async function readLastRecords(look: Look, topics: readonly TopicFacts[],
       records.push(...(orUndefined(() => recordsIn(fetched, TAIL_OFFSETS))?.records ?? []))
       if (records.length > 0 && !records.some(record => deadLetterOf(record) !== undefined)) break
     }
-    const isDeadLetter = topic.lastRecord?.isDeadLetter === true || records.some(record => deadLetterOf(record) !== undefined)
+    const isDeadLetter =
+      topic.lastRecord?.isDeadLetter === true || records.some(record => deadLetterOf(record) !== undefined && !isOfRetryTopic(record))
     if (isDeadLetter) look.facts.deadLetterTopics.add(topic.name)
     if (isDeadLetter) topic.unread = topic.partitions.map((each, i) => topic.unread[i] ?? withoutOffset(each, look.at))
     const timestamp = records.reduce((newest, record) => Math.max(newest, record.timestamp), 0)
