@@ -1,5 +1,7 @@
 // Converts records to and from JSON without losing bytes: UTF-8 becomes a string, other bytes become { "base64":
 // "…" }, and null stays null. Any other object or list as key or value stands for its JSON text.
+// An export of the console may have a decoded key or value, and its bytes in "original".
+import { checkOf, HIDDEN, hasHiddenField, isDocument, JSON_TOKEN } from '../../../src/index/http/export-line.ts'
 import { nearestName } from '../../../src/index/settings.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
@@ -13,8 +15,8 @@ export interface JsonRecord {
 }
 
 const MEMBERS = ['value', 'key', 'headers', 'partition', 'timestamp']
-/** `consume --json` prints these too. They say where a record was, so they are not sent. */
-const OF_CONSUME = ['topic', 'offset']
+/** `consume --json` and the console's export print these too. */
+const OF_EXPORTS = ['topic', 'offset', 'original']
 /** Both alphabets, and line breaks as the program base64 makes them. */
 const BASE64 = /^[\w+/\s-]*(?:=\s*){0,2}$/
 
@@ -22,8 +24,8 @@ export function toJsonBytes(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const text = buffer.toString('utf8')
-  // Bytes that are not UTF-8 do not survive the conversion to text and back.
-  return text.includes('�') && !Buffer.from(text, 'utf8').equals(buffer) ? { base64: buffer.toString('base64') } : text
+  // Bytes that are not UTF-8 do not survive the conversion to text and back. The text of a hidden part would be refused.
+  return text === HIDDEN || (text.includes('�') && !Buffer.from(text, 'utf8').equals(buffer)) ? { base64: buffer.toString('base64') } : text
 }
 
 /**
@@ -40,11 +42,17 @@ export function parseJsonRecord(line: string): JsonRecord {
   if (typeof json !== 'object' || json === null || Array.isArray(json))
     throw new Error('expected an object such as {"key": "k", "value": "v"}')
   const fields = json as Record<string, unknown>
-  const unknown = Object.keys(fields).find(name => !MEMBERS.includes(name) && !OF_CONSUME.includes(name))
+  const unknown = Object.keys(fields).find(name => !MEMBERS.includes(name) && !OF_EXPORTS.includes(name))
   if (unknown !== undefined) throw new Error(aboutUnknown(unknown))
   if (!('value' in fields)) throw new Error('"value" is missing; for a tombstone write "value": null')
-  const bytesOf = (name: string) =>
-    isDocument(fields[name]) ? Buffer.from(memberText(line, name)) : fromJsonBytes(name, fields[name] ?? null)
+  const originals = (fields['original'] ?? {}) as Record<string, unknown>
+  if (typeof originals !== 'object' || Object.keys(originals).some(name => name !== 'key' && name !== 'value'))
+    throw new Error(aboutUnknown('original'))
+  if ('offset' in fields && line.includes(HIDDEN)) refuseHidden(line, originals)
+  const bytesOf = (name: string) => {
+    if (originals[name] !== undefined) return originalBytes(name, memberText(line, name), originals[name])
+    return isDocument(fields[name]) ? Buffer.from(memberText(line, name)) : fromJsonBytes(name, fields[name] ?? null)
+  }
   return {
     value: bytesOf('value'),
     key: bytesOf('key'),
@@ -61,22 +69,32 @@ function aboutUnknown(name: string): string {
   return `${JSON.stringify(name)} is not a member of a record. ${advice}`
 }
 
-/** Whether it is an object or a list, other than { "base64": … }. */
-function isDocument(json: unknown): boolean {
-  return typeof json === 'object' && json !== null && Object.keys(json).join() !== 'base64'
+/** Only for exported lines, which have an offset. */
+function refuseHidden(line: string, originals: Record<string, unknown>): void {
+  const name = ['key', 'value', 'headers'].find(each => originals[each] === undefined && hasHiddenField(memberText(line, each)))
+  if (name !== undefined)
+    throw new Error(`"${name}" was exported with hidden fields. Export without them, or remove "offset" to send "${HIDDEN}" in their place`)
+}
+
+function originalBytes(name: string, json: string, original: unknown): Buffer | null {
+  const advice = `remove "original" to send "${name}" as it is written, without a schema`
+  if (original === HIDDEN) throw new Error(`"${name}" is decoded, and was exported with hidden fields. Export without them, or ${advice}`)
+  if ((original as { check?: unknown } | null)?.check !== checkOf(json))
+    throw new Error(`"${name}" was changed after the export, and "original" has its old bytes. Undo the change, or ${advice}`)
+  return fromJsonBytes(`original.${name}`, original)
 }
 
 /**
- * Returns an object or list in a line of valid JSON as it is written, without spaces. `JSON.stringify` would round long numbers, and sort
- * members whose names are numbers.
+ * Returns a member of a line of valid JSON as it is written, without spaces; '' if it is missing. `JSON.stringify` would round long
+ * numbers, and sort members whose names are numbers.
  */
 function memberText(line: string, name: string): string {
-  const tokens = line.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]|[^\s"{}[\]:,]+/gs) ?? []
+  const tokens = line.match(JSON_TOKEN) ?? []
   let [text, start, depth] = ['', 0, 0]
   for (const [i, token] of tokens.entries()) {
-    if ((token === '{' || token === '[') && ++depth === 2) start = i
-    if ((token === '}' || token === ']') && depth-- === 2 && JSON.parse(tokens[start - 2]!) === name)
-      text = tokens.slice(start, i + 1).join('')
+    if (depth === 1 && token === ':') start = i + 1
+    if (depth === 1 && (token === ',' || token === '}') && JSON.parse(tokens[start - 2]!) === name) text = tokens.slice(start, i).join('')
+    depth += Number(token === '{' || token === '[') - Number(token === '}' || token === ']')
   }
   return text
 }

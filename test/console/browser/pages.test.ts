@@ -153,6 +153,14 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     expect([exported.trim().split('\n').length, exported.includes('A-1234'), exported.includes('last4')]).toEqual([1, true, false])
   })
 
+  test('"Send again" shows no hidden field', async () => {
+    await page.goto('/topics/orders?filter=A-1234&hide=header.none&hide=value.card')
+    await records(page).getByRole('link').first().click()
+    await press(page, 'Send again')
+    await sees(topDialog(page), 'What will happen')
+    expect(await page.locator('body').innerText()).not.toContain('last4')
+  })
+
   test('times are local or in UTC, and the choice of zone and theme outlasts a reload', async () => {
     await createTopic('times', [])
     await kafka.producer().send({ topic: 'times', value: 'noon', timestamp: Date.UTC(2026, 0, 31, 12) })

@@ -1,5 +1,6 @@
 // Records and schemas through the console's interface.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { parseJsonRecord } from '../../../bin/commands/records/json-record.ts'
 import type { FollowEvents, RecordList, ShownRecord } from '../../../src/console/http/contract.ts'
 import { httpClient } from '../../../src/env/real/http/client.ts'
 import { serveHttp } from '../../../src/env/real/http/server.ts'
@@ -252,4 +253,98 @@ test.each(['50%off', '50%25off'])('the password 50%%off reaches a registry if it
   const ask = async () =>
     httpClient(new URL(`http://me:${written}@127.0.0.1:${server.port}`))({ method: 'GET', url: '/', headers: {}, body: '' })
   expect((await ask().finally(server.close)).body).toBe(`Basic ${btoa('me:50%off')}`)
+})
+
+const exportOf = async (request: object) =>
+  (await textOf(await api.ask(`GET ${urlOf('/api/record/export', request)}`))).trimEnd().split('\n')
+
+test.each(['auto', 'text', 'hex', 'number'])('an export in the format %s gives `produce --json` the same bytes', async format => {
+  const topic = `exact-${format}`
+  const withSchemas = []
+  for (const { type, schema, bytes } of SCHEMAS) {
+    await api.execute('/api/schema/add', { subject: `exact-${type}`, type, schema })
+    withSchemas.push(framed((await api.get('/api/schema/describe', { subject: `exact-${type}` })).versions[0]!.id, bytes))
+  }
+  const texts = [
+    '{"a": 7}',
+    '{"a":12345678901234567890.10}',
+    '[1]\n',
+    '{"base64":"aGk="}',
+    '(hidden)',
+    '{"a":"(hidden)"}',
+    '',
+    'null',
+    '1234',
+  ]
+  const records = [...withSchemas, ...texts.map(text => Buffer.from(text)), Buffer.of(0xff, 0), null].map(bytes => ({
+    key: bytes,
+    value: bytes,
+    headers: [bytes, null].map(value => ({ key: 'twice', value })),
+  }))
+  await producer.sendBatch(records.map(record => ({ topic, ...record })))
+  expect((await exportOf({ topic, keyFormat: format, valueFormat: format })).map(parseJsonRecord)).toMatchObject(records)
+})
+
+test('`produce --json` refuses exported lines that have hidden fields, or were edited beside their bytes', async () => {
+  await producer.send({ topic: 'edited', value: '{"card": "4111", "total": 1}', headers: { token: 'abc' } })
+  const [line] = await exportOf({ topic: 'edited' })
+  expect(JSON.parse(line!).value).toEqual({ card: '4111', total: 1 })
+  expect(() => parseJsonRecord(line!.replace('"total":1', '"total":2'))).toThrow('"value" was changed after the export')
+  for (const hide of ['value.card', 'header.token']) {
+    const [hidden] = await exportOf({ topic: 'edited', hide })
+    expect(() => parseJsonRecord(hidden!)).toThrow('was exported with hidden fields')
+    expect(() => parseJsonRecord(hidden!.replace('"offset":0,', ''))).not.toThrow()
+  }
+})
+
+test.each([[['value.card,value["e mail"]']], [['key, card', 'value.e mail']], [['value["e mail"];card']]])(
+  'no answer has a field of hide=%j, nor an error that quotes it',
+  async hide => {
+    const headers = { 'dlq.topic': 'orders', 'dlq.message': 'card 4111-1111 of ann@example.com is declined' }
+    await producer.send({ topic: 'private', value: '{"card": "4111-1111", "e mail": "ann@example.com", "total": 120}', headers })
+    const place = { topic: 'private', partition: 0, offset: 0 }
+    const answers = [
+      ...(await exportOf({ topic: 'private', hide })),
+      JSON.stringify(await api.get('/api/record/list', { topic: 'private', hide })),
+      JSON.stringify(await api.get('/api/record/describe', { ...place, hide })),
+      (await api.ask(`GET ${urlOf('/topics/private', { hide })}`)).body,
+      (await api.ask(`GET ${urlOf('/topics/private/0/0', { hide })}`)).body,
+    ]
+    for (const answer of answers) expect(answer).toMatch(/120.*card \(hidden\) of \(hidden\) is declined/)
+    expect([...answers, JSON.stringify(await api.preview('/api/record/resend', place))].join()).not.toMatch(/4111-|ann@|base64/)
+  },
+)
+
+test('a text that has lost a part of the record is not sent again', async () => {
+  await producer.send({ topic: 'lossy', key: Buffer.of(0xff), value: '{"card":"4111"}' })
+  const place = { topic: 'lossy', partition: 0, offset: 0 }
+  await expect(api.preview('/api/record/resend', { ...place, value: '{"card":"(hidden)"}' })).rejects.toThrow('without hidden fields')
+  await expect(api.preview('/api/record/resend', { ...place, key: '\ufffdx' })).rejects.toThrow('Edit it as hex')
+})
+
+test('the previews of "Send again" and "Send back" say what a record undoes in a compacted topic', async () => {
+  const topic = 'customers'
+  await kafka.admin().createTopics([{ name: topic, configs: { 'cleanup.policy': 'compact' } }])
+  const history = [
+    { key: 'alice', value: 'old' },
+    { key: 'bob', value: 'old' },
+    { key: 'alice', value: 'new' },
+    { key: 'bob', value: null },
+  ]
+  await producer.sendBatch(history.map(record => ({ topic, ...record })))
+  const warningAt = async (offset: number) => (await api.preview('/api/record/resend', { topic, partition: 0, offset })).warnings[0]
+  expect([await warningAt(0), await warningAt(1), await warningAt(2)]).toEqual([
+    'Topic customers is compacted. This record replaces a newer value of its key.',
+    'Topic customers is compacted. This record brings back a key that was deleted.',
+    expect.stringMatching(/^The record at offset 2 of customers-0 stays/),
+  ])
+  await producer.send({ topic: 'customers.dlq', ...history[0]!, headers: { 'dlq.topic': topic, 'dlq.partition': '0', 'dlq.offset': '0' } })
+  expect(await api.preview('/api/redrive', { topic: 'customers.dlq' })).toMatchObject({
+    text: 'No record of customers.dlq goes back.',
+    warnings: ['Left out: 1 record that would replace a newer value in the compacted topic customers.'],
+  })
+  expect(await api.preview('/api/redrive', { topic: 'customers.dlq', overwrite: true })).toMatchObject({
+    text: '1 record goes back to customers.',
+    command: expect.stringContaining('--overwrite'),
+  })
 })

@@ -43,9 +43,18 @@ interface SendAgainProps {
 /** Sends only the parts that were edited. The others keep their bytes. */
 export function SendAgain({ topic, record, hasHiddenFields }: SendAgainProps): VNode {
   const headerLines = record.headers.map(({ name, value }) => (value.format === 'null' ? name : `${name}=${value.text}`))
-  const original = { key: record.key.text, value: record.value.text, headers: headerLines.join('\n'), toTopic: topic }
+  const original = {
+    key: record.key.text,
+    value: record.value.text.replaceAll('\r\n', '\n'),
+    headers: headerLines.join('\n'),
+    toTopic: topic,
+  }
   const [form, bind] = useForm(original)
   const isEditable = ({ isCut, format }: ShownBytes): boolean => !hasHiddenFields && !isCut && format !== 'number'
+  // A field of one line drops line ends, and one of several lines makes each a line feed.
+  const isKeyEditable = isEditable(record.key) && !/[\r\n]/.test(record.key.text)
+  const hasReturns = record.value.text.includes('\r')
+  const isValueEditable = isEditable(record.value) && !(hasReturns && /\r(?!\n)|(?<!\r)\n/.test(record.value.text))
   // Headers are sent as a whole, so each must survive its way through a line of text.
   const areHeadersEditable = record.headers.every(
     ({ name, value }, i) =>
@@ -56,7 +65,7 @@ export function SendAgain({ topic, record, hasHiddenFields }: SendAgainProps): V
       !/[\r\n]/.test(headerLines[i]!),
   )
   const edited = (part: 'key' | 'value'): Bytes | undefined =>
-    form[part] === original[part] ? undefined : bytesOf(form[part], record[part])
+    form[part] === original[part] ? undefined : bytesOf(hasReturns ? form[part].replaceAll('\n', '\r\n') : form[part], record[part])
   const badHex = (['key', 'value'] as const).find(part => form[part] !== original[part] && edited(part) === undefined)
   const request = {
     topic,
@@ -67,7 +76,7 @@ export function SendAgain({ topic, record, hasHiddenFields }: SendAgainProps): V
     headers: form.headers === original.headers ? undefined : headersOf(form.headers),
     toTopic: form.toTopic === topic ? undefined : form.toTopic.trim(),
   }
-  const kept = [!isEditable(record.key) && 'key', !isEditable(record.value) && 'value', !areHeadersEditable && 'headers'].filter(Boolean)
+  const kept = [!isKeyEditable && 'key', !isValueEditable && 'value', !areHeadersEditable && 'headers'].filter(Boolean)
   return (
     <Change
       title="Send the record again"
@@ -77,9 +86,9 @@ export function SendAgain({ topic, record, hasHiddenFields }: SendAgainProps): V
     >
       <div class="fields">
         <TextField label="To topic" {...bind('toTopic')} />
-        {isEditable(record.key) && <TextField label="Key" hint={formatHint(record.key)} {...bind('key')} />}
+        {isKeyEditable && <TextField label="Key" hint={formatHint(record.key)} {...bind('key')} />}
       </div>
-      {isEditable(record.value) && <TextField label="Value" rows={6} hint={formatHint(record.value)} {...bind('value')} />}
+      {isValueEditable && <TextField label="Value" rows={6} hint={formatHint(record.value)} {...bind('value')} />}
       {areHeadersEditable && <TextField label="Headers" rows={2} hint={HEADERS_HINT} {...bind('headers')} />}
       {kept.length > 0 && <p class="quiet small">Sent unchanged, because this form cannot show all of their bytes: {kept.join(', ')}.</p>}
     </Change>
@@ -99,7 +108,7 @@ function formatHint({ format, schema }: ShownBytes): string | undefined {
 }
 
 interface SendBackProps {
-  readonly selection: Request<Omit<Redrive, 'max' | 'rate'>>
+  readonly selection: Request<Omit<Redrive, 'max' | 'rate' | 'overwrite'>>
 }
 
 export function SendBackButton({ selection }: SendBackProps): VNode {
@@ -113,13 +122,13 @@ export function SendBackButton({ selection }: SendBackProps): VNode {
 }
 
 export function SendBack({ selection }: SendBackProps): VNode {
-  const [{ max, rate }, bind] = useForm({ max: '', rate: '' })
+  const [{ max, rate, overwrite }, bind] = useForm({ max: '', rate: '', overwrite: false })
   return (
     <Change
       title="Send failed records back"
       verb="Send back"
       route="/api/redrive"
-      request={{ ...selection, max: numberOf(max), rate: numberOf(rate) }}
+      request={{ ...selection, max: numberOf(max), rate: numberOf(rate), overwrite: overwrite || undefined }}
     >
       {selection.records === undefined && (
         <div class="fields">
@@ -127,6 +136,7 @@ export function SendBack({ selection }: SendBackProps): VNode {
           <NumberField label="Records a second" min={1} placeholder="no limit" {...bind('rate')} />
         </div>
       )}
+      <CheckField label="Also records that undo newer ones in a compacted topic" {...bind('overwrite')} />
     </Change>
   )
 }

@@ -28,8 +28,9 @@ export async function textOfPage({ path, parameters }: Address, ask: Ask): Promi
   if (!name) return ''
   if (kind === 'groups') return group(read, name)
   if (kind !== 'topics') return ''
-  if (!offset) return partition ? '' : topic(read, name, parameters)
-  const { record } = await read('/api/record/describe', { topic: name, partition: Number(partition), offset: Number(offset) })
+  const hide = parameters.getAll('hide').filter(fields => fields !== '')
+  if (!offset) return partition ? '' : topic(read, { name, hide }, parameters)
+  const { record } = await read('/api/record/describe', { topic: name, hide, partition: Number(partition), offset: Number(offset) })
   return records([record])
 }
 
@@ -66,12 +67,16 @@ async function group(read: Read, groupId: string): Promise<string> {
   return [groupId, details.group.sentence, table('Topic Partition Offset End Lag', rows, 'It has no offsets.')].join('\n\n')
 }
 
-async function topic(read: Read, name: string, parameters: URLSearchParams): Promise<string> {
+async function topic(
+  read: Read,
+  { name, hide }: { readonly name: string; readonly hide: readonly string[] },
+  parameters: URLSearchParams,
+): Promise<string> {
   const [partition, from, filter] = ['partition', 'from', 'text'].map(key => parameters.get(key) || undefined)
   const selection = { ...(partition && { partition: [Number(partition)] }), ...(from && { from }), ...(filter && { filter }) }
   const [details, found, config] = await Promise.all([
     read('/api/topic/describe', { topic: name, limit: MOST_ROWS }),
-    findRecords(read, { topic: name, ...selection }),
+    findRecords(read, { topic: name, hide, ...selection }),
     read('/api/config/describe', { topic: name }).catch(unless('denied')),
   ])
   const changed = (config?.settings ?? []).filter(({ isChanged }) => isChanged)

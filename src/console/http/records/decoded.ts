@@ -2,10 +2,11 @@
 import { isUtf8 } from 'node:buffer'
 import type { ConsumedRecord } from '../../../client/api.ts'
 import { sizeOfRecords } from '../../../client/engine.ts'
-import { deadLetterOf } from '../../redrive/dead-letter.ts'
-import type { Decoding, Format, ShownBytes, ShownRecord } from '../contract.ts'
+import { deadLetterOf, isAboutError } from '../../redrive/dead-letter.ts'
+import type { Bytes, Decoding, Format, ShownBytes, ShownRecord } from '../contract.ts'
 import type { FoundSchema } from '../schemas/schemas.ts'
-import { type Field, HIDDEN, parseExactly, parseField, valuesAt, withHidden } from './fields.ts'
+import { checkOf, HIDDEN, hasHiddenField, isDocument } from './export-line.ts'
+import { type Field, parseExactly, parseFields, valuesAt, withHidden } from './fields.ts'
 import type { Filtered } from './filter.ts'
 
 /** How the records of one request are shown. */
@@ -25,6 +26,9 @@ type Part = Pick<ShownBytes, 'format' | 'text' | 'schema' | 'problem'> & {
 /** The magic byte 0 and the id, as Confluent's serializers write them. */
 export const SCHEMA_PREFIX_BYTES = 5
 const MOST_HEADERS_IN_LIST = 50
+/** Shorter hidden values would be found in any text. */
+const LEAST_QUOTED_CHARACTERS = 3
+const MOST_QUOTED_VALUES = 1000
 export const CHARACTERS_IN_LIST = 1000
 const FORMATS_OF_SCHEMAS = { AVRO: 'avro', PROTOBUF: 'protobuf', JSON: 'json-schema' } as const
 const JSON_FORMATS: ReadonlySet<Part['format']> = new Set(['json', 'avro', 'protobuf', 'json-schema'])
@@ -32,7 +36,7 @@ const JSON_FORMATS: ReadonlySet<Part['format']> = new Set(['json', 'avro', 'prot
 const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/
 
 export function viewOf({ keyFormat = 'auto', valueFormat = 'auto', hide = [] }: Decoding): View {
-  return { keyFormat, valueFormat, hidden: hide.map(parseField), schemas: new Map() }
+  return { keyFormat, valueFormat, hidden: hide.flatMap(parseFields), schemas: new Map() }
 }
 
 /** Returns undefined if the bytes name no schema. */
@@ -45,6 +49,7 @@ export class DecodedRecord implements Filtered {
   readonly #record: ConsumedRecord
   readonly #view: View
   readonly #parts: { key?: Part; value?: Part } = {}
+  #quotable: readonly string[] | undefined
 
   constructor(record: ConsumedRecord, view: View) {
     this.#record = record
@@ -75,7 +80,11 @@ export class DecodedRecord implements Filtered {
   /** @param mostCharacters  of the key, the value and each header */
   shown(mostCharacters: number): ShownRecord {
     const { partition, offset, timestamp, headers } = this.#record
-    const letter = deadLetterOf({ headers: headers.filter(header => this.#hiddenSteps('header', header.key).length === 0) })
+    const letter = deadLetterOf({
+      headers: headers
+        .filter(({ key }) => this.#hiddenSteps('header', key).length === 0)
+        .map(({ key, value }) => ({ key, value: this.#withoutQuotes(key, bufferOf(value)) })),
+    })
     const listed = mostCharacters > CHARACTERS_IN_LIST ? headers : headers.slice(0, MOST_HEADERS_IN_LIST)
     return {
       partition,
@@ -89,16 +98,27 @@ export class DecodedRecord implements Filtered {
     }
   }
 
-  /** One line in the form that `ottla produce --json` reads. */
+  /** One line from which `ottla produce --json` writes the same bytes, unless something in it is hidden. */
   exported(): string {
     const { topic, partition, offset, timestamp, headers } = this.#record
-    const json = ({ format, text, bytes }: Part, keepsJson: boolean): string => {
-      if (keepsJson && JSON_FORMATS.has(format)) return withHidden(text, [])
-      return JSON.stringify(bytes === null ? null : format === 'hex' ? { base64: bytes.toString('base64') } : text)
-    }
-    const pairs = headers.map(header => `[${JSON.stringify(header.key)},${json(this.#header(header), false)}]`)
+    const [key, value] = [this.#exported('key'), this.#exported('value')]
+    const pairs = headers.map(header => [header.key, textOrBase64(this.#header(header))])
     const place = JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1)
-    return `${place},"key":${json(this.#visible('key'), true)},"value":${json(this.#visible('value'), true)},"headers":[${pairs.join()}]}\n`
+    const original = (key.original ?? value.original) && `,"original":${JSON.stringify({ key: key.original, value: value.original })}`
+    return `${place},"key":${key.json},"value":${value.json},"headers":${JSON.stringify(pairs)}${original ?? ''}}\n`
+  }
+
+  #exported(name: 'key' | 'value'): { readonly json: string; readonly original?: object | string } {
+    const [whole, part] = [this.#part(name), this.#visible(name)]
+    const { format, text, bytes, document } = part
+    const json = JSON_FORMATS.has(format) ? withHidden(text, []) : JSON.stringify(textOrBase64(part))
+    const isMarked = hasHiddenField(json)
+    if (bytes === null || format === 'hex' || (isMarked && part !== whole)) return { json }
+    const isExact = format === 'json' ? json === text && isDocument(document) : format === 'text' && bytes.equals(Buffer.from(text))
+    if (isExact && !isMarked) return { json }
+    // Protobuf may have a hidden field under a number that its schema does not know.
+    if (format === 'protobuf' && part !== whole) return { json, original: HIDDEN }
+    return { json, original: { base64: bytes.toString('base64'), check: checkOf(json) } }
   }
 
   #part(name: 'key' | 'value'): Part {
@@ -110,7 +130,33 @@ export class DecodedRecord implements Filtered {
   }
 
   #header({ key, value }: ConsumedRecord['headers'][number]): Part {
-    return hide(plain(bufferOf(value)), this.#hiddenSteps('header', key))
+    return hide(plain(this.#withoutQuotes(key, bufferOf(value))), this.#hiddenSteps('header', key))
+  }
+
+  /** The message and the stack trace in the headers of a dead letter often quote its record. */
+  #withoutQuotes(name: string, bytes: Buffer | null): Buffer | null {
+    if (bytes === null || this.#view.hidden.length === 0 || !isAboutError(name)) return bytes
+    const values = (this.#quotable ??= this.#hiddenValues())
+    if (values.length > MOST_QUOTED_VALUES) return Buffer.from(HIDDEN)
+    const latin1 = values.reduce((text, value) => text.replaceAll(Buffer.from(value).toString('latin1'), HIDDEN), bytes.toString('latin1'))
+    return Buffer.from(latin1, 'latin1')
+  }
+
+  /** The longest first, because one may be a part of another. */
+  #hiddenValues(): string[] {
+    const found = (['key', 'value'] as const).flatMap(name => {
+      const steps = this.#hiddenSteps(name)
+      if (steps.length === 0) return []
+      const { format, text, bytes } = this.#part(name)
+      if (!JSON_FORMATS.has(format)) return [text, bytes?.toString() ?? '']
+      const tokens: string[] = []
+      withHidden(text, steps, tokens)
+      const values = tokens.filter((token, i) => tokens[i + 1] !== ':' && !/^(null|true|false)$/.test(token))
+      return values.flatMap(token => (token.startsWith('"') ? [token.slice(1, -1), JSON.parse(token) as string] : [token]))
+    })
+    const headers = this.#record.headers.filter(({ key }) => this.#hiddenSteps('header', key).length > 0)
+    const all = new Set([...found, ...headers.map(({ value }) => bufferOf(value)?.toString() ?? '')])
+    return [...all].filter(({ length }) => length >= LEAST_QUOTED_CHARACTERS).sort((a, b) => b.length - a.length)
   }
 
   #hiddenSteps(part: Field['part'], header?: string): readonly Field['steps'][] {
@@ -161,6 +207,12 @@ function hide(part: Part, hidden: readonly Field['steps'][]): Part {
   if (hidden.length === 0 || part.bytes === null) return part
   if (JSON_FORMATS.has(part.format)) return { ...part, text: withHidden(part.text, hidden) }
   return { format: 'text', text: HIDDEN, bytes: part.bytes }
+}
+
+/** Bytes that happen to be the text of a hidden part are written so that they do not look hidden. */
+function textOrBase64({ format, text, bytes }: Part): Bytes {
+  if (bytes === null) return null
+  return format === 'hex' || (text === HIDDEN && bytes.toString() === HIDDEN) ? { base64: bytes.toString('base64') } : text
 }
 
 function shownBytes({ bytes, text, document: _, ...part }: Part, mostCharacters: number): ShownBytes {

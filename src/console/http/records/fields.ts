@@ -3,6 +3,7 @@
 import { isObject } from '../../../util/input/shape.ts'
 import { plainText } from '../../../util/quote.ts'
 import { ConsoleError } from '../failure.ts'
+import { HIDDEN, JSON_TOKEN } from './export-line.ts'
 
 export interface Field {
   readonly part: 'key' | 'value' | 'header' | 'partition' | 'offset' | 'timestamp'
@@ -10,14 +11,21 @@ export interface Field {
   readonly steps: readonly (string | number)[]
 }
 
-export const HIDDEN = '(hidden)'
-
 /** The work for each value grows with its depth. So where fields are hidden, a value that lies deeper is hidden too. */
 const MOST_DEPTH = 100
 
 const STEP = /\.([^.[\]]+)|\[(\d+)\]|\["([^"]*)"\]/gy
-/** Strings, punctuation, and everything else in valid JSON. */
-const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]|[^\s"{}[\]:,]+/g
+/** One field of a list. Only a name in brackets and quotes may contain a comma, a semicolon or a space. */
+const LISTED = /(?:\["[^"]*"\]|[^\s,;])+/g
+
+/**
+ * Reads fields to hide: `value.card, header.token`. A text such as `value.first name` may be a list or one field, and both are hidden.
+ * @throws ConsoleError
+ */
+export function parseFields(text: string): Field[] {
+  const listed = text.match(LISTED) ?? []
+  return [...listed, ...(listed.length > 1 && !text.includes('[') && !/\.(\.|$)/.test(text) ? [text] : [])].map(parseField)
+}
 
 /** A name that begins with no part of a record is a field of the value. */
 export function parseField(text: string): Field {
@@ -83,8 +91,9 @@ export function valuesAt(document: unknown, steps: Field['steps']): readonly unk
 /**
  * Returns valid JSON on one line, with the content of some fields replaced. It works on the text, so numbers keep their digits, and a name
  * that occurs twice is hidden twice.
+ * @param removed  gets the tokens of JSON that were replaced
  */
-export function withHidden(json: string, hidden: readonly Field['steps'][]): string {
+export function withHidden(json: string, hidden: readonly Field['steps'][], removed?: string[]): string {
   /** The name or index within each open object or list. Undefined: a name comes next. */
   const path: (string | number | undefined)[] = []
   /** The number of open objects and lists within a hidden value. */
@@ -95,6 +104,7 @@ export function withHidden(json: string, hidden: readonly Field['steps'][]): str
     const closes = token === '}' || token === ']'
     if (hiddenDepth > 0) {
       hiddenDepth += Number(opens) - Number(closes)
+      removed?.push(token)
       continue
     }
     const last = path.at(-1)
@@ -103,6 +113,7 @@ export function withHidden(json: string, hidden: readonly Field['steps'][]): str
     else if (path.length > 0 && last === undefined) path[path.length - 1] = JSON.parse(token) as string
     else if (token !== ':' && hidden.some(steps => path.length > MOST_DEPTH || leadsTo(steps, path))) {
       hiddenDepth = Number(opens)
+      removed?.push(token)
       text += `"${HIDDEN}"`
       continue
     } else if (opens) path.push(token === '[' ? 0 : undefined)

@@ -53,7 +53,7 @@ function choiceOf(query: URLSearchParams): Choice {
     filter: get('filter') || get('text'),
     from: get('from'),
     partition: get('partition'),
-    hide: get('hide'),
+    hide: query.getAll('hide').join(),
     keyFormat: get('keyFormat'),
     valueFormat: get('valueFormat'),
   }
@@ -65,7 +65,7 @@ function selectionOf(topic: string, { filter, partition, hide, keyFormat, valueF
     topic,
     filter: filter || undefined,
     partition: partition === '' ? undefined : [Number(partition)],
-    hide: hide.split(/[\s,]+/).filter(field => field !== ''),
+    hide: hide.trim() === '' ? [] : [hide],
     keyFormat: formatOf(keyFormat),
     valueFormat: formatOf(valueFormat),
   }

@@ -1,0 +1,2 @@
+// For the command line: reads the lines that the console exports.
+export { checkOf, HIDDEN, hasHiddenField, isDocument, JSON_TOKEN } from '../../console/http/records/export-line.ts'
