@@ -1,8 +1,9 @@
 // `ottla group …`
 
 import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
-import { type ClientOptions, withAdmin } from './connection.ts'
+import { type ClientOptions, withAdmin, withKafka } from './connection.ts'
 import { UsageError } from './failure.ts'
+import { warnOfCommitter } from './group/committer.ts'
 import { table } from './output/table.ts'
 import { print, printJson, visible } from './output.ts'
 import { parseTopicPartitions, type TopicPartition } from './topic-partitions.ts'
@@ -139,11 +140,12 @@ async function progressOf(admin: Admin, group: GroupDescription): Promise<Progre
 }
 
 export async function remove(groupIds: readonly string[], options: ClientOptions & { readonly ifExists?: true }): Promise<void> {
-  await withAdmin(options, async admin => {
+  await withKafka(options, async (_kafka, admin, connection) => {
     // Groups are deleted one at a time. If one is refused, the earlier ones are gone and the error names this one.
     for (const groupId of groupIds) {
       let deleted = true
       try {
+        await warnOfCommitter(connection, groupId)
         await admin.deleteGroups([groupId])
       } catch (error) {
         if (options.ifExists !== true || (error as { codeName?: string }).codeName !== 'GROUP_ID_NOT_FOUND') throw error
@@ -159,7 +161,7 @@ export async function deleteOffsets(groupId: string, options: ClientOptions & { 
   const wanted = parseTopicPartitions(options.topic)
   if (wanted.length === 0)
     throw new UsageError('say for which topics: give --topic NAME or --topic NAME:0,1; to delete the whole group: ottla group delete')
-  await withAdmin(options, async admin => {
+  await withKafka(options, async (_kafka, admin, connection) => {
     const [group] = await admin.describeGroups([groupId])
     if (group!.protocolType === 'share' && wanted.some(({ partitions }) => partitions !== undefined))
       throw new UsageError(`${groupId} is a share group, which forgets only whole topics: give --topic NAME without partitions`)
@@ -175,6 +177,7 @@ export async function deleteOffsets(groupId: string, options: ClientOptions & { 
       }
       return found
     })
+    await warnOfCommitter(connection, groupId, chosen)
     await admin.progress.deleteOffsets(group!, chosen)
     for (const { topic, partition, offset } of chosen) {
       if (options.json) await printJson({ groupId, topic, partition, deletedOffset: offset })

@@ -1,7 +1,7 @@
 // `ottla group reset-offsets`: changes the offsets from which a group continues.
 
 import type { Admin } from '../../../src/index.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
+import { type ClientOptions, withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { counted } from '../group.ts'
 import { table } from '../output/table.ts'
@@ -9,6 +9,8 @@ import { print, printJson, visible } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
 import { findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
 import { durationOption } from '../typed/quantity.ts'
+import { warnOfCommitter } from './committer.ts'
+import { offsetsFor, readOffsetsFile } from './offsets-file.ts'
 
 export interface ResetOptions extends ClientOptions {
   readonly topic: readonly string[]
@@ -19,6 +21,7 @@ export interface ResetOptions extends ClientOptions {
   readonly toDatetime?: string
   readonly byDuration?: string
   readonly shiftBy?: string
+  readonly fromFile?: string
   readonly execute?: true
 }
 
@@ -27,15 +30,15 @@ type ResetPlan = Awaited<ReturnType<PlanReset>>
 export type ResetTarget = Parameters<PlanReset>[0]['target']
 
 export async function reset(groupId: string, options: ResetOptions): Promise<void> {
-  const target = targetOf(options)
   const wanted = parseTopicPartitions(options.topic)
-  if ((wanted.length === 0) !== (options.allTopics === true)) {
+  const target = targetOf(groupId, options)
+  if (target.type !== 'offsets' && (wanted.length === 0) !== (options.allTopics === true)) {
     throw new UsageError(
       'name the topics: --topic NAME (or NAME:0,1), more than once if needed, or --all-topics for all topics with committed offsets',
     )
   }
-  await withAdmin(options, async admin => {
-    const partitions = options.allTopics ? undefined : await findPartitions(admin, wanted)
+  await withKafka(options, async (_kafka, admin, connection) => {
+    const partitions = options.allTopics || target.type === 'offsets' ? undefined : await findPartitions(admin, wanted)
     const plan = await admin.progress.planReset({ groupId, target, partitions })
     const { memberCount = 0, moves, obstacles } = plan
     if (options.execute && memberCount > 0) {
@@ -46,12 +49,13 @@ export async function reset(groupId: string, options: ResetOptions): Promise<voi
     if (obstacles[0] !== undefined) throw new Error(obstacleText(groupId, obstacles[0]))
     if (moves.length === 0)
       throw new Error(`${groupId} has no committed offsets. Name the topics: --topic NAME. To list the groups: ottla group list`)
+    await warnOfCommitter(connection, groupId, moves)
     if (options.execute) await admin.progress.executeReset(plan)
     await show(plan, { executed: options.execute === true, json: options.json === true })
   })
 }
 
-function targetOf(options: ResetOptions): ResetTarget {
+function targetOf(groupId: string, options: ResetOptions): ResetTarget {
   const given: ResetTarget[] = []
   if (options.toEarliest) given.push({ type: 'earliest' })
   if (options.toLatest) given.push({ type: 'latest' })
@@ -61,10 +65,23 @@ function targetOf(options: ResetOptions): ResetTarget {
     given.push({ type: 'time', timestamp: Math.max(0, Date.now() - durationOption('--by-duration', options.byDuration)) })
   }
   if (options.shiftBy !== undefined) given.push({ type: 'shift', by: whole('--shift-by', options.shiftBy, -Number.MAX_SAFE_INTEGER) })
+  if (options.fromFile !== undefined) given.push(savedTarget(groupId, options.fromFile, options.topic))
   if (given.length === 1) return given[0]!
   throw new UsageError(
-    'say where to move the offsets: give one of --to-earliest, --to-latest, --to-offset N, --to-datetime TIME, --by-duration 2h, --shift-by N',
+    'say where to move the offsets: give one of --to-earliest, --to-latest, --to-offset N, --to-datetime TIME, --by-duration 2h, --shift-by N, --from-file FILE',
   )
+}
+
+/** @param topics  as --topic takes them. Empty: all of the file */
+function savedTarget(groupId: string, path: string, topics: readonly string[]): ResetTarget {
+  const wanted = parseTopicPartitions(topics)
+  const offsets = offsetsFor(readOffsetsFile(path), groupId).filter(
+    ({ topic, partition }) =>
+      wanted.length === 0 || wanted.some(each => each.topic === topic && each.partitions?.includes(partition) !== false),
+  )
+  if (offsets.length === 0)
+    throw new Error(`${path} has no offsets of group ${visible(groupId)}${wanted.length > 0 ? ' for these topics' : ''}`)
+  return { type: 'offsets', offsets }
 }
 
 function timeOf(text: string): number {

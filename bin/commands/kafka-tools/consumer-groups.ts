@@ -1,8 +1,10 @@
 // `ottla kafka-consumer-groups`: shows groups with their lag, moves their offsets, and deletes groups and offsets.
 
 import { formatAddress } from '../../../src/index/address.ts'
-import type { Admin, GroupDescription, GroupListing, KafkaError } from '../../../src/index.ts'
-import { withAdmin } from '../connection.ts'
+import type { Admin, GroupDescription, GroupListing, KafkaError, KafkaOptions } from '../../../src/index.ts'
+import { withKafka } from '../connection.ts'
+import { warnOfCommitter } from '../group/committer.ts'
+import { csvLine, offsetsFor, readOffsetsFile } from '../group/offsets-file.ts'
 import { columns } from '../output/table.ts'
 import { print, visible, warn } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
@@ -36,6 +38,7 @@ export const OPTIONS = {
   'to-datetime': 'value',
   'by-duration': 'value',
   'shift-by': 'value',
+  'from-file': 'value',
 } as const
 
 /** Types of groups for which Kafka has other tools. */
@@ -51,7 +54,7 @@ export async function consumerGroups(args: readonly string[]): Promise<void> {
     throw new ToolError(`Option --${action} takes one of these options: --all-groups, --group`)
   const { security } = await clientProperties(given.get('command-config'), {}, [])
   const actions = { list, describe, delete: remove, 'reset-offsets': resetOffsets, 'delete-offsets': removeOffsets }
-  await withAdmin({ bootstrapServer, security }, admin => actions[action](admin, given))
+  await withKafka({ bootstrapServer, security }, (_kafka, admin, connection) => actions[action](admin, given, connection))
 }
 
 async function list(admin: Admin, given: GroupArguments): Promise<void> {
@@ -140,49 +143,69 @@ async function offsetsOf(admin: Admin, { groupId, members }: GroupDescription): 
   return `\n${columns([15, 15, 10, 15, 15, 15, 15, 15], [head, ...rows])}`
 }
 
-async function remove(admin: Admin, given: GroupArguments): Promise<void> {
+async function remove(admin: Admin, given: GroupArguments, connection: KafkaOptions): Promise<void> {
   const groupIds = await chosenGroups(admin, given)
   const failures: string[] = []
   for (const groupId of groupIds) {
-    await admin.deleteGroups([groupId]).catch((error: KafkaError) => {
-      const reason = error.codeName === 'GROUP_ID_NOT_FOUND' ? 'The group id does not exist.' : error.message
-      failures.push(`* Group '${visible(groupId)}' could not be deleted due to: ${reason}`)
-    })
+    await warnOfCommitter(connection, groupId)
+      .then(() => admin.deleteGroups([groupId]))
+      .catch((error: KafkaError) => {
+        const reason = error.codeName === 'GROUP_ID_NOT_FOUND' ? 'The group id does not exist.' : error.message
+        failures.push(`* Group '${visible(groupId)}' could not be deleted due to: ${reason}`)
+      })
   }
   if (failures.length > 0) throw new Error(`Deletion of some consumer groups failed:\n${failures.join('\n')}`)
   await print(`Deletion of requested consumer groups (${groupIds.map(groupId => `'${visible(groupId)}'`).join(', ')}) was successful.\n`)
 }
 
-async function resetOffsets(admin: Admin, given: GroupArguments): Promise<void> {
-  const option = given.one(...RESET_TARGETS)
+async function resetOffsets(admin: Admin, given: GroupArguments, connection: KafkaOptions): Promise<void> {
+  const option = given.one(...RESET_TARGETS, 'from-file')
   if (given.has('execute') && given.has('dry-run')) throw new ToolError('Option --execute and --dry-run cannot be used together')
   if (!given.has('execute') && !given.has('dry-run') && !given.has('export'))
     warn('WARN: No action will be performed as the --execute option is missing.')
+  const saved = option === 'from-file' ? readOffsetsFile(given.need(option)) : []
+  const isOneGroup = given.all('group').length === 1
+  if (!isOneGroup && saved.some(({ groupId }) => groupId === undefined))
+    throw new ToolError('The file names no groups, so it needs exactly one --group')
   const rows: string[][] = []
   for (const groupId of await chosenGroups(admin, given)) {
+    const offsets = offsetsFor(saved, groupId)
+    if (option === 'from-file' && offsets.length === 0) {
+      warn(`No reset plan for group ${visible(groupId)} found`)
+      if (isOneGroup) process.exitCode = 1
+      continue
+    }
     const state = (await describeConsumerGroup(admin, groupId))?.state
     if (state !== undefined && state !== 'Empty' && state !== 'Dead')
       throw new Error(`Assignments can only be reset if the group '${visible(groupId)}' is inactive, but the current state is ${state}.`)
-    const partitions = await chosenPartitions(admin, given, groupId)
-    const plan = await admin.progress.planReset({ groupId, target: resetTarget(option, given), partitions, waitsForLeaders: true })
-    const [unshifted] = plan.obstacles
-    if (unshifted !== undefined)
+    // As in Kafka, a file counts as a whole, whatever --topic says.
+    const plan = await admin.progress.planReset(
+      option === 'from-file'
+        ? { groupId, target: { type: 'offsets', offsets } }
+        : { groupId, partitions: await chosenPartitions(admin, given, groupId), target: resetTarget(option, given), waitsForLeaders: true },
+    )
+    const [obstacle] = plan.obstacles
+    if (obstacle?.reason === 'no leader')
+      throw new Error(`The partition ${obstacle.topic}-${obstacle.partition} does not exist, or has no leader`)
+    if (obstacle !== undefined)
       throw new Error(
-        `Cannot shift offset for partition ${unshifted.topic}-${unshifted.partition} since there is no current committed offset`,
+        `Cannot shift offset for partition ${obstacle.topic}-${obstacle.partition} since there is no current committed offset`,
       )
+    await warnOfCommitter(connection, groupId, plan.moves)
     if (given.has('execute')) await admin.progress.executeReset(plan)
     rows.push(...plan.moves.map(({ topic, partition, to }) => [groupId, topic, String(partition), String(to)]))
   }
-  const csv = rows.map(([groupId, ...rest]) => (given.all('group').length === 1 ? rest : [visible(groupId!), ...rest]).join())
+  const csv = rows.map(([groupId, ...rest]) => csvLine(isOneGroup ? rest : [visible(groupId!), ...rest]))
   await print(
     given.has('export') ? `${csv.join('\n')}\n` : `\n${columns([15, 15, 10], [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows])}`,
   )
 }
 
-async function removeOffsets(admin: Admin, given: GroupArguments): Promise<void> {
+async function removeOffsets(admin: Admin, given: GroupArguments, connection: KafkaOptions): Promise<void> {
   const [groupId] = given.all('group')
   if (groupId === undefined || given.all('topic').length === 0) throw new ToolError('--delete-offsets needs --group and --topic')
   const partitions = await chosenPartitions(admin, given, groupId)
+  await warnOfCommitter(connection, groupId, partitions)
   await admin.deleteGroupOffsets(groupId, partitions)
   const rows = partitions.map(({ topic, partition }) => [topic, String(partition), 'Successful'])
   await print(

@@ -5,6 +5,7 @@ import { holdProcess } from '../../env/real/hold.ts'
 import { realLogger } from '../../env/real/logger.ts'
 import { realNetworkEnv } from '../../env/real/network-env.ts'
 
+export { committerWarning } from '../../console/logs/recent-commits.ts'
 export { type DeadLetterKind, planRedrive, type RedrivePlan, redrive, type Selection } from '../../console/redrive/redrive.ts'
 export type { Cause, Repair } from '../../console/state/cluster-state.ts'
 export { counted, duration, verb } from '../../console/state/words.ts'

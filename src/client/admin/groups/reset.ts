@@ -12,13 +12,14 @@ import type { KnownGroup, OffsetRange } from './progress.ts'
 export type ResetTarget =
   | { readonly type: 'earliest' | 'latest' | 'current' }
   | { readonly type: 'offset'; readonly offset: number }
+  | { readonly type: 'offsets'; readonly offsets: readonly (TopicPartition & { readonly offset: number })[] }
   | { readonly type: 'time'; readonly timestamp: number }
   | { readonly type: 'shift'; readonly by: number }
 
 export interface ResetRequest {
   readonly groupId: string
   readonly target: ResetTarget
-  /** Default: those for which the group has an offset. */
+  /** Default: those for which the group has an offset. With the target `offsets`, those are the partitions. */
   readonly partitions?: readonly TopicPartition[] | undefined
   /** True: read the logs, so that markers, aborted records and gaps do not count as records. Default: each offset counts as one. */
   readonly countsRecords?: boolean
@@ -60,9 +61,13 @@ export async function planReset(admin: Admin, request: ResetRequest): Promise<Re
   const group = { groupId, protocolType: described?.protocolType ?? 'consumer' }
   const offsets = await admin.progress.offsets(group)
   const current = new Map(offsets.map(each => [keyOf(each), each.offset]))
-  const partitions = (request.partitions ?? offsets).map(({ topic, partition }) => ({ topic, partition }))
+  const partitions = (target.type === 'offsets' ? target.offsets : (request.partitions ?? offsets)).map(({ topic, partition }) => ({
+    topic,
+    partition,
+  }))
   const logs = await lookUpLogs(admin, waitsForLeaders ? partitions : await admin.progress.withLeader(partitions), target)
-  const decided = partitions.map(each => decideMove(each, target, current.get(keyOf(each)) ?? null, logs.get(keyOf(each))))
+  const targetAt = (i: number): OneTarget => (target.type === 'offsets' ? { type: 'offset', offset: target.offsets[i]!.offset } : target)
+  const decided = partitions.map((each, i) => decideMove(each, targetAt(i), current.get(keyOf(each)) ?? null, logs.get(keyOf(each))))
   const steps = decided.filter(each => 'passed' in each)
   const backlogs = steps.map(({ topic, partition, passed }) => ({ topic, partition, startOffset: passed.start, endOffset: passed.end }))
   const counts = countsRecords ? await admin.progress.countRecords(backlogs) : steps.map(({ passed }) => passed.end - passed.start)
@@ -106,7 +111,10 @@ async function lookUpLogs(admin: Admin, partitions: readonly TopicPartition[], t
 /** A move whose records are not counted yet. `passed` is the part of the log between its two offsets. */
 type Step = Omit<OffsetMove, 'readAgainCount' | 'skippedCount'> & { readonly passed: OffsetRange }
 
-function decideMove(where: TopicPartition, target: ResetTarget, from: number | null, log: Log | undefined): Step | ResetObstacle {
+/** The target of one partition. */
+type OneTarget = Exclude<ResetTarget, { readonly type: 'offsets' }>
+
+function decideMove(where: TopicPartition, target: OneTarget, from: number | null, log: Log | undefined): Step | ResetObstacle {
   if (log === undefined) return { ...where, reason: 'no leader' }
   if (target.type === 'shift' && from === null) return { ...where, reason: 'no offset to shift' }
   const inLog = (offset: number) => Math.min(Math.max(offset, log.start), log.end)
@@ -116,7 +124,7 @@ function decideMove(where: TopicPartition, target: ResetTarget, from: number | n
   return { ...where, from, to, clamped: to !== asked, passed: { start: Math.min(before, to), end: Math.max(before, to) } }
 }
 
-function askedOffset(target: ResetTarget, current: number, { start, end, offsetAtTime }: Log): number {
+function askedOffset(target: OneTarget, current: number, { start, end, offsetAtTime }: Log): number {
   switch (target.type) {
     case 'earliest':
       return start

@@ -1,6 +1,7 @@
 // Changes of groups and of transactions: the things that make consumers go on.
 import type { ResetPlan, ResetTarget } from '../../../client/internal.ts'
 import { plainText } from '../../../util/quote.ts'
+import { committerWarning } from '../../logs/recent-commits.ts'
 import { nameOf } from '../../moves/moves.ts'
 import { counted, listed } from '../../state/words.ts'
 import { positionOf } from '../../written-time.ts'
@@ -19,7 +20,7 @@ export async function resetOffsets(context: Context, { group: groupId, topic, pa
     topic === undefined ? undefined : (await client.partitionsOf(topic, chosen)).map(({ partition }) => ({ topic, partition }))
   const plan = await client.admin.progress.planReset({ groupId, target, partitions, countsRecords: true })
   const options = { '--all-topics': topic === undefined, '--topic': topic && withPartitions(topic, chosen), ...option, '--execute': true }
-  return { ...resetBy(context, plan), command: ottla(context.setup, 'group reset-offsets', { names: [groupId], options }) }
+  return { ...(await resetBy(context, plan)), command: ottla(context.setup, 'group reset-offsets', { names: [groupId], options }) }
 }
 
 function targetOf(text: string, nowMs: number): { readonly target: ResetTarget; readonly option: Record<string, string | number | true> } {
@@ -34,7 +35,8 @@ function targetOf(text: string, nowMs: number): { readonly target: ResetTarget; 
   return { target, option: target.type === 'time' ? { '--to-datetime': `@${target.timestamp}` } : { [`--to-${target.type}`]: true } }
 }
 
-function resetBy({ client }: Context, plan: ResetPlan): Plan {
+async function resetBy(context: Context, plan: ResetPlan): Promise<Plan> {
+  const { client } = context
   const { moves, obstacles, memberCount } = plan
   const group = `Group ${plainText(plan.group.groupId)}`
   const [obstacle] = obstacles
@@ -52,16 +54,22 @@ function resetBy({ client }: Context, plan: ResetPlan): Plan {
   const members = memberCount
     ? [`${group} has ${counted(memberCount, 'member')}. Its offsets can be moved only while it has none: stop them first.`]
     : []
+  const committer = await aboutCommitter(context, plan.group.groupId, moves)
   return {
     text: `${group} ${effects.length === 0 ? 'reads no record again, and skips none' : listed(effects)}.`,
     details: moves.map(
       ({ topic, partition, from, to, clamped }) =>
         `${topic}-${partition}: from ${from ?? 'none'} to ${to}${clamped ? ', the nearest offset' : ''}`,
     ),
-    warnings: memberCount === undefined ? [`${group} does not exist yet, and is created.`] : members,
+    warnings: memberCount === undefined ? [`${group} does not exist yet, and is created.`] : [...members, ...committer],
     execute: () =>
       members.length === 0 ? client.admin.progress.executeReset(plan) : Promise.reject(new ConsoleError('refused', members[0]!)),
   }
+}
+
+async function aboutCommitter({ env, client, signal }: Context, groupId: string, partitions?: ResetPlan['moves']): Promise<string[]> {
+  const warning = await committerWarning(env, client.kafka, { groupId, partitions, signal })
+  return warning === undefined ? [] : [warning]
 }
 
 export async function skipRecord(context: Context, { group: groupId, topic, partition, offset }: SkipRecord): Promise<Plan> {
@@ -77,7 +85,7 @@ export async function skipRecord(context: Context, { group: groupId, topic, part
     throw new ConsoleError('refused', `${group} stands at offset ${from} of ${place} by now, not at ${offset}.`)
   const options = { '--topic': withPartitions(topic, [partition]), '--to-offset': record.offset + 1, '--execute': true }
   return {
-    ...resetBy(context, await planTo({ type: 'offset', offset: record.offset + 1 })),
+    ...(await resetBy(context, await planTo({ type: 'offset', offset: record.offset + 1 }))),
     text: `${group} skips the record at offset ${record.offset} of ${place}. The record stays in the topic.`,
     command: ottla(context.setup, 'group reset-offsets', { names: [groupId], options }),
   }
@@ -89,7 +97,10 @@ export async function deleteGroup(context: Context, { group: groupId }: DeleteGr
   if (memberCount > 0) throw new ConsoleError('refused', `${group} has ${counted(memberCount, 'member')}. Stop them first.`)
   return {
     text: `${group} is deleted with its offsets.`,
-    warnings: ['A consumer that comes back under this name begins where its auto.offset.reset says. This cannot be undone.'],
+    warnings: [
+      ...(await aboutCommitter(context, groupId)),
+      'A consumer that comes back under this name begins where its auto.offset.reset says. This cannot be undone.',
+    ],
     command: ottla(context.setup, 'group delete', { names: [groupId] }),
     execute: () => context.client.admin.deleteGroups([groupId], CHANGING),
   }
