@@ -10,9 +10,9 @@ if (bun !== undefined || typeof process.getBuiltinModule !== 'function') {
   process.exit(1)
 }
 // Everybody on the machine can read the command line of a process, so secrets are removed from it.
-const SECRET_SETTING = /^((?:-X|--set=)?(?:\d+:)?[\w.-]*(?:users|secret|password|jaas\.config|keystore\.key)=).*/is
+const SECRET_SETTING = /^((?:-X|--[\w.-]+=)?(?:\d+:)?[\w.-]*(?:users|secret|password|jaas\.config|keystore\.key|user\.info)=).*/is
 const SCRAM_CREDENTIAL = /(SCRAM-SHA-\d+=).*/is
-const URL_WITH_PASSWORD = /(https?:\/\/[^:/]*:).*@/is
+const URL_WITH_PASSWORD = /(:\/\/[^:/]*:).*@/is
 const addsUser = process.argv[2] === 'user' && process.argv[3] === 'add'
 const title = process.argv.map((arg, i, all) => {
   const before = all[i - 1] || ''

@@ -372,6 +372,7 @@ function addGroup(ottla: Command): void {
     .option('--to-datetime <time>', 'to the first record at or after 2026-01-31 (local time), 2026-01-31T12:00:00Z, or @1700000000000')
     .option('--by-duration <time>', 'to the first record that is at most this old, such as 2h or 7d')
     .option('--shift-by <n>', 'by this many records; a negative number moves back')
+    .option('--from-file <file>', 'to the offsets in a CSV file, as kafka-consumer-groups --export writes it')
     .option('--execute', 'do it')
     .action(async (id, options) => (await import('./group/reset-offsets.ts')).reset(id, options))
   client(group.command('delete <id...>'))

@@ -2,7 +2,7 @@
 // Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
 // through `visible` before it becomes part of a line.
 import { exitProcess } from '../../src/index/command-line/exit.ts'
-import { shellWord, visible, visibleBytes, visibleLines } from '../../src/index/command-line/printing.ts'
+import { shellWord, visible, visibleBytes, visibleLines, withoutSecrets } from '../../src/index/command-line/printing.ts'
 
 export { visible }
 
@@ -78,9 +78,9 @@ export function remarkInPlace(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r${visibleLines(text)}`)
 }
 
-/** Prints a line on standard error: advice, or the reason of a failure. */
+/** Prints a line on standard error: advice, or the reason of a failure. Secrets that it quotes are hidden. */
 export function warn(text: string): void {
-  process.stderr.write(`${visibleLines(text)}\n`)
+  process.stderr.write(`${visibleLines(withoutSecrets(text))}\n`)
 }
 
 /** Waits until all output is written, then ends the process, even if something still keeps it alive. */

@@ -3,6 +3,7 @@
 // If a key appears twice, the last one counts. Difference from Java: a file is UTF-8 or UTF-16. Java reads every file as Latin-1;
 // here, only a line that is not valid UTF-8 is read so.
 import { isUtf8 } from 'node:buffer'
+import { isPropertyName } from '../util/input/secrets.ts'
 import { toUtf8 } from '../util/saved-text.ts'
 import { ConfigError } from './values.ts'
 
@@ -27,7 +28,11 @@ export function readProperties(input: string | Uint8Array): Map<string, Property
   const properties = new Map<string, Property>()
   for (const { text, line, isLatin1 } of logicalLines(naturalLines(input))) {
     const [key, value] = split(text)
-    if (MALFORMED.test(text)) throw new ConfigError(key, `line ${line} (${key}): Malformed \\uXXXX encoding. A backslash is written \\\\`)
+    if (MALFORMED.test(text))
+      throw new ConfigError(
+        key,
+        `line ${line}${isPropertyName(key) ? ` (${key})` : ''}: Malformed \\uXXXX encoding. A backslash is written \\\\`,
+      )
     properties.set(unescaped(key), { value: unescaped(value), line, isLatin1 })
   }
   return properties

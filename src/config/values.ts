@@ -1,5 +1,6 @@
 // A single configuration value: its type, its bounds, and how it is parsed and printed. The error messages are Kafka's where Kafka has one.
 import { unreachable } from '../util/assert.ts'
+import { withoutSecrets } from '../util/input/secrets.ts'
 import { plainMessage } from '../util/quote.ts'
 
 export type ValueType = 'boolean' | 'string' | 'password' | 'class' | 'int' | 'short' | 'long' | 'double' | 'list'
@@ -58,7 +59,7 @@ export class ConfigError extends Error {
 /** Adds the likely cause if the value shows it: in a .properties file, a comment needs a line of its own. */
 export function invalidValue(key: string, text: string, reason: string): ConfigError {
   const hint = /\s#/.test(text) ? '. A comment needs a line of its own' : /^(["']).*\1$/.test(text) ? '. Leave out the quotes' : ''
-  return new ConfigError(key, `Invalid value ${text} for configuration ${key}: ${reason}${hint}`)
+  return new ConfigError(key, `Invalid value ${withoutSecrets(text)} for configuration ${key}: ${reason}${hint}`)
 }
 
 /** Stands for Long.MAX_VALUE and every value beyond 2^53. In all keys, such a value means "for ever" or "no limit". */

@@ -143,6 +143,28 @@ describe('group', () => {
     expect(await done(['consume', topic, '-g', group, '-e'])).toBe('17\n19\n')
   })
 
+  test('both commands move a group back to the offsets that --export has saved', async () => {
+    const [topic, group] = [await filled(2), newName('group')]
+    const tool = (args: string[], stdin = '') =>
+      ottla(['kafka-consumer-groups', '--bootstrap-server', at().at(-1)!, '--group', group, '--reset-offsets', ...args], { stdin })
+    const saved = async () => (await tool(['--all-topics', '--to-current', '--export'])).out
+    const file = `${topic},0,3\n${topic},1,7\n`
+    await tool(['--from-file', '-', '--execute'], file)
+    expect(await saved()).toBe(file)
+    await done(['group', 'reset-offsets', group, '--from-file', '-', '-t', `${topic}:1`, '--execute'], `${topic},0,0\n${topic},1,99`)
+    expect(await saved()).toBe(`${topic},0,3\n${topic},1,10\n`)
+    expect(refused(await tool(['--from-file', '-', '--execute'], `${topic},5,0`))).toContain(`${topic}-5 does not exist`)
+  })
+
+  test('reset-offsets warns of a consumer that commits without being a member', async () => {
+    const [topic, groupId] = [await filled(1), newName('group')]
+    await using kafka = new Kafka({ bootstrapServers: at().at(-1)! })
+    const consumer = kafka.consumer({ groupId, autoCommit: false })
+    consumer.assign([{ topic, partition: 0, position: 'earliest' }])
+    for (const offset of [1, 2, 3]) await consumer.commit([{ topic, partition: 0, offset }])
+    expect((await ottla(at('group', 'reset-offsets', groupId, '--all-topics', '--to-earliest'))).err).toContain('stop it first')
+  })
+
   test('reset-offsets creates a group, and explains what it cannot do', async () => {
     const [topic, group] = [await filled(1), newName('group')]
     const reset = (...args: string[]) => ottla(at('group', 'reset-offsets', group, ...args))

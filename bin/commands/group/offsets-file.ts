@@ -1,4 +1,4 @@
-// The CSV files of `kafka-consumer-groups --export` and `--from-file`: TOPIC,PARTITION,OFFSET for one group, with GROUP in front for several.
+// The CSV files of `kafka-consumer-groups --export` and `--from-file`: TOPIC,PARTITION,OFFSET for one group, else with GROUP in front.
 // Facts: org.apache.kafka.tools.OffsetsUtils. Kafka quotes long names, and those with a comma.
 // Unlike Kafka, this also reads the file as editors and spreadsheets save it: in UTF-16, with semicolons or tabs, a header, blank rows.
 import { readFileSync } from 'node:fs'

@@ -1,11 +1,14 @@
 // The properties that people give to Kafka's tools: for the client (--command-config, --command-property) and for the form of records.
 import { readFileSync } from 'node:fs'
 import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
+import { isPropertyName } from '../../../src/index/command-line/printing.ts'
 import { warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
 
 /** Client properties of Kafka that change nothing which a tool shows. */
 const WITHOUT_MEANING = /^(client\.id|.*\.deserializer|.*\.serializer|.*\.ms|.*\.bytes|retries|max\.poll\.records|group\.protocol)$/
+/** Without these, a connection might be less safe than its file says. */
+const OF_SECURITY = /^(ssl|security)\./
 
 /** The properties that the caller uses, and the options that follow from the others. */
 export interface ClientProperties<K extends string> {
@@ -14,9 +17,10 @@ export interface ClientProperties<K extends string> {
 }
 
 /**
- * Combines the properties of a file and of single options; options override the file.
+ * Combines the properties of a file and of single options; options override the file. A file may be that of an application, so its
+ * other lines are passed over with a remark. No message has a value, because any may be a secret.
  * @param known  properties that the caller uses
- * @throws ToolError for one that would be needed but is not supported, and for certificates that cannot be read
+ * @throws ToolError for an option or a setting of security that is not supported, and for certificates that cannot be read
  */
 export async function clientProperties<K extends string>(
   file: string | undefined,
@@ -26,10 +30,13 @@ export async function clientProperties<K extends string>(
   const all = { ...(file === undefined ? {} : await propertiesIn(file)), ...given }
   if (Object.keys(all).length === 0) return { known: {}, security: {} }
   const { clientSecurity, isSecurityProperty } = await import('../../../src/index/command-line/client-security.ts')
-  for (const [key, value] of Object.entries(all)) {
-    if (known.includes(key as K) || key === 'bootstrap.servers' || WITHOUT_MEANING.test(key) || isSecurityProperty(key)) continue
-    throw new ToolError(`the client property ${key}=${/password|jaas/.test(key) ? '…' : value} is not supported here`)
-  }
+  const isUsed = (key: string) => known.includes(key as K) || key === 'bootstrap.servers' || isSecurityProperty(key)
+  const others = Object.keys(all).filter(key => !isUsed(key) && !WITHOUT_MEANING.test(key))
+  const refused = others.find(key => Object.hasOwn(given, key) || OF_SECURITY.test(key))
+  if (refused !== undefined) throw new ToolError(`the client property ${refused} is not supported here`)
+  const provided = Object.keys(all).find(key => 'config.providers' in all && isUsed(key) && /\$\{[^}]+:[^}]*\}/.test(all[key]!))
+  if (provided !== undefined) throw new ToolError(`${provided} takes its value from config.providers, which is not supported here`)
+  if (others.length > 0) warn(`${file}: without effect here: ${namesOf(others, all)}`)
   await addJaasFile(all)
   const used = Object.fromEntries(known.filter(key => all[key] !== undefined).map(key => [key, all[key]!.trim()]))
   try {
@@ -37,6 +44,12 @@ export async function clientProperties<K extends string>(
   } catch (error) {
     throw new ToolError((error as Error).message)
   }
+}
+
+/** A line that has neither a dotted name nor a value may be the rest of a secret. */
+function namesOf(keys: readonly string[], properties: Readonly<Record<string, string>>): string {
+  const names = keys.filter(key => isPropertyName(key) || (/^[a-z]+$/.test(key) && /[^=]/.test(properties[key]!)))
+  return [...names, ...(names.length < keys.length ? ['lines that are no properties'] : [])].join(', ')
 }
 
 /** Without sasl.jaas.config, Java's clients take the section KafkaClient of the JAAS file that Java's options name. */

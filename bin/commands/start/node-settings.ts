@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { isPropertyName, withoutSecrets } from '../../../src/index/command-line/printing.ts'
 import type { Property } from '../../../src/index/settings.ts'
 import type { Logger } from '../../../src/index.ts'
 import { UsageError } from '../failure.ts'
@@ -58,7 +59,7 @@ export async function givenSettings(options: {
   readonly tls?: true
   readonly clusterSecretFile?: string
 }): Promise<GivenSettings> {
-  const remark = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
+  const remark = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text: withoutSecrets(text) }) : `ottla: ${text}`)
   if (options.maxDisk?.trim() === '')
     throw new UsageError('--max-disk is empty: give a size such as 20GB, or a share of the disk such as 80%')
   if (options.archive?.trim() === '') throw new UsageError('--archive is empty: give a folder, or an address such as s3://bucket/shop')
@@ -88,7 +89,9 @@ export async function givenSettings(options: {
   for (const text of [...fromEnvironment.remarks, ...forImages.remarks, ...jaas.remarks]) remark(text)
   for (const [key, { line, isLatin1 }] of file) {
     if (isLatin1)
-      remark(`${options.config} line ${line} (${key}) is not UTF-8: it is read as Latin-1, as Kafka does. Better save the file as UTF-8`)
+      remark(
+        `${options.config} line ${line}${isPropertyName(key) ? ` (${key})` : ''} is not UTF-8: it is read as Latin-1, as Kafka does. Better save the file as UTF-8`,
+      )
   }
   const placeOf = (key: string): string | undefined => {
     if (key in typed) return undefined
@@ -109,7 +112,8 @@ export async function givenSettings(options: {
     port: 'listeners' in typed ? undefined : fromEnvironment.port,
     onUnknownKey(key, sentence) {
       if (key in typed) throw new UsageError(sentence)
-      remark(`${placeOf(key) ?? options.config}: ${sentence}`)
+      const isStray = !isPropertyName(key) && /^=*$/.test(file.get(key)?.value ?? 'none')
+      remark(`${placeOf(key) ?? options.config}: ${isStray ? 'it is no key=value, and is ignored' : sentence}`)
     },
     located(error) {
       const place = error instanceof Error && error.name === 'ConfigError' ? placeOf((error as Error & { key: string }).key) : undefined

@@ -1,5 +1,6 @@
 // Writes log lines to stderr: text for people, JSON for log collectors. Each event is one line, whatever its fields contain.
 
+import { withoutSecrets } from '../../util/input/secrets.ts'
 import { visible } from '../../util/quote.ts'
 import type { Logger, LogLevel } from '../env.ts'
 import { writeToStderr } from './own-output.ts'
@@ -40,7 +41,7 @@ export function textLine(timeMs: number, level: LogLevel, event: string, fields:
 
 function textValue(value: unknown): string {
   if (value instanceof Error) return JSON.stringify(errorText(value))
-  const text = typeof value === 'string' ? value : (JSON.stringify(value, replacer) ?? String(value))
+  const text = typeof value === 'string' ? withoutSecrets(value) : (JSON.stringify(value, replacer) ?? String(value))
   return typeof value === 'string' && (value === '' || /[\s"=\p{Cc}]/u.test(value)) ? JSON.stringify(value) : text
 }
 
@@ -50,6 +51,7 @@ export function jsonLine(timeMs: number, level: LogLevel, event: string, fields:
 
 function replacer(_key: string, value: unknown): unknown {
   if (value instanceof Error) return errorText(value)
+  if (typeof value === 'string') return withoutSecrets(value)
   if (typeof value === 'bigint') return value.toString()
   if (value instanceof Map) return Object.fromEntries(value)
   if (value instanceof Set) return [...value]
@@ -57,6 +59,6 @@ function replacer(_key: string, value: unknown): unknown {
 }
 
 function errorText(error: Error): string {
-  const text = error.stack ?? `${error.name}: ${error.message}`
+  const text = withoutSecrets(error.stack ?? `${error.name}: ${error.message}`)
   return error.cause instanceof Error ? `${text}\ncaused by ${errorText(error.cause)}` : text
 }

@@ -16,7 +16,7 @@ const CREDENTIALS = 'sasl.oauthbearer.client.credentials.client'
 export function saslOptions(properties: Properties): SaslOptions {
   const mechanism = properties['sasl.mechanism']?.trim() ?? 'GSSAPI'
   if (!isMechanism(mechanism))
-    throw new Error(`sasl.mechanism=${mechanism} is not supported here: expected one of ${MECHANISMS.join(', ')}`)
+    throw new Error(`sasl.mechanism=${mechanism.replace(/\s.*/s, ' …')} is not supported here: expected one of ${MECHANISMS.join(', ')}`)
   const lines = parseJaas(properties['sasl.jaas.config'] ?? '')
   const entry = typeof lines === 'string' ? undefined : lines.find(({ mechanisms }) => mechanisms.includes(mechanism))
   if (mechanism === 'OAUTHBEARER') return { mechanism: 'oauthbearer', token: tokenSource(properties, entry?.options ?? new Map()) }

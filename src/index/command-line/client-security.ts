@@ -29,7 +29,8 @@ export function isSecurityProperty(key: string): boolean {
  */
 export async function clientSecurity(properties: Readonly<Record<string, string>>, read: ReadFile): Promise<ClientSecurity> {
   const protocol = (properties['security.protocol'] ?? 'PLAINTEXT').trim().toUpperCase()
-  if (!PROTOCOL.test(protocol)) throw new Error(`security.protocol=${protocol}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
+  if (!PROTOCOL.test(protocol))
+    throw new Error(`security.protocol=${protocol.replace(/\s.*/s, ' …')}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
   const login = protocol.startsWith('SASL_') ? { sasl: saslOptions(properties) } : {}
   if (protocol.endsWith('PLAINTEXT')) return login
   const get = (key: SslKey) => properties[key]?.trim()

@@ -1,4 +1,5 @@
 // Fetches tokens for a program from an OpenID Connect provider, by the client credentials grant (RFC 6749, section 4.4).
+import { withoutSecrets } from '../../../util/input/secrets.ts'
 
 /** Where a program gets its tokens. */
 export interface ClientCredentialsOptions {
@@ -25,6 +26,8 @@ const USED_SHARE = 0.8
 export function clientCredentials({ url, clientId, clientSecret, scope }: ClientCredentialsOptions): () => Promise<string> {
   let kept: { readonly token: Promise<string>; untilMs: number } | undefined
   const fetchToken = async (): Promise<string> => {
+    // The error of `fetch` about such a URL would quote it.
+    if (/^\w+:\/\/[^/]*@/.test(url)) throw new Error(`${withoutSecrets(url)} has a password: give it as the client's secret`)
     const response = await fetch(url, {
       method: 'POST',
       headers: {
@@ -36,7 +39,9 @@ export function clientCredentials({ url, clientId, clientSecret, scope }: Client
     })
     const answer = (await response.json().catch(() => ({}))) as { access_token?: unknown; expires_in?: unknown; error?: unknown }
     if (!response.ok || typeof answer.access_token !== 'string')
-      throw new Error(`${url} gave no token: status ${response.status}${typeof answer.error === 'string' ? `, ${answer.error}` : ''}`)
+      throw new Error(
+        `${withoutSecrets(url)} gave no token: status ${response.status}${typeof answer.error === 'string' ? `, ${answer.error}` : ''}`,
+      )
     if (kept !== undefined) kept.untilMs = Date.now() + Number(answer.expires_in ?? 0) * 1000 * USED_SHARE
     return answer.access_token
   }

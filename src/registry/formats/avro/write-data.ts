@@ -1,5 +1,5 @@
 // Turns JSON of the form that read-data.ts gives into Avro's binary encoding, as an edit of other bytes.
-// - A value whose JSON is unchanged keeps its bytes. JSON does not show all of them: the branch of a union, blocks, bytes that are no UTF-8.
+// - A value whose JSON is unchanged keeps its bytes. JSON does not show the branch of a union, blocks, or bytes that are no UTF-8.
 // - A union takes the record that "@type" names, else the branch that it had if that fits, else the first one that fits.
 import { UnfitDataError, unlessUnfit } from '../format.ts'
 import { sourcesOf } from '../list-edit.ts'

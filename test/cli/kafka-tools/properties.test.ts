@@ -1,0 +1,38 @@
+// The file of --command-config may be that of an application.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { clientProperties } from '../../../bin/commands/kafka-tools/properties.ts'
+
+function saved(text: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-properties-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'client.properties'), text)
+  return join(folder, 'client.properties')
+}
+
+test('lines without meaning are named in one remark, without their values', async () => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => stderr.mockRestore())
+  const file = saved(
+    'acks=all\ngroup.id=billing\nsession.timeout.ms=45000\nbasic.auth.user.info=ann:\nhunter\nschema.registry.ssl.key.password=x',
+  )
+  expect(await clientProperties(file, {}, ['group.id'])).toEqual({ known: { 'group.id': 'billing' }, security: {} })
+  expect(stderr.mock.calls).toEqual([
+    [`${file}: without effect here: acks, basic.auth.user.info, schema.registry.ssl.key.password, lines that are no properties\n`],
+  ])
+})
+
+test.each([
+  ['ssl.engine.factory.class=hunter', 'ssl.engine.factory.class is not supported'],
+  ['security.protocl=hunter', 'security.protocl is not supported'],
+  ['security.protocol=SASL_SSL \\\nx=hunter', 'security.protocol=SASL_SSL …: expected'],
+  ['security.protocol=SASL_SSL\nsasl.mechanism=PLAIN \\\nx=hunter', 'sasl.mechanism=PLAIN … is not supported'],
+  [`config.providers=file\nssl.key.password=$\{file:hunter}`, 'from config.providers'],
+  ['hunter\\u12', 'line 1: Malformed'],
+])('%j is refused without its value', async (text, reason) => {
+  const { message } = await clientProperties(saved(text), {}, []).catch(error => error)
+  expect(message).toContain(reason)
+  expect(message).not.toMatch(/hunter/i)
+})
