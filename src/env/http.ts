@@ -21,6 +21,8 @@ export interface HttpAnswer {
   readonly body: string
   /** Takes the place of `body`. The next piece is asked for when the client has taken the last. If it throws, the connection is cut. */
   readonly stream?: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>
+  /** Returns the bytes that `stream` will have, for clients that take no chunks; undefined if it takes too long to find out. */
+  readonly measure?: () => Promise<number | undefined>
 }
 
 /** Never rejects. It answers HEAD as GET, and the server leaves out the body. */

@@ -50,4 +50,4 @@ export interface Context {
 }
 
 /** The answer of a route that sends piece by piece. */
-export type Streamed = Required<Pick<HttpAnswer, 'stream' | 'headers'>>
+export type Streamed = Required<Pick<HttpAnswer, 'stream' | 'headers'>> & Pick<HttpAnswer, 'measure'>

@@ -108,6 +108,11 @@ test('an export has the filter and lacks the hidden fields', async () => {
   })
 })
 
+test('an export can be measured before it is sent', async () => {
+  const answer = await api.ask(`GET ${urlOf('/api/record/export', { topic: 'orders', filter: 'total >= 200' })}`)
+  expect(await answer.measure!()).toBe(Buffer.byteLength(await textOf(answer)))
+})
+
 test('a follower looks at each record once, also if it comes back', async () => {
   await producer.send({ topic: 'live', key: 'before', value: 'wanted' })
   const request = { topic: 'live', filter: 'wanted', cursor: (await api.get('/api/record/list', { topic: 'live' })).follow }

@@ -48,3 +48,22 @@ describe.each(['a server', 'a lazy port', 'a lazy port with TLS'])('%s', kind =>
     expect(end).toBe(expected)
   })
 })
+
+test.each([
+  ['has that size', 6, 'abcdef'],
+  ['is shorter', 7, 'broken'],
+  ['is longer', 3, 'broken'],
+])('a measured stream is whole only if it has its size: it %s', async (_, sizeBytes, expected) => {
+  const server = await serveHttp(
+    async () => ({ status: 200, headers: {}, body: '', stream: ['abc', 'def'], measure: async () => sizeBytes }),
+    ADDRESS,
+  )
+  const socket = connect({ ...ADDRESS, port: server.port })
+  socket.write('GET / HTTP/1.0\r\n\r\n')
+  let text = ''
+  socket.on('data', chunk => (text += chunk)).on('error', () => {})
+  await new Promise(resolve => socket.once('close', resolve))
+  await server.close()
+  const [head, body = ''] = text.split('\r\n\r\n')
+  expect(body.length === sizeBytes && head!.includes(`content-length: ${sizeBytes}`) ? body : 'broken').toBe(expected)
+})

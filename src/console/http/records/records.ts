@@ -18,6 +18,8 @@ const QUICK_READ_MS = 100
 const MOST_WINDOW_LENGTH = 1_000_000
 const CHARACTERS_OF_RECORD = 1_000_000
 const MOST_GROUPS = 100
+/** The time for finding out the size of an export. nginx waits 60 s for an answer to begin. */
+const MEASURING_MS = 20_000
 
 export interface Search {
   readonly view: View
@@ -120,10 +122,10 @@ export async function exportRecords(context: Context, request: ExportRequest): P
   if (cursor.isBackwards) throw new ConsoleError('invalid', 'An export goes forwards, so it cannot begin at the end.')
   if (problem !== undefined) throw new ConsoleError('unreachable', `${problem} Name the other partitions to export them alone.`)
   const { topic, limit = Number.POSITIVE_INFINITY } = request
-  async function* file(): AsyncGenerator<string> {
+  async function* file(signal: AbortSignal): AsyncGenerator<string> {
     await using reader = new RangeReader(context.env.clock, context.client.kafka, { topic, partitionCount: cursor.ranges.length })
     let left = limit
-    for await (const records of reader.read(cursor.ranges, context.signal)) {
+    for await (const records of reader.read(cursor.ranges, signal)) {
       await context.client.schemas.prepare(search.view, records)
       const lines = records.flatMap(record => fitting(search, record)?.exported() ?? []).slice(0, left)
       if (lines.length > 0) yield lines.join('')
@@ -131,10 +133,25 @@ export async function exportRecords(context: Context, request: ExportRequest): P
       if (left === 0) return
     }
   }
+  async function measure(): Promise<number | undefined> {
+    const late = new AbortController()
+    const timer = context.env.clock.setTimer(MEASURING_MS, () => late.abort())
+    let sizeBytes = 0
+    try {
+      for await (const lines of file(AbortSignal.any([context.signal, late.signal]))) sizeBytes += Buffer.byteLength(lines)
+      return sizeBytes
+    } catch (error) {
+      if (late.signal.aborted) return undefined
+      throw error
+    } finally {
+      timer.cancel()
+    }
+  }
   // The topic exists, so its name has no character that a header would mind.
   return {
     headers: { 'content-type': 'application/x-ndjson', 'content-disposition': `attachment; filename="${topic}.jsonl"` },
-    stream: file(),
+    stream: file(context.signal),
+    measure,
   }
 }
 

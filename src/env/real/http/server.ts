@@ -80,8 +80,10 @@ async function answer(handler: HttpHandler, request: IncomingMessage, response: 
       ? { status: 413, headers: { connection: 'close' }, body: '{"error":"The body is larger than 1 MiB."}\n' }
       : await handler({ method, url, headers, body, arrival, signal: end.signal })
   if (result.stream !== undefined && method !== 'HEAD') {
-    response.writeHead(result.status, result.headers).flushHeaders()
-    return send(result.stream, response, { tcp, signal: end.signal })
+    // A killed process sends no reset, and some clients miss one. If the measuring fails, the stream will meet the same error.
+    const sizeBytes = request.httpVersion === '1.0' ? await result.measure?.().catch(() => undefined) : undefined
+    response.writeHead(result.status, { ...result.headers, ...(sizeBytes !== undefined && { 'content-length': sizeBytes }) }).flushHeaders()
+    return send(sizeBytes === undefined ? result.stream : exactly(sizeBytes, result.stream), response, { tcp, signal: end.signal })
   }
   if (result.stream !== undefined) return void response.writeHead(result.status, result.headers).end()
   // Node leaves out the body of an answer to HEAD, which so has the same headers as one to GET.
@@ -107,6 +109,20 @@ async function send(
     cutOff(tcp)
     response.destroy()
   }
+}
+
+/** Throws if the stream has another size. The piece that completes the size is held back until the stream has ended. */
+async function* exactly(sizeBytes: number, stream: NonNullable<HttpAnswer['stream']>): AsyncGenerator<string | Uint8Array> {
+  let leftBytes = sizeBytes
+  const last: (string | Uint8Array)[] = []
+  for await (const piece of stream) {
+    leftBytes -= Buffer.byteLength(piece)
+    if (leftBytes < 0) break
+    if (leftBytes > 0) yield piece
+    else last.push(piece)
+  }
+  if (leftBytes !== 0) throw new Error(`the stream does not have the ${sizeBytes} bytes that were measured`)
+  yield* last
 }
 
 /** Undefined if the body is too large. */
