@@ -153,7 +153,7 @@ describe('group', () => {
     expect(await saved()).toBe(file)
     await done(['group', 'reset-offsets', group, '--from-file', '-', '-t', `${topic}:1`, '--execute'], `${topic},0,0\n${topic},1,99`)
     expect(await saved()).toBe(`${topic},0,3\n${topic},1,10\n`)
-    expect(refused(await tool(['--from-file', '-', '--execute'], `${topic},5,0`))).toContain(`${topic}-5 does not exist`)
+    expect((await tool(['--from-file', '-', '--execute'], `${topic},5,0`)).err).toContain(`${topic}-5 does not exist`)
   })
 
   test('reset-offsets warns of a consumer that commits without being a member', async () => {

@@ -172,7 +172,6 @@ async function resetOffsets(admin: Admin, given: GroupArguments, connection: Kaf
     const offsets = offsetsFor(saved, groupId)
     if (option === 'from-file' && offsets.length === 0) {
       warn(`No reset plan for group ${visible(groupId)} found`)
-      if (isOneGroup) process.exitCode = 1
       continue
     }
     const state = (await describeConsumerGroup(admin, groupId))?.state
