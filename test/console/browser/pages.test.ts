@@ -155,7 +155,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
 
   test('"Send again" shows no hidden field', async () => {
     await page.goto('/topics/orders?filter=A-1234&hide=header.none&hide=value.card')
-    await records(page).getByRole('link').first().click()
+    await records(page).first().click()
     await press(page, 'Send again')
     await sees(topDialog(page), 'What will happen')
     expect(await page.locator('body').innerText()).not.toContain('last4')
