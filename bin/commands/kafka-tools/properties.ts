@@ -18,7 +18,7 @@ export interface ClientProperties<K extends string> {
 
 /**
  * Combines the properties of a file and of single options; options override the file. A file may be that of an application, so its
- * other lines are passed over with a remark. No message has a value, because any may be a secret.
+ * other lines are passed over with a remark. Any value may be a secret, so messages show only those of classes.
  * @param known  properties that the caller uses
  * @throws ToolError for an option or a setting of security that is not supported, and for certificates that cannot be read
  */
@@ -33,7 +33,8 @@ export async function clientProperties<K extends string>(
   const isUsed = (key: string) => known.includes(key as K) || key === 'bootstrap.servers' || isSecurityProperty(key)
   const others = Object.keys(all).filter(key => !isUsed(key) && !WITHOUT_MEANING.test(key))
   const refused = others.find(key => Object.hasOwn(given, key) || OF_SECURITY.test(key))
-  if (refused !== undefined) throw new ToolError(`the client property ${refused} is not supported here`)
+  const className = refused?.endsWith('.class') && /^\w+(\.[\w$]+)+$/.test(all[refused]!) ? `=${all[refused]}` : ''
+  if (refused !== undefined) throw new ToolError(`the client property ${refused}${className} is not supported here`)
   const provided = Object.keys(all).find(key => 'config.providers' in all && isUsed(key) && /\$\{[^}]+:[^}]*\}/.test(all[key]!))
   if (provided !== undefined) throw new ToolError(`${provided} takes its value from config.providers, which is not supported here`)
   if (others.length > 0) warn(`${file}: without effect here: ${namesOf(others, all)}`)
