@@ -1,7 +1,7 @@
 // The package `ottla-kafkajs`, as `npm run build` makes it.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { createRequire, isBuiltin } from 'node:module'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
@@ -30,7 +30,7 @@ test('its files need nothing but Node, its dependencies and each other, and hold
   for (const file of files) {
     const text = readFileSync(join(FOLDER, 'dist', file), 'utf8')
     for (const [, name] of text.matchAll(/(?:\brequire\(|^import .* from |^export .* from )["']([^"']+)["']/gm)) {
-      const isThere = name!.startsWith('.') ? existsSync(join(FOLDER, 'dist', dirname(file), name!)) : /^node:|^url$/.test(name!)
+      const isThere = name!.startsWith('.') ? existsSync(join(FOLDER, 'dist', dirname(file), name!)) : isBuiltin(name!)
       if (!isThere) missing.push(`${file} needs ${name}`)
     }
     expect(text).not.toContain('region src/broker/')
