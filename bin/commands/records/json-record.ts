@@ -57,8 +57,8 @@ export function parseJsonRecord(line: string): JsonRecord {
     value: bytesOf('value'),
     key: bytesOf('key'),
     headers: parseHeaders(fields['headers'] ?? []),
-    partition: wholeField('partition', fields['partition']),
-    timestamp: wholeField('timestamp', fields['timestamp']),
+    partition: partitionOf(fields['partition']),
+    timestamp: timestampOf(fields['timestamp']),
   }
 }
 
@@ -118,8 +118,19 @@ function parseHeaders(json: unknown): JsonRecord['headers'] {
   })
 }
 
-function wholeField(field: string, json: unknown): number | undefined {
+function partitionOf(json: unknown): number | undefined {
   if (json === undefined || json === null) return undefined
-  if (typeof json !== 'number' || !Number.isSafeInteger(json) || json < 0) throw new Error(`"${field}" must be a whole number`)
+  if (typeof json !== 'number' || !Number.isSafeInteger(json) || json < 0) throw new Error('"partition" must be a whole number')
   return json
+}
+
+/** A record without a timestamp is exported with -1. One beyond 2^53 is exported rounded, so sending it would change the record. */
+function timestampOf(json: unknown): number | undefined {
+  if (json === undefined || json === null) return undefined
+  if (typeof json !== 'number' || !Number.isInteger(json)) throw new Error('"timestamp" must be a whole number of milliseconds since 1970')
+  if (Number.isSafeInteger(json)) return json
+  throw new Error(
+    '"timestamp" is beyond 2^53, as a time in nanoseconds is, and cannot be sent exactly. ' +
+      'Write it in milliseconds since 1970, or remove it to send the current time',
+  )
 }

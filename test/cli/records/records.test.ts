@@ -41,8 +41,14 @@ describe('records as JSON', () => {
     ['{"value": 5}', /"value" must be a string, null or/],
     ['{"value": null, "headers": [["a"]]}', /each header must be/],
     ['{"value": null, "partition": -1}', /"partition" must be a whole number/],
+    ['{"value": null, "timestamp": 1.5}', '"timestamp" must be a whole number of milliseconds'],
+    ['{"value": null, "timestamp": 1700000000000000000}', /beyond 2\^53.*Write it in milliseconds since 1970, or remove it/],
   ])('%s is refused with the reason', (line, reason) => {
     expect(() => parseJsonRecord(line)).toThrow(reason)
+  })
+
+  test.each([-1, -86_400_000, 0, Number.MAX_SAFE_INTEGER])('the exported timestamp %i stays', timestamp => {
+    expect(parseJsonRecord(JSON.stringify({ value: null, timestamp })).timestamp).toBe(timestamp)
   })
 
   test.each([
