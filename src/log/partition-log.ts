@@ -34,7 +34,7 @@ import { ackableOffset, configureFlush, flushedOffset } from './state/ackable.ts
 import { LeaderEpochs } from './state/epochs.ts'
 import { alone, aloneAtRest } from './state/exclusive.ts'
 import { failLog, isOver } from './state/failure.ts'
-import type { LogListener, LogState, LogWorld } from './state/state.ts'
+import { type LogListener, type LogState, type LogWorld, sizeOfLog } from './state/state.ts'
 import { epochsStored, noteEpoch } from './state/stored-epochs.ts'
 import { LogTiers } from './tiers.ts'
 
@@ -134,7 +134,12 @@ export class PartitionLog {
   }
 
   get sizeBytes(): number {
-    return this.#log.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0)
+    return sizeOfLog(this.#log)
+  }
+
+  /** Bytes that a cut has taken out of the log, and whose files may still be on the disk. */
+  get leavingBytes(): number {
+    return this.#log.bytesBeforeCut === 0 ? 0 : Math.max(0, this.#log.bytesBeforeCut - this.sizeBytes)
   }
 
   get folderName(): string {
@@ -425,6 +430,7 @@ function openState(
     phase: 'open',
     refusal: undefined,
     exclusive: Promise.resolve(),
+    bytesBeforeCut: 0,
     segments,
     logStartOffset: Math.min(state.remoteStartOffset ?? state.localStartOffset, state.localStartOffset),
     localStartOffset: state.localStartOffset,

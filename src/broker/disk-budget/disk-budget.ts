@@ -169,9 +169,12 @@ export class DiskBudget {
 
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
-    const usage = this.#usage(open, files, positions, abortedEnds)
+    // The files of a log that was just cut still take space. It will be free soon, as that which the cleaner frees.
+    const leavingBytes = open.reduce((sum, { log }) => sum + log.leavingBytes, 0)
+    const usage = this.#usage(open, { ...files, strayBytes: files.strayBytes + leavingBytes }, positions, abortedEnds)
     // Before the broker serves, the cleaner is still to come.
-    const isCleaning = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
+    const isCompacting = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
+    const isCleaning = isCompacting || leavingBytes > 0
     const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
     const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, isCleaning, ...time })
     this.#plan = plan

@@ -90,7 +90,7 @@ const BLOCK_BYTES = 4096
 interface Round {
   /** Brokers that may lead partitions of this node. */
   readonly brokerCount: number
-  /** Compaction is under way, and may free space. */
+  /** Compaction or the removal of files is under way, and may free space. */
   readonly isCleaning: boolean
   /** Monotonic. */
   readonly now: number

@@ -3,7 +3,7 @@
 import { DamagedLogError } from '../batches/walk.ts'
 import { reached } from '../segments/write-queue.ts'
 import { failLog, foundDamage } from './failure.ts'
-import type { LogState } from './state.ts'
+import { type LogState, sizeOfLog } from './state.ts'
 
 /**
  * Runs the work after the one before. An error in it leaves the log half changed, so the node stops. A DamagedLogError does not stop it:
@@ -18,5 +18,12 @@ export function alone<T>(log: LogState, work: () => Promise<T>): Promise<T> {
 /** As `alone`, once everything that was appended is written. Records that a full disk gave up are cut off before the work begins. */
 export async function aloneAtRest<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   if (log.refusal === undefined) await reached(log.writer, undefined)
-  return alone(log, work)
+  return alone(log, async () => {
+    log.bytesBeforeCut = sizeOfLog(log)
+    try {
+      return await work()
+    } finally {
+      log.bytesBeforeCut = 0
+    }
+  })
 }

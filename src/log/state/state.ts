@@ -42,6 +42,8 @@ export interface LogState {
   refusal: Error | undefined
   /** Settles when the last piece of exclusive work is done; never rejects. */
   exclusive: Promise<unknown>
+  /** While the log is being cut or emptied: its size before that, in bytes. Otherwise 0. */
+  bytesBeforeCut: number
 
   /** Oldest first. Each ends where the next one begins; the last one takes the appends. */
   segments: Segment[]
@@ -132,4 +134,8 @@ export function replaceProducers(log: LogState, producers: ProducerState): void 
   log.replicatedOffset = Math.min(log.replicatedOffset, log.logEndOffset)
   producers.replicatedUpTo(log.replicatedOffset)
   log.world.producers.note(producers)
+}
+
+export function sizeOfLog({ segments }: LogState): number {
+  return segments.reduce((sum, segment) => sum + segment.sizeBytes, 0)
 }

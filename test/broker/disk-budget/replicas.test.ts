@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { carryOut } from '../../../src/broker/disk-budget/orders.ts'
+import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { BUDGET_BYTES, inLab } from './lab.ts'
 
 const SMALL = { 'disk.budget': String(BUDGET_BYTES) }
@@ -37,6 +38,24 @@ test('a node that is down holds no writes back, and keeps its budget when it cat
     expect(lab.usedBytes(3)).toBeLessThan(BUDGET_BYTES)
     await lab.commit('g', 'orders', count + 40)
     await lab.cluster.until('node 3 is in sync', () => lab.cluster.partition('orders')!.isr.length === 3)
+  }))
+
+test('a follower that starts a log anew keeps its budget while the old files are being removed', () =>
+  inLab(NODES, async lab => {
+    for (const topic of ['old', 'new']) await lab.createTopic(topic, LED_BY_1)
+    await lab.write('old', 80)
+    lab.cluster.kill(3)
+    await lab.write('old', 5)
+    await lab.admin.deleteRecords([{ topic: 'old', partition: 0, beforeOffset: 85 }])
+    await lab.write('new', 80)
+    await lab.cluster.start(3, NODES[2])
+    lab.cluster.world.host(hostOf(3)).diskSlowness = 200
+    let mostBytes = 0
+    await lab.cluster.until('node 3 has caught up', () => {
+      mostBytes = Math.max(mostBytes, lab.usedBytes(3))
+      return ['old', 'new'].every(topic => lab.cluster.partition(topic)!.isr.length === 3)
+    })
+    expect(mostBytes).toBeLessThan(BUDGET_BYTES)
   }))
 
 test('nothing counts as read while a coordinator is away', () =>
