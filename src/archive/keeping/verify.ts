@@ -124,8 +124,12 @@ class Check {
     const { plain } = this.#archive
     const names = new Set([IDENTITY])
     for (const prefix of [CLAIMS, copyName(CLAIMS)]) for await (const epoch of listEpochs(plain, prefix)) names.add(claimName(epoch))
-    for (const name of [...names].slice(0, this.#options.isNewestOnly ? 2 : undefined))
-      await this.#addOneOfTwo(await checkPair(plain, name))
+    for (const name of [...names].slice(0, this.#options.isNewestOnly ? 2 : undefined)) {
+      const damage = await checkPair(plain, name)
+      // These copies are stored last, so a writer may have left half of one.
+      const isUnfinished = damage?.kind === 'one of two' && damage.name.startsWith(COPIES) && (await this.#isShorter(damage))
+      await this.#addOneOfTwo(damage, { isUnfinished })
+    }
   }
 
   /** The last note of a writer may be stored only once, or only in part. */
@@ -149,7 +153,7 @@ class Check {
   async #addOneOfTwo(damage: Damage | undefined, { isUnfinished = false } = {}): Promise<void> {
     if (damage?.kind !== 'one of two') return
     if (!isUnfinished && !(damage.isMissing && damage.name.startsWith(COPIES))) this.#faults.add(damage.cause)
-    await this.#options.onDamage?.([damage], { hasExpired: false })
+    await this.#options.onDamage?.([{ ...damage, isMissing: damage.isMissing || isUnfinished }], { hasExpired: false })
   }
 
   async #tell(damages: readonly Damage[], note: NoteName): Promise<void> {

@@ -1,5 +1,5 @@
 // Performs the effects of writer-core.ts, which decides who writes the notes and when.
-import { type Kv, type Timer, within } from '../../env/env.ts'
+import { EnvError, type Kv, type Timer, within } from '../../env/env.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { Claim } from '../format/claims.ts'
 import { randomId } from '../format/names.ts'
@@ -95,7 +95,7 @@ export class Writer {
       case 'poll':
         return void this.#poll().then(event => this.#tell(event))
       case 'claim':
-        return void this.#write(() => this.#claim())
+        return void this.#write(() => this.#claim().catch(unlessRace))
       case 'round':
         return void this.#write(() => this.#rounds!.lead(archivingBrokers(host.broker.image), effect))
       case 'confirm':
@@ -223,4 +223,10 @@ export class Writer {
     )
       await handOver(env, { ...stores, highestEpoch }, clusterId)
   }
+}
+
+/** Two brokers may claim at the same moment, as when a cluster starts. That is no problem, and the next attempt settles it. */
+function unlessRace(error: unknown): WriterEvent {
+  if (error instanceof EnvError && error.code === 'EBUSY') return { type: 'replaced' }
+  throw error
 }
