@@ -75,7 +75,9 @@ async function newestChainOf(store: ObjectStore, [newest]: readonly NoteName[]):
 
 /** A writer that has ended may have left half of its last note. Nothing builds on that one. */
 function isUnfinished(entry: Entry, all: readonly NoteName[]): boolean {
-  if (entry.note !== undefined || entry.name.epoch === all[0]!.epoch || !entry.lost.message.includes(noteName(entry.name))) return false
+  if (entry.note !== undefined || !entry.lost.message.includes(noteName(entry.name))) return false
+  // A listed note that is missing is half of a copy.
+  if (entry.name.epoch === all[0]!.epoch && entry.lost.code !== 'ENOENT') return false
   return all.find(({ epoch }) => epoch === entry.name.epoch)!.sequence === entry.name.sequence
 }
 

@@ -1,10 +1,10 @@
 // The store at a node's address, as that node knows it: whether it answers, and whether it is the cluster's archive (standing.ts).
 import { KNOWN_ARCHIVE_KEY, NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
-import type { Env, Kv, KvOperation } from '../../env/env.ts'
+import { type Env, EnvError, type Kv, type KvOperation } from '../../env/env.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { newestClaim } from '../format/claims.ts'
 import { encodeIdentity, type Identity, readIdentity } from '../format/identity.ts'
-import { compareStamps, copyName, IDENTITY, type NoteName, noteName, parseNoteName } from '../format/names.ts'
+import { copyName, IDENTITY, type NoteName, noteName, parseNoteName } from '../format/names.ts'
 import { hasNote, listNotes } from '../format/notes.ts'
 import { type ArchiveStores, checkKeyOf } from '../format/open.ts'
 import { isOwn } from '../writing/fencing.ts'
@@ -37,10 +37,8 @@ export class ArchiveAddress {
   #remembered: Remembered
   /** Undefined until the store has answered. */
   #standing: Standing | undefined
-  /** False if the last survey has failed. */
-  #answers = false
-  /** When the last survey began. */
-  #surveyedAt = Number.NEGATIVE_INFINITY
+  /** When the last survey began, and the result of the last one that has ended; undefined if that has failed. */
+  #surveyed: { readonly at: number; readonly standing: Standing | undefined } = { at: Number.NEGATIVE_INFINITY, standing: undefined }
 
   static async open(env: Env, o: AddressOptions): Promise<ArchiveAddress> {
     const [known, kept] = await Promise.all([o.meta.get(KNOWN_ARCHIVE_KEY), o.meta.get(NEWEST_NOTE_KEY)])
@@ -68,7 +66,12 @@ export class ArchiveAddress {
 
   /** False if the store did not answer the last survey, or had nothing. */
   get hasArchive(): boolean {
-    return this.#answers && this.#standing !== 'empty' && this.#standing !== 'new'
+    return this.#surveyed.standing !== undefined && this.#standing !== 'empty' && this.#standing !== 'new'
+  }
+
+  /** True if the last survey has found the cluster's archive, whatever a writer says. */
+  get looksOwn(): boolean {
+    return this.#surveyed.standing === 'own'
   }
 
   get known(): KnownArchive | undefined {
@@ -82,24 +85,24 @@ export class ArchiveAddress {
 
   /** Milliseconds since the last survey began. */
   get ageMs(): number {
-    return this.#env.clock.now() - this.#surveyedAt
+    return this.#env.clock.now() - this.#surveyed.at
   }
 
   /** @throws EnvError if the store does not answer; ENOKEY if an archive of this cluster has another key */
   async survey(): Promise<Survey> {
     const { stores, clusterId } = this.#o
     const before = { remembered: this.#remembered, standing: this.#standing }
-    this.#surveyedAt = this.#env.clock.now()
+    this.#surveyed = { ...this.#surveyed, at: this.#env.clock.now() }
     try {
       const found = await findIn(stores, before.remembered.keptNote)
       const standing = standingOf(before.remembered, found)
       // Otherwise a writer has spoken meanwhile.
       if (this.#standing === before.standing && this.#remembered.known === before.remembered.known) this.#standing = standing
       if (found.claim?.clusterId === clusterId) checkKeyOf(stores, found.claim)
-      this.#answers = true
+      this.#surveyed = { ...this.#surveyed, standing }
       return { ...found, standing }
     } catch (error) {
-      this.#answers = false
+      this.#surveyed = { ...this.#surveyed, standing: undefined }
       throw error
     }
   }
@@ -122,9 +125,9 @@ export class ArchiveAddress {
   /** Takes the word of a writer whose claim this node has seen in its own store. */
   async follow({ known, isConfirmed }: ToldArchive): Promise<void> {
     await this.learn(known)
-    this.#answers = true
     if (isConfirmed && known?.id === this.known?.id) this.#standing = 'own'
     else if (this.#standing !== 'older copy') this.#standing = 'another'
+    this.#surveyed = { ...this.#surveyed, standing: this.#surveyed.standing ?? this.#standing }
   }
 
   /**
@@ -136,7 +139,9 @@ export class ArchiveAddress {
     const { known } = this
     if (!isAccepted(standing)) {
       // An older copy parts from its original here.
-      if (identity === undefined || identity.id === known?.id) await this.#putIdentity(this.#newIdentity())
+      const other = identity === undefined ? await this.#firstIdentity() : identity.id === known?.id ? this.#newIdentity() : identity
+      if (other.id === known?.id) throw new EnvError('EBUSY', `${this.#o.stores.plain.address} has come back at this moment`)
+      if (other !== identity) await this.#putIdentity(other)
       this.#standing = standing === 'empty' ? 'another' : standing
       return
     }
@@ -149,7 +154,7 @@ export class ArchiveAddress {
     this.#standing = 'own'
   }
 
-  /** Two brokers of a new cluster may get here at the same moment. */
+  /** Another broker may get here at the same moment, and a drive may have been mounted since the survey. */
   async #firstIdentity(): Promise<Identity> {
     const { plain } = this.#o.stores
     const identity = this.#newIdentity()
@@ -182,6 +187,16 @@ async function findIn({ plain }: ArchiveStores, keptNote: NoteName | undefined):
   if (keptNote === undefined || hasKeptNote)
     return { ...claims, identity, hasKeptNote, hasKeptClaim: hasKeptNote, reachesKeptNote: hasKeptNote }
   const { value: newest } = await listNotes(plain).next()
-  const reachesKeptNote = claims.highestEpoch > keptNote.epoch || (newest !== undefined && compareStamps(newest, keptNote) >= 0)
-  return { ...claims, identity, hasKeptNote, hasKeptClaim: await isOwn(plain, keptNote), reachesKeptNote }
+  const hasKeptClaim = await isOwn(plain, keptNote)
+  const isNear =
+    newest === undefined ||
+    newest.epoch > keptNote.epoch ||
+    (newest.epoch === keptNote.epoch ? newest.sequence : -1) >= keptNote.sequence - 1
+  return {
+    ...claims,
+    identity,
+    hasKeptNote,
+    hasKeptClaim,
+    reachesKeptNote: claims.highestEpoch > keptNote.epoch || (hasKeptClaim && isNear),
+  }
 }

@@ -50,7 +50,7 @@ export interface Found {
   readonly hasKeptNote: boolean
   /** It has that note, or the claim of its writer. */
   readonly hasKeptClaim: boolean
-  /** It has that note, a later one, or a later claim. */
+  /** It has a later claim; or it has that claim, and only that note or all notes are lost, or it has a later note. */
   readonly reachesKeptNote: boolean
 }
 

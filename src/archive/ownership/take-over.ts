@@ -9,7 +9,7 @@ import { OTHER_COPY_KEY } from '../../broker/upkeep/archive.ts'
 import { type Env, EnvError, type Kv } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
 import { shellWord } from '../../util/quote.ts'
-import { type Claim, isHandedOver } from '../format/claims.ts'
+import { type Claim, isClaimed, isHandedOver } from '../format/claims.ts'
 import type { NoteName } from '../format/names.ts'
 import { listNotes } from '../format/notes.ts'
 import type { ArchiveStores } from '../format/open.ts'
@@ -33,6 +33,12 @@ export interface Claimant {
   readonly askBrokers: () => Promise<ReadonlyMap<number, BrokerStanding>>
 }
 
+interface Surveyed {
+  /** The archive is the one whose notes the brokers keep in `meta`. */
+  readonly isKnown: boolean
+  readonly highestEpoch: number
+}
+
 export function handOverCommand(address: string, clusterId: string): string {
   return `ottla archive hand-over ${shellWord(address)} --to ${clusterId}`
 }
@@ -43,15 +49,9 @@ export function rememberRefusal(meta: Kv, { epoch, writerId, cause }: Refusal): 
 
 /**
  * @param claim  the newest one
- * @param o.isKnown  the archive is the one whose notes the brokers keep in `meta`
  * @throws EnvError EEXIST if the archive belongs to another cluster, or to another copy of this one; the errors of the store
  */
-export async function checkTakeOver(
-  stores: ArchiveStores,
-  claimant: Claimant,
-  claim: Claim,
-  o: { readonly isKnown: boolean },
-): Promise<void> {
+export async function checkTakeOver(stores: ArchiveStores, claimant: Claimant, claim: Claim, o: Surveyed): Promise<void> {
   const { address } = stores.plain
   const { clusterId } = claimant.image
   const cause =
@@ -63,12 +63,13 @@ export async function checkTakeOver(
   throw new EnvError('EEXIST', `${cause}, so nothing is written. ${advice}`)
 }
 
-async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Claim, o: { isKnown: boolean }): Promise<string | undefined> {
+async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Claim, o: Surveyed): Promise<string | undefined> {
   const { env, nodeId, image, meta, askBrokers } = claimant
   const { broker } = claim
   const otherCopy = `another copy of this cluster's data directories has written to ${stores.plain.address}`
   const brokers = await askBrokers()
-  if (broker === null || hasMet(claim, brokers)) return undefined
+  if (broker === null) return undefined
+  if (hasMet(claim, brokers)) return void (await meta.batch([{ type: 'delete', key: OTHER_COPY_KEY }], { sync: false }))
 
   const refusal = await refusalInForce(stores, meta, claim)
   if (refusal !== undefined) return refusal.cause ?? otherCopy
@@ -83,6 +84,8 @@ async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Clai
   if (brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch) return undefined
 
   const isAlive = await isWriterAlive(env, stores.store, claim.intervalMs ?? claimant.intervalMs)
+  // The answer may be that of a broker of this cluster which has claimed the archive meanwhile.
+  if (await isClaimed(stores.plain, o.highestEpoch + 1)) throw new EnvError('EBUSY', `another writer has claimed ${stores.plain.address}`)
   const later = await askBrokers()
   if (hasMet(claim, later)) return undefined
   // A writer of release 0.3.0 answers no question, but may have stored notes meanwhile.

@@ -16,11 +16,7 @@ export function isSameClaim(a: ClaimId, b: ClaimId): boolean {
 }
 
 /** Lets a cluster claim the archive. The writer before it stops at its next note. @throws EnvError EBUSY if another writer was faster */
-export function handOver(
-  { clock, random }: Env,
-  archive: ArchiveStores & Pick<OpenedArchive, 'highestEpoch'>,
-  clusterId: Uuid,
-): Promise<Claim> {
+export function handOver({ clock, random }: Env, archive: OpenedArchive, clusterId: Uuid): Promise<Claim> {
   const claim = { clusterId, writerId: randomId(random), keyId: archive.keyId, timeMs: clock.wallTime(), broker: null }
   return putClaim(archive, claim, archive.highestEpoch)
 }

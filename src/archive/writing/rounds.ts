@@ -84,6 +84,10 @@ export class Rounds {
     this.#told = { known: parts.address.known ?? null, isConfirmed: parts.address.isConfirmed }
   }
 
+  get isConfirmed(): boolean {
+    return this.#told.isConfirmed
+  }
+
   /** The next round lists the removed topics. */
   forgetRemovals(): void {
     this.#removed = undefined

@@ -8,7 +8,7 @@ import { deleteExpired } from '../keeping/clean-up.ts'
 import { SelfCheck } from '../keeping/self-check.ts'
 import { Answerer } from '../ownership/roll-call.ts'
 import { checkTakeOver } from '../ownership/take-over.ts'
-import { handOver, putClaim } from './fencing.ts'
+import { putClaim } from './fencing.ts'
 import type { BrokerStanding, HurryReason, Steps } from './messages.ts'
 import type { Problems } from './problems.ts'
 import { archivingBrokers, type RoundParts, Rounds, retentionMsOf } from './rounds.ts'
@@ -160,7 +160,7 @@ export class Writer {
     if (others.canWrite && !isKnown && survey.standing !== 'handed over') return { type: 'misplaced' }
     const askBrokers = () => this.#standingsOf(archivingBrokers(host.broker.image))
     if (survey.claim !== undefined)
-      await checkTakeOver(stores, { env, nodeId, intervalMs, image, meta, askBrokers }, survey.claim, { isKnown })
+      await checkTakeOver(stores, { env, nodeId, intervalMs, image, meta, askBrokers }, survey.claim, { ...survey, isKnown })
     // The question to the last writer takes its time.
     if (this.#state.phase.name === 'closed' || !host.hasLease()) return { type: 'replaced' }
     await address.settle(survey)
@@ -180,7 +180,7 @@ export class Writer {
     await this.#rounds!.announce(effect)
     problems.succeeded('writing notes')
     const absent = await this.#learnFrom(archivingBrokers(host.broker.image).filter(id => !effect.cut.brokerIds.includes(id)))
-    if (absent.isNews || (absent.canWrite && !address.isConfirmed)) this.#tell({ type: 'renew' })
+    if (absent.isNews || (!this.#rounds!.isConfirmed && (absent.canWrite || address.looksOwn))) this.#tell({ type: 'renew' })
     return { type: 'announced' }
   }
 
@@ -207,21 +207,11 @@ export class Writer {
 
   async #cleanUp(): Promise<void> {
     const { host, stores, address, newest } = this.#parts
-    const { env, image, clusterId } = host.broker
+    const { env, image } = host.broker
     const keptFromMs = env.clock.wallTime() - this.#state.retentionMs
     if (this.#check.damaged.length > 0 || (!address.isConfirmed && tieredTopicsOf(image).length > 0)) return
     const deleted = await deleteExpired(stores.store, newest.moment!, keptFromMs)
     if (deleted.objectCount > 0) env.logger.log('info', 'deleted old objects of the archive', { ...deleted })
-    if (address.isConfirmed) return
-    // A new archive that reaches as far back as the old one would needs no confirmation.
-    const { identity, highestEpoch } = await address.survey()
-    if (
-      identity !== undefined &&
-      identity.timeMs > (address.known?.sinceMs ?? 0) &&
-      identity.timeMs < keptFromMs &&
-      (await newest.isInStore())
-    )
-      await handOver(env, { ...stores, highestEpoch }, clusterId)
   }
 }
 

@@ -96,7 +96,7 @@ describe.each([
     }, options))
 })
 
-test('without tiered topics the backup goes on at a new address, and the warning ends after archive.retention.ms', () =>
+test('without tiered topics the backup goes on at a new address, and the warning stays until a hand-over', () =>
   withArchive(
     async archived => {
       await archived.createTopic('t')
@@ -108,6 +108,9 @@ test('without tiered topics the backup goes on at a new address, and the warning
       expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(5))
       expect(await archived.problems()).toEqual([isNotOurs])
       await archived.sleep(70_000)
+      expect(await archived.problems()).toEqual([isNotOurs])
+      await archived.handOver()
+      await archived.sleep(3000)
       expect(await archived.problems()).toEqual([])
     },
     { ...ONE_NODE, properties: { 'archive.retention.ms': '30000' } },

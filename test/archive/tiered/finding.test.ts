@@ -43,7 +43,6 @@ test.each<[string, (archived: ArchivedCluster) => Promise<unknown>]>([
     await cluster.start(1)
     expect(await tiered.read(60)).toEqual(numbers(60))
     expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(60))
-    await archived.handOver()
     await outliveRetention(tiered)
     await cluster.stop(1)
     await cluster.start(1)
@@ -104,7 +103,6 @@ test('while a log lacks a segment, the status names its offsets and the clean-up
     const putBack = archived.remove([second!.name])
     const before = await archived.names('')
     await cluster.start(1)
-    await archived.handOver()
     for (let count = 0; count < 15; count++) await archived.produce('other', ['x']).then(() => archived.sleep(1000))
     expect(await archived.problems()).toEqual([
       expect.stringContaining(`offsets ${first!.endOffset} to ${second!.endOffset - 1} of t-0 cannot`),
