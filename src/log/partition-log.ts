@@ -450,6 +450,7 @@ function openState(
     loose: { isWanted: config.flushMessages !== 1, isMarked: isLoose, isDurable: isLoose, acknowledgedTo: 0 },
   }
   log.epochs.follow(log)
+  producers.spare({ now: env.clock.wallTime(), expirationMs: config.producerIdExpirationMs })
   world.producers.note(producers)
   if (!recovered.catalogIsRight) log.checkpoints.rebuild(recovered, encodeProducers(producers))
   return log

@@ -69,6 +69,21 @@ describe('a retention run', () => {
     })
   })
 
+  test('after a crash a producer of old records is remembered for an hour, so that its retry is a duplicate', async () => {
+    const lab = new Lab(2, { config: { retentionMs: -1 } })
+    await lab.run(async () => {
+      await lab.open()
+      const send = () => lab.append([recordOf('old', 10_000)], { producerId: 1, producerEpoch: 0, baseSequence: 0 })
+      send()
+      await lab.acked()
+      await lab.crash({ power: true })
+      await lab.log.deleteExpiredSegments(1, lab.env.clock.wallTime() + 3_000_000)
+      expect(send()).toMatchObject({ duplicate: true })
+      await lab.log.deleteExpiredSegments(1, lab.env.clock.wallTime() + 3_700_000)
+      expect(lab.log.producers.producers.size).toBe(0)
+    })
+  })
+
   test('rolls and deletes an old active segment; the log end stays the same', async () => {
     const lab = new Lab(2, { config: { retentionMs: 1000 } })
     await lab.run(async () => {

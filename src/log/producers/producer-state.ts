@@ -91,6 +91,8 @@ const MAX_IN_FLIGHT = 5
 export const NO_BATCHES: readonly RememberedBatch[] = []
 /** The order of silence is kept from this many producers on. With fewer of them, producer-budget.ts forgets none. */
 const ORDERED_FROM = 500
+/** Longer than clients try to deliver a batch. */
+const SPARED_MS = 3_600_000
 const MAX_SEQUENCE = 0x7fffffff
 const MAX_EPOCH = 0x7fff
 const APPEND: Judgement = { type: 'append' }
@@ -215,6 +217,15 @@ export class ProducerState {
       removed++
     }
     return removed
+  }
+
+  /**
+   * For a state that was read from the disk, where only timestamps tell when a producer was heard. A producer that writes old records may be
+   * about to send its last batches again, so none is forgotten for a while.
+   */
+  spare(o: { now: number; expirationMs: number }): void {
+    const heardMs = o.now - Math.max(0, o.expirationMs - SPARED_MS)
+    for (const producer of this.producers.values()) producer.heardMs = Math.max(producer.heardMs, heardMs)
   }
 
   /** Forgets producers without an open transaction that have been silent for expirationMs. @returns how many */

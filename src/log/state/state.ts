@@ -131,6 +131,7 @@ export interface LooseMark {
 export function replaceProducers(log: LogState, producers: ProducerState): void {
   log.world.producers.drop(log.producers)
   log.producers = producers
+  producers.spare({ now: log.world.env.clock.wallTime(), expirationMs: log.config.producerIdExpirationMs })
   log.replicatedOffset = Math.min(log.replicatedOffset, log.logEndOffset)
   producers.replicatedUpTo(log.replicatedOffset)
   log.world.producers.note(producers)
