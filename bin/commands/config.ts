@@ -1,5 +1,6 @@
 // `ottla config …`
 
+import { shownValue } from '../../src/index/command-line/printing.ts'
 import { retentionWarning, withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
@@ -52,7 +53,7 @@ export async function set(texts: readonly string[], options: TargetOptions): Pro
     const warning = await retentionWarning(admin, { target, operations, nowMs: Date.now() })
     await admin.incrementalAlterConfigs([{ ...target, operations }])
     for (const { name, ...rest } of operations) {
-      const value = 'value' in rest ? rest.value : null
+      const value = 'value' in rest ? shownValue(name, rest.value) : null
       if (options.json) await printJson({ ...target, name: target.name, key: name, value })
       else await print(value === null ? `${name} is no longer set here.\n` : `${name} is now ${withWords(name, value)}.\n`)
     }

@@ -23,6 +23,11 @@ export function withoutSecrets(message: string): string {
   return PATTERNS.reduce((text, pattern) => text.replace(pattern, `$1${HIDDEN}`), message)
 }
 
+/** Returns the value of a setting, unless its name says that it is secret. */
+export function shownValue(name: string, value: string): string {
+  return new RegExp(`${NAME}$`, 'i').test(name) ? HIDDEN : value
+}
+
 /** Whether a key of a properties file may be shown. A line without a dotted name may be the rest of a secret from the line before. */
 export function isPropertyName(key: string): boolean {
   return /^[a-z][a-z\d_-]*(\.[\w-]+)+$/.test(key)

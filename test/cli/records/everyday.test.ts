@@ -90,3 +90,9 @@ test('settings take durations and sizes with units', async () => {
     'retention.bytes': '10000000000',
   })
 })
+
+test('a secret setting is not printed back', async () => {
+  const set = (...more: string[]) => broker.done(['config', 'set', '--brokers', 'my.plugin.password=hunter2', ...more])
+  expect(await set()).toBe('my.plugin.password is now (hidden).\n')
+  expect(jsonLines(await set('--json'))).toMatchObject([{ value: '(hidden)' }])
+})
