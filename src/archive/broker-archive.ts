@@ -14,7 +14,7 @@ import { type ArchivedPartition, type PartitionExtent, partitionIn } from './for
 import { compareStamps, type PartitionId } from './format/names.ts'
 import { type ArchiveStores, openStores } from './format/open.ts'
 import { ArchiveAddress } from './ownership/address.ts'
-import { rememberRefusal } from './ownership/take-over.ts'
+import { ArchiveMemory } from './ownership/memory.ts'
 import { noticesOf, type ReportParts, reportOf } from './report.ts'
 import { archivedLogsOf } from './tiered/range.ts'
 import { type NodeView, RemoteSegments } from './tiered/remote-segments.ts'
@@ -42,7 +42,7 @@ export async function openBrokerArchive(env: Env, node: ArchivedNode): Promise<N
     const key = error.code === 'ENOKEY' ? 'archive.key.file' : 'archive.address'
     throw new ConfigError(key, `The archive cannot be opened (${key}): ${error.message}`)
   })
-  return new NodeArchive(env, node, { stores, address: await ArchiveAddress.open(env, { stores, ...node }) })
+  return new NodeArchive(env, node, { stores, memory: await ArchiveMemory.open(node.meta) })
 }
 
 interface Serving extends ReportParts {
@@ -55,6 +55,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
   readonly #env: Env
   readonly #node: ArchivedNode
   readonly #stores: ArchiveStores
+  readonly #memory: ArchiveMemory
   readonly #address: ArchiveAddress
   readonly #newest: NewestNote
   readonly #problems: Problems
@@ -67,9 +68,11 @@ export class NodeArchive implements BrokerArchive, NodeView {
   /** Requests for an early note since the last one that has ended. They are sent one at a time. */
   #hurryCount = 0
 
-  constructor(env: Env, node: ArchivedNode, { stores, address }: { readonly stores: ArchiveStores; readonly address: ArchiveAddress }) {
+  constructor(env: Env, node: ArchivedNode, { stores, memory }: { readonly stores: ArchiveStores; readonly memory: ArchiveMemory }) {
     const { config, clusterId, fail } = node
+    const address = new ArchiveAddress(env, { stores, memory, clusterId })
     this.#env = env
+    this.#memory = memory
     this.#node = node
     this.#stores = stores
     this.#address = address
@@ -86,11 +89,15 @@ export class NodeArchive implements BrokerArchive, NodeView {
     return this.#stores.store
   }
 
-  /** The note in memory may still be one of the store that was at the address a moment ago. Only notes of the right one are kept. */
   get isConfirmed(): boolean {
-    const [{ keptNote, isConfirmed, hasArchive }, note] = [this.#address, this.#newest.moment?.note]
-    if (!isConfirmed || !hasArchive || note === undefined || keptNote === undefined) return false
-    return keptNote.writerId === note.writerId && compareStamps(keptNote, note) >= 0
+    const { isConfirmed, hasArchive, isOvertaken } = this.#address
+    return isConfirmed && hasArchive && !isOvertaken && this.#isNoteKept
+  }
+
+  /** The note in memory may be one of another archive. Only those of the cluster's own are kept. */
+  get #isNoteKept(): boolean {
+    const [{ keptNote }, note] = [this.#address, this.#newest.moment?.note]
+    return note !== undefined && keptNote?.writerId === note.writerId && compareStamps(keptNote, note) >= 0
   }
 
   get damaged(): ReadonlySet<string> {
@@ -103,6 +110,14 @@ export class NodeArchive implements BrokerArchive, NodeView {
     return moment && partitionIn(moment.catalogue, id)
   }
 
+  ownPartitionOf(id: PartitionId): ArchivedPartition | undefined {
+    return this.#isNoteKept ? this.partitionOf(id) : undefined
+  }
+
+  isOwnEpoch(epoch: number): boolean {
+    return this.#address.isOwnEpoch(epoch)
+  }
+
   readFailed(suspect: PartitionExtent | undefined): void {
     this.#surveySoon()
     if (suspect !== undefined && this.#suspects.size < MAX_SUSPECTS) this.#suspects.set(suspect.extent.name, suspect)
@@ -113,14 +128,24 @@ export class NodeArchive implements BrokerArchive, NodeView {
     const { claim } = await this.#address.survey()
     if (claim?.clusterId !== this.#node.clusterId || !(this.#address.isConfirmed || claim.broker === null))
       throw new EnvError('ENOENT', `${address} is not the archive that this cluster had`)
-    const logs = await archivedLogsOf(this.#env.clock, this.store)
-    return { ...logs, keepAsItIs: cause => rememberRefusal(this.#node.meta, { ...claim, cause: `${address} ${cause}` }) }
+    const logs = await archivedLogsOf(this.#env.clock, this.store, epoch => this.isOwnEpoch(epoch))
+    return {
+      ...logs,
+      keepAsItIs: cause => this.#memory.change({ refusal: { epoch: claim.epoch, writerId: claim.writerId, cause: `${address} ${cause}` } }),
+    }
   }
 
   serve(host: ArchiveHost): void {
     if (this.#poll === undefined) return
     const { broker } = host
-    const parts = { host, stores: this.#stores, address: this.#address, newest: this.#newest, problems: this.#problems }
+    const parts = {
+      host,
+      stores: this.#stores,
+      memory: this.#memory,
+      address: this.#address,
+      newest: this.#newest,
+      problems: this.#problems,
+    }
     const watched = { source: this.#source, replicas: () => broker.replicas.all(), intervalMs: this.#intervalMs, problems: this.#problems }
     const watch = this.remote && new RemoteWatch(this.#env.clock, watched)
     const copier = new Copier(this.#env, {
@@ -135,7 +160,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
     const takeSuspects = () => [...this.#suspects.values()].filter(({ extent }) => this.#suspects.delete(extent.name))
     const participant: Participant = new Participant({ ...parts, copier, takeSuspects, lackingCount: () => watch?.lackingCount ?? 0 })
     const tiering = this.remote && new TieringTask(broker, { counts: this.remote.counts, fail: this.#node.fail })
-    const writer = new Writer({ ...parts, meta: this.#node.meta, ask: askerOf(host) })
+    const writer = new Writer({ ...parts, ask: askerOf(host) })
     this.#serving = { ...parts, copier, participant, tiering, watch, writer }
   }
 
@@ -151,7 +176,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
   }
 
   async checkStore(): Promise<void> {
-    if (this.#address.ageMs >= POLL_MS) await this.#problems.quietly(() => this.#address.survey())
+    if (this.#address.ageMs >= POLL_MS || !this.#address.hasArchive) await this.#problems.quietly(() => this.#address.survey())
   }
 
   report(): ArchiveReport | undefined {
@@ -189,7 +214,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
       else if (isInDoubt) await this.#problems.quietly(() => address.survey())
       const serving = this.#serving
       serving?.copier.lookForClosedSegments()
-      if (newest.isLoaded && address.hasArchive) void serving?.watch?.search()
+      if (newest.isLoaded && address.isSearched) void serving?.watch?.search()
       if (serving !== undefined) this.#problems.notice(noticesOf(serving))
       if (this.#poll !== undefined) this.#pollIn(POLL_MS)
     })
@@ -211,7 +236,9 @@ export class NodeArchive implements BrokerArchive, NodeView {
   }
 
   #standingOf({ host, writer, participant }: Serving): BrokerStanding {
-    const { known = null, keptNote = null, isConfirmed, hasArchive } = this.#address
+    const { isConfirmed, hasArchive } = this.#address
+    const { known = null, refusal = null, damaged = [], isSetBack } = this.#memory.facts
+    const { keptNote = null, claimedAs = [] } = isSetBack ? {} : this.#memory.facts
     const { incarnationId, stoppedBrokerEpoch } = this.#node
     if (host.broker.nodeId !== writer.writerId) this.#surveySoon()
     return {
@@ -220,6 +247,9 @@ export class NodeArchive implements BrokerArchive, NodeView {
       met: participant.met,
       known,
       keptNote,
+      claimedAs,
+      refusal,
+      damaged,
       canWrite: isConfirmed && hasArchive && !writer.isFailing,
     }
   }

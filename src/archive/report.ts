@@ -75,8 +75,15 @@ export function noticesOf({ host, stores, address, participant, watch }: ReportP
     const isGone = address.standing === 'empty' || address.standing === 'new'
     add(
       keyOf(replica),
-      remoteText(place, replica, isGone ? [{ startOffset, endOffset, damagedName: undefined }] : watch!.unreadableOf(replica)),
+      remoteText(
+        place,
+        replica,
+        isGone
+          ? [{ startOffset, endOffset, damagedName: undefined }]
+          : watch!.unreadableOf(replica, { searches: address.standing === undefined || address.isSearched }),
+      ),
     )
+    if (replica.log.config.tiering === undefined && replica.log.config.dropsRemote !== true) add(replica.topic, settingText(replica.topic))
   }
   return notices
 }
@@ -103,6 +110,10 @@ function addressText({ address, clusterId }: Place, standing: Standing | undefin
   )
 }
 
+function settingText(topic: string): string {
+  return `${topic} has records that are only in the archive, but its settings are lost: ottla config set --topic ${topic} remote.storage.enable=true`
+}
+
 function damageText({ address }: Place, damaged: ReadonlySet<string>): string | undefined {
   const [first] = damaged
   if (first === undefined) return undefined
@@ -117,7 +128,8 @@ function remoteText({ address }: Place, replica: LocalReplica, unreadable: Remot
   if (unreadable.length === 0) return undefined
   const range = { startOffset: unreadable[0]!.startOffset, endOffset: unreadable.at(-1)!.endOffset }
   const damagedName = unreadable.find(each => each.damagedName !== undefined)?.damagedName
-  const cause = damagedName === undefined ? `${address} lacks them, so the partition is not backed up either` : `${damagedName} is damaged`
+  const cause =
+    damagedName === undefined ? `are not found in ${address}, so the partition is not backed up either` : `${damagedName} is damaged`
   const some = unreadable.some(({ startOffset }, i) => i > 0 && startOffset > unreadable[i - 1]!.endOffset) ? ' (some of them can)' : ''
   return unreadableText(replica, range, `they have left the disk, and ${cause}${some}. Bring back the archive that has them`)
 }

@@ -71,6 +71,10 @@ export class ArchivedCluster {
     await handOver(clientEnv, await openArchive(clientEnv, { address }), nodes[0]!.clusterId)
   }
 
+  copyTo(address: string): void {
+    for (const [name, bytes] of this.server.contents.range({})) this.cluster.world.objects.store(address).set(name, bytes)
+  }
+
   /** Removes objects at one moment. @returns puts back exactly the objects of before */
   remove(prefixes: readonly string[] = ['']): () => void {
     const objects = () => [...this.server.contents.range({})].filter(([name]) => prefixes.some(prefix => name.startsWith(prefix)))

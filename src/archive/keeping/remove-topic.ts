@@ -4,7 +4,7 @@
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { type Env, EnvError, sleep } from '../../env/env.ts'
 import { listAll, type ObjectStore } from '../../env/objects.ts'
-import { tieredTopicsOf } from '../../metadata/image/image.ts'
+import { tieredTopicsOf, topicResource } from '../../metadata/image/image.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { encodeEnvelope, unlessLost } from '../format/envelope.ts'
 import { readMetadata } from '../format/metadata.ts'
@@ -40,20 +40,20 @@ export async function findTopic({ store }: OpenedArchive, name: string): Promise
   for await (const entries of readHistory(store, await noteNamesOf(store)))
     for (const { note } of entries) if (note) objects.add(note.metadata)
   const topicIds = new Set<Uuid>()
-  let newest = { exists: false, isTiered: false }
+  let newest: { readonly topicId?: Uuid | undefined; readonly isTiered: boolean } = { isTiered: false }
   for (const object of objects) {
     const { image } = (await unlessLost(readMetadata(store, object))) ?? {}
     if (image === undefined) continue
     const topic = image.topics.get(name)
     if (topic !== undefined) topicIds.add(topic.topicId)
-    newest = {
-      exists: topic !== undefined,
-      isTiered: topic !== undefined && tieredTopicsOf(image).includes(topic),
-    }
+    // A recovery of the metadata may have lost the setting. Turning it off needs the second one.
+    const isOff = image.configs.get(topicResource(name))?.has('remote.log.delete.on.disable') === true
+    const wasTiered = newest.isTiered && topic?.topicId === newest.topicId && !isOff
+    newest = { topicId: topic?.topicId, isTiered: topic !== undefined && (wasTiered || tieredTopicsOf(image).includes(topic)) }
   }
   if (newest.isTiered)
     throw new EnvError('EINVAL', `${name} has remote.storage.enable, so its cluster reads old records from here. Delete the topic first.`)
-  return { topicIds: [...topicIds], exists: newest.exists }
+  return { topicIds: [...topicIds], exists: newest.topicId !== undefined }
 }
 
 /** @param o.onWait  is called if a running cluster has to drop the topic first @throws EnvError of the store */

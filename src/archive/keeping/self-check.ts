@@ -3,13 +3,13 @@
 // 2. in place, from the disk of any broker that has the records (patch.ts);
 // 3. for the newest moment only: the leaders copy the records anew, or the writer begins with a new claim.
 // The objects of the newest moment that are left are `damaged`. Their records stay on the disks, and the status names them.
-import { NEXT_CHECK_KEY } from '../../broker/upkeep/archive.ts'
-import { EnvError, type Kv, sleep } from '../../env/env.ts'
-import type { ObjectStore } from '../../env/objects.ts'
-import { type PartitionExtent, partitionIn } from '../format/catalogue.ts'
-import { noteName } from '../format/names.ts'
+import { EnvError, sleep } from '../../env/env.ts'
+import { listAll, type ObjectStore } from '../../env/objects.ts'
+import { type PartitionExtent, partitionIn, partitionsIn } from '../format/catalogue.ts'
+import { noteName, SEGMENTS, TAILS } from '../format/names.ts'
 import { chainOf, noteNamesOf } from '../format/notes.ts'
 import { removedTopicsOf } from '../format/open.ts'
+import type { ArchiveMemory } from '../ownership/memory.ts'
 import type { Problems } from '../writing/problems.ts'
 import { archivingBrokers, type RoundParts, retentionMsOf } from '../writing/rounds.ts'
 import { checkExtent, checkPair, type Damage, repairFromStore } from './damage.ts'
@@ -23,7 +23,7 @@ const MAX_PERIOD_MS = 30 * 86_400_000
 const ATTEMPTS = 10
 
 interface SelfCheckParts extends Pick<RoundParts, 'host' | 'stores' | 'newest' | 'ask'> {
-  readonly meta: Kv
+  readonly memory: ArchiveMemory
   readonly problems: Problems
   /** Makes the writer begin with a new claim, a full note and new metadata. */
   readonly renew: () => void
@@ -35,7 +35,7 @@ export class SelfCheck {
   readonly #lost = new Map<string, PartitionExtent>()
   /** Repairs run one after another, because two of them may change one object. Never rejects. */
   #repairing: Promise<unknown> = Promise.resolve()
-  /** Undefined until `meta` was read. In milliseconds since 1970. */
+  /** In milliseconds since 1970; undefined before the first poll. */
   #dueAtMs: number | undefined
   /** Stands for the pass that is under way. */
   #pass: object | undefined
@@ -65,6 +65,14 @@ export class SelfCheck {
     this.#pass = undefined
   }
 
+  /** Takes over the damage that earlier writers have found. It counts until a check says otherwise. */
+  inherit(names: readonly string[]): void {
+    const damaged = new Set(names)
+    const places = this.#placesOfNewest().filter(({ extent }) => damaged.has(extent.name) && !this.#lost.has(placeOf(extent)))
+    for (const place of places) this.#lost.set(placeOf(place.extent), place)
+    if (places.length > 0) void this.checkNow([])
+  }
+
   /** Checks extents at which a reader has failed. Never rejects. */
   suspect(suspects: readonly PartitionExtent[]): Promise<void> {
     const isNew = ({ extent }: PartitionExtent) => !this.#lost.has(placeOf(extent))
@@ -86,29 +94,34 @@ export class SelfCheck {
   }
 
   async #run(pass: object): Promise<void> {
-    const { host, stores, meta } = this.#parts
+    const { host, stores, memory } = this.#parts
     const { clock } = host.broker.env
     const [startMs, intervalMs] = [clock.wallTime(), host.broker.config['archive.interval.ms']]
     // Damage is to be found while earlier moments and the disks still have the records, and soon in a new archive.
     const periodOf = (ageMs: number) =>
       Math.min(MAX_PERIOD_MS, retentionMsOf(host) / 2, Math.max(LEAST_PERIOD_INTERVALS * intervalMs, ageMs / 2))
-    const isFirst = this.#dueAtMs === undefined
-    this.#dueAtMs = startMs + periodOf(0)
-    if (isFirst) {
-      const keptMs = Number(String((await meta.get(NEXT_CHECK_KEY)) ?? 0))
-      this.#dueAtMs = Math.max(this.#dueAtMs, Math.min(keptMs, startMs + periodOf(Number.POSITIVE_INFINITY)))
+    const { address } = stores.plain
+    const { nextCheck } = memory.facts
+    if (this.#dueAtMs === undefined) {
+      // The archive may have moved, and not all of it.
+      if (nextCheck?.address !== address) await this.#checkListing()
+      const keptMs = nextCheck?.address === address ? nextCheck.dueAtMs : 0
+      this.#dueAtMs = Math.max(startMs + periodOf(0), Math.min(keptMs, startMs + periodOf(Number.POSITIVE_INFINITY)))
       return
     }
+    this.#dueAtMs = startMs + periodOf(0)
+    await this.#checkListing()
     const [plain, store] = [this.#paced(stores.plain, pass), this.#paced(stores.store, pass)]
     const oldestMs = (await noteNamesOf(store)).at(-1)?.timeMs ?? startMs
     const onDamage: VerifyOptions['onDamage'] = (damages, { hasExpired }) =>
       this.#inTurn(() => this.#repair(hasExpired ? damages.filter(damage => this.#concernsNewest(damage)) : damages))
-    await verifyArchive({ plain, store, removedTopics: await removedTopicsOf(plain) }, { isNewestOnly: false, objectsAtOnce: 1, onDamage })
+    await verifyArchive(
+      { plain, store, removedTopics: await removedTopicsOf(plain) },
+      { isNewestOnly: false, objectsAtOnce: 1, isForRepair: true, onDamage },
+    )
     if (this.#lost.size > 0) await this.checkNow([])
     this.#dueAtMs = startMs + periodOf(startMs - oldestMs)
-    // After a restart, known damage is to be found again soon.
-    const value = Buffer.from(String(this.damaged.length === 0 ? this.#dueAtMs : 0))
-    if (this.#pass === pass) await meta.batch([{ type: 'put', key: NEXT_CHECK_KEY, value }], { sync: false })
+    if (this.#pass === pass) await memory.change({ nextCheck: { address, dueAtMs: this.#dueAtMs } })
   }
 
   /** The same store at the rate of archive.verify.bytes.per.second. It fails when the pass is stopped. */
@@ -192,6 +205,19 @@ export class SelfCheck {
       left = left.filter(({ extent }) => !patched.includes(extent.position))
     }
     return left
+  }
+
+  #placesOfNewest(): PartitionExtent[] {
+    const partitions = partitionsIn(this.#parts.newest.moment?.catalogue ?? new Map())
+    return [...partitions].flatMap(({ topicId, partition, extents }) => extents.map(extent => ({ topicId, partition, extent })))
+  }
+
+  /** Finds missing objects at once, which a pass may reach only after days. */
+  async #checkListing(): Promise<void> {
+    const places = this.#placesOfNewest()
+    const unlisted = new Set(places.map(({ extent }) => extent.name))
+    for (const prefix of [SEGMENTS, TAILS]) for await (const { name } of listAll(this.#parts.stores.plain, prefix)) unlisted.delete(name)
+    await this.suspect(places.filter(place => unlisted.has(place.extent.name) && this.#isInNewest(place)))
   }
 
   #concernsNewest(damage: Damage): boolean {

@@ -36,6 +36,8 @@ export interface Verdict {
 export interface VerifyOptions {
   /** Checks only the objects of the newest note. */
   readonly isNewestOnly: boolean
+  /** True: only `onDamage` matters. Judging each note costs time once an object is lost, so the verdict stays empty. */
+  readonly isForRepair?: boolean
   /** Default: 4. */
   readonly objectsAtOnce?: number
   /**
@@ -118,7 +120,7 @@ class Check {
 
   async add(entries: readonly Entry[]): Promise<void> {
     await this.#read(entries.flatMap(({ note }) => (note === undefined ? [] : [this.#workOf(note)])))
-    for (const entry of entries) await this.#judge(entry)
+    if (this.#options.isForRepair !== true) for (const entry of entries) await this.#judge(entry)
   }
 
   /** A claim without a sound copy may be half of one, on which nothing builds. */

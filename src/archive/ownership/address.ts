@@ -1,29 +1,20 @@
 // The store at a node's address, as that node knows it: whether it answers, and whether it is the cluster's archive (standing.ts).
-import { KNOWN_ARCHIVE_KEY, NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
-import { type Env, EnvError, type Kv, type KvOperation } from '../../env/env.ts'
+import { type Env, EnvError } from '../../env/env.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { newestClaim } from '../format/claims.ts'
 import { encodeIdentity, type Identity, readIdentity } from '../format/identity.ts'
-import { copyName, IDENTITY, type NoteName, noteName, parseNoteName } from '../format/names.ts'
+import { copyName, IDENTITY, type NoteName } from '../format/names.ts'
 import { hasNote, listNotes } from '../format/notes.ts'
 import { type ArchiveStores, checkKeyOf } from '../format/open.ts'
 import { isOwn } from '../writing/fencing.ts'
-import {
-  type Found,
-  isAccepted,
-  isNewer,
-  type KnownArchive,
-  type Remembered,
-  type Standing,
-  standingOf,
-  type ToldArchive,
-} from './standing.ts'
+import type { ArchiveMemory } from './memory.ts'
+import { type Found, isAccepted, isNewer, type KnownArchive, knownAfter, type Standing, standingOf, type ToldArchive } from './standing.ts'
 
 const ID_BYTES = 16
 
 interface AddressOptions {
   readonly stores: ArchiveStores
-  readonly meta: Kv
+  readonly memory: ArchiveMemory
   readonly clusterId: Uuid
 }
 
@@ -34,109 +25,115 @@ export interface Survey extends Found {
 export class ArchiveAddress {
   readonly #env: Env
   readonly #o: AddressOptions
-  #remembered: Remembered
   /** Undefined until the store has answered. */
   #standing: Standing | undefined
-  /** When the last survey began, and the result of the last one that has ended; undefined if that has failed. */
-  #surveyed: { readonly at: number; readonly standing: Standing | undefined } = { at: Number.NEGATIVE_INFINITY, standing: undefined }
+  /** When the last survey began. */
+  #surveyedAt = Number.NEGATIVE_INFINITY
+  /** The result of the last survey that has ended; undefined if it has failed. */
+  #surveyed: Pick<Survey, 'standing' | 'highestEpoch'> | undefined
 
-  static async open(env: Env, o: AddressOptions): Promise<ArchiveAddress> {
-    const [known, kept] = await Promise.all([o.meta.get(KNOWN_ARCHIVE_KEY), o.meta.get(NEWEST_NOTE_KEY)])
-    return new ArchiveAddress(env, o, {
-      clusterId: o.clusterId,
-      known: known && JSON.parse(String(known)),
-      keptNote: parseNoteName(String(kept)),
-    })
-  }
-
-  private constructor(env: Env, o: AddressOptions, remembered: Remembered) {
+  constructor(env: Env, o: AddressOptions) {
     this.#env = env
     this.#o = o
-    this.#remembered = remembered
   }
 
   get standing(): Standing | undefined {
     return this.#standing
   }
 
-  /** True if records may leave the disk for this store. */
+  /** True if the store is the cluster's archive. */
   get isConfirmed(): boolean {
     return this.#standing === 'own'
   }
 
   /** False if the store did not answer the last survey, or had nothing. */
   get hasArchive(): boolean {
-    return this.#surveyed.standing !== undefined && this.#standing !== 'empty' && this.#standing !== 'new'
+    return this.#surveyed !== undefined && this.#standing !== 'empty' && this.#standing !== 'new'
+  }
+
+  /** True if logs may look for their segments here. A copy of the archive may have segments of another copy of the cluster. */
+  get isSearched(): boolean {
+    return this.hasArchive && (this.#standing === 'own' || this.#standing === 'handed over')
   }
 
   /** True if the last survey has found the cluster's archive, whatever a writer says. */
   get looksOwn(): boolean {
-    return this.#surveyed.standing === 'own'
+    return this.#surveyed?.standing === 'own'
   }
 
   get known(): KnownArchive | undefined {
-    return this.#remembered.known
+    return this.#o.memory.facts.known
   }
 
-  /** The newest note of the cluster's archive that this node has had. */
   get keptNote(): NoteName | undefined {
-    return this.#remembered.keptNote
+    return this.#o.memory.facts.keptNote
+  }
+
+  /** True if the store has a claim after the kept note. Another copy of the cluster may then delete what that note names. */
+  get isOvertaken(): boolean {
+    return (this.#surveyed?.highestEpoch ?? 0) > (this.keptNote?.epoch ?? 0)
+  }
+
+  /** Returns whether an object of this epoch may have been stored by this copy of the cluster. */
+  isOwnEpoch(epoch: number): boolean {
+    const { known, keptNote, isSetBack } = this.#o.memory.facts
+    if (keptNote !== undefined && isSetBack === undefined && epoch > keptNote.epoch) return false
+    return known?.foreignEpochs.some(([first, last]) => first <= epoch && epoch <= last) !== true
   }
 
   /** Milliseconds since the last survey began. */
   get ageMs(): number {
-    return this.#env.clock.now() - this.#surveyed.at
+    return this.#env.clock.now() - this.#surveyedAt
   }
 
   /** @throws EnvError if the store does not answer; ENOKEY if an archive of this cluster has another key */
   async survey(): Promise<Survey> {
     const { stores, clusterId } = this.#o
-    const before = { remembered: this.#remembered, standing: this.#standing }
-    this.#surveyed = { ...this.#surveyed, at: this.#env.clock.now() }
+    const before = { clusterId, known: this.known, keptNote: this.keptNote, standing: this.#standing }
+    this.#surveyedAt = this.#env.clock.now()
     try {
-      const found = await findIn(stores, before.remembered.keptNote)
-      const standing = standingOf(before.remembered, found)
+      const found = await findIn(stores, before.keptNote)
+      const standing = standingOf(before, found)
       // Otherwise a writer has spoken meanwhile.
-      if (this.#standing === before.standing && this.#remembered.known === before.remembered.known) this.#standing = standing
+      if (this.#standing === before.standing && this.known === before.known) this.#standing = standing
       if (found.claim?.clusterId === clusterId) checkKeyOf(stores, found.claim)
-      this.#surveyed = { ...this.#surveyed, standing }
+      this.#surveyed = { standing, highestEpoch: found.highestEpoch }
       return { ...found, standing }
     } catch (error) {
-      this.#surveyed = { ...this.#surveyed, standing: undefined }
+      this.#surveyed = undefined
       throw error
     }
   }
 
-  /** A store may list a note late, and a node must not go on from an older one after it has deleted segments that only the newer one names. */
-  async keep(note: NoteName): Promise<void> {
-    if (!this.isConfirmed) return
-    await this.#o.meta.batch([{ type: 'put', key: NEWEST_NOTE_KEY, value: Buffer.from(noteName(note)) }], { sync: true })
-    this.#remembered = { ...this.#remembered, keptNote: note }
+  /** Notes of another archive are not remembered. */
+  async keep(keptNote: NoteName): Promise<void> {
+    if (this.isConfirmed) await this.#o.memory.change({ keptNote, isSetBack: undefined, isLeft: undefined })
   }
 
   /** Takes over what another broker knows, if that is newer. @returns true if the address must then be judged anew */
   async learn(known: KnownArchive | null): Promise<boolean> {
     const before = this.known
     if (known === null || !isNewer(known, before)) return false
-    await this.#remember(known, { keepsNote: before === undefined && known.generation === 1 })
-    return true
+    await this.#remember(known, { isSameArchive: before === undefined ? known.generation === 1 : before.id === known.id })
+    return before?.id !== known.id
   }
 
   /** Takes the word of a writer whose claim this node has seen in its own store. */
-  async follow({ known, isConfirmed }: ToldArchive): Promise<void> {
+  async follow({ known, isConfirmed }: ToldArchive, epoch: number): Promise<void> {
     await this.learn(known)
     if (isConfirmed && known?.id === this.known?.id) this.#standing = 'own'
     else if (this.#standing !== 'older copy') this.#standing = 'another'
-    this.#surveyed = { ...this.#surveyed, standing: this.#surveyed.standing ?? this.#standing }
+    this.#surveyed = { standing: this.#surveyed?.standing ?? this.#standing, highestEpoch: epoch }
   }
 
   /**
    * For the writer, before its claim: gives the archive an identity, and takes it for the cluster's own if the survey allows that.
+   * @param lastOwnEpoch  as in `knownAfter`
    * @throws EnvError of the store
    */
-  async settle(survey: Survey): Promise<void> {
+  async settle(survey: Survey, lastOwnEpoch: number | undefined): Promise<void> {
     const { standing, identity } = survey
-    const { known } = this
+    const { known, keptNote } = this
     if (!isAccepted(standing)) {
       // An older copy parts from its original here.
       const other = identity === undefined ? await this.#firstIdentity() : identity.id === known?.id ? this.#newIdentity() : identity
@@ -148,9 +145,8 @@ export class ArchiveAddress {
     const own =
       standing === 'own' && known !== undefined ? { id: known.id, timeMs: known.sinceMs } : (identity ?? (await this.#firstIdentity()))
     if (own.id !== identity?.id) await this.#putIdentity(own)
-    const generation = (known?.generation ?? Number(standing === 'handed over' && this.keptNote !== undefined && !survey.hasKeptClaim)) + 1
-    if (own.id !== known?.id)
-      await this.#remember({ id: own.id, generation, sinceMs: this.#env.clock.wallTime() }, { keepsNote: survey.hasKeptClaim })
+    const after = knownAfter({ known, keptNote }, survey, { id: own.id, nowMs: this.#env.clock.wallTime(), lastOwnEpoch })
+    if (after !== known) await this.#remember(after, { isSameArchive: own.id === known?.id || survey.hasKeptClaim })
     this.#standing = 'own'
   }
 
@@ -171,12 +167,8 @@ export class ArchiveAddress {
     for (const name of [IDENTITY, copyName(IDENTITY)]) await this.#o.stores.plain.put(name, encodeIdentity(identity))
   }
 
-  /** @param o.keepsNote  false if the kept note is one of the archive before */
-  async #remember(known: KnownArchive, { keepsNote }: { readonly keepsNote: boolean }): Promise<void> {
-    const operations: KvOperation[] = [{ type: 'put', key: KNOWN_ARCHIVE_KEY, value: Buffer.from(JSON.stringify(known)) }]
-    if (!keepsNote) operations.push({ type: 'delete', key: NEWEST_NOTE_KEY })
-    await this.#o.meta.batch(operations, { sync: true })
-    this.#remembered = { ...this.#remembered, known, keptNote: keepsNote ? this.keptNote : undefined }
+  #remember(known: KnownArchive, { isSameArchive }: { readonly isSameArchive: boolean }): Promise<void> {
+    return this.#o.memory.change(isSameArchive ? { known } : { known, keptNote: undefined, damaged: undefined, nextCheck: undefined })
   }
 }
 
@@ -197,6 +189,6 @@ async function findIn({ plain }: ArchiveStores, keptNote: NoteName | undefined):
     identity,
     hasKeptNote,
     hasKeptClaim,
-    reachesKeptNote: claims.highestEpoch > keptNote.epoch || (hasKeptClaim && isNear),
+    reachesKeptNote: hasKeptClaim && (claims.highestEpoch > keptNote.epoch || isNear),
   }
 }

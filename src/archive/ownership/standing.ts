@@ -11,10 +11,12 @@ import type { NoteName } from '../format/names.ts'
 /** The archive that a cluster takes for its own. Brokers pass it on, and the newest one counts. */
 export interface KnownArchive {
   readonly id: string
-  /** 1 for the first archive of a cluster, and one more for each that a hand-over has confirmed. */
+  /** 1 for the first archive of a cluster, and one more after each hand-over. */
   readonly generation: number
   /** When the cluster took it, in milliseconds since 1970. */
   readonly sinceMs: number
+  /** The first and the last epoch of each time in which another copy of the cluster may have written here. A hand-over has ended it. */
+  readonly foreignEpochs: readonly (readonly [first: number, last: number])[]
 }
 
 /** The word of a writer on the archive that it writes to. */
@@ -50,7 +52,7 @@ export interface Found {
   readonly hasKeptNote: boolean
   /** It has that note, or the claim of its writer. */
   readonly hasKeptClaim: boolean
-  /** It has a later claim; or it has that claim, and only that note or all notes are lost, or it has a later note. */
+  /** It has that claim, and a later claim or note; or only that note or all notes are lost. */
   readonly reachesKeptNote: boolean
 }
 
@@ -74,5 +76,27 @@ export function isAccepted(standing: Standing): boolean {
 /** Two first archives arise if a blank node began one while no other broker answered. The older one counts then. */
 export function isNewer(a: KnownArchive, b: KnownArchive | undefined): boolean {
   if (b === undefined) return true
-  return a.id !== b.id && (a.generation - b.generation || b.sinceMs - a.sinceMs || Number(a.id < b.id)) > 0
+  return (a.generation - b.generation || (a.id === b.id ? 0 : b.sinceMs - a.sinceMs || Number(a.id < b.id))) > 0
+}
+
+/** The oldest times are forgotten. */
+const MAX_FOREIGN_TIMES = 16
+
+/**
+ * Returns what a cluster knows after its writer has accepted a store.
+ * @param o.lastOwnEpoch  the epoch of the newest note that any broker has kept; undefined if that is not known
+ */
+export function knownAfter(
+  { known, keptNote }: Omit<Remembered, 'clusterId'>,
+  found: Found & { readonly standing: Standing },
+  o: { readonly id: string; readonly nowMs: number; readonly lastOwnEpoch: number | undefined },
+): KnownArchive {
+  const isHandedOver = found.standing === 'handed over'
+  const isSame = known === undefined ? !isHandedOver || keptNote === undefined || found.hasKeptClaim : known.id === o.id
+  const first = { id: o.id, generation: 1, sinceMs: o.nowMs, foreignEpochs: [] }
+  if (!isSame) return { ...first, generation: (known ?? first).generation + 1 }
+  const before = known ?? first
+  if (!isHandedOver || o.lastOwnEpoch === undefined || o.lastOwnEpoch + 1 >= found.highestEpoch) return before
+  const foreignEpochs = [...before.foreignEpochs, [o.lastOwnEpoch + 1, found.highestEpoch] as const].slice(-MAX_FOREIGN_TIMES)
+  return { ...before, generation: before.generation + 1, foreignEpochs }
 }

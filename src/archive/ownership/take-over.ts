@@ -2,33 +2,27 @@
 //
 // A copy of a data directory has the id of its cluster, and its start looks like a restart. Three things tell the two apart:
 // - The last writer has a registration that the metadata here do not have.
-// - The last writer was one of these nodes, and has stored notes of which none of them knows.
+// - The last writer was one of these nodes, and none of them knows of its claim or of its last notes.
 // - The last writer answers a question in the store (roll-call.ts). It is not asked if this cluster has heard from it since its start,
 //   or knows that it has stopped in order.
-import { OTHER_COPY_KEY } from '../../broker/upkeep/archive.ts'
-import { type Env, EnvError, type Kv } from '../../env/env.ts'
+import { type Env, EnvError } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
 import { shellWord } from '../../util/quote.ts'
 import { type Claim, isClaimed, isHandedOver } from '../format/claims.ts'
 import type { NoteName } from '../format/names.ts'
 import { listNotes } from '../format/notes.ts'
 import type { ArchiveStores } from '../format/open.ts'
-import { type ClaimId, isOwn, isSameClaim } from '../writing/fencing.ts'
+import { isOwn, isSameClaim } from '../writing/fencing.ts'
 import type { BrokerStanding } from '../writing/messages.ts'
+import type { ArchiveMemory, Refusal } from './memory.ts'
 import { isWriterAlive } from './roll-call.ts'
-
-/** The entry `OTHER_COPY_KEY` of `meta`. It refuses the archive until a hand-over follows this claim. */
-export interface Refusal extends ClaimId {
-  /** Missing in entries of release 0.3.0. */
-  readonly cause?: string
-}
 
 export interface Claimant {
   readonly env: Env
   readonly nodeId: number
   readonly intervalMs: number
   readonly image: MetadataImage
-  readonly meta: Kv
+  readonly memory: ArchiveMemory
   /** Asks the brokers that have an archive, this one too. @returns the answers by broker id */
   readonly askBrokers: () => Promise<ReadonlyMap<number, BrokerStanding>>
 }
@@ -41,10 +35,6 @@ interface Surveyed {
 
 export function handOverCommand(address: string, clusterId: string): string {
   return `ottla archive hand-over ${shellWord(address)} --to ${clusterId}`
-}
-
-export function rememberRefusal(meta: Kv, { epoch, writerId, cause }: Refusal): Promise<void> {
-  return meta.batch([{ type: 'put', key: OTHER_COPY_KEY, value: Buffer.from(JSON.stringify({ epoch, writerId, cause })) }], { sync: true })
 }
 
 /**
@@ -64,24 +54,25 @@ export async function checkTakeOver(stores: ArchiveStores, claimant: Claimant, c
 }
 
 async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Claim, o: Surveyed): Promise<string | undefined> {
-  const { env, nodeId, image, meta, askBrokers } = claimant
-  const { broker } = claim
+  const { env, nodeId, image, memory, askBrokers } = claimant
+  const { broker, epoch, writerId } = claim
   const otherCopy = `another copy of this cluster's data directories has written to ${stores.plain.address}`
   const brokers = await askBrokers()
   if (broker === null) return undefined
-  if (hasMet(claim, brokers)) return void (await meta.batch([{ type: 'delete', key: OTHER_COPY_KEY }], { sync: false }))
+  if (hasMet(claim, brokers)) return void (await memory.change({ refusal: undefined }))
 
-  const refusal = await refusalInForce(stores, meta, claim)
-  if (refusal !== undefined) return refusal.cause ?? otherCopy
+  const refusal = await refusalInForce(stores, claim, brokers)
+  if (refusal !== undefined) return memory.change({ refusal }).then(() => refusal.cause ?? otherCopy)
   const registered = image.brokers.get(broker.nodeId)
   if (registered && registered.brokerEpoch <= broker.brokerEpoch && registered.incarnationId !== broker.incarnationId) {
     // The image has only the newest registration of each broker, so a restart would hide the difference. But it may only be behind.
-    if (broker.nodeId === nodeId || image.offset > broker.brokerEpoch) await rememberRefusal(meta, claim)
+    if (broker.nodeId === nodeId || image.offset > broker.brokerEpoch) await memory.change({ refusal: { epoch, writerId } })
     return otherCopy
   }
   const olderData = `${otherCopy}. It has newer data than this one, which \`ottla restore\` brings back`
-  if (o.isKnown && (await hasUnknownNotes(stores, claim, brokers))) return olderData
+  if (o.isKnown && isForgotten(claim, brokers)) return olderData
   if (brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch) return undefined
+  if (o.isKnown && (await hasUnknownNotes(stores, claim, brokers))) return olderData
 
   const isAlive = await isWriterAlive(env, stores.store, claim.intervalMs ?? claimant.intervalMs)
   // The answer may be that of a broker of this cluster which has claimed the archive meanwhile.
@@ -91,7 +82,7 @@ async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Clai
   // A writer of release 0.3.0 answers no question, but may have stored notes meanwhile.
   if (!isAlive) return o.isKnown && (await hasUnknownNotes(stores, claim, later)) ? olderData : undefined
   const cause = `${otherCopy}, and ran when this one started`
-  await rememberRefusal(meta, { ...claim, cause })
+  await memory.change({ refusal: { epoch, writerId, cause } })
   return cause
 }
 
@@ -102,11 +93,23 @@ function hasMet(claim: Claim, brokers: ReadonlyMap<number, BrokerStanding>): boo
   )
 }
 
-async function refusalInForce({ plain }: ArchiveStores, meta: Kv, newest: Claim): Promise<Refusal | undefined> {
-  const stored = await meta.get(OTHER_COPY_KEY)
-  const refusal: Refusal | undefined = stored && JSON.parse(String(stored))
-  if (refusal === undefined || !(await isOwn(plain, refusal))) return undefined
-  return (await isHandedOver(plain, refusal.epoch, newest.epoch + 1)) ? undefined : refusal
+/** Any broker's refusal counts, because the next one stands in for a writer that refuses. */
+async function refusalInForce(
+  { plain }: ArchiveStores,
+  newest: Claim,
+  brokers: ReadonlyMap<number, BrokerStanding>,
+): Promise<Refusal | undefined> {
+  for (const { refusal } of brokers.values())
+    if (refusal !== null && (await isOwn(plain, refusal)) && !(await isHandedOver(plain, refusal.epoch, newest.epoch + 1))) return refusal
+  return undefined
+}
+
+/** Returns whether the node of the claim is there, and neither it nor another one knows of the claim. */
+function isForgotten({ broker, intervalMs, epoch }: Claim, brokers: ReadonlyMap<number, BrokerStanding>): boolean {
+  const { claimedAs = [] } = brokers.get(broker!.nodeId) ?? {}
+  // Release 0.3.0 does not remember its claims.
+  if (intervalMs === undefined || claimedAs.length === 0 || claimedAs.includes(broker!.incarnationId)) return false
+  return [...brokers.values()].every(({ keptNote }) => (keptNote?.epoch ?? 0) < epoch)
 }
 
 /** A writer keeps the name of each note in `meta` before it makes the next one. So a crash leaves at most one that it does not know. */

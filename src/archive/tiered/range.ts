@@ -9,15 +9,20 @@ import { unlessLost } from '../format/envelope.ts'
 import { readMetadata } from '../format/metadata.ts'
 import type { PartitionId } from '../format/names.ts'
 import { findMoment, type Moment } from '../format/notes.ts'
-import { findSegments } from './search.ts'
+import { findSegments, type Search } from './search.ts'
 
 /** @throws EnvError if the store does not answer */
-export async function archivedLogsOf(clock: Clock, store: ObjectStore): Promise<Omit<ArchivedLogs, 'keepAsItIs'>> {
+export async function archivedLogsOf(
+  clock: Clock,
+  store: ObjectStore,
+  isOwnEpoch: Search['isOwnEpoch'],
+): Promise<Omit<ArchivedLogs, 'keepAsItIs'>> {
   const { moment } = await findMoment(store)
   const image = moment && (await unlessLost(readMetadata(store, moment.note.metadata)))?.image
   return {
-    tieredTopics: image && tieredTopicsOf(image).map(({ name, topicId }) => ({ name, topicId })),
-    logOf: (id, known) => logOf(store, id, { moment, ...known, nowMs: clock.wallTime() }),
+    tieredTopics:
+      image && tieredTopicsOf(image).map(({ name, topicId, partitions }) => ({ name, topicId, partitionCount: partitions.length })),
+    logOf: (id, known) => logOf(store, id, { moment, ...known, isOwnEpoch, nowMs: clock.wallTime() }),
   }
 }
 
@@ -25,7 +30,7 @@ export async function archivedLogsOf(clock: Clock, store: ObjectStore): Promise<
 async function logOf(
   store: ObjectStore,
   id: PartitionId,
-  o: Parameters<ArchivedLogs['logOf']>[1] & { readonly moment: Moment | undefined; readonly nowMs: number },
+  o: Parameters<ArchivedLogs['logOf']>[1] & { readonly moment: Moment | undefined; readonly nowMs: number } & Pick<Search, 'isOwnEpoch'>,
 ): Promise<ArchivedLog | undefined> {
   // The last known epoch ends at an offset that is not known.
   const isOwn = (archived: Pick<ArchivedLog, 'epochs'>) =>
@@ -35,7 +40,16 @@ async function logOf(
   const noted = inNote !== undefined && isOwn(inNote) ? inNote : undefined
   const before = noted && segmentsOf(noted).at(-1)
   const startOffset = Math.max(noted?.logStartOffset ?? 0, before?.endOffset ?? 0)
-  const search = { ...id, startOffset, endOffset: Number.POSITIVE_INFINITY, epochs: [], before, nowMs: o.nowMs, examined: new Map() }
+  const search = {
+    ...id,
+    startOffset,
+    endOffset: Number.POSITIVE_INFINITY,
+    epochs: [],
+    before,
+    isOwnEpoch: o.isOwnEpoch,
+    nowMs: o.nowMs,
+    examined: new Map(),
+  }
   const found = (await findSegments(store, search)).filter(isOwn)
   const last = found.at(-1)
   if (noted === undefined && last === undefined) return undefined
@@ -45,6 +59,7 @@ async function logOf(
   return {
     logStartOffset: noted?.logStartOffset ?? found[0]!.extent.baseOffset,
     endOffset: Math.min(stableOffset, last?.extent.endOffset ?? startOffset),
+    archivedOffset: noted?.endOffset ?? 0,
     epochs: epochs.filter(({ epoch }, i) => epochs.findIndex(each => each.epoch === epoch) === i).sort((a, b) => a.epoch - b.epoch),
   }
 }

@@ -8,18 +8,20 @@ import type { RemoteRecords, RemoteSegment, RemoteSource, SourcedLog } from '../
 import type { EpochEntry } from '../../log/state/epochs.ts'
 import { type ArchivedPartition, agreedEndOffset, type Extent, type PartitionExtent, segmentsOf } from '../format/catalogue.ts'
 import { type Description, describe, openAfter, readDescription } from '../format/description.ts'
-import { isLost } from '../format/envelope.ts'
+import { damaged, isLost } from '../format/envelope.ts'
 import type { PartitionId } from '../format/names.ts'
 import { type FoundSegment, findSegments, type OffsetRange } from './search.ts'
 
 /** The archive as one node knows it. */
 export interface NodeView {
   readonly store: ObjectStore
-  /** See `ArchiveAddress.isConfirmed`. */
+  /** True if the newest note is in force in the cluster's own archive, so that records may leave the disk on its word. */
   readonly isConfirmed: boolean
   /** The names of the objects of the newest note that are damaged or missing. Another set after each change. */
   readonly damaged: ReadonlySet<string>
-  partitionOf(id: PartitionId): ArchivedPartition | undefined
+  /** Returns a partition as the newest note has it, if that is a note of the cluster's own archive. */
+  ownPartitionOf(id: PartitionId): ArchivedPartition | undefined
+  isOwnEpoch(epoch: number): boolean
   /** A read has failed. @param suspect  undefined if the store has not answered */
   readFailed(suspect: PartitionExtent | undefined): void
 }
@@ -51,12 +53,13 @@ export class RemoteSegments implements RemoteSource {
 
   find(log: SourcedLog): RemoteCover {
     const { isConfirmed, damaged } = this.#view
-    const archived = this.#view.partitionOf(log)
-    const agreedOffset = archived === undefined ? 0 : agreedEndOffset(archived, log.epochs.entries, log.logEndOffset)
+    const archived = this.#view.ownPartitionOf(log)
+    const endOffset = Math.min(archived?.endOffset ?? 0, log.logEndOffset)
     const found = this.#searches.get(log)?.found
-    const inputs = [archived, agreedOffset, found, isConfirmed, damaged, log.logStartOffset, log.localStartOffset, log.epochs.entries]
+    const inputs = [archived, endOffset, found, isConfirmed, damaged, log.logStartOffset, log.localStartOffset, log.epochs.entries]
     const last = this.#answers.get(log)
     if (last?.inputs.every((input, i) => input === inputs[i])) return last.cover
+    const agreedOffset = archived === undefined ? 0 : agreedEndOffset(archived, log.epochs.entries, endOffset)
     const cover = this.#coverOf(log, { archived, agreedOffset, found: found ?? [] })
     this.#answers.set(log, { inputs, cover })
     return cover
@@ -73,7 +76,15 @@ export class RemoteSegments implements RemoteSource {
     if (unnamed === undefined) return
     const { topicId, partition, epochs } = log
     const examined = this.#searches.get(log)?.examined ?? new Map()
-    const search = { topicId, partition, ...unnamed, epochs: epochs.entries, nowMs: clock.wallTime(), examined }
+    const search = {
+      topicId,
+      partition,
+      ...unnamed,
+      epochs: epochs.entries,
+      isOwnEpoch: (epoch: number) => this.#view.isOwnEpoch(epoch),
+      nowMs: clock.wallTime(),
+      examined,
+    }
     this.#searches.set(log, { found: await findSegments(this.#view.store, search), examined, endedAt: clock.now() })
   }
 
@@ -123,6 +134,11 @@ export class RemoteSegments implements RemoteSource {
       maxTimestamp,
       describe: () => readDescription(view.store, place.extent).catch(describeAnew).catch(failed),
       read: (from, length) => view.store.get(name, { position: position + from, length }).catch(failed),
+      probe: async () => {
+        const last =
+          sizeBytes === 0 ? undefined : await view.store.get(name, { position: position + sizeBytes - 1, length: 1 }).catch(failed)
+        if (last?.length === 0) failed(damaged(view.store, name, 'its end is missing'))
+      },
       foundDamaged: () => view.readFailed(place),
     }
   }

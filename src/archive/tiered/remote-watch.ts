@@ -34,11 +34,11 @@ export class RemoteWatch {
     return this.#o.replicas().filter(replica => this.coverOf(replica)?.unnamed !== undefined).length
   }
 
-  /** Returns the offsets of a log that cannot be read. Those for which no search has ended yet are left out. */
-  unreadableOf(replica: LocalReplica): RemoteCover['unreadable'] {
+  /** Returns the offsets of a log that cannot be read. @param o.searches  those for which no search has ended yet are left out */
+  unreadableOf(replica: LocalReplica, o: { readonly searches: boolean }): RemoteCover['unreadable'] {
     const { unreadable = [] } = this.coverOf(replica) ?? {}
     const isSearched = unreadable.length > 0 && this.#o.source.searchedAt(replica.log.tiers.remote.log) !== undefined
-    return unreadable.filter(({ damagedName }) => isSearched || damagedName !== undefined)
+    return unreadable.filter(({ damagedName }) => !o.searches || isSearched || damagedName !== undefined)
   }
 
   /** Runs the searches that are due, unless some are under way. Never rejects. */

@@ -1,6 +1,6 @@
 // Finds the segments of a partition by their names, for a log whose notes are lost or are those of another history.
-// Another copy of the cluster may have stored segments at the same offsets. So a segment counts only as far as its leader epochs agree
-// with those of the log, and of two that agree the later one counts.
+// Another copy of the cluster may have stored segments at the same offsets. So a segment counts only if this copy may have stored it,
+// and only as far as its leader epochs agree with those of the log. If two agree, the later one counts.
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { OpenTransaction } from '../../log/producers/producer-state.ts'
 import type { EpochEntry } from '../../log/state/epochs.ts'
@@ -28,6 +28,8 @@ export interface Search extends PartitionId, OffsetRange {
   readonly epochs: readonly EpochEntry[]
   /** The segment that ends at `startOffset`, if one is known. */
   readonly before: Extent | undefined
+  /** False for the epochs of writers of another copy of the cluster. */
+  readonly isOwnEpoch: (epoch: number) => boolean
   readonly nowMs: number
   /** The results of earlier searches by name and size, so that no object is read twice. The search adds to it. */
   readonly examined: Map<string, FoundSegment | undefined>
@@ -67,11 +69,11 @@ export async function findSegments(store: ObjectStore, search: Search): Promise<
 }
 
 /** Returns the segments and parts, the last one first. */
-async function listSegments(store: ObjectStore, id: PartitionId): Promise<Listed[]> {
+async function listSegments(store: ObjectStore, search: Search): Promise<Listed[]> {
   const listed: Listed[] = []
-  for await (const { name, sizeBytes } of listAll(store, segmentsOfPartition(id))) {
+  for await (const { name, sizeBytes } of listAll(store, segmentsOfPartition(search))) {
     const baseOffset = baseOffsetOfSegment(name)
-    if (baseOffset !== undefined) listed.push({ name, baseOffset, sizeBytes })
+    if (baseOffset !== undefined && search.isOwnEpoch(stampOf(name)!.epoch)) listed.push({ name, baseOffset, sizeBytes })
   }
   return listed.reverse()
 }

@@ -7,6 +7,7 @@ import type { EpochEntry } from '../../log/state/epochs.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { type ArchivedPartition, EXTENT_KINDS, type Extent, type PartitionExtent } from '../format/catalogue.ts'
 import type { NoteName } from '../format/names.ts'
+import type { Refusal } from '../ownership/memory.ts'
 import type { KnownArchive, ToldArchive } from '../ownership/standing.ts'
 import type { ClaimId } from './fencing.ts'
 import type { AskStep, BrokerStanding, Copied, RoundId, StepName, StepRequest, Steps } from './messages.ts'
@@ -49,7 +50,9 @@ const PARTITION = extensible<ArchivedPartition>({
 })
 
 const PARTITION_EXTENTS = list(extensible<PartitionExtent>({ topicId: ID, partition: whole(), extent: EXTENT }))
-const KNOWN = orNull(extensible<KnownArchive>({ id: text(), generation: whole(), sinceMs: number() }))
+const KNOWN = orNull(
+  extensible<KnownArchive>({ id: text(), generation: whole(), sinceMs: number(), foreignEpochs: list(pair(whole(), whole())) }),
+)
 /** Release 0.3.0 takes every step that it does not know for one of a round, and passes it over only if it names a round. */
 const NO_ROUND: RoundId = { epoch: 0, writerId: '', number: 0 }
 
@@ -92,6 +95,9 @@ const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>
       met: list(extensible<ClaimId>({ epoch: whole(), writerId: text() })),
       known: KNOWN,
       keptNote: orNull(NOTE_NAME),
+      claimedAs: list(text()),
+      refusal: orNull(extensible<Refusal>({ epoch: whole(), writerId: text(), cause: optional(text()) })),
+      damaged: list(text()),
       canWrite: flag(),
     }),
   },

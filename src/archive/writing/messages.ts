@@ -6,6 +6,7 @@
 import type { Uuid } from '../../util/uuid.ts'
 import type { ArchivedPartition, PartitionExtent } from '../format/catalogue.ts'
 import type { NoteName } from '../format/names.ts'
+import type { Refusal } from '../ownership/memory.ts'
 import type { KnownArchive, ToldArchive } from '../ownership/standing.ts'
 import type { ClaimId } from './fencing.ts'
 
@@ -89,7 +90,11 @@ export interface BrokerStanding {
   /** The claims of the last writers from which this process has had a step. */
   readonly met: readonly ClaimId[]
   readonly known: KnownArchive | null
+  /** As in ../ownership/memory.ts. After a recovery that has set `meta` back, the first two are left out. */
   readonly keptNote: NoteName | null
+  readonly claimedAs: readonly Uuid[]
+  readonly refusal: Refusal | null
+  readonly damaged: readonly string[]
   /** It has the cluster's archive at its address, and does not fail to write there. */
   readonly canWrite: boolean
 }

@@ -1,5 +1,5 @@
 // The newest note of this cluster, with its catalogue, as every broker keeps it in memory. Its name is also kept in `meta`
-// (../ownership/address.ts).
+// (../ownership/memory.ts).
 import type { Logger } from '../../env/env.ts'
 import { shellWord } from '../../util/quote.ts'
 import type { Uuid } from '../../util/uuid.ts'

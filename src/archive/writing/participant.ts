@@ -9,6 +9,7 @@ import type { PartitionExtent } from '../format/catalogue.ts'
 import type { ArchiveStores } from '../format/open.ts'
 import { patchObject } from '../keeping/patch.ts'
 import type { ArchiveAddress } from '../ownership/address.ts'
+import type { ArchiveMemory } from '../ownership/memory.ts'
 import type { Copier } from './copier.ts'
 import { cutAtHighWatermarks, cutAtPause, type PartitionEnd } from './cut.ts'
 import { type ClaimId, checkSameStore, checkWriter, isSameClaim } from './fencing.ts'
@@ -24,6 +25,7 @@ interface Parts {
   readonly host: ArchiveHost
   readonly stores: ArchiveStores
   readonly address: ArchiveAddress
+  readonly memory: ArchiveMemory
   readonly newest: NewestNote
   readonly copier: Copier
   readonly problems: Problems
@@ -46,7 +48,7 @@ export class Participant {
   /** Topics that are not archived. */
   removed: ReadonlySet<Uuid> = new Set()
   /** The names of the objects of the newest note that are damaged or missing. Another set after each change. */
-  damaged: ReadonlySet<string> = new Set()
+  damaged: ReadonlySet<string>
   /** As in `BrokerStanding`. */
   met: readonly ClaimId[] = []
   /** The repair that is under way, or whose result the writer has not had yet. */
@@ -56,6 +58,7 @@ export class Participant {
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.damaged = new Set(parts.memory.facts.damaged)
   }
 
   /** @returns undefined if this broker takes no part in the round */
@@ -100,9 +103,10 @@ export class Participant {
       this.met = [{ epoch: id.epoch, writerId: id.writerId }, ...this.met].slice(0, MET_COUNT)
     if (!isKnown || !address.hasArchive || address.isConfirmed !== (request.archive?.isConfirmed ?? address.isConfirmed)) {
       if (!(await checkWriter(stores, id))) return undefined
-      await (request.archive === undefined ? address.survey() : address.follow(request.archive))
+      await (request.archive === undefined ? address.survey() : address.follow(request.archive, id.epoch))
     }
     if (!isKnown) this.wholeAtMs = 0
+    if (address.isConfirmed && request.damaged !== undefined) await this.#parts.memory.change({ damaged: request.damaged })
     const newer = await newest.moveTo(request.newest)
     // The request has waited so long that a later round has begun.
     if (newer !== undefined && newer.epoch >= id.epoch) return undefined

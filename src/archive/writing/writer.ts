@@ -1,11 +1,12 @@
 // Performs the effects of writer-core.ts, which decides who writes the notes and when.
-import { EnvError, type Kv, type Timer, within } from '../../env/env.ts'
+import { EnvError, type Timer, within } from '../../env/env.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { Claim } from '../format/claims.ts'
 import { randomId } from '../format/names.ts'
 import type { Question } from '../format/questions.ts'
 import { deleteExpired } from '../keeping/clean-up.ts'
 import { SelfCheck } from '../keeping/self-check.ts'
+import type { ArchiveMemory } from '../ownership/memory.ts'
 import { Answerer } from '../ownership/roll-call.ts'
 import { checkTakeOver } from '../ownership/take-over.ts'
 import { putClaim } from './fencing.ts'
@@ -16,9 +17,11 @@ import { isFailing, newWriter, POLL_MS, step, type WriterEffect, type WriterEven
 
 /** Records that are copied anew take one round to be stored, and one to be noted. */
 const ROUNDS_FOR_REPAIR = 3
+/** Starts at a wrong address count too. */
+const REMEMBERED_PROCESSES = 64
 
 interface WriterParts extends RoundParts {
-  readonly meta: Kv
+  readonly memory: ArchiveMemory
   readonly problems: Problems
 }
 
@@ -151,7 +154,7 @@ export class Writer {
   }
 
   async #claim(): Promise<WriterEvent> {
-    const { host, stores, address, newest, meta } = this.#parts
+    const { host, stores, address, newest, memory } = this.#parts
     const { env, image, nodeId, clusterId } = host.broker
     const { intervalMs } = this.#state
     const others = await this.#learnFrom(archivingBrokers(image))
@@ -160,27 +163,34 @@ export class Writer {
     if (others.canWrite && !isKnown && survey.standing !== 'handed over') return { type: 'misplaced' }
     const askBrokers = () => this.#standingsOf(archivingBrokers(host.broker.image))
     if (survey.claim !== undefined)
-      await checkTakeOver(stores, { env, nodeId, intervalMs, image, meta, askBrokers }, survey.claim, { ...survey, isKnown })
+      await checkTakeOver(stores, { env, nodeId, intervalMs, image, memory, askBrokers }, survey.claim, { ...survey, isKnown })
     // The question to the last writer takes its time.
     if (this.#state.phase.name === 'closed' || !host.hasLease()) return { type: 'replaced' }
-    await address.settle(survey)
+    const brokers = [...(await askBrokers()).values()].filter(({ known }) => known?.id === address.known?.id)
+    const keptEpochs = brokers.flatMap(({ keptNote }) => keptNote?.epoch ?? [])
+    await address.settle(survey, keptEpochs.length === 0 ? undefined : Math.max(...keptEpochs))
     const { brokerEpoch, incarnationId } = image.brokers.get(nodeId)!
+    await memory.change({ claimedAs: [...new Set([incarnationId, ...(memory.facts.claimedAs ?? [])])].slice(0, REMEMBERED_PROCESSES) })
     const own = { clusterId, writerId: randomId(env.random), keyId: stores.keyId, timeMs: env.clock.wallTime(), intervalMs }
     const claim = await putClaim(stores, { ...own, broker: { nodeId, brokerEpoch, incarnationId } }, survey.highestEpoch)
     await newest.findFor(claim)
     env.logger.log('info', 'became the writer of the archive', { address: stores.plain.address, epoch: claim.epoch })
+    if (address.isConfirmed) this.#check.inherit(brokers.flatMap(({ damaged }) => damaged))
     this.#rounds = new Rounds(this.#parts, claim, this.#check)
     this.#dutiesIn(0, { claim, answerer: new Answerer(stores.store, question => this.#act(question)) })
     return { type: 'claimed', claim }
   }
 
-  /** A broker that takes no part may have the cluster's archive, which this one has missed. */
+  /** A broker that takes no part may have the cluster's archive, and any other may know of a hand-over that this one has missed. */
   async #announce(effect: Extract<WriterEffect, { type: 'announce' }>): Promise<WriterEvent> {
     const { host, address, problems } = this.#parts
     await this.#rounds!.announce(effect)
     problems.succeeded('writing notes')
-    const absent = await this.#learnFrom(archivingBrokers(host.broker.image).filter(id => !effect.cut.brokerIds.includes(id)))
-    if (absent.isNews || (!this.#rounds!.isConfirmed && (absent.canWrite || address.looksOwn))) this.#tell({ type: 'renew' })
+    const { isConfirmed } = this.#rounds!
+    const others = await this.#learnFrom(
+      archivingBrokers(host.broker.image).filter(id => !isConfirmed || !effect.cut.brokerIds.includes(id)),
+    )
+    if (others.isNews || (!isConfirmed && (others.canWrite || address.looksOwn))) this.#tell({ type: 'renew' })
     return { type: 'announced' }
   }
 

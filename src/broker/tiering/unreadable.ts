@@ -81,7 +81,7 @@ export class GiveWayTask {
       .map(replica => {
         const { topic, topicId, partition, leaderEpoch } = replica
         const others = image.topicsById.get(topicId)?.partitions[partition]?.isr.filter(id => id !== nodeId) ?? []
-        return { topic, topicId, partition, leaderEpoch, others, unreadableCount: unreadableCount(this.#o.archive, replica) }
+        return { replica, topic, topicId, partition, leaderEpoch, others, unreadableCount: unreadableCount(this.#o.archive, replica) }
       })
     const key = lacking.map(({ topicId, partition, leaderEpoch, others }) => `${topicId} ${partition} ${leaderEpoch} ${others}`).join()
     if (key !== this.#asked.key) this.#pause.reset()
@@ -92,11 +92,14 @@ export class GiveWayTask {
       answers.set(id, await this.#broker.ask(id, 'unreadable', { partitions: lacking.filter(({ others }) => others.includes(id)) }))
     })
     await Promise.all(asking)
-    for (const { topic, topicId, partition, leaderEpoch, others } of lacking) {
+    // One failed request of a store that is otherwise well moves no leader.
+    if ([...answers.values()].some(answer => answer?.partitions.length)) await this.#o.archive?.checkStore()
+    for (const { replica, topic, topicId, partition, leaderEpoch, others } of lacking) {
       const successors = others.filter(id =>
         answers.get(id)?.partitions.some(each => each.topicId === topicId && each.partition === partition),
       )
       if (successors.length === 0 || this.#timer === undefined) continue
+      if (unreadableCount(this.#o.archive, replica) === 0) continue
       env.logger.log('warn', 'gave up a leadership', {
         topic,
         partition,

@@ -2,7 +2,7 @@
 // without `archive.address` never loads.
 import type { Config } from '../../config/config.ts'
 import type { Pause } from '../../coordinators/runtime/coordinator-runtime.ts'
-import type { Env, Kv } from '../../env/env.ts'
+import type { Env, Kv, KvOperation } from '../../env/env.ts'
 import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
 import type { EpochEntry } from '../../log/state/epochs.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
@@ -16,16 +16,22 @@ import type { Broker } from '../broker.ts'
 /** A broker with an archive has it in its registration. It has no levels, so older releases store it as it is. */
 export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
 
-// The entries of the archive in `meta`.
+/** The entries of the archive in `meta`. src/archive/ownership/memory.ts says what they mean. */
+export const ARCHIVE_KEYS = {
+  known: Buffer.from('archive/identity'),
+  keptNote: Buffer.from('archive/newest-note'),
+  isSetBack: Buffer.from('archive/set-back'),
+  refusal: Buffer.from('archive/other-copy'),
+  claimedAs: Buffer.from('archive/claimed-as'),
+  damaged: Buffer.from('archive/damaged'),
+  nextCheck: Buffer.from('archive/next-check'),
+  isLeft: Buffer.from('archive/left'),
+} as const
 
-/** The name of the newest note of the cluster's archive that this node has had. */
-export const NEWEST_NOTE_KEY = Buffer.from('archive/newest-note')
-/** The identity of the cluster's archive. */
-export const KNOWN_ARCHIVE_KEY = Buffer.from('archive/identity')
-/** A claim after which this node writes nothing until a hand-over, such as one of another copy of its directory. */
-export const OTHER_COPY_KEY = Buffer.from('archive/other-copy')
-/** When the archive is read again, in milliseconds since 1970. */
-export const NEXT_CHECK_KEY = Buffer.from('archive/next-check')
+/** Sets a fact that is either true or missing. */
+export function archiveFlag(name: 'isSetBack' | 'isLeft'): KvOperation {
+  return { type: 'put', key: ARCHIVE_KEYS[name], value: Buffer.from('true') }
+}
 
 /** The archives of two brokers talk to each other. An answer without bytes says that the broker takes no part. */
 export const ARCHIVE_MESSAGE = codecOfSchemas(
@@ -55,7 +61,7 @@ export interface BrokerArchive {
   archivedLogs(): Promise<ArchivedLogs>
   /** The number of remote offsets of a log that this node cannot read, as far as it knows. */
   unreadableCount(replica: LocalReplica): number
-  /** Brings `unreadableCount` up to date with a store that has gone away. Never rejects. */
+  /** Brings `unreadableCount` up to date with a store that has gone away or come back. Never rejects. */
   checkStore(): Promise<void>
   /** The broker has registered, and leads its partitions. */
   serve(host: ArchiveHost): void
@@ -69,7 +75,7 @@ export interface BrokerArchive {
 
 export interface ArchivedLogs {
   /** The topics with tiered storage at the newest moment; undefined if that is not known. */
-  readonly tieredTopics: readonly { readonly name: string; readonly topicId: Uuid }[] | undefined
+  readonly tieredTopics: readonly { readonly name: string; readonly topicId: Uuid; readonly partitionCount: number }[] | undefined
   /**
    * Returns the closed segments of a partition; undefined if there is none of this history.
    * @param known  the first leader epochs of the log
@@ -84,6 +90,8 @@ export interface ArchivedLog {
   readonly logStartOffset: number
   /** Exclusive. No transaction is open there. */
   readonly endOffset: number
+  /** The end of all archived records, which may lie behind the closed segments. */
+  readonly archivedOffset: number
   /** Ascending. */
   readonly epochs: readonly EpochEntry[]
 }

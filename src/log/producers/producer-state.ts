@@ -220,7 +220,7 @@ export class ProducerState {
   }
 
   /**
-   * For a state that was read from the disk, where only timestamps tell when a producer was heard. A producer that writes old records may be
+   * For a state that was read from the disk, where only timestamps tell when a producer was heard. A producer of old records may be
    * about to send its last batches again, so none is forgotten for a while.
    */
   spare(o: { now: number; expirationMs: number }): void {

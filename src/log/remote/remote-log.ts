@@ -59,6 +59,8 @@ export class RemoteLog {
   readonly #followed = new WeakSet<Block>()
   /** The stable offset of the last segment, as `refresh` has found it. */
   #stable: { readonly key: string; readonly offset: number } | undefined
+  /** `refresh` has seen the copies of the local records below this offset in the store. */
+  #seenOffset = 0
   #quietUntilMs = 0
   #isClosed = false
 
@@ -99,15 +101,24 @@ export class RemoteLog {
     const stable = this.#stable
     const copy = this.#lastCopy === undefined ? undefined : this.segments.find(({ key }) => key === stable?.key)
     if (copy === undefined) return localStartOffset
-    return Math.max(localStartOffset, Math.min(copy.endOffset, stable!.offset, this.#world.source.find(this.log)!.keptOffset))
+    return Math.max(
+      localStartOffset,
+      Math.min(copy.endOffset, stable!.offset, this.#seenOffset, this.#world.source.find(this.log)!.keptOffset),
+    )
   }
 
   /** Brings `archivedOffset` up to the newest copy. It stays as it is while the store is away. */
   async refresh(): Promise<void> {
     const last = this.#lastCopy
-    if (last === undefined || last.key === this.#stable?.key) return
+    if (last === undefined) return
     try {
-      this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
+      if (last.key !== this.#stable?.key) this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
+      // After a cut of the log, other copies take the place of those that were seen.
+      this.#seenOffset = Math.min(this.#seenOffset, last.endOffset)
+      for (const segment of this.segments.filter(({ endOffset }) => endOffset > Math.max(this.#seenOffset, this.log.localStartOffset))) {
+        await this.#ask(async () => segment.probe?.())
+        this.#seenOffset = segment.endOffset
+      }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
     }

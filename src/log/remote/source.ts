@@ -43,6 +43,8 @@ export interface RemoteSegment {
   describe(): Promise<SegmentDescription>
   /** Reads record batches as they stand in a segment file. */
   read(position: number, length: number): Promise<Buffer>
+  /** Makes sure that the segment is there, at its full size. */
+  probe?(): Promise<void>
   /** The bytes that `read` gave are not those of the log. */
   foundDamaged?(): void
 }

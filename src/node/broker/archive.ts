@@ -1,11 +1,10 @@
 // Opens the archive of a broker, and gives it the parts that it needs (src/broker/upkeep/archive.ts).
 import type { Broker } from '../../broker/broker.ts'
 import { withoutStorageTexts } from '../../broker/tiering/unreadable.ts'
-import { ARCHIVE_FEATURE, type BrokerArchive, KNOWN_ARCHIVE_KEY, NEWEST_NOTE_KEY, type OpenArchive } from '../../broker/upkeep/archive.ts'
+import { ARCHIVE_FEATURE, ARCHIVE_KEYS, archiveFlag, type BrokerArchive, type OpenArchive } from '../../broker/upkeep/archive.ts'
 import { type Config, ConfigError } from '../../config/config.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import type { Env, Kv } from '../../env/env.ts'
-import { type MetadataImage, tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
 import { TIERING_FEATURE } from '../../metadata/image/release.ts'
 import type { ArchiveReport } from '../../metrics/node-report.ts'
@@ -54,11 +53,11 @@ async function openNamedArchive(
   env: Env,
   { config, meta, lifetime, member, archive: open }: NodeParts,
 ): Promise<BrokerArchive | undefined> {
-  const { identity, incarnationId, publisher } = member
+  const { identity, incarnationId } = member
   if (!config['archive.address']) {
     if (config['remote.log.storage.system.enable'])
       env.logger.log('warn', 'ignored remote.log.storage.system.enable', { cause: 'tiered storage needs an archive (--archive)' })
-    return void (await warnOfFormerArchive(env, meta, publisher.image))
+    return void (await warnOfFormerArchive(env, meta))
   }
   if (open === undefined) throw new ConfigError('archive.address', 'Nodes that are started in this way cannot have an archive')
   const { clusterId, previousBrokerEpoch: stoppedBrokerEpoch } = identity
@@ -96,16 +95,12 @@ export function serveArchive({ lifetime, member }: NodeParts, { archive, broker,
   lifetime.owns('last round of the archive', () => archive.stop({ isOrderly: lifetime.failure === undefined }))
 }
 
-/** A forgotten option would otherwise end the backup without a word. With tiered topics, the node goes on remembering its archive. */
-async function warnOfFormerArchive({ logger }: Env, meta: Kv, image: MetadataImage): Promise<void> {
-  if ((await meta.get(NEWEST_NOTE_KEY)) === undefined) return
+/** A forgotten option would otherwise end the backup without a word. The node goes on remembering its archive, in case it comes back. */
+async function warnOfFormerArchive({ logger }: Env, meta: Kv): Promise<void> {
+  if ((await meta.get(ARCHIVE_KEYS.keptNote)) === undefined || (await meta.get(ARCHIVE_KEYS.isLeft)) !== undefined) return
   logger.log('warn', 'started without the archive that this node had', {
     effect: 'new records are not backed up',
     advice: 'if that is a mistake, start it again with --archive',
   })
-  if (tieredTopicsOf(image).length > 0) return
-  await meta.batch(
-    [NEWEST_NOTE_KEY, KNOWN_ARCHIVE_KEY].map(key => ({ type: 'delete', key })),
-    { sync: false },
-  )
+  await meta.batch([archiveFlag('isLeft')], { sync: false })
 }

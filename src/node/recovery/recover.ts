@@ -6,7 +6,7 @@
 // The mark is written first, as unfinished, and a node does not start on such a directory. So after a crash at any moment the directory is
 // as before, recovered, or waits for the same command again.
 
-import { NEWEST_NOTE_KEY } from '../../broker/upkeep/archive.ts'
+import { archiveFlag } from '../../broker/upkeep/archive.ts'
 import { type Env, EnvError, type Kv } from '../../env/env.ts'
 import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
 import { rangeOf, readRecord, THIS_RELEASE } from '../../metadata/image/release.ts'
@@ -218,8 +218,7 @@ async function write(
   const epoch = log.vote.epoch + EPOCH_STEP
   const recovery = { id: uuidFromBytes(env.random.bytes(16)), offset: endOffset }
   if (isSalvaged || hadTiering(image)) await markLogsInDoubt(env.disk, dataDirectory, { isSalvaged, startsEmpty })
-  // With an old name of a note, the archive would take this directory for an old copy.
-  if (isSalvaged) await meta.batch([{ type: 'delete', key: NEWEST_NOTE_KEY }], { sync: false })
+  if (isSalvaged) await meta.batch([archiveFlag('isSetBack')], { sync: false })
   await meta.batch([markOperation({ recovery, unfinished: 'recover' })], { sync: true })
   await store.write({ vote: { epoch, votedFor: -1 }, endOffset: log.endOffset })
   await store.installSnapshot({ endOffset, epoch, chunks: [encodeVoters(voters), ...encodeSnapshot(image)], removed: [] })

@@ -64,7 +64,7 @@ interface Doubtful extends LogName {
 
 /**
  * Does nothing unless the directory was recovered since its last start.
- * @throws EnvError if a log may have remote records, and the archive cannot be asked
+ * @throws EnvError if the node has or had tiered storage, and the archive cannot be asked
  */
 export async function takeRangesFromArchive(env: Env, o: Options): Promise<void> {
   const { disk } = env
@@ -76,14 +76,11 @@ export async function takeRangesFromArchive(env: Env, o: Options): Promise<void>
       await withArchivedLogs(env, archive, archived => mend(env, o, { archived, doubtful }))
     } catch (error) {
       if (!(error instanceof EnvError)) throw error
-      const names = doubtful.map(({ topic, partition }) => `${topic}-${partition}`)
-      const advice = `Start the node with its archive. Only if that is lost for good, delete ${directory}/${MARK_FILE}: these logs then lose their old records.`
-      const which = names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
-      if (names.length > 0)
-        throw new EnvError(
-          'EINVAL',
-          `After the recovery, only the archive can tell where ${which} begin and end, but ${error.message}. ${advice}`,
-        )
+      const advice = `Start the node with its archive. Only if that is lost for good, delete ${directory}/${MARK_FILE}.`
+      throw new EnvError(
+        'EINVAL',
+        `After the recovery, only the archive can tell which records have left the disk, but ${error.message}. ${advice}`,
+      )
     }
   }
   await disk.remove(`${directory}/${MARK_FILE}`)
@@ -143,25 +140,28 @@ async function mend(
 ): Promise<void> {
   const { tieredTopics } = o.archived
   const tieredHere = new Set(tieredTopicsOf(image).map(({ topicId }) => topicId))
+  const lost: string[] = []
   for (const { topic, topicId, partition, state, firstOffset } of o.doubtful) {
     if (!tieredHere.has(topicId) && tieredTopics?.some(each => each.topicId === topicId) === false) continue
     const known = state.epochs.toSorted((a, b) => a.epoch - b.epoch)
     const archived = await o.archived.logOf({ topicId, partition }, { epochs: known })
     const localStartOffset = firstOffset ?? archived?.endOffset ?? 0
+    if (firstOffset === undefined && (archived?.archivedOffset ?? 0) > Math.max(localStartOffset, state.localStartOffset))
+      lost.push(`${topic}-${partition} from offset ${localStartOffset} on`)
     if (archived === undefined || localStartOffset <= state.localStartOffset) continue
     const logStartOffset = Math.min(localStartOffset, Math.max(archived.logStartOffset, state.remoteStartOffset ?? state.localStartOffset))
     const put = archived.epochs.filter(({ startOffset }) => startOffset < localStartOffset)
     const replaced = known.filter(({ epoch, startOffset }) => startOffset < localStartOffset && !put.some(each => each.epoch === epoch))
     const durable = new DurableState(meta, logId(topicId, partition))
     await durable.setStart({ logStartOffset, localStartOffset }, { put, remove: replaced.map(({ epoch }) => epoch) })
-    const advice = tieredHere.has(topicId)
-      ? {}
-      : { advice: `its settings are lost: ottla config set --topic ${topic} remote.storage.enable=true` }
-    logger.log('warn', 'took the range of a log from the archive', { topic, partition, logStartOffset, localStartOffset, ...advice })
+    logger.log('warn', 'took the range of a log from the archive', { topic, partition, logStartOffset, localStartOffset })
   }
-  const lost = tieredTopics?.filter(({ topicId }) => !image.topicsById.has(topicId)).map(({ name }) => name) ?? []
+  for (const { name, topicId, partitionCount } of tieredTopics ?? []) {
+    const leftCount = image.topicsById.get(topicId)?.partitions.length ?? 0
+    if (leftCount < partitionCount) lost.push(leftCount === 0 ? name : `${name} from partition ${leftCount} on`)
+  }
   if (lost.length > 0)
     await o.archived.keepAsItIs(
-      `has tiered records of topics that the recovery has lost (${lost.join(', ')}). \`ottla restore\` brings them back`,
+      `has records of tiered topics that the recovery has lost (${lost.join(', ')}). \`ottla restore\` brings them back`,
     )
 }

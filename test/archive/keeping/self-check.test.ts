@@ -177,3 +177,25 @@ test('the check keeps to its rate', () =>
     // Each round has three requests of its own.
     expect(archived.server.requests.get - before - 3 * 20).toSatisfy(count => count > 30 && count <= 45)
   }))
+
+test.each([
+  ['a restart', [1]],
+  ['a change of the writer', [1, 2, 3]],
+])('known damage outlasts %s, and holds the clean-up', (_, voters) =>
+  withTiering(
+    async tiered => {
+      const { archived, cluster } = tiered
+      await tiered.fill()
+      archived.flip(archived.partitionOf(await archived.whole(), 't').extents[0]!.name)
+      await repairArchive(cluster.clientEnv, await open(archived), { isNewestOnly: true })
+      await tiered.keepBusy()
+      const tails = await archived.names('tails/')
+      await cluster.stop(1)
+      if (voters.length === 1) await cluster.start(1)
+      await archived.sleep(15_000)
+      expect((await archived.report(cluster.nodes[0]!.nodeId)).wholeness).toBe('damaged')
+      expect(await archived.names('tails/')).toEqual(expect.arrayContaining(tails))
+    },
+    { voters, properties: { ...WITHOUT_CHECK, 'archive.retention.ms': '10000' } },
+  ),
+)

@@ -14,10 +14,6 @@ async function restartAll({ cluster }: ArchivedCluster, properties: Record<strin
   await Promise.all(cluster.voters.map(id => cluster.start(id, properties)))
 }
 
-function copyArchive({ cluster, server }: ArchivedCluster, address: string): void {
-  for (const [name, bytes] of server.contents.range({})) cluster.world.objects.store(address).set(name, bytes)
-}
-
 /** Fills a new topic with tiered storage. @returns whether any of its records has left a disk after 15 s */
 async function leavesDisks(tiered: TieredCluster, topic: string): Promise<boolean> {
   await tiered.archived.createTopic(topic, { configs: TIERED })
@@ -67,7 +63,7 @@ describe.each([
       const { archived, cluster } = tiered
       await tiered.fill()
       await cluster.stopAll()
-      copyArchive(archived, OTHER)
+      archived.copyTo(OTHER)
       await restartAll(archived, { 'archive.address': OTHER })
       expect([await leavesDisks(tiered, 'a'), await archived.problems(), await tiered.read(60)]).toEqual([true, [], numbers(60)])
       await restartAll(archived)
@@ -177,3 +173,22 @@ test('an idle cluster writes nothing and lists nothing in its intervals', () =>
     },
     { properties: { 'archive.interval.ms': '10000' } },
   ))
+
+test.each([1, 2, 3, 4])('a node that was down during a hand-over learns of it, also if it claims first (seed %i)', seed =>
+  withArchive(
+    async archived => {
+      const { cluster } = archived
+      const moved = { 'archive.address': OTHER }
+      await archived.whole()
+      await restartAll(archived, moved)
+      await cluster.stop(1)
+      await archived.sleep(5000)
+      await archived.handOver(OTHER)
+      await archived.sleep(5000)
+      await restartAll(archived, moved)
+      await archived.sleep(15_000)
+      expect(await archived.problems()).toEqual([])
+    },
+    { seed },
+  ),
+)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { Claim } from '../../../src/archive/format/claims.ts'
 import { type Found, isNewer, standingOf } from '../../../src/archive/ownership/standing.ts'
 
-const known = { id: 'a', generation: 1, sinceMs: 5 }
+const known = { id: 'a', generation: 1, sinceMs: 5, foreignEpochs: [] }
 const keptNote = { epoch: 2, sequence: 7, timeMs: 9, writerId: 'w' }
 const claim = { clusterId: 'ours', broker: {} } as Claim
 const EMPTY: Found = {
@@ -35,8 +35,9 @@ test.each([
 })
 
 test('a confirmed archive replaces the one before, and of two first ones the older counts', () => {
-  expect(isNewer({ id: 'b', generation: 2, sinceMs: 9 }, known)).toBe(true)
-  expect(isNewer({ id: 'b', generation: 1, sinceMs: 9 }, known)).toBe(false)
-  expect(isNewer({ id: 'b', generation: 1, sinceMs: 1 }, known)).toBe(true)
-  expect(isNewer({ ...known, generation: 2 }, known)).toBe(false)
+  expect(isNewer({ id: 'b', generation: 2, sinceMs: 9, foreignEpochs: [] }, known)).toBe(true)
+  expect(isNewer({ id: 'b', generation: 1, sinceMs: 9, foreignEpochs: [] }, known)).toBe(false)
+  expect(isNewer({ id: 'b', generation: 1, sinceMs: 1, foreignEpochs: [] }, known)).toBe(true)
+  expect(isNewer({ ...known, generation: 2 }, known)).toBe(true)
+  expect(isNewer({ ...known, sinceMs: 1 }, known)).toBe(false)
 })

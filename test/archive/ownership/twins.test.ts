@@ -5,6 +5,7 @@ import { newestClaim } from '../../../src/archive/format/claims.ts'
 import { parseConfig } from '../../../src/config/config.ts'
 import type { FolderCopy } from '../../../src/env/sim/storage.ts'
 import { Node } from '../../../src/node/node.ts'
+import { TIERED, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { ADDRESS, type ArchivedCluster, numbers, ONE_NODE, problemsOf, withArchive } from '../archived-cluster.ts'
 
@@ -76,3 +77,41 @@ test.each([
     { voters, properties: { 'archive.interval.ms': '10000' } },
   ),
 )
+
+test('a copy that has run without the archive takes nothing when it gets it', () =>
+  withArchive(async archived => {
+    const { cluster } = archived
+    const startCopy = (address: string) => cluster.startWith(1, { ...cluster.propertiesOf(1), 'archive.address': address }, '/copy')
+    await archived.whole()
+    await cluster.stop(1)
+    cluster.world.host(hostOf(1)).storage.putFolder('/copy', snapshot(archived))
+    await cluster.start(1)
+    await archived.sleep(3000)
+    await cluster.stop(1)
+    await startCopy('')
+    await cluster.stop(1)
+    await startCopy(ADDRESS)
+    await archived.sleep(10_000)
+    expect([await epochOf(archived), await archived.problems()]).toEqual([2, [isTwin]])
+  }, ONE_NODE))
+
+test('a node whose archive was handed over to its copy does not take it back, and keeps its records on its disk', () =>
+  withTiering(async tiered => {
+    const { archived, cluster } = tiered
+    await archived.createTopic('t', { configs: { ...TIERED, 'local.retention.bytes': '-2' } })
+    await archived.whole()
+    await cluster.stop(1)
+    cluster.world.host(hostOf(1)).storage.putFolder('/copy', snapshot(archived))
+    await cluster.start(1)
+    await archived.produce('t', numbers(60))
+    await archived.sleep(3000)
+    await cluster.stop(1)
+    await cluster.startWith(1, cluster.propertiesOf(1), '/copy')
+    await archived.handOver()
+    await archived.sleep(4000)
+    await cluster.stop(1)
+    await cluster.start(1)
+    await tiered.alter(TIERED)
+    await archived.sleep(10_000)
+    expect([tiered.log(1)!.localStartOffset, await archived.problems()]).toEqual([0, [isTwin]])
+  }))

@@ -1,25 +1,15 @@
 // A log finds its remote segments without the notes.
 import { expect, test } from 'vitest'
-import { recoverWithMetaOf } from '../../../sim/operators/directories.ts'
 import { encodeDescription, readDescription } from '../../../src/archive/format/description.ts'
 import { descriptionName } from '../../../src/archive/format/names.ts'
-import { openArchive } from '../../../src/archive/format/open.ts'
-import { verifyArchive } from '../../../src/archive/keeping/verify.ts'
-import { TIERED, type TieredCluster, withTiering } from '../../broker/tiering/tiered-cluster.ts'
+import { TIERED, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
-import { ADDRESS, type ArchivedCluster, numbers } from '../archived-cluster.ts'
+import { type ArchivedCluster, numbers } from '../archived-cluster.ts'
 
 const SHORT = { properties: { 'archive.retention.ms': '4000' } }
 const NOTES = ['notes/', 'copies/notes/']
 
 const segmentNames = async (archived: ArchivedCluster) => (await archived.names('segments/')).filter(name => name.endsWith('.log'))
-
-/** Writes to another topic until the clean-up has run several times, and checks what it has left. */
-async function outliveRetention({ archived, cluster }: TieredCluster): Promise<void> {
-  for (let count = 0; count < 15; count++) await archived.produce('other', ['x']).then(() => archived.sleep(1000))
-  const { faults } = await verifyArchive(await openArchive(cluster.clientEnv, { address: ADDRESS }), { isNewestOnly: false })
-  expect(faults).toEqual([])
-}
 
 test.each<[string, (archived: ArchivedCluster) => Promise<unknown>]>([
   ['', async () => {}],
@@ -43,7 +33,7 @@ test.each<[string, (archived: ArchivedCluster) => Promise<unknown>]>([
     await cluster.start(1)
     expect(await tiered.read(60)).toEqual(numbers(60))
     expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(60))
-    await outliveRetention(tiered)
+    await tiered.outliveRetention()
     await cluster.stop(1)
     await cluster.start(1)
     expect([await tiered.read(60), await archived.problems()]).toEqual([numbers(60), []])
@@ -59,7 +49,7 @@ test('an old copy of the directory reads its records at once, and after a hand-o
     storage.putFolder('/copy', storage.copyFolder('/data'))
     await cluster.start(1)
     await archived.produce('t', numbers(60, 1000))
-    await outliveRetention(tiered)
+    await tiered.outliveRetention()
     await cluster.stop(1)
     const startCopy = () => cluster.startWith(1, cluster.propertiesOf(1), '/copy')
     await startCopy()
@@ -103,7 +93,7 @@ test('while a log lacks a segment, the status names its offsets and the clean-up
     const putBack = archived.remove([second!.name])
     const before = await archived.names('')
     await cluster.start(1)
-    for (let count = 0; count < 15; count++) await archived.produce('other', ['x']).then(() => archived.sleep(1000))
+    await tiered.keepBusy()
     expect(await archived.problems()).toEqual([
       expect.stringContaining(`offsets ${first!.endOffset} to ${second!.endOffset - 1} of t-0 cannot`),
     ])
@@ -111,49 +101,57 @@ test('while a log lacks a segment, the status names its offsets and the clean-up
     expect(await tiered.read(60 - second!.endOffset, { offset: second!.endOffset })).toEqual(numbers(60).slice(second!.endOffset))
     putBack()
     expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(60))
-    await outliveRetention(tiered)
+    await tiered.outliveRetention()
     expect([await tiered.read(60), await archived.problems()]).toEqual([numbers(60), []])
   }, SHORT))
 
-/** Both copies of `meta` lose all that `later` does, and `ottla quorum recover` is run. */
-async function loseMetadata({ cluster }: TieredCluster, later: () => Promise<void>): Promise<void> {
-  const earlier = cluster.world.host(hostOf(1)).storage.copyFolder('/data')
-  await later()
-  await cluster.stop(1)
-  await recoverWithMetaOf(earlier, { world: cluster.world, host: hostOf(1), directory: '/data' })
-}
-
 test.each([
-  ['some records have', {}, true],
-  ['all records have', { 'local.retention.ms': '1000' }, true],
-  ['the settings of the topic are lost too, and all records have', { 'local.retention.ms': '1000' }, false],
-])('after a recovery of damaged metadata, a log takes its range from the archive if %s left the disk', (_, configs, isKnown) =>
+  ['after a hand-over to a copy, whose clean-up has deleted its segments', 'original'],
+  ['when it gets the archive back after that', 'handed back'],
+  ['at the copy of the archive with which a copy of it has run', 'staging'],
+])('a node never serves the records of its copy %s', (_, place) =>
   withTiering(async tiered => {
     const { archived, cluster } = tiered
-    await archived.createTopic('t', { configs: isKnown ? { ...TIERED, ...configs } : {} })
-    await loseMetadata(tiered, async () => {
-      await tiered.alter({ ...TIERED, ...configs })
-      await archived.produce('t', numbers(30))
-      await cluster.stop(1)
-      await cluster.start(1)
-      await archived.produce('t', numbers(30, 30))
-      await tiered.leftDisks('local.retention.ms' in configs ? 60 : 40)
-    })
-    await expect(cluster.start(1, { 'archive.address': 's3://empty' })).rejects.toThrow('only the archive can tell where t-0')
+    const { storage } = cluster.world.host(hostOf(1))
+    const address = place === 'staging' ? { 'archive.address': 's3://staging' } : {}
+    await archived.createTopic('t', { configs: TIERED })
+    await archived.whole()
+    await cluster.stop(1)
+    storage.putFolder('/copy', storage.copyFolder('/data'))
+    archived.copyTo('s3://staging')
     await cluster.start(1)
-    await archived.produce('t', numbers(5, 60))
-    await outliveRetention(tiered)
-    expect([await tiered.read(65), await archived.problems()]).toEqual([numbers(65), []])
-    expect(await archived.valuesOf(archived.partitionOf(await archived.whole(), 't'))).toEqual(numbers(65))
+    await archived.produce('t', numbers(60, 1000))
+    await tiered.leftDisks(30)
+    await cluster.stop(1)
+    await cluster.startWith(1, { ...cluster.propertiesOf(1), ...address }, '/copy')
+    if (place !== 'staging') await archived.handOver()
+    await archived.produce('t', numbers(60, 2000))
+    await tiered.leftDisks(30)
+    await tiered.keepBusy()
+    await cluster.stop(1)
+    await cluster.start(1, address)
+    if (place === 'handed back') await archived.handOver()
+    await archived.sleep(10_000)
+    await expect((async () => tiered.log(1)!.read({ offset: 0, endOffset: 1, maxBytes: 1000, minOneBatch: true }))()).rejects.toThrow(
+      'cannot be read',
+    )
+    expect(await archived.problems()).toContainEqual(expect.stringMatching(/offsets 0 to \d+ of t-0 cannot be read/))
   }, SHORT),
 )
 
-test('if a recovery has lost a whole topic with tiered storage, the archive stays as it is', () =>
-  withTiering(async tiered => {
-    const { archived, cluster } = tiered
-    await loseMetadata(tiered, () => tiered.fill())
-    const before = await archived.names('')
-    await cluster.start(1)
-    await archived.sleep(20_000)
-    expect([await archived.problems(), await archived.names('')]).toEqual([[expect.stringContaining('the recovery has lost (t)')], before])
-  }, SHORT))
+test('after a move that has left out segments, these are stored again before they leave the disk', () =>
+  withTiering(
+    async tiered => {
+      const { archived, cluster } = tiered
+      await archived.createTopic('t', { configs: { ...TIERED, 'local.retention.bytes': '-2' } })
+      await archived.produce('t', numbers(60))
+      await archived.sleep(25_000)
+      await cluster.stop(1)
+      archived.remove((await segmentNames(archived)).slice(0, 2))
+      await cluster.start(1)
+      await tiered.alter(TIERED)
+      await tiered.leftDisks(30)
+      expect([await tiered.read(60), await archived.problems()]).toEqual([numbers(60), []])
+    },
+    { properties: { 'archive.interval.ms': '10000', 'archive.verify.bytes.per.second': '0' } },
+  ))

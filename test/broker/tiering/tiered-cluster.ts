@@ -1,8 +1,11 @@
 // A simulated cluster with tiered storage, and a topic whose segments leave the disk as soon as they are archived.
+import { expect } from 'vitest'
+import { openArchive } from '../../../src/archive/format/open.ts'
+import { verifyArchive } from '../../../src/archive/keeping/verify.ts'
 import type { Admin } from '../../../src/client/api.ts'
 import { HEALTHY_STORE, type StoreFaults } from '../../../src/env/sim/objects.ts'
 import type { PartitionLog } from '../../../src/log/partition-log.ts'
-import { type ArchivedCluster, numbers, withArchive } from '../../archive/archived-cluster.ts'
+import { ADDRESS, type ArchivedCluster, numbers, withArchive } from '../../archive/archived-cluster.ts'
 import { CLIENT_PORT, type ClusterOptions, hostOf, type TestCluster } from '../../node/cluster/test-cluster.ts'
 import { RawClient } from '../../node/test-node.ts'
 
@@ -30,6 +33,18 @@ export class TieredCluster {
   leftDisks(offset: number): Promise<void> {
     const logs = () => this.cluster.nodes.flatMap(({ nodeId }) => this.log(nodeId) ?? [])
     return this.cluster.until(`offsets below ${offset} leave the disks`, () => logs().every(log => log.localStartOffset >= offset))
+  }
+
+  /** Writes to another topic for 15 s, so that a short archive.retention.ms passes several times. */
+  async keepBusy(): Promise<void> {
+    for (let count = 0; count < 15; count++) await this.archived.produce('other', ['x']).then(() => this.archived.sleep(1000))
+  }
+
+  /** As `keepBusy`, and checks what the clean-up has left. */
+  async outliveRetention(): Promise<void> {
+    await this.keepBusy()
+    const { faults } = await verifyArchive(await openArchive(this.cluster.clientEnv, { address: ADDRESS }), { isNewestOnly: false })
+    expect(faults).toEqual([])
   }
 
   log(nodeId: number, topic = 't'): PartitionLog | undefined {
