@@ -1,5 +1,5 @@
 // The operator does what the status advises, until it is quiet. Advice that would do harm is a failure:
-// - a hand-over, unless the operator has gone back to older data;
+// - a hand-over, unless the operator has gone back to older data, or the archive has lost its last notes;
 // - deleting records that are neither in a damaged object nor deleted already.
 import { descriptionName } from '../../src/archive/format/names.ts'
 import { verifyArchive } from '../../src/archive/keeping/verify.ts'
@@ -12,15 +12,15 @@ import { ANOTHER_COPY, FOREIGN_ARCHIVE, isIn, type Stretch, unreadableIn } from 
 const HESITATION_MS = 4000
 
 /** Afterwards the status is quiet, the newest moment is intact, and all receipts were read. */
-export async function followAdvice(operator: Operator, { mayHandOver }: { readonly mayHandOver: boolean }): Promise<void> {
+export async function followAdvice(operator: Operator, { handOverAt }: { readonly handOverAt: RegExp | undefined }): Promise<void> {
   const { clock } = operator.env
   const firstSeenMs = new Map<string, number>()
-  let handOversLeft = mayHandOver ? 1 : 0
+  let handOversLeft = 1
   const act = async (alarms: readonly string[]): Promise<void> => {
     for (const alarm of alarms) if (!firstSeenMs.has(alarm)) firstSeenMs.set(alarm, clock.now())
     const lasting = alarms.filter(alarm => clock.now() - firstSeenMs.get(alarm)! >= HESITATION_MS)
     if (lasting.length === 0) return
-    if (handOversLeft > 0 && lasting.some(alarm => ANOTHER_COPY.test(alarm))) {
+    if (handOversLeft > 0 && lasting.some(alarm => handOverAt?.test(alarm))) {
       handOversLeft--
       await takeArchive(operator)
     } else await deleteUnreadable(operator, unreadableIn(lasting))

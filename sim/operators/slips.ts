@@ -11,6 +11,7 @@ import { bringBackOneDirectory, bringBackOnlyDirectory, recoverMetadata } from '
 import { restoreAtLast } from './last-restore.ts'
 import { damageSpareObject, damageTieredSegment, loseNoteAndCrash } from './objects.ts'
 import type { Operator } from './operator.ts'
+import { ANOTHER_COPY, FOREIGN_ARCHIVE } from './status.ts'
 import { startTwin } from './twin.ts'
 
 interface Slip {
@@ -19,6 +20,8 @@ interface Slip {
   readonly nodes?: 'one' | 'three or more'
   /** The slip may cost records or metadata. So it waits until the simulation's own clients, which tolerate no loss, have ended. */
   readonly loses?: 'records' | 'the newest state'
+  /** An archive that lacks its last notes looks like an older copy of itself, so the status may ask for a hand-over. */
+  readonly looksOlder?: true
 }
 
 export const SLIPS = {
@@ -33,7 +36,7 @@ export const SLIPS = {
   twin: { make: startTwin },
   'damaged-object': { make: damageSpareObject },
   'damaged-segment': { make: damageTieredSegment, loses: 'records' },
-  'lost-note': { make: loseNoteAndCrash },
+  'lost-note': { make: loseNoteAndCrash, looksOlder: true },
 } as const satisfies Record<string, Slip>
 
 export type SlipName = keyof typeof SLIPS
@@ -87,12 +90,12 @@ async function play(operator: Operator, name: SlipName): Promise<void> {
   await labelled(`after ${name}`, recover(operator, slip))
 }
 
-async function recover(operator: Operator, { loses }: Slip): Promise<void> {
-  await followAdvice(operator, { mayHandOver: loses === 'the newest state' })
+async function recover(operator: Operator, { loses, looksOlder }: Slip): Promise<void> {
+  await followAdvice(operator, { handOverAt: looksOlder ? FOREIGN_ARCHIVE : loses === 'the newest state' ? ANOTHER_COPY : undefined })
   // A clean-up may delete what the slip has left unnamed. The last restore finds that out, since nodes read from their caches.
   await operator.linger()
   await operator.stopWriting()
-  await followAdvice(operator, { mayHandOver: false })
+  await followAdvice(operator, { handOverAt: undefined })
 }
 
 function fits({ nodes }: Slip, count: number): boolean {

@@ -13,6 +13,9 @@ import { releasesWith } from './releases.ts'
 import { readServices, type Services, WITH_ACLS } from './services.ts'
 import { offsetOf, readCommitted, TIERING, type TieredFacts, writeTiered } from './tiered.ts'
 
+/** The node lives on the day of the recording, and its client today. */
+const TAKES_TODAY = { 'log.message.timestamp.after.max.ms': String(Number.MAX_SAFE_INTEGER) }
+
 interface Facts {
   readonly contents: Contents
   readonly services: Services
@@ -51,7 +54,7 @@ describe.each(releasesWith('archive.directory.gz'))('release %s', release => {
         const archive = join(root, 'archive')
         const complaints: string[] = []
         const logger: Logger = { log: (level, event) => void (/warn|error/.test(level) && complaints.push(event)) }
-        const config = { ...KEEP, ...TIERING, 'archive.address': archive }
+        const config = { ...KEEP, ...TIERING, ...TAKES_TODAY, 'archive.address': archive }
         await using node = await startNodeBehind(onTheDay(facts), { dataDirectory: join(root, 'data'), port: 0, config, logger })
         const { bootstrapServers } = node
         await using kafka = new Kafka({ bootstrapServers })

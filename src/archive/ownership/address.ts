@@ -30,7 +30,7 @@ export class ArchiveAddress {
   /** When the last survey began. */
   #surveyedAt = Number.NEGATIVE_INFINITY
   /** The result of the last survey that has ended; undefined if it has failed. */
-  #surveyed: Pick<Survey, 'standing' | 'highestEpoch'> | undefined
+  #surveyed: Pick<Survey, 'standing' | 'highestEpoch' | 'hasKeptClaim'> | undefined
 
   constructor(env: Env, o: AddressOptions) {
     this.#env = env
@@ -51,9 +51,9 @@ export class ArchiveAddress {
     return this.#surveyed !== undefined && this.#standing !== 'empty' && this.#standing !== 'new'
   }
 
-  /** True if logs may look for their segments here. A copy of the archive may have segments of another copy of the cluster. */
+  /** True if logs may look for their segments here. Without the kept claim, these may be of another copy of the cluster. */
   get isSearched(): boolean {
-    return this.hasArchive && (this.#standing === 'own' || this.#standing === 'handed over')
+    return this.hasArchive && (this.#standing === 'own' || this.#standing === 'handed over' || this.#surveyed!.hasKeptClaim)
   }
 
   /** True if the last survey has found the cluster's archive, whatever a writer says. */
@@ -97,7 +97,7 @@ export class ArchiveAddress {
       // Otherwise a writer has spoken meanwhile.
       if (this.#standing === before.standing && this.known === before.known) this.#standing = standing
       if (found.claim?.clusterId === clusterId) checkKeyOf(stores, found.claim)
-      this.#surveyed = { standing, highestEpoch: found.highestEpoch }
+      this.#surveyed = { ...found, standing }
       return { ...found, standing }
     } catch (error) {
       this.#surveyed = undefined
@@ -123,7 +123,7 @@ export class ArchiveAddress {
     await this.learn(known)
     if (isConfirmed && known?.id === this.known?.id) this.#standing = 'own'
     else if (this.#standing !== 'older copy') this.#standing = 'another'
-    this.#surveyed = { standing: this.#surveyed?.standing ?? this.#standing, highestEpoch: epoch }
+    this.#surveyed = { standing: this.#standing, hasKeptClaim: false, ...this.#surveyed, highestEpoch: epoch }
   }
 
   /**

@@ -81,6 +81,10 @@ async function whyRefused(stores: ArchiveStores, claimant: Claimant, claim: Clai
   if (hasMet(claim, later)) return undefined
   // A writer of release 0.3.0 answers no question, but may have stored notes meanwhile.
   if (!isAlive) return o.isKnown && (await hasUnknownNotes(stores, claim, later)) ? olderData : undefined
+  // The writer is a broker of this cluster which this one cannot reach. In a twin, the controller fences it soon.
+  const { incarnationId, fenced } = image.brokers.get(broker.nodeId) ?? {}
+  if (incarnationId === broker.incarnationId && !fenced)
+    throw new EnvError('EBUSY', `broker ${broker.nodeId} writes to ${stores.plain.address}`)
   const cause = `${otherCopy}, and ran when this one started`
   await memory.change({ refusal: { epoch, writerId, cause } })
   return cause

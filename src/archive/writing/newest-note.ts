@@ -65,7 +65,10 @@ export class NewestNote {
     return this.#inTurn(async () => {
       const { plain, store } = this.#o.stores
       const { moment: found } = await findMoment(store)
-      const isOurs = found?.note.clusterId === claim.clusterId && !(await isHandedOver(plain, found.note.epoch, claim.epoch))
+      const isOurs =
+        found?.note.clusterId === claim.clusterId &&
+        (await isOwn(plain, found.note)) &&
+        !(await isHandedOver(plain, found.note.epoch, claim.epoch))
       const [listed, own] = [isOurs ? found : undefined, this.#moment ?? (await this.#readKept())]
       const isOwnNewer = own !== undefined && (listed === undefined || compareStamps(own.note, listed.note) > 0)
       await this.#set((isOwnNewer ? await this.#readable(own) : undefined) ?? listed ?? null)

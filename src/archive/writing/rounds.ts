@@ -11,12 +11,13 @@ import { type CatalogueChanges, type PartitionExtent, partitionIn, type Readonly
 import type { Claim } from '../format/claims.ts'
 import { putTwice } from '../format/envelope.ts'
 import { encodeMetadata, type Protection } from '../format/metadata.ts'
-import { compareStamps, metadataName, nameOf, noteName, randomId, stampOf } from '../format/names.ts'
+import { compareStamps, copyName, metadataName, nameOf, noteName, randomId, stampOf } from '../format/names.ts'
 import { encodeNote, IDLE_NOTE_MS, lastWholeOf, type Note, type NoteHeader } from '../format/notes.ts'
 import { type ArchiveStores, removedTopicsOf } from '../format/open.ts'
+import { deleteAll } from '../keeping/clean-up.ts'
 import type { ArchiveAddress } from '../ownership/address.ts'
 import type { ToldArchive } from '../ownership/standing.ts'
-import { isInForce } from './fencing.ts'
+import { isInForce, isOwn } from './fencing.ts'
 import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
 import type { NewestNote } from './newest-note.ts'
 import { archivedPartitionsOf, asFull, changesOf, keysOf } from './next-note.ts'
@@ -119,7 +120,11 @@ export class Rounds {
     if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
     if (note !== undefined) {
       await putTwice(stores.store, noteName(note), encodeNote(note))
-      if (!(await isInForce(stores, this.#claim))) return { type: 'replaced' }
+      if (!(await isInForce(stores, this.#claim))) {
+        // A drive was mounted meanwhile, so the note has gone to another archive.
+        if (!(await isOwn(stores.plain, this.#claim))) await deleteAll(stores.store, [copyName(noteName(note)), noteName(note)])
+        return { type: 'replaced' }
+      }
       await newest.add(note)
     }
     return { type: 'confirmed', newest: newest.moment!.note }
