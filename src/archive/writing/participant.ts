@@ -12,7 +12,7 @@ import type { ArchiveAddress } from '../ownership/address.ts'
 import type { ArchiveMemory } from '../ownership/memory.ts'
 import type { Copier } from './copier.ts'
 import { cutAtHighWatermarks, cutAtPause, type PartitionEnd } from './cut.ts'
-import { type ClaimId, checkSameStore, checkWriter, isSameClaim } from './fencing.ts'
+import { type ClaimId, checkSameStore, checkWriter, isOwn, isSameClaim } from './fencing.ts'
 import { type Copied, partitionSetOf, type RoundId, type StepRequest, type Steps } from './messages.ts'
 import type { NewestNote } from './newest-note.ts'
 import type { Problems } from './problems.ts'
@@ -95,6 +95,14 @@ export class Participant {
     this.#round = undefined
   }
 
+  /** A writer that was cut off from this node may have been taken for a twin. */
+  async #withdrawRefusal(writer: ClaimId): Promise<void> {
+    const { memory, stores } = this.#parts
+    const { refusal } = memory.facts
+    if (refusal !== undefined && refusal.epoch <= writer.epoch && (await isOwn(stores.plain, refusal)))
+      await memory.change({ refusal: undefined })
+  }
+
   async #begin(request: Steps['begin']['request']): Promise<Steps['begin']['answer'] | undefined> {
     const { stores, address, newest, copier } = this.#parts
     const { round: id, sequence } = request
@@ -104,6 +112,7 @@ export class Participant {
     if (!isKnown || !address.hasArchive || address.isConfirmed !== (request.archive?.isConfirmed ?? address.isConfirmed)) {
       if (!(await checkWriter(stores, id))) return undefined
       await (request.archive === undefined ? address.survey() : address.follow(request.archive, id.epoch))
+      await this.#withdrawRefusal(id)
     }
     if (!isKnown) this.wholeAtMs = 0
     if (address.isConfirmed && request.damaged !== undefined) await this.#parts.memory.change({ damaged: request.damaged })

@@ -2,8 +2,10 @@
 import { expect, test } from 'vitest'
 import { openBrokerArchive } from '../../../src/archive/broker-archive.ts'
 import { newestClaim } from '../../../src/archive/format/claims.ts'
+import { ArchiveMemory } from '../../../src/archive/ownership/memory.ts'
 import { parseConfig } from '../../../src/config/config.ts'
 import type { FolderCopy } from '../../../src/env/sim/storage.ts'
+import { openMeta } from '../../../src/node/directory/meta/open-meta.ts'
 import { Node } from '../../../src/node/node.ts'
 import { TIERED, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
@@ -77,6 +79,29 @@ test.each([
     { voters, properties: { 'archive.interval.ms': '10000' } },
   ),
 )
+
+test('a node that took a cut-off writer for a twin forgets that when they meet', () =>
+  withArchive(
+    async archived => {
+      const { cluster } = archived
+      await archived.createTopic('t')
+      await archived.whole()
+      const { epoch, writerId } = (await newestClaim(archived.store)).claim!
+      const withMemory = async <T>(use: (memory: ArchiveMemory) => T) => {
+        await cluster.stop(3)
+        const meta = await openMeta(cluster.world.restart(hostOf(3)), { directory: '/data', whenFull: () => {} })
+        const result = await use(await ArchiveMemory.open(meta))
+        await meta.close()
+        cluster.world.crash(hostOf(3), { power: false })
+        await cluster.start(3)
+        return result
+      }
+      await withMemory(memory => memory.change({ refusal: { epoch, writerId } }))
+      await archived.sleep(10_000)
+      expect(await withMemory(memory => memory.facts.refusal)).toBeUndefined()
+    },
+    { voters: [1, 2, 3] },
+  ))
 
 test('a copy that has run without the archive takes nothing when it gets it', () =>
   withArchive(async archived => {
