@@ -53,6 +53,7 @@ replicas, the largest lag and the fullest disk. Below are traffic, latency, grou
 | \`ottla_disk_free_bytes < 1e9\` | the disk is nearly full |
 | \`process_open_fds / process_max_fds > 0.8\` | a node will soon be unable to open files or accept connections |
 | \`ottla_disk_slow == 1\` | a slow disk delays the partitions that have a replica on it |
+| \`ottla_archive_failing == 1 or ottla_archive_whole_age_seconds == -1 or ottla_archive_whole_age_seconds > 300\` | there is no current backup, or tiered records cannot be read. Give it \`for: 5m\` |
 | \`ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400\` | a certificate ends within two weeks |
 
 ## All metrics

@@ -6,7 +6,7 @@ import { verifyArchive } from '../../src/archive/keeping/verify.ts'
 import { handOver } from '../../src/archive/writing/fencing.ts'
 import { nameOf } from '../budget/judge.ts'
 import type { ArchivedStretch, Operator } from './operator.ts'
-import { ANOTHER_COPY, FOREIGN_ARCHIVE, isIn, type Stretch, unreadableIn } from './status.ts'
+import { ANOTHER_COPY, FOREIGN_ARCHIVE, isIn, LOST_SETTINGS, type Stretch, unreadableIn } from './status.ts'
 
 /** An operator acts on a sentence that has stood for this time. Until then the cluster may still mend the cause. */
 const HESITATION_MS = 4000
@@ -20,7 +20,10 @@ export async function followAdvice(operator: Operator, { handOverAt }: { readonl
     for (const alarm of alarms) if (!firstSeenMs.has(alarm)) firstSeenMs.set(alarm, clock.now())
     const lasting = alarms.filter(alarm => clock.now() - firstSeenMs.get(alarm)! >= HESITATION_MS)
     if (lasting.length === 0) return
-    if (handOversLeft > 0 && lasting.some(alarm => handOverAt?.test(alarm))) {
+    if (lasting.some(alarm => LOST_SETTINGS.exec(alarm)?.[1] === operator.receipts.topic)) {
+      operator.say('the operator turns tiered storage on again')
+      await operator.withClient(kafka => operator.receipts.tier(kafka))
+    } else if (handOversLeft > 0 && lasting.some(alarm => handOverAt?.test(alarm))) {
       handOversLeft--
       await takeArchive(operator)
     } else await deleteUnreadable(operator, unreadableIn(lasting))

@@ -6,6 +6,7 @@ import type { ClusterNode } from '../../src/simulation/cluster/node.ts'
 
 export const FOREIGN_ARCHIVE = /is not the archive that this cluster had/
 export const ANOTHER_COPY = /another copy of this cluster's data directories/
+export const LOST_SETTINGS = /config set --topic (\S+) remote\.storage\.enable=true/
 export const UNREADABLE = /offsets (\d+) to (\d+) of (\S+)-(\d+) cannot be read/
 /** A node that is killed or paused does not answer. */
 const ANSWER_MS = 500

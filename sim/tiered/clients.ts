@@ -112,7 +112,8 @@ export async function readOrders(scene: Scene, target: TopicPartition, range: { 
       }
     }
   } catch (error) {
-    if (!(error instanceof KafkaError && error.code === OFFSET_OUT_OF_RANGE && isDeleted(scene, name, offset))) throw error
+    const isExplained = isDeleted(scene, name, offset) || scene.clock.now() < scene.staleUntilMs
+    if (!(error instanceof KafkaError && error.code === OFFSET_OUT_OF_RANGE && isExplained)) throw error
   }
   await consumer.close()
 }

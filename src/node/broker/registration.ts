@@ -1,6 +1,7 @@
 // The registration of a broker: it registers with the controller, sends heartbeats, is fenced and unfenced, and asks to stop.
 // Each answered heartbeat extends a lease. Only under this lease, the broker acknowledges records for the partitions that it leads. The
 // lease counts from the time when the heartbeat was sent, so it ends before the controller may give the partitions to another broker.
+// Only a lease from a controller that has lost its majority, and does not know it yet, may last longer. The in-sync set covers that case.
 // After the machine was suspended, the lease counts as ended until the next answer, because its monotonic clock stood still.
 // Source: KIP-631, kafka.server.BrokerLifecycleManager.
 // Difference from Kafka: a broker stops when the metadata log shows that another process has registered with its id.
