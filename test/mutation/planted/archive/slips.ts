@@ -14,6 +14,13 @@ export const ARCHIVE_MUTANTS: readonly Mutant[] = [
     file: 'src/archive/tiered/remote-segments.ts',
     text: 'keptOffset: isConfirmed ? (firstDamaged?.baseOffset ?? notedOffset) : 0,',
     replacement: 'keptOffset: notedOffset,',
+    also: [
+      {
+        file: 'src/archive/broker-archive.ts',
+        text: 'this.#isNoteKept ? this.partitionOf(id) : undefined',
+        replacement: 'this.partitionOf(id)',
+      },
+    ],
     caughtBy: 'tiered seeds',
   },
   {
