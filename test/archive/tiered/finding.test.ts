@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { encodeDescription, readDescription } from '../../../src/archive/format/description.ts'
 import { descriptionName } from '../../../src/archive/format/names.ts'
+import { findSegments } from '../../../src/archive/tiered/search.ts'
 import { TIERED, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { type ArchivedCluster, numbers } from '../archived-cluster.ts'
@@ -81,6 +82,22 @@ test('the segments of another history are not taken for those of the log', () =>
     archived.remove(NOTES)
     await cluster.start(1)
     expect(await tiered.read(60)).toEqual(numbers(60))
+  }))
+
+test('a segment that is found by its name counts only as far as its leader epochs agree with those of the log', () =>
+  withTiering(async tiered => {
+    await tiered.fill()
+    const { topicId, partition, log } = tiered.cluster
+      .node(1)
+      .broker.replicas.all()
+      .find(({ topic }) => topic === 't')!
+    const place = { topicId, partition, startOffset: 0, endOffset: 30, before: undefined, isOwnEpoch: () => true, nowMs: 0 }
+    const foundUpTo = async (epochs: typeof log.epochs.entries) =>
+      (await findSegments(tiered.archived.store, { ...place, epochs, examined: new Map() })).at(-1)?.extent.endOffset
+    const [first] = log.epochs.entries
+    expect(await foundUpTo([first!])).toBe(30)
+    expect(await foundUpTo([first!, { epoch: first!.epoch + 1, startOffset: 7 }])).toBe(7)
+    expect(await foundUpTo([{ epoch: first!.epoch + 1, startOffset: 0 }])).toBeUndefined()
   }))
 
 test('while a log lacks a segment, the status names its offsets and the clean-up deletes nothing', () =>
