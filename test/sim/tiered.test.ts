@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { simulateTiered } from '../../sim/tiered/simulation.ts'
 
-test.each([1, 2])(
+test.each([3, 4])(
   'seed %i: records that have left the disks are read whole, through faults of nodes and of the store',
   async seed => {
     const { failure, counts } = await simulateTiered(seed, { slip: 'none' })

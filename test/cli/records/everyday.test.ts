@@ -92,7 +92,7 @@ test('settings take durations and sizes with units', async () => {
 })
 
 test('a secret setting is not printed back', async () => {
-  const set = (...more: string[]) => broker.done(['config', 'set', '--brokers', 'my.plugin.password=hunter2', ...more])
-  expect(await set()).toBe('my.plugin.password is now (hidden).\n')
-  expect(jsonLines(await set('--json'))).toMatchObject([{ value: '(hidden)' }])
+  const set = (...more: string[]) => ottla(broker.at('config', 'set', '--brokers', 'my.plugin.password=hunter2', ...more))
+  expect(await set()).toMatchObject({ code: 0, out: 'my.plugin.password is now (hidden).\n', err: expect.not.stringContaining('hunter2') })
+  expect(jsonLines((await set('--json')).out)).toMatchObject([{ value: '(hidden)' }])
 })
