@@ -89,7 +89,7 @@ test('a node that took a cut-off writer for a twin forgets that when they meet',
       const { epoch, writerId } = (await newestClaim(archived.store)).claim!
       const withMemory = async <T>(use: (memory: ArchiveMemory) => T) => {
         await cluster.stop(3)
-        const meta = await openMeta(cluster.world.restart(hostOf(3)), { directory: '/data', whenFull: () => {} })
+        const meta = await openMeta(cluster.world.restart(hostOf(3)), { directory: '/data', whenFull: async () => false })
         const result = await use(await ArchiveMemory.open(meta))
         await meta.close()
         cluster.world.crash(hostOf(3), { power: false })
