@@ -14,28 +14,28 @@ export function pasted(word: string): string {
 }
 
 let readerGone = false
-let endsWithReader = true
-let endsWithOutput = true
+/** The process ends if its output fails, except for the failures that it outlives. */
+let outlives: 'nothing' | 'the reader' | 'all' = 'nothing'
 let fitsTerminal = true
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (!endsWithOutput) return
+  if (outlives === 'all') return
   // The reader has ended, for example in `ottla consume … | head -1`.
   if (error.code !== 'EPIPE') {
     warn(`ottla: standard output: ${error.message}`)
     process.exit(1)
   }
   readerGone = true
-  if (endsWithReader) process.exit(typeof process.exitCode === 'number' ? process.exitCode : 0)
+  if (outlives === 'nothing') process.exit(typeof process.exitCode === 'number' ? process.exitCode : 0)
 })
 
 /** Lets the process continue after the reader of its output has ended. For commands that have to clean up first. */
 export function outliveReader(): void {
-  endsWithReader = false
+  if (outlives === 'nothing') outlives = 'the reader'
 }
 
 /** Lets the process continue if its output cannot be written, because the disk is full or the reader is gone. For nodes. */
 export function outliveOutput(): void {
-  endsWithOutput = false
+  outlives = 'all'
   process.stderr.on('error', () => {})
 }
 
