@@ -19,7 +19,7 @@ const MOST_MESSAGES = 64
 const SOME_ID = 999_999_999
 
 /**
- * Reads a schema of Avro, Protobuf or JSON. Of several messages of Protobuf, the first one is taken that all lines fit.
+ * Reads a schema of Avro, Protobuf or JSON. A Protobuf file uses its first message that all lines fit.
  * @throws SampleError if the schema is not valid, or a line does not fit it
  */
 export function inputSchema(text: string, sample: readonly SampleLine[]): InputSchema {
