@@ -111,6 +111,7 @@ export class ClusterTroubles {
       case 'cut':
       case 'disconnect':
       case 'slowLink':
+      case 'lossyLink':
         this.#cluster.apply({ ...trouble, host: victim.name, peers: this.#others(victim, 'from' in trouble ? trouble.from : 'nodes') })
         break
       default:

@@ -24,6 +24,9 @@ const FIRST_FREE_PORT = 40_000
 const FIRST_CLIENT_PORT = 50_000
 /** Longest time in milliseconds until a kernel resends bytes that were not acknowledged. */
 const RESEND_MS = 1000
+/** Linux resends a lost segment after this time, and doubles the time with each further loss, up to the second value. */
+const FIRST_RETRANSMISSION_MS = 200
+const LAST_RETRANSMISSION_MS = 120_000
 const OWN_NAMES = new Set(['localhost', '127.0.0.1', '::1'])
 const ALL_INTERFACES = new Set(['0.0.0.0', '::', ''])
 
@@ -53,9 +56,11 @@ export class SimNetwork {
   /** Cut links, by "from→to". */
   readonly #cuts = new Map<string, Cut>()
   readonly #delays = new Map<string, LinkDelay>()
+  /** Share of the segments that a link loses. */
+  readonly #losses = new Map<string, number>()
   /** Data that waits at a cut link, by connection. After the cut, the sender's kernel resends it. */
   readonly #held = new Map<string, Map<object, (() => void)[]>>()
-  /** Connections of a healed link whose kernels have not resent yet. Data sent meanwhile waits behind the resent data. */
+  /** Connections whose kernels have not resent yet, after a cut or a loss. Data sent meanwhile waits behind the resent data. */
   readonly #resending = new Map<object, (() => void)[]>()
   /** Sockets of machines that disappeared silently. The other ends do not know that these connections are over. */
   readonly #silentlyGone = new Map<SimHost, SimSocket[]>()
@@ -94,10 +99,7 @@ export class SimNetwork {
         continue
       }
       this.#resending.set(connection, arrivals)
-      this.world.schedule(resendMs === 0 ? 0 : this.random.fraction() * resendMs, 'resent', () => {
-        this.#resending.delete(connection)
-        for (const arrive of arrivals) this.#passOrHold(from, to, connection, arrive)
-      })
+      this.world.schedule(resendMs === 0 ? 0 : this.random.fraction() * resendMs, 'resent', () => this.#resend(from, to, connection))
     }
   }
 
@@ -107,6 +109,7 @@ export class SimNetwork {
       this.heal(from!, to!, options)
     }
     this.#delays.clear()
+    this.#losses.clear()
   }
 
   isCut(from: string, to: string): boolean {
@@ -117,6 +120,15 @@ export class SimNetwork {
   slow(from: string, to: string, delay: LinkDelay | undefined): void {
     if (delay === undefined) this.#delays.delete(linkOf(from, to))
     else this.#delays.set(linkOf(from, to), delay)
+  }
+
+  /**
+   * Loses a share of the segments from one host to the other; 0 ends the loss. As in TCP, no byte is missing at the receiver:
+   * the connection stands still until the lost segment is resent and gets through.
+   */
+  lose(from: string, to: string, share: number): void {
+    if (share === 0) this.#losses.delete(linkOf(from, to))
+    else this.#losses.set(linkOf(from, to), share)
   }
 
   /** Resets every connection between the two hosts at both ends. @returns the number of connections */
@@ -164,7 +176,33 @@ export class SimNetwork {
     link: { readonly from: SimHost; readonly to: SimHost; readonly time: number; readonly kind: string; readonly connection: object },
     arrive: () => void,
   ): void {
-    this.world.scheduleAt(link.time, link.kind, () => this.#passOrHold(link.from.name, link.to.name, link.connection, arrive))
+    const { from, to, connection } = link
+    this.world.scheduleAt(link.time, link.kind, () => {
+      if (this.#loses(from.name, to.name) && !this.#resending.has(connection)) {
+        this.#resending.set(connection, [])
+        this.#retransmit(from.name, to.name, connection, FIRST_RETRANSMISSION_MS)
+      }
+      this.#passOrHold(from.name, to.name, connection, arrive)
+    })
+  }
+
+  /** Draws whether the link loses a segment. A cut link loses none: it holds them. */
+  #loses(from: string, to: string): boolean {
+    const share = this.#losses.size === 0 ? undefined : this.#losses.get(linkOf(from, to))
+    return share !== undefined && !this.isCut(from, to) && this.random.chance(share)
+  }
+
+  #retransmit(from: string, to: string, connection: object, afterMs: number): void {
+    this.world.schedule(afterMs, 'resent', () => {
+      if (this.#loses(from, to)) this.#retransmit(from, to, connection, Math.min(2 * afterMs, LAST_RETRANSMISSION_MS))
+      else this.#resend(from, to, connection)
+    })
+  }
+
+  #resend(from: string, to: string, connection: object): void {
+    const arrivals = this.#resending.get(connection)!
+    this.#resending.delete(connection)
+    for (const arrive of arrivals) this.#passOrHold(from, to, connection, arrive)
   }
 
   #passOrHold(from: string, to: string, connection: object, arrive: () => void): void {

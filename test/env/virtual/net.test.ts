@@ -174,6 +174,46 @@ test('a slow link delays only its own direction, and keeps the order of a connec
   expect(accepted('b')[0]!.text).toContain('again')
 })
 
+describe('a lossy link', () => {
+  test('stalls a connection for 200 ms, twice as long after each further loss, and only in its own direction', async () => {
+    const { world, accepted } = await three(7)
+    const ab = await world.run(() => connect(world, 'a', 'b'))
+    const ba = accepted('b')[0]!
+    world.network.lose('a', 'b', 0.3)
+    const stalls: number[] = []
+    for (let sent = 1; sent <= 300; sent++) {
+      const sentAt = world.now
+      write(ab, 'x')
+      write(ba, 'y')
+      await world.runFor(10)
+      expect(ab.text).toHaveLength(sent)
+      while (ba.text.length < sent) await world.step()
+      stalls.push(Math.round((world.now - sentAt) / 100) * 100)
+    }
+    expect([...new Set(stalls)].sort((a, b) => a - b).slice(0, 4)).toEqual([0, 200, 600, 1400])
+    expect(stalls.filter(ms => ms > 0).length / stalls.length).toBeCloseTo(0.3, 1)
+  })
+
+  test.each([1, 2, 3, 4, 5])('delivers every byte in order, also across a cut (seed %d)', async seed => {
+    const { world, accepted } = await three(seed)
+    const ab = await world.run(() => connect(world, 'a', 'b'))
+    world.network.lose('a', 'b', 0.4)
+    const words = Array.from({ length: 200 }, (_, i) => `${i} `)
+    for (const [i, word] of words.entries()) {
+      if (i % 40 === 10) world.network.cut('a', 'b')
+      if (i % 40 === 20) world.network.heal('a', 'b', { resendMs: 300 })
+      write(ab, word)
+      await world.runFor(15)
+    }
+    world.network.healAll()
+    await world.runFor(5000)
+    expect(accepted('b')[0]!.text).toBe(words.join(''))
+    write(ab, 'again')
+    await world.runFor(10)
+    expect(accepted('b')[0]!.text).toContain('again')
+  })
+})
+
 test('a paused host runs its delayed events in their original order', async () => {
   const world = new SimWorld(8, { timerLateMs: 0 })
   const { clock } = world.env('alpha')

@@ -15,6 +15,7 @@ export type HostFault = { readonly host: string } & (
   /** The connections with the peers are reset, or a firewall forgets them. @see SimNetwork.forget */
   | { readonly type: 'disconnect'; readonly peers: readonly string[]; readonly way: 'reset' | 'forget' | 'half-open' }
   | SlowLink
+  | LossyLink
   | { readonly type: 'slowDisk'; readonly factor: number; readonly ms: number }
   /** The wall clock is off by `offsetMs` from now on. */
   | { readonly type: 'clockJump'; readonly offsetMs: number }
@@ -38,6 +39,17 @@ interface SlowLink {
   readonly peers: readonly string[]
   readonly delayMs: number
   readonly jitterMs: number
+  readonly ms: number
+}
+
+/** The links between the host and its peers lose segments. @see SimNetwork.lose */
+interface LossyLink {
+  readonly type: 'lossyLink'
+  readonly peers: readonly string[]
+  readonly inward: boolean
+  readonly outward: boolean
+  /** Share of the segments that are lost, below 1. */
+  readonly share: number
   readonly ms: number
 }
 
@@ -98,6 +110,14 @@ export function applyHostFault(world: SimWorld, fault: HostFault): void {
       for (const [from, to] of links) network.slow(from, to, fault)
       healAfter(world, fault.ms, () => {
         for (const [from, to] of links) network.slow(from, to, undefined)
+      })
+      break
+    }
+    case 'lossyLink': {
+      const links = linksOf(fault, fault)
+      for (const [from, to] of links) network.lose(from, to, fault.share)
+      healAfter(world, fault.ms, () => {
+        for (const [from, to] of links) network.lose(from, to, 0)
       })
       break
     }
