@@ -3,12 +3,14 @@
 //   probe read BOOTSTRAP TOPIC PARTITIONS COUNT      reads all partitions from the start until COUNT records have arrived
 //   probe mock COUNT                                 COUNT tests with librdkafka's mock cluster: a new topic and group, 10 records in and out
 //   probe flood PORT FILE COUNT                      sends the request in FILE COUNT times to this machine, without librdkafka
-// Prints one line of JSON. Build: gcc -O2 -o probe probe.c -lrdkafka
+//   probe failover BOOTSTRAP                         talks with ../load/failover.ts, which describes its lines
+// The others print one line of JSON. Build: gcc -O2 -o probe probe.c -lrdkafka
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,8 @@
 
 #define WARM_UP 200
 #define FLOOD_DEPTH 5
+#define WRITING_BEFORE_US 400e3
+#define RECORDS_AFTER 10
 
 static char why[512];
 
@@ -111,6 +115,45 @@ static void latency(const char *bootstrap, const char *name, int count, size_t b
   qsort(took, count, sizeof(double), by_size);
   printf("{\"count\":%d,\"p50\":%.1f,\"p99\":%.1f,\"p999\":%.1f,\"max\":%.1f}\n", count, took[count / 2], took[(int)(count * 0.99)],
          took[(int)(count * 0.999)], took[count - 1]);
+}
+
+// -------------------------------------------------------------------------------------------------------------------------- failover
+
+// Returns the microseconds until the record was acknowledged.
+static double write_one(rd_kafka_t *producer, rd_kafka_topic_t *to) {
+  static char value[100];
+  double begun = now_us();
+  delivered = 0;
+  if (rd_kafka_produce(to, 0, 0, value, sizeof value, NULL, 0, NULL) != 0) fail("produce", rd_kafka_err2str(rd_kafka_last_error()));
+  while (!delivered) rd_kafka_poll(producer, 1000);
+  return now_us() - begun;
+}
+
+static void failover(const char *bootstrap) {
+  struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+  char line[256];
+  // With a buffer, poll would miss a line that was read ahead.
+  setvbuf(stdin, NULL, _IONBF, 0);
+  setvbuf(stdout, NULL, _IOLBF, 0);
+  while (fgets(line, sizeof line, stdin) != NULL) {
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    set(conf, "enable.idempotence", "true");
+    rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
+    rd_kafka_t *producer = client(RD_KAFKA_PRODUCER, conf, bootstrap);
+    rd_kafka_topic_t *to = topic_of(producer, strtok(line, "\n"));
+    write_one(producer, to);
+    for (double begun = now_us(); now_us() - begun < WRITING_BEFORE_US;) write_one(producer, to);
+    printf("writing\n");
+    double longest = 0;
+    for (int after = 0; after < RECORDS_AFTER; after += poll(&input, 1, 0) > 0) {
+      double took = write_one(producer, to);
+      if (took > longest) longest = took;
+    }
+    if (fgets(line, sizeof line, stdin) == NULL) return;
+    printf("%.3f\n", longest / 1e3);
+    rd_kafka_topic_destroy(to);
+    rd_kafka_destroy(producer);
+  }
 }
 
 // ------------------------------------------------------------------------------------------------------------------------------ read
@@ -208,6 +251,7 @@ int main(int argc, char **argv) {
   else if (argc == 6 && strcmp(argv[1], "read") == 0) read_all(argv[2], argv[3], atoi(argv[4]), atol(argv[5]));
   else if (argc == 3 && strcmp(argv[1], "mock") == 0) mock_tests(atoi(argv[2]));
   else if (argc == 5 && strcmp(argv[1], "flood") == 0) flood(atoi(argv[2]), argv[3], atoi(argv[4]));
+  else if (argc == 3 && strcmp(argv[1], "failover") == 0) failover(argv[2]);
   else fail("arguments", "see the head of probe.c");
   // Exits without closing the client, which would take seconds.
   fflush(stdout);

@@ -1,7 +1,7 @@
 // A partition as clients see it (Metadata, DescribeTopicPartitions). It equals the state in the metadata log, except that a leader is
 // hidden while clients cannot reach it, or while this broker is the leader and does not serve the partition yet.
 import type { PartitionImage, TopicImage } from '../metadata/image/image.ts'
-import { LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND, NONE } from '../protocol/errors.ts'
+import { LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND, NONE, NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
 import type { Broker } from './broker.ts'
 
 export interface PartitionView {
@@ -26,6 +26,18 @@ export function viewOf(broker: Broker, topic: TopicImage, state: PartitionImage,
     isrNodes: state.isr,
     offlineReplicas: state.replicas.every(id => isAlive(broker, id)) ? NOBODY : state.replicas.filter(id => !isAlive(broker, id)),
   }
+}
+
+/** The leaders that the topics of an answer name. */
+export function leadersOf(topics: readonly { readonly partitions: readonly Pick<PartitionView, 'leaderId'>[] }[]): Set<number> {
+  const leaderIds = new Set<number>()
+  for (const { partitions } of topics) for (const { leaderId } of partitions) leaderIds.add(leaderId)
+  return leaderIds
+}
+
+/** Whether another broker leads the partition, as far as this broker knows. A client may know of an election before this broker does. */
+export function isLedElsewhere({ replicas }: Broker, topic: TopicImage | undefined, partition: number): boolean {
+  return topic !== undefined && replicas.leaderOf(topic, partition) === NOT_LEADER_OR_FOLLOWER
 }
 
 const NOBODY: readonly number[] = []

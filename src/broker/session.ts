@@ -3,6 +3,7 @@ import type { ServerConnection } from '../net/kafka/server.ts'
 import type { AuthorizedClient } from '../security/authorizer.ts'
 import { ANONYMOUS, type Principal } from '../security/principal.ts'
 import { type Login, newLogin } from '../security/sasl/login.ts'
+import type { CheckedAt } from './departures/leader-checks.ts'
 import type { Logins } from './logins.ts'
 import type { RefusedBatches } from './refused-batches.ts'
 
@@ -21,6 +22,8 @@ export interface ClientSession extends AuthorizedClient {
    * behind it.
    */
   appending?: Promise<void> | undefined
+  /** Undefined until an answer names another broker as a leader. */
+  leadersCheckedAt?: CheckedAt
 }
 
 /** @param logins  how clients log in at the listeners; undefined if they never have to */

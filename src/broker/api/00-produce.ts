@@ -50,6 +50,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
 import type { Broker } from '../broker.ts'
 import { type Answer, CloseConnection, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
+import { isLedElsewhere } from '../partition-view.ts'
 import {
   type BatchPlace,
   noteRefusal,
@@ -92,7 +93,7 @@ export const produce = handler(Produce, {
   answer(broker, request, context) {
     if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
-    const elected = broker.departures.newLeadersInOrder(context.connection, () => isLedElsewhere(broker, request, context))
+    const elected = broker.departures.newLeadersInOrder(context.connection, () => needsOtherLeader(broker, request, context))
     return elected === undefined ? verifyAndAppend(broker, request, context) : elected.then(() => verifyAndAppend(broker, request, context))
   },
   failed: (request, { errorCode, errorMessage }, context) => refuseAll(request, errorCode, context, errorMessage),
@@ -190,11 +191,11 @@ function appendAll(broker: Broker, request: Request, context: RequestContext, ve
   return appended.length === 0 ? response : acknowledged(broker, request, context, appended, response)
 }
 
-/** Whether another broker leads one of the partitions. The client may know of an election before this broker does. */
-function isLedElsewhere({ image, replicas }: Broker, { topicData }: Request, { version }: RequestContext): boolean {
+function needsOtherLeader(broker: Broker, { topicData }: Request, { version }: RequestContext): boolean {
+  const { image } = broker
   return topicData.some(({ name, topicId, partitionData }) => {
     const topic = version >= 13 ? image.topicsById.get(topicId) : image.topics.get(name)
-    return topic !== undefined && partitionData.some(({ index }) => replicas.leaderOf(topic, index) === NOT_LEADER_OR_FOLLOWER)
+    return partitionData.some(({ index }) => isLedElsewhere(broker, topic, index))
   })
 }
 

@@ -33,7 +33,7 @@ import type { Broker } from '../broker.ts'
 import type { FetchContext, FetchTarget, RequestedPartition } from '../fetch/fetch-sessions.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { limitsOf, readOrPark } from '../fetch/park.ts'
-import { isEnough, leasesOf, type PartitionRead, type Pass, readPartitions, watchesOf } from '../fetch/read-partitions.ts'
+import { isEnough, leasesOf, needsOtherLeader, type PartitionRead, type Pass, readPartitions, watchesOf } from '../fetch/read-partitions.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 
 /** From this version on consumers name their rack, and may read from followers. */
@@ -56,6 +56,8 @@ export const fetch = handler(Fetch, {
     const { minBytes, maxWaitMs } = limits
     const isCommitted = request.isolationLevel === READ_COMMITTED
     const reader = { broker, session, context, rackId: request.rackId, mayFollow: context.version >= FIRST_VERSION_OF_RACKS, isCommitted }
+    const elected = broker.departures.newLeaders(() => needsOtherLeader(reader))
+    if (elected !== undefined) await elected
     let readCount = 0
     const response = await readOrPark<Response>(broker, limits, context, async (budget, occasion) => {
       const pass = await readPartitions(reader, budget)

@@ -28,6 +28,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { CloseConnection, handler } from '../handler.ts'
+import { isLedElsewhere } from '../partition-view.ts'
 import type { Slices } from '../slices.ts'
 
 type Question = RequestOf<typeof ListOffsets>['topics'][number]['partitions'][number]
@@ -75,6 +76,11 @@ export const listOffsets = handler(ListOffsets, {
     const { timeoutMs, replicaId } = request
     const asked: Asked = { version: context.version, isCommitted, isOfCopy: replicaId === DEBUGGING_REPLICA_ID, timeoutMs }
     const { slices } = context
+    await broker.departures.newLeaders(() =>
+      request.topics.some(({ name, partitions }) =>
+        partitions.some(({ partitionIndex }) => isLedElsewhere(broker, broker.image.topics.get(name), partitionIndex)),
+      ),
+    )
     const duplicates = await duplicatesIn(request.topics, slices)
     const answered = new Set<string>()
     const topics = []

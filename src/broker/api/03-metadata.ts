@@ -2,7 +2,7 @@
 // - topics null: all (v0: an empty list means all; later: none). Topics that the client may not describe are left out
 // - topics by id: from v12 on. If a name stands beside an id, the id counts
 // - unknown topics: created if the client and auto.create.topics.enable allow it, otherwise UNKNOWN_TOPIC_OR_PARTITION
-// - brokers: with the endpoint of the listener that the client uses. Those that were just fenced are among them (src/broker/departures.ts)
+// - brokers: with the endpoint of the listener that the client uses. Those that were just fenced are among them (../departures/)
 // - controllerId: this broker, because every broker accepts requests for the controller
 // We differ from Kafka:
 // - a name that collides with another one (a_b, a.b) is answered INVALID_TOPIC_EXCEPTION, not UNKNOWN_TOPIC_OR_PARTITION for ever
@@ -32,15 +32,14 @@ import { ZERO_UUID } from '../../util/uuid.ts'
 import { authorizedClusterOperations, authorizedOperations, NOT_ASKED } from '../authorization.ts'
 import type { Broker, BrokerEndpoint } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { type PartitionView, viewOf } from '../partition-view.ts'
+import { leadersOf, type PartitionView, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof Metadata>
 type TopicAnswer = ResponseOf<typeof Metadata>['topics'][number]
 
 export const metadata = handler(Metadata, {
   async answer(broker, request, context) {
-    await broker.departures.newLeaders()
-    const topics = await topicsFor(broker, request, context)
+    const topics = await broker.departures.withLiveLeaders(context.session, () => topicsFor(broker, request, context), leadersOf)
     return {
       brokers: brokersFor(broker, context),
       clusterId: broker.clusterId,

@@ -39,13 +39,16 @@ const SHARE_KEY = /^.+:[A-Za-z0-9_-]{22}:\d+$/s
 
 export const findCoordinator = handler(FindCoordinator, {
   async answer(broker, request, context) {
-    await broker.departures.newLeaders()
     if (request.keyType === SHARE && context.version >= FIRST_VERSION_OF_SHARE) requireOnCluster(context, 'CLUSTER_ACTION')
     const topic = topicOf(broker, request.keyType)
     const needsTopic = topic !== undefined && !broker.image.topics.has(topic) && !broker.closing
     if (needsTopic && keysOf(request, context).some(key => mayFind(context, request.keyType, key)))
       await broker.topicCreation.make([{ name: topic }])
-    return compose(request, context, key => find(broker, key, request.keyType, context))
+    return broker.departures.withLiveLeaders(
+      context.session,
+      () => compose(request, context, key => find(broker, key, request.keyType, context)),
+      ({ nodeId = -1, coordinators = [] }) => [nodeId, ...coordinators.map(found => found.nodeId)],
+    )
   },
   failed: (request, { errorCode }, context) => compose(request, context, key => nowhere(key, errorCode)),
 })

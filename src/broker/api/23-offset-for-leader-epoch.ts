@@ -7,6 +7,7 @@ import { NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '..
 import type { RequestOf } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
 import { CloseConnection, handler } from '../handler.ts'
+import { isLedElsewhere } from '../partition-view.ts'
 
 type Question = RequestOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
 
@@ -14,6 +15,11 @@ export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
   async answer(broker, { replicaId, topics }, context) {
     const { slices } = context
     if (replicaId >= 0) return new CloseConnection('a replica asks for epochs on a client listener')
+    await broker.departures.newLeaders(() =>
+      topics.some(({ topic, partitions }) =>
+        partitions.some(({ partition }) => isLedElsewhere(broker, broker.image.topics.get(topic), partition)),
+      ),
+    )
     const seesAll = context.maySilently('CLUSTER_ACTION', 'CLUSTER')
     const answers = []
     for (const { topic, partitions } of topics) {

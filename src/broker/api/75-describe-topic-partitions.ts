@@ -14,64 +14,73 @@ import {
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
-import type { ResponseOf } from '../../protocol/schema.ts'
+import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { authorizedOperations } from '../authorization.ts'
-import { handler } from '../handler.ts'
-import { viewOf } from '../partition-view.ts'
+import type { Broker } from '../broker.ts'
+import { handler, type RequestContext } from '../handler.ts'
+import { leadersOf, viewOf } from '../partition-view.ts'
 
-type TopicAnswer = NonNullable<ResponseOf<typeof DescribeTopicPartitions>['topics']>[number]
+type Request = RequestOf<typeof DescribeTopicPartitions>
+type Response = ResponseOf<typeof DescribeTopicPartitions>
+type TopicAnswer = NonNullable<Response['topics']>[number]
 
 export const describeTopicPartitions = handler(DescribeTopicPartitions, {
-  async answer(broker, { topics, responsePartitionLimit, cursor }, context) {
-    const { connection, slices } = context
-    await broker.departures.newLeaders()
-    if (cursor !== null && cursor.partitionIndex < 0)
-      throw new KafkaError(INVALID_REQUEST, `The cursor's partition ${cursor.partitionIndex} is negative.`)
-    const all = topics.length === 0
-    if (!all && cursor !== null && !topics.some(({ name }) => name === cursor.topicName))
-      throw new KafkaError(INVALID_REQUEST, `The cursor's topic ${cursor.topicName} is not among those asked for.`)
-    const from = cursor?.topicName ?? ''
-    const names = [...new Set(all ? broker.image.topics.keys() : topics.map(({ name }) => name))].filter(name => name >= from).sort()
-    let left = Math.max(1, Math.min(responsePartitionLimit, broker.config['max.request.partition.size.limit']))
-    const answers: TopicAnswer[] = []
-    for (const name of names) {
-      if (slices.isOver()) await slices.next()
-      if (!(all ? context.maySilently('DESCRIBE', 'TOPIC', name) : context.may('DESCRIBE', 'TOPIC', name))) {
-        if (!all) answers.push({ ...failure(name, TOPIC_AUTHORIZATION_FAILED), isInternal: false })
-        continue
-      }
-      if (left === 0) return { topics: answers, nextCursor: { topicName: name, partitionIndex: 0 } }
-      const topic = broker.image.topics.get(name)
-      if (topic === undefined) {
-        const errorCode = topicNameError(name) === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INVALID_TOPIC_EXCEPTION
-        answers.push({ ...failure(name, errorCode), topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name) })
-        continue
-      }
-      const first = name === cursor?.topicName ? cursor.partitionIndex : 0
-      const page = topic.partitions.slice(first, first + left)
-      left -= page.length
-      if (slices.isOver(page.length)) await slices.next()
-      answers.push({
-        errorCode: NONE,
-        name,
-        topicId: topic.topicId,
-        isInternal: isInternalTopic(name),
-        partitions: page.map(state => ({
-          ...viewOf(broker, topic, state, connection.listenerName),
-          errorCode: NONE, // As in Kafka, only the leader id shows that there is no leader.
-          eligibleLeaderReplicas: state.elr,
-          lastKnownElr: state.lastKnownElr,
-        })),
-        topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name),
-      })
-      const next = first + page.length
-      if (next < topic.partitions.length) return { topics: answers, nextCursor: { topicName: name, partitionIndex: next } }
-    }
-    return { topics: answers, nextCursor: null }
-  },
+  answer: (broker, request, context) =>
+    broker.departures.withLiveLeaders(
+      context.session,
+      () => pageOf(broker, request, context),
+      ({ topics }) => leadersOf(topics),
+    ),
   failed: ({ topics }, { errorCode }) => ({ topics: topics.map(({ name }) => failure(name, errorCode)), nextCursor: null }),
 })
+
+async function pageOf(broker: Broker, { topics, responsePartitionLimit, cursor }: Request, context: RequestContext): Promise<Response> {
+  const { connection, slices } = context
+  if (cursor !== null && cursor.partitionIndex < 0)
+    throw new KafkaError(INVALID_REQUEST, `The cursor's partition ${cursor.partitionIndex} is negative.`)
+  const all = topics.length === 0
+  if (!all && cursor !== null && !topics.some(({ name }) => name === cursor.topicName))
+    throw new KafkaError(INVALID_REQUEST, `The cursor's topic ${cursor.topicName} is not among those asked for.`)
+  const from = cursor?.topicName ?? ''
+  const names = [...new Set(all ? broker.image.topics.keys() : topics.map(({ name }) => name))].filter(name => name >= from).sort()
+  let left = Math.max(1, Math.min(responsePartitionLimit, broker.config['max.request.partition.size.limit']))
+  const answers: TopicAnswer[] = []
+  for (const name of names) {
+    if (slices.isOver()) await slices.next()
+    if (!(all ? context.maySilently('DESCRIBE', 'TOPIC', name) : context.may('DESCRIBE', 'TOPIC', name))) {
+      if (!all) answers.push({ ...failure(name, TOPIC_AUTHORIZATION_FAILED), isInternal: false })
+      continue
+    }
+    if (left === 0) return { topics: answers, nextCursor: { topicName: name, partitionIndex: 0 } }
+    const topic = broker.image.topics.get(name)
+    if (topic === undefined) {
+      const errorCode = topicNameError(name) === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INVALID_TOPIC_EXCEPTION
+      answers.push({ ...failure(name, errorCode), topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name) })
+      continue
+    }
+    const first = name === cursor?.topicName ? cursor.partitionIndex : 0
+    const page = topic.partitions.slice(first, first + left)
+    left -= page.length
+    if (slices.isOver(page.length)) await slices.next()
+    answers.push({
+      errorCode: NONE,
+      name,
+      topicId: topic.topicId,
+      isInternal: isInternalTopic(name),
+      partitions: page.map(state => ({
+        ...viewOf(broker, topic, state, connection.listenerName),
+        errorCode: NONE, // As in Kafka, only the leader id shows that there is no leader.
+        eligibleLeaderReplicas: state.elr,
+        lastKnownElr: state.lastKnownElr,
+      })),
+      topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name),
+    })
+    const next = first + page.length
+    if (next < topic.partitions.length) return { topics: answers, nextCursor: { topicName: name, partitionIndex: next } }
+  }
+  return { topics: answers, nextCursor: null }
+}
 
 function failure(name: string, errorCode: number): TopicAnswer {
   return { errorCode, name, topicId: ZERO_UUID, isInternal: isInternalTopic(name), partitions: [] }

@@ -19,6 +19,7 @@ import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { limitsOf, park } from '../fetch/park.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
+import { isLedElsewhere } from '../partition-view.ts'
 import { type Acknowledged, acknowledgeAll } from '../share-delivery/acknowledgements.ts'
 import { leadersElsewhere } from '../share-delivery/leaders.ts'
 import { readShares, type ShareRead } from '../share-delivery/share-reading.ts'
@@ -61,6 +62,9 @@ export const shareFetch = handler(ShareFetch, {
       return refused(error.code, error.message)
     }
     const verdicts = await acknowledgeAll(broker, shares, { member, topics: acknowledged, isRenewAck: request.isRenewAck }, context)
+    await broker.departures.newLeaders(() =>
+      targets.some(({ topicId, partition }) => isLedElsewhere(broker, broker.image.topicsById.get(topicId), partition)),
+    )
     const found = request.isRenewAck ? [] : await read(broker, shares, { request, member, targets }, context)
     if (epoch === CLOSES) shares.leave(member)
     return found === undefined

@@ -14,6 +14,7 @@ import {
   NOT_LEADER_OR_FOLLOWER,
   OFFSET_OUT_OF_RANGE,
   TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_LEADER_EPOCH,
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
@@ -248,6 +249,14 @@ function causeOf(reader: Reader, target: FetchTarget): PartitionRead | undefined
   if (typeof replica === 'number') return refusal(reader, target, replica)
   const found = check(replica, target.requested)
   return mustBeHeard(found) ? found : undefined
+}
+
+/** Whether a partition would be refused because another broker leads it, as far as this broker knows. */
+export function needsOtherLeader(reader: Reader): boolean {
+  return reader.session.targets.some(target => {
+    const replica = replicaFor(reader, target)
+    return replica === NOT_LEADER_OR_FOLLOWER || replica === UNKNOWN_LEADER_EPOCH
+  })
 }
 
 function replicaFor({ broker, session, context, mayFollow }: Reader, target: FetchTarget): LocalReplica | number {

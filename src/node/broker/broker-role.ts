@@ -244,13 +244,14 @@ async function yieldLeadership(env: Env, { lifetime, member }: BrokerRoleOptions
 
 function openBroker(
   env: Env,
-  { directory, lifetime, member, diskSpace, flushes, listenerKeys }: BrokerRoleOptions,
+  { directory, lifetime, member, diskSpace, flushes, listenerKeys, hasSharedThread }: BrokerRoleOptions,
   replication: Replication,
   certificates: NodeCertificates,
 ): Serving {
   const { identity, publisher, controller, release, others } = member
   const { registration, config, groups, transactions, shareStates, replicas } = replication
   const unsent: UnsentBytes = { bytes: 0, answeredBytes: 0 }
+  const watched = isQuick(config.atStart) ? others?.network.peers : undefined
   const broker = new NodeBroker(env, {
     config,
     identity,
@@ -263,6 +264,8 @@ function openBroker(
     shareStates,
     archive: replication.archive,
     network: others?.network,
+    // In a test's own thread, all connections of a killed node end together.
+    prober: hasSharedThread ? undefined : watched,
     diskSpace,
     grants: replication.grants,
     certificates,
@@ -282,8 +285,9 @@ function openBroker(
   transactions.serve(broker)
   shareStates.serve(broker)
   publisher.subscribe({ applied: changes => broker.applied(changes) })
-  if (isQuick(broker.startConfig)) others?.network.peers.onHungUp(id => broker.departures.lost(id, publisher.image))
-  others?.network.peers.onConnected(id => broker.departures.back(id))
+  watched?.onHungUp(id => broker.departures.hungUp(id))
+  watched?.onLost((id, why) => why === 'refused' && broker.departures.ended(id))
+  watched?.onConnected(id => broker.departures.back(id))
   diskSpace.serve({ floorBytes: () => broker.config['log.dir.free.bytes.min'], spaceFreed: () => replicas.resume() })
   return { ...replication, broker, unsent }
 }

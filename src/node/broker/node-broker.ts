@@ -3,7 +3,7 @@
 import type { MessageName, RequestTo, ResponseTo } from '../../broker/between-brokers/messages.ts'
 import { type BrokerNetwork, Messenger } from '../../broker/between-brokers/messenger.ts'
 import type { Broker, BrokerEndpoint } from '../../broker/broker.ts'
-import { Departures } from '../../broker/departures.ts'
+import { Departures, type DeparturesOptions } from '../../broker/departures/departures.ts'
 import type { Grants } from '../../broker/disk-budget/grants.ts'
 import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
@@ -83,6 +83,7 @@ export class NodeBroker implements Broker {
       archive: BrokerArchive | undefined
       /** Undefined on a node alone. */
       network: BrokerNetwork | undefined
+      prober: DeparturesOptions['prober']
       diskSpace: DiskSpace
       grants: Grants
       certificates: Certificates
@@ -116,7 +117,12 @@ export class NodeBroker implements Broker {
     this.diskSpace = o.diskSpace
     this.grants = o.grants
     this.certificates = o.certificates
-    this.departures = new Departures(env, () => o.replicas.allSettled())
+    this.departures = new Departures(env, {
+      nodeId: this.nodeId,
+      image: () => this.image,
+      rolesTaken: () => o.replicas.allSettled(),
+      prober: o.prober,
+    })
     this.supportedFeatures = o.supportedFeatures
     this.directory = o.directory
     this.report = o.report
@@ -190,7 +196,7 @@ export class NodeBroker implements Broker {
     this.replicas.apply(changes)
     this.groups.applied(changes)
     this.#shares.states.applied(changes)
-    this.departures.applied(this.image, changes)
+    this.departures.applied(changes)
     this.topicCreation.applied(changes)
     this.grants.applied(changes)
   }

@@ -1,67 +1,113 @@
 import { describe, expect, test } from 'vitest'
-import { Departures } from '../../src/broker/departures.ts'
-import { sleep } from '../../src/env/env.ts'
-import { SimWorld } from '../../src/env/virtual/world.ts'
-import type { MetadataImage } from '../../src/metadata/image/image.ts'
-import { Produce } from '../../src/protocol/api/00-produce.ts'
-import { Metadata } from '../../src/protocol/api/03-metadata.ts'
-import { REPLICA_NOT_AVAILABLE } from '../../src/protocol/errors.ts'
-import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../node/cluster/test-cluster.ts'
-import { batchOf, RawClient } from '../node/test-node.ts'
+import { Departures } from '../../../src/broker/departures/departures.ts'
+import { sleep } from '../../../src/env/env.ts'
+import { SimWorld } from '../../../src/env/virtual/world.ts'
+import type { MetadataImage } from '../../../src/metadata/image/image.ts'
+import type { Probed } from '../../../src/net/rpc/peers.ts'
+import { Produce } from '../../../src/protocol/api/00-produce.ts'
+import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
+import { REPLICA_NOT_AVAILABLE } from '../../../src/protocol/errors.ts'
+import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../../node/cluster/test-cluster.ts'
+import { batchOf, RawClient } from '../../node/test-node.ts'
 
 const RETRY_BACKOFF_MS = 100
 
-function imageOf(brokers: Readonly<Record<number, { readonly fenced: boolean }>>): MetadataImage {
-  return { brokers: new Map(Object.entries(brokers).map(([id, broker]) => [Number(id), broker])) } as unknown as MetadataImage
+interface Scene {
+  readonly departures: Departures
+  readonly world: SimWorld
+  /** The answers in their order. */
+  readonly answers: string[]
+  fence(brokerId: number): void
 }
 
-/** Runs a test in a simulated world. `answers` lists the answers in their order. */
-function inWorld(body: (departures: Departures, answers: string[], world: SimWorld) => Promise<void>): Promise<void> {
+/** Runs a test on broker 1 of three, in a simulated world. Every ping has the result `pinged`. */
+function inWorld(body: (scene: Scene) => Promise<void>, pinged: Probed = { incarnationId: 'a' }): Promise<void> {
   const world = new SimWorld(1)
-  return world.run(() => body(new Departures(world.env('node'), () => Promise.resolve()), [], world), { maxMs: 10_000 })
+  const brokers = new Map([1, 2, 3].map(id => [id, { fenced: false }]))
+  return world.run(
+    () => {
+      const departures = new Departures(world.env('node'), {
+        nodeId: 1,
+        image: () => ({ brokers }) as unknown as MetadataImage,
+        rolesTaken: () => Promise.resolve(),
+        prober: { probe: () => Promise.resolve(pinged) },
+      })
+      const fence = (brokerId: number) => {
+        brokers.set(brokerId, { fenced: true })
+        departures.applied([])
+      }
+      return body({ departures, world, answers: [], fence })
+    },
+    { maxMs: 10_000 },
+  )
 }
 
 describe('broker/departures', () => {
-  const serving = imageOf({ 2: { fenced: false }, 3: { fenced: false } })
-
-  test('requests do not wait while no broker is lost, or after the lost one is fenced', () =>
-    inWorld(async departures => {
+  test('nothing waits while no broker has gone, or for a broker that does not serve', () =>
+    inWorld(async ({ departures, fence }) => {
       expect(departures.newLeaders()).toBeUndefined()
-      departures.lost(2, imageOf({ 2: { fenced: true } }))
-      departures.lost(4, serving)
+      fence(2)
+      departures.hungUp(2)
+      departures.ended(2)
+      departures.hungUp(4)
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('an answer waits until the metadata show all lost brokers as fenced', () =>
-    inWorld(async (departures, answers) => {
-      departures.lost(2, serving)
-      departures.lost(3, serving)
+  test('answers wait until each lost broker is fenced or back', () =>
+    inWorld(async ({ departures, answers, fence, world }) => {
+      departures.hungUp(2)
+      departures.hungUp(3)
       const answered = departures.newLeaders()!.then(() => answers.push('new leaders'))
-      departures.applied(imageOf({ 2: { fenced: true }, 3: { fenced: false } }))
-      await Promise.resolve()
-      answers.push('one is fenced')
+      fence(2)
+      await sleep(world.env('node').clock, 10)
+      expect(answers).toEqual([])
       departures.back(3)
       await answered
-      expect(answers).toEqual(['one is fenced', 'new leaders'])
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('an answer stops waiting after 250 ms when there is no controller', () =>
-    inWorld(async (departures, _answers, world) => {
-      departures.lost(2, serving)
+  test('without an election, answers wait 250 ms for a broker whose connection has ended', () =>
+    inWorld(async ({ departures, world }) => {
+      departures.hungUp(2)
       await departures.newLeaders()
-      expect(world.now).toBeGreaterThan(RETRY_BACKOFF_MS)
+      expect(Math.round(world.now)).toBe(250)
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('later requests of a connection do not overtake one that waits', () =>
-    inWorld(async (departures, answers) => {
+  test('without an election, answers wait one second for a process that has ended, and only once', () =>
+    inWorld(async ({ departures, world }) => {
+      const ask = (): Promise<number[]> =>
+        departures.withLiveLeaders(
+          {},
+          () => [2],
+          leaders => leaders,
+        )
+      expect(await ask()).toEqual([2])
+      expect(Math.round(world.now)).toBe(1000)
+      await sleep(world.env('node').clock, 5000)
+      const askedAt = world.now
+      await ask()
+      expect(world.now).toBe(askedAt)
+    }, 'refused'))
+
+  test('an answer that names no other broker is not held, whatever a ping would find', () =>
+    inWorld(async ({ departures, world }) => {
+      await departures.withLiveLeaders(
+        {},
+        () => [1, -1],
+        leaders => leaders,
+      )
+      expect(world.now).toBe(0)
+    }, 'refused'))
+
+  test('later requests of a connection wait behind one that needs a new leader', () =>
+    inWorld(async ({ departures, answers, fence }) => {
       const [one, another] = [{}, {}]
-      departures.lost(2, serving)
+      departures.hungUp(2)
       const first = departures.newLeadersInOrder(one, () => true)!.then(() => answers.push('first'))
       expect(departures.newLeadersInOrder(another, () => false)).toBeUndefined()
       const second = departures.newLeadersInOrder(one, () => false)!.then(() => answers.push('second'))
-      departures.applied(imageOf({ 2: { fenced: true } }))
+      fence(2)
       await Promise.all([first, second])
       expect(answers).toEqual(['first', 'second'])
       expect(departures.newLeadersInOrder(one, () => true)).toBeUndefined()

@@ -1,0 +1,161 @@
+// Brokers that have just gone. It takes some milliseconds until other brokers lead their partitions. An answer that names an old leader
+// costs the client its retry backoff (at least 100 ms in every client), so answers about leaders wait for the election.
+// A client may notice a death before this broker does, so leaders are also pinged before they are named (leader-checks.ts).
+// A broker that was fenced without warning stays in Metadata for a while, as long as in Kafka. Consumers of librdkafka can hang for minutes
+// if their coordinator disappears from the list before they have found the next one (its issues 5456, 5511).
+import type { Env, Timer } from '../../env/env.ts'
+import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
+import type { Peers } from '../../net/rpc/peers.ts'
+import type { ClientSession } from '../session.ts'
+import { type Event, newLeaderChecks, PING_TIMEOUT_MS, step } from './leader-checks.ts'
+
+/** Longest wait for an election. After it, requests are answered from the metadata as they are: there may be no controller. */
+const MAX_WAIT_MS = 250
+/** The same when the broker's process is known to have ended. Its name is of no use then, and a new controller may have to be elected first. */
+const MAX_WAIT_ENDED_MS = 1000
+/** Time for which a fenced broker is still listed. Kafka fences a silent broker after 9 s. */
+const LISTED_MS = 10_000
+
+export interface DeparturesOptions {
+  readonly nodeId: number
+  readonly image: () => MetadataImage
+  /** Settles when this broker has become leader and follower of its partitions as the metadata say. */
+  readonly rolesTaken: () => Promise<void>
+  /** Undefined: leaders are named without a ping. */
+  readonly prober: Pick<Peers, 'probe'> | undefined
+}
+
+export class Departures {
+  readonly #env: Env
+  readonly #o: DeparturesOptions
+  readonly #checks = newLeaderChecks<() => void>()
+  /** Brokers whose process has ended and that are not fenced yet. Requests wait only once for each. */
+  readonly #ended = new Set<number>()
+  /** Brokers whose partitions may still have no new leader. Each timer ends the wait for its broker. */
+  readonly #gone = new Map<number, Timer>()
+  /** Connections with a waiting request whose successors must wait behind it. */
+  readonly #heldUp = new Set<object>()
+  #waiting: (() => void)[] = []
+  #isClosed = false
+  /** The end of each fenced broker's time in the list. */
+  readonly #listedUntil = new Map<number, number>()
+
+  constructor(env: Env, options: DeparturesOptions) {
+    this.#env = env
+    this.#o = options
+  }
+
+  /** The connection with that broker has ended. */
+  hungUp(brokerId: number): void {
+    if (!this.#gone.has(brokerId)) this.#awaitElection(brokerId, MAX_WAIT_MS)
+  }
+
+  /** The port of that broker refuses connections. */
+  ended(brokerId: number): void {
+    if (this.#ended.has(brokerId) || !serves(brokerId, this.#o.image())) return
+    this.#ended.add(brokerId)
+    this.#awaitElection(brokerId, MAX_WAIT_ENDED_MS)
+  }
+
+  #awaitElection(brokerId: number, maxMs: number): void {
+    if (this.#isClosed || !serves(brokerId, this.#o.image())) return
+    this.#gone.get(brokerId)?.cancel()
+    this.#gone.set(
+      brokerId,
+      this.#env.clock.setTimer(maxMs, () => this.#forget(brokerId)),
+    )
+  }
+
+  /** There is a new connection with that broker. */
+  back(brokerId: number): void {
+    this.#ended.delete(brokerId)
+    this.#check({ type: 'connected', brokerId })
+    this.#forget(brokerId)
+  }
+
+  /** Call it after each change of the metadata, when the image and the replicas have applied it. */
+  applied(changes: readonly ImageChange[]): void {
+    const image = this.#o.image()
+    for (const change of changes) if (change.type === 'brokerChanged') this.#brokerChanged(change)
+    for (const brokerId of this.#gone.keys()) if (!serves(brokerId, image)) void this.#o.rolesTaken().then(() => this.#forget(brokerId))
+  }
+
+  /** A broker that has handed its leaderships over in order to stop leaves the list at once. */
+  #brokerChanged({ brokerId, broker, previous }: Extract<ImageChange, { type: 'brokerChanged' }>): void {
+    if (broker?.fenced !== false) this.#ended.delete(brokerId)
+    if (broker?.fenced !== true) this.#listedUntil.delete(brokerId)
+    else if (previous?.fenced === false && !previous.shuttingDown) this.#listedUntil.set(brokerId, this.#env.clock.now() + LISTED_MS)
+  }
+
+  /** Ids of the fenced brokers that Metadata still lists. They lead nothing, and their replicas count as offline. */
+  justFenced(): number[] {
+    const now = this.#env.clock.now()
+    return [...this.#listedUntil].flatMap(([brokerId, until]) => (now < until ? [brokerId] : []))
+  }
+
+  /**
+   * Composes an answer that names leaders. If one of them turns out to be dead, the answer is composed again after the election.
+   * @param leadersOf  ids of the leaders in an answer; -1 stands for none
+   */
+  async withLiveLeaders<T>(
+    session: Pick<ClientSession, 'leadersCheckedAt'>,
+    compose: () => T | Promise<T>,
+    leadersOf: (answer: T) => Iterable<number>,
+  ): Promise<T> {
+    await this.newLeaders()
+    const answer = await compose()
+    if (this.#o.prober === undefined) return answer
+    const leaderIds = [...new Set(leadersOf(answer))].filter(id => id >= 0 && id !== this.#o.nodeId)
+    if (leaderIds.length === 0) return answer
+    const checkedAt = (session.leadersCheckedAt ??= new Map())
+    await new Promise<void>(waiter => this.#check({ type: 'asked', waiter, leaderIds, checkedAt }))
+    if (leaderIds.every(id => !this.#gone.has(id) && serves(id, this.#o.image()))) return answer
+    await this.newLeaders()
+    return compose()
+  }
+
+  #check(event: Event<() => void>): void {
+    for (const effect of step(this.#checks, event, this.#env.clock.now())) {
+      if (effect.type === 'answer') effect.waiter()
+      else void this.#ping(effect.brokerId)
+    }
+  }
+
+  async #ping(brokerId: number): Promise<void> {
+    const found = await this.#o.prober!.probe(brokerId, PING_TIMEOUT_MS)
+    // Two brokers that are no voters may have had no connection whose end they could notice.
+    if (found === 'refused') this.ended(brokerId)
+    this.#check({ type: 'pingEnded', brokerId, isAnswered: typeof found === 'object' })
+  }
+
+  /**
+   * Settles when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined: no need to wait.
+   * @param isNeeded  whether this request depends on a new leader. It is called only while a broker is lost
+   */
+  newLeaders(isNeeded?: () => boolean): Promise<void> | undefined {
+    return this.#gone.size === 0 || isNeeded?.() === false ? undefined : new Promise(resolve => this.#waiting.push(resolve))
+  }
+
+  /** The same for requests that must stay in order: once a request of a connection waits, later ones wait behind it. */
+  newLeadersInOrder(connection: object, isNeeded: () => boolean): Promise<void> | undefined {
+    if (this.#gone.size === 0 || !(this.#heldUp.has(connection) || isNeeded())) return undefined
+    this.#heldUp.add(connection)
+    return this.newLeaders()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const brokerId of [...this.#gone.keys()]) this.#forget(brokerId)
+  }
+
+  #forget(brokerId: number): void {
+    this.#gone.get(brokerId)?.cancel()
+    if (!this.#gone.delete(brokerId) || this.#gone.size > 0) return
+    this.#heldUp.clear()
+    for (const resolve of this.#waiting.splice(0)) resolve()
+  }
+}
+
+function serves(brokerId: number, { brokers }: MetadataImage): boolean {
+  return brokers.get(brokerId)?.fenced === false
+}
