@@ -24,6 +24,7 @@ export const KAFKA_TIMING: { readonly [Key in ConfigKey]?: string } = {
   'group.consumer.assignment.interval.ms': '1000',
   'group.share.assignment.interval.ms': '1000',
   'group.streams.assignment.interval.ms': '1000',
+  'broker.demotion.enable': 'false',
   'gossip.enable': 'false',
 }
 

@@ -24,6 +24,7 @@ import {
 import { assert } from '../util/assert.ts'
 import type { Lease } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
+import type { AppendTimes } from './append-times.ts'
 import {
   type BrokerState,
   becomeLeader,
@@ -59,6 +60,7 @@ export interface ReplicaWorld {
   readonly clock: Clock
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget | undefined
+  readonly appendTimes?: AppendTimes | undefined
   leaseUntil(): number
   /** The replica's leadership began (`leader` is set then) or ended. */
   roleChanged(replica: LocalReplica): void
@@ -461,6 +463,7 @@ export class LocalReplica implements FetchSource {
       this.#step({ type: 'appended', endOffset: result.lastOffset + 1, sizeBytes: result.sizeBytes })
       diskSpace.appended(result.sizeBytes)
       budget?.appended(this, result.sizeBytes)
+      this.#world.appendTimes?.appended(this)
     }
     return result
   }
@@ -480,6 +483,7 @@ export class LocalReplica implements FetchSource {
         this.#unseen.push({ endOffset: this.log.logEndOffset, sizeBytes: records.length })
         diskSpace.appended(records.length)
         budget?.appended(this, records.length)
+        this.#world.appendTimes?.appended(this)
       }
     }
   }
@@ -519,6 +523,7 @@ export class LocalReplica implements FetchSource {
    */
   logProgressed(): void {
     const { logEndOffset, writtenOffset } = this.log
+    this.#world.appendTimes?.progressed(this)
     if (this.#leader === undefined) {
       if (isFullDisk(this.log.refusal)) {
         this.#world.diskSpace.metFullDisk()
@@ -560,6 +565,7 @@ export class LocalReplica implements FetchSource {
         this.fetchWaits.progressed()
         for (const watch of this.followerWatches) watch.highWatermarkMoved()
         if (this.#leader.followers.size > 0) this.#world.highWatermarkMoved(this)
+        this.#world.appendTimes?.progressed(this)
       }
     }
     if (this.#leader.witnesses === undefined) this.#compared()

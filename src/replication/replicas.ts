@@ -7,9 +7,11 @@ import { folderNameOf } from '../log/directory/folder-names.ts'
 import { type LogStore, NoSpaceToOpenError, type Verdict } from '../log/log-store.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
-import type { ImageChange, MetadataImage, PartitionImage, TopicImage } from '../metadata/image/image.ts'
+import { awaitedOf } from '../metadata/decide/moves.ts'
+import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image/image.ts'
 import { KAFKA_STORAGE_ERROR, NONE, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errors.ts'
 import type { Uuid } from '../util/uuid.ts'
+import type { AppendTimes } from './append-times.ts'
 import { FollowedLeaders } from './follower/followed-leaders.ts'
 import { decodePromises } from './follower/promises.ts'
 import { HighWatermarks } from './high-watermarks.ts'
@@ -47,6 +49,7 @@ export interface ReplicasOptions {
   readonly settingsOf: (topic: string) => TopicSettings
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget
+  readonly appendTimes?: AppendTimes | undefined
   /**
    * Tells the controller that this broker's copy lost records, however long that takes. Then the partition is led elsewhere, or has no
    * leader.
@@ -122,6 +125,7 @@ export class Replicas {
       clock: env.clock,
       diskSpace: options.diskSpace,
       budget: options.budget,
+      appendTimes: options.appendTimes,
       leaseUntil: world.leaseUntil,
       roleChanged: replica => options.roleChanged?.(replica),
       leaseEnded: replica => options.leaseEnded?.(replica),
@@ -267,13 +271,18 @@ export class Replicas {
     return this.#slots.get(topicId)?.[partition]?.replica
   }
 
-  #brokerState(brokerId: number): BrokerState {
+  #brokerState(brokerId: number, state?: PartitionImage): BrokerState {
     const broker = this.#options.world.image().brokers.get(brokerId)
-    return { brokerId, brokerEpoch: broker?.brokerEpoch ?? -1, isLive: broker?.fenced === false && !broker.shuttingDown }
+    return {
+      brokerId,
+      brokerEpoch: broker?.brokerEpoch ?? -1,
+      isLive: broker?.fenced === false && !broker.shuttingDown,
+      isDemoted: isDemoted(broker) && (state === undefined || !awaitedOf(state).includes(brokerId)),
+    }
   }
 
   #brokerStates(state: PartitionImage): BrokerState[] {
-    return state.replicas.map(brokerId => this.#brokerState(brokerId))
+    return state.replicas.map(brokerId => this.#brokerState(brokerId, state))
   }
 
   /** From now on this broker follows the leaders of its partitions, and may lead under later changes. */
@@ -284,9 +293,9 @@ export class Replicas {
   }
 
   #brokerChanged(brokerId: number): void {
-    const broker = this.#brokerState(brokerId)
-    for (const replica of this.all()) replica.brokerChanged(broker)
-    if (!broker.isLive) return
+    for (const { replica, lifecycle } of this.#allSlots())
+      if (replica?.leader !== undefined) replica.brokerChanged(this.#brokerState(brokerId, lifecycle.wanted))
+    if (!this.#brokerState(brokerId).isLive) return
     this.#leaders.isBack(brokerId)
     for (const slot of this.#allSlots()) this.#tell(slot, { type: 'otherIsBack' })
   }

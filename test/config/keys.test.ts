@@ -69,6 +69,7 @@ const NOT_KAFKAS = new Set([
   'cluster.secret.file',
   'controller.quorum.accept.old.copy',
   'controller.quorum.rejoin',
+  'broker.demotion.enable',
   'gossip.enable',
   'http.listener',
   'http.allowed.hosts',

@@ -3,10 +3,11 @@ import type { QuorumDescription } from '../../raft/core/quorum.ts'
 import type { DecisionContext } from '../decide/decision.ts'
 import type { VoterFormats } from '../decide/features.ts'
 import type { ClockComparison } from './clocks.ts'
+import type { LimpWatch } from './limp-watch.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 
 /**
- * The controller has one such object. `sessions` and `clocks` are new each time it becomes active, and undefined while it is not.
+ * The controller has one such object. `sessions`, `clocks` and `limps` are new each time it becomes active, and undefined while it is not.
  */
 export interface ControllerContext extends DecisionContext {
   readonly wallTimeMs: () => number
@@ -15,4 +16,5 @@ export interface ControllerContext extends DecisionContext {
   readonly formatsOfVoters: () => VoterFormats
   sessions: SessionKeeper | undefined
   clocks: ClockComparison | undefined
+  limps: LimpWatch | undefined
 }

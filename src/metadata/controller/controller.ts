@@ -21,6 +21,7 @@ import { type FormatRange, type Release, rangeOf, THIS_RELEASE, writeRecord } fr
 import { ClockComparison } from './clocks.ts'
 import type { ControllerContext } from './context.ts'
 import { LeaderBalance } from './leader-balance.ts'
+import { LimpWatch } from './limp-watch.ts'
 import {
   type Answer,
   type ControllerOperations,
@@ -73,6 +74,9 @@ const NEEDED_BYTES: { readonly [Space in Exclude<NeededSpace, 'none'>]: number }
 /** The same limit as in org.apache.kafka.controller.QuorumController. */
 const MAX_ELECTIONS_AT_ONCE = 1000
 
+/** A limping controller that is elected again stays this long, because elections without end would be worse. */
+const MAKES_WAY_EVERY_MS = 10_000
+
 /** A decide function with its request. */
 type Decide<T> = (image: MetadataImage, context: ControllerContext) => Decision<T>
 
@@ -100,6 +104,8 @@ export class Controller {
   #parked: { readonly run: () => void; readonly reject: (error: Error) => void }[] = []
   /** Ordered by offset. */
   #waiting: Waiting[] = []
+  /** The time at which this node last resigned because it limped. */
+  #madeWayMs = Number.NEGATIVE_INFINITY
   #closed = false
 
   /** Call it before the publisher starts. */
@@ -117,6 +123,7 @@ export class Controller {
       formatsOfVoters: () => new Map(quorum.describe().voters.map(({ nodeId }) => [nodeId, formats(nodeId)])),
       sessions: undefined,
       clocks: undefined,
+      limps: undefined,
     }
     options.publisher.subscribe(this.#fromPublisher)
   }
@@ -262,6 +269,7 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
+    this.#context.limps = new LimpWatch(this.#env, { nodeId: quorum.nodeId, resign: () => this.#makeWay() })
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],
@@ -285,6 +293,17 @@ export class Controller {
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
   }
 
+  /** Lets another voter lead, because this node limps. @returns false if there is none, or if this node was elected again */
+  #makeWay(): boolean {
+    const { quorum } = this.#options
+    const { clock } = this.#env
+    if (quorum.describe().voters.length < 2 || clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS) return false
+    this.#madeWayMs = clock.now()
+    // Not from within a decision.
+    clock.turn(() => quorum.resign())
+    return true
+  }
+
   #answer(image: MetadataImage): void {
     const first = this.#waiting.findIndex(({ offset }) => offset > image.offset)
     for (const { resolve } of this.#waiting.splice(0, first === -1 ? this.#waiting.length : first)) resolve()
@@ -296,6 +315,7 @@ export class Controller {
     this.#context.sessions?.close()
     this.#context.sessions = undefined
     this.#context.clocks = undefined
+    this.#context.limps = undefined
     this.#balance?.close()
     this.#balance = undefined
     const cutOff = [...this.#waiting.splice(0), ...(leadership?.isLeader === true ? [] : this.#parked.splice(0))]

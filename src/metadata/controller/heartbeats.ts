@@ -12,6 +12,7 @@ import type { ApiError, Decision, DecisionContext } from '../decide/decision.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import type { ControllerContext } from './context.ts'
+import type { Wait } from './limping.ts'
 
 export interface HeartbeatRequest extends BrokerIncarnation {
   /** End offset (exclusive) up to which the broker has applied the metadata log. */
@@ -21,6 +22,8 @@ export interface HeartbeatRequest extends BrokerIncarnation {
   readonly wantsShutdown: boolean
   /** Wall time of the broker when it sent the heartbeat. Older releases leave it out. */
   readonly wallTimeMs?: number
+  /** The waits that the broker has measured of late. */
+  readonly waits?: readonly Wait[]
 }
 
 export interface HeartbeatAnswer {
@@ -50,12 +53,13 @@ function refused({ errorCode }: ApiError): HeartbeatAnswer {
 
 /** Records that the broker is alive, then decides. */
 export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest, context: ControllerContext): Decision<HeartbeatAnswer> {
-  const { sessions, clocks, config } = context
+  const { sessions, clocks, limps, config } = context
   const broker = currentBroker(image, request)
   if ('errorCode' in broker) return { records: [], response: refused(broker) }
   assert(sessions !== undefined, 'a heartbeat is decided by an active controller')
   const session = sessions.contact(request)
   clocks?.heard(request.brokerId, request.wallTimeMs)
+  limps?.heard(request.brokerId, request.waits ?? [])
   const decision = decideHeartbeat(image, request, context, {
     leaseMs: config['broker.session.timeout.ms'],
     shutdownOffset: session.shutdownOffset,
@@ -65,7 +69,8 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   // The broker's leaderships were given away by this decision, or by a controller before this one.
   const areGivenAway = request.wantsShutdown && !response.mayShutDown && (records.length > 0 || session.shutdownOffset === undefined)
   if (areGivenAway) session.shutdownOffset = image.offset + records.length
-  return decision
+  // Two decisions on the same image could contradict each other.
+  return records.length > 0 || limps === undefined ? decision : { records: limps.review(image, context), response }
 }
 
 export function decideHeartbeat(

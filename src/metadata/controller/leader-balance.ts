@@ -3,8 +3,8 @@
 // brokers would serve everything for minutes after a restart. src/metadata/decide/elections.ts chooses the partitions.
 import type { Env, Timer } from '../../env/env.ts'
 import { isUnbalanced } from '../decide/elections.ts'
-import { isAvailable } from '../decide/partitions.ts'
-import type { ImageChange, MetadataImage } from '../image/image.ts'
+import { isPreferable } from '../decide/partitions.ts'
+import { type ImageChange, isDemoted, type MetadataImage } from '../image/image.ts'
 
 /** Delay after the first replica is in sync again. Others follow meanwhile, and one decision moves them all. */
 const SETTLE_MS = 1500
@@ -29,15 +29,19 @@ export class LeaderBalance {
   constructor(env: Env, options: LeaderBalanceOptions, image: MetadataImage) {
     this.#env = env
     this.#o = options
-    const available = isAvailable(image)
-    const found = [...image.topics.values()].some(({ partitions }) => partitions.some(partition => isUnbalanced(partition, available)))
+    const preferable = isPreferable(image)
+    const found = [...image.topics.values()].some(({ partitions }) => partitions.some(partition => isUnbalanced(partition, preferable)))
     this.#arm(found && options.isOnlyPeriodic !== true)
   }
 
   applied(changes: readonly ImageChange[], image: MetadataImage): void {
     if (this.#isSoon || this.#o.isOnlyPeriodic === true) return
-    const available = isAvailable(image)
-    if (changes.some(change => change.type === 'partitionChanged' && isUnbalanced(change.partition, available))) this.#arm(true)
+    const preferable = isPreferable(image)
+    const unbalances = (change: ImageChange) =>
+      change.type === 'partitionChanged'
+        ? isUnbalanced(change.partition, preferable)
+        : change.type === 'brokerChanged' && isDemoted(change.previous) && !isDemoted(change.broker)
+    if (changes.some(unbalances)) this.#arm(true)
   }
 
   close(): void {

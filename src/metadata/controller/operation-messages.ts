@@ -9,6 +9,7 @@ import {
   FIRST_OWN_TAG,
   Field,
   type Fields,
+  f64,
   i16,
   i32,
   i64,
@@ -42,7 +43,14 @@ export const ALTER_PARTITION = messages('alterPartition', {
 })
 
 export const HEARTBEAT = messages('heartbeat', {
-  request: { ...incarnation, metadataOffset: i64, wantsFence: bool, wantsShutdown: bool, wallTimeMs: i64.tag(FIRST_OWN_TAG, '0+', -1) },
+  request: {
+    ...incarnation,
+    metadataOffset: i64,
+    wantsFence: bool,
+    wantsShutdown: bool,
+    wallTimeMs: i64.tag(FIRST_OWN_TAG, '0+', -1),
+    waits: arr({ nodeId: i32, meanMs: f64, isSlow: bool }).tag(FIRST_OWN_TAG + 1, '0+', []),
+  },
   response: { errorCode: i16, isFenced: bool, isCaughtUp: bool, mayShutDown: bool, leaseMs: i64 },
 })
 

@@ -27,6 +27,8 @@ import {
   SUCCESS,
   uncleanElectionEnabled,
 } from './decision.ts'
+import { lapsesWith } from './demotions.ts'
+import { changedPartitions } from './hosted-partitions.ts'
 import { changePartition, type PartitionEvent, type Presence, presence } from './partitions.ts'
 
 /** Result of opening a log (rule 3 of docs/internals/ARCHITECTURE.md). */
@@ -119,7 +121,8 @@ export function decideRegisterBroker(
   }
   const isSecond = existing === undefined && image.brokers.size > 0
   const agreed = isSecond ? agreedMinInsync(image.configs, context.config) : undefined
-  return { records: [registered, ...(agreed === undefined ? [] : [agreed]), ...changes], response: { ...SUCCESS, brokerEpoch } }
+  const records = [registered, ...(agreed === undefined ? [] : [agreed]), ...changes, ...lapsesWith(image, brokerId)]
+  return { records, response: { ...SUCCESS, brokerEpoch } }
 }
 
 /**
@@ -137,7 +140,8 @@ export function decideFenceBroker(
   if (broker.fenced === fenced) return { records: [], response: SUCCESS }
   const after = presence(image, { brokerId, serves: !fenced })
   const changes = changedPartitions(image, context, { brokerId, presence: after }, () => (fenced ? { leaving: brokerId } : {}))
-  return { records: [{ type: 'brokerFenced', brokerId, brokerEpoch, fenced }, ...changes], response: SUCCESS }
+  const lapses = fenced ? lapsesWith(image, brokerId) : []
+  return { records: [{ type: 'brokerFenced', brokerId, brokerEpoch, fenced }, ...changes, ...lapses], response: SUCCESS }
 }
 
 /**
@@ -158,7 +162,7 @@ export function relinquish(
     ({ topicId, state }) => image.topicsById.get(topicId)!.partitions[state.partition]!.leader === brokerId && state.leader !== brokerId,
   )
   const said: MetadataRecord[] = broker.shuttingDown ? [] : [{ type: 'brokerShuttingDown', brokerId, brokerEpoch: broker.brokerEpoch }]
-  return { records: [...said, ...changes], movesLeaders }
+  return { records: [...said, ...changes, ...lapsesWith(image, brokerId)], movesLeaders }
 }
 
 /**
@@ -274,11 +278,12 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   // The topic was deleted, or the leadership has ended by now.
   if (topic === undefined || before === undefined || before.leader !== brokerId || before.leaderEpoch !== leaderEpoch)
     return { records: [], response: SUCCESS }
-  const { isServing, isAvailable } = presence(image)
+  const { isServing, isAvailable, isDemoted } = presence(image)
   const mayLead = (id: number) => successors.length === 0 || successors.includes(id)
   const state = changePartition(before, {
     isServing: id => mayLead(id) && isServing(id),
     isAvailable: id => id !== brokerId && mayLead(id) && isAvailable(id),
+    isDemoted,
     minInsyncReplicas: minInsyncReplicas(image, context, topic.name),
     uncleanElectionEnabled: false,
     leaving: brokerId,
@@ -323,30 +328,4 @@ function checkSession({ brokers }: MetadataImage, r: BrokerRegistration, { confi
   if (isQuick(config) || brokers.size === 1 || existing === undefined || existing.fenced) return undefined
   if (existing.incarnationId === r.incarnationId || existing.brokerEpoch === r.previousBrokerEpoch) return undefined
   return apiError(DUPLICATE_BROKER_REGISTRATION, `The session of the last process of broker ${r.brokerId} is not over.`)
-}
-
-type PartitionChanged = Extract<MetadataRecord, { type: 'partitionChanged' }>
-
-/** Returns the changes of all partitions that have a replica on this broker, ordered by topic and number. */
-function changedPartitions(
-  image: MetadataImage,
-  context: DecisionContext,
-  o: { readonly brokerId: number; readonly presence: Presence },
-  eventOf: (topicId: Uuid, partition: number) => Partial<PartitionEvent>,
-): PartitionChanged[] {
-  const records: PartitionChanged[] = []
-  for (const { name, topicId, partitions } of image.topics.values()) {
-    const own = partitions.filter(({ replicas }) => replicas.includes(o.brokerId))
-    if (own.length === 0) continue
-    const rules = {
-      ...o.presence,
-      minInsyncReplicas: minInsyncReplicas(image, context, name),
-      uncleanElectionEnabled: uncleanElectionEnabled(image, context, name),
-    }
-    for (const partition of own) {
-      const state = changePartition(partition, { ...rules, ...eventOf(topicId, partition.partition) })
-      if (state !== undefined) records.push({ type: 'partitionChanged', topicId, state })
-    }
-  }
-  return records
 }

@@ -15,7 +15,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { type MetadataImage, type PartitionImage, partitionOf } from '../image/image.ts'
 import type { MetadataRecord, PartitionState } from '../image/records.ts'
 import { type ApiError, apiError, type Decision, type DecisionContext, minInsyncReplicas, SUCCESS } from './decision.ts'
-import { changePartition, isAvailable, presence } from './partitions.ts'
+import { changePartition, isPreferable, presence } from './partitions.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -51,9 +51,9 @@ export function decideElectLeaders(
 }
 
 /** Returns true if the preferred replica is not the leader but could be. */
-export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isAvailable: (brokerId: number) => boolean): boolean {
+export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isPreferable: (brokerId: number) => boolean): boolean {
   const preferred = replicas[0]!
-  return leader !== -1 && leader !== preferred && isr.includes(preferred) && isAvailable(preferred)
+  return leader !== -1 && leader !== preferred && isr.includes(preferred) && isPreferable(preferred)
 }
 
 /**
@@ -63,11 +63,11 @@ export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isAvaila
  * @returns true if more elections are needed
  */
 export function decideBalance(image: MetadataImage, maxElections: number): Decision<boolean> {
-  const available = isAvailable(image)
+  const preferable = isPreferable(image)
   const records: MetadataRecord[] = []
   for (const { topicId, partitions } of image.topics.values()) {
     for (const before of partitions) {
-      if (!isUnbalanced(before, available)) continue
+      if (!isUnbalanced(before, preferable)) continue
       if (records.length === maxElections) return { records, response: true }
       records.push({ type: 'partitionChanged', topicId, state: ledByPreferred(before) })
     }
@@ -95,7 +95,7 @@ function unknownType({ electionType, topicPartitions }: RequestOf<typeof ElectLe
 function electPreferred(image: MetadataImage, before: PartitionImage): PartitionState | ApiError {
   const preferred = before.replicas[0]!
   if (before.leader === preferred) return apiError(ELECTION_NOT_NEEDED)
-  if (!before.isr.includes(preferred) || !isAvailable(image)(preferred)) return apiError(PREFERRED_LEADER_NOT_AVAILABLE)
+  if (!before.isr.includes(preferred) || !isPreferable(image)(preferred)) return apiError(PREFERRED_LEADER_NOT_AVAILABLE)
   return ledByPreferred(before)
 }
 

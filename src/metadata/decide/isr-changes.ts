@@ -75,12 +75,15 @@ export function decideAlterPartition(
       const errorCode = changed.has(before) ? INVALID_UPDATE_VERSION : refusal(image, before, { ...change, brokerId: request.brokerId })
       if (errorCode !== NONE) return { partition, errorCode }
       const members = change.newIsr.map(({ brokerId }) => brokerId)
-      const state = changePartition(before, {
+      const decided = changePartition(before, {
         ...presence(image),
         minInsyncReplicas: minInsyncReplicas(image, context, topic.name),
         uncleanElectionEnabled: uncleanElectionEnabled(image, context, topic.name),
         newIsr: before.replicas.filter(id => members.includes(id)),
       })
+      // The leader did not know of a demotion yet. A new epoch ends its proposal, and all copies of it that are still under way.
+      const isOverruled = members.some(id => !before.isr.includes(id))
+      const state = decided ?? (isOverruled ? { ...before, partitionEpoch: before.partitionEpoch + 1 } : undefined)
       if (state !== undefined) {
         changed.add(before)
         records.push({ type: 'partitionChanged', topicId, state })

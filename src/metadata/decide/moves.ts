@@ -45,20 +45,29 @@ export function effectiveMinIsr(assignment: Assignment, minInsyncReplicas: numbe
   return Math.min(minInsyncReplicas, targetOf(assignment).length, originOf(assignment).length)
 }
 
+/** Returns the replicas that must be in sync before the move is finished: the added ones; if their number shrinks, all that remain. */
+export function awaitedOf(assignment: Assignment): readonly number[] {
+  const { addingReplicas, removingReplicas } = assignment
+  return addingReplicas.length < removingReplicas.length ? targetOf(assignment) : addingReplicas
+}
+
+/** Returns the size below which an ISR takes demoted brokers in. */
+export function leastIsrOf(effectiveMinIsr: number): number {
+  return Math.max(2, effectiveMinIsr)
+}
+
 /**
  * Returns the assignment after the move if the move can be finished now; undefined if there is no move or it must continue.
- * All added replicas must be in sync; if the number of replicas shrinks, all remaining ones.
- * One of them must be able to lead, and enough of them must be in sync.
+ * The awaited replicas must be in sync. One of the remaining replicas must be able to lead, and enough of them must be in sync.
  */
 export function completedAssignment(
   assignment: Assignment,
   o: { readonly isr: readonly number[]; readonly minInsyncReplicas: number; readonly isAvailable: (brokerId: number) => boolean },
 ): Assignment | undefined {
   if (!isMoving(assignment)) return undefined
-  const { addingReplicas, removingReplicas } = assignment
   const replicas = targetOf(assignment)
   const isr = o.isr.filter(id => replicas.includes(id))
-  const awaited = addingReplicas.length < removingReplicas.length ? replicas : addingReplicas
+  const awaited = awaitedOf(assignment)
   const isEnough = isr.length === o.isr.length || isr.length >= Math.min(o.minInsyncReplicas, replicas.length)
   if (!awaited.every(id => isr.includes(id)) || !isr.some(o.isAvailable) || !isEnough) return undefined
   return { replicas, addingReplicas: [], removingReplicas: [] }

@@ -13,9 +13,9 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { checkReplicas, MAX_NEW_PARTITIONS } from '../image/assignments.ts'
 import type { MetadataImage, TopicImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { type ApiError, apiError, type Decision, type DecisionContext, duplicatesOf, SUCCESS } from './decision.ts'
+import { type ApiError, apiError, type Decision, type DecisionContext, duplicatesOf, minInsyncReplicas, SUCCESS } from './decision.ts'
 import { targetOf } from './moves.ts'
-import { isAvailable, newPartition } from './partitions.ts'
+import { newPartition, presence } from './partitions.ts'
 import { placementBrokers, placeReplicas } from './placement.ts'
 
 type Request = RequestOf<typeof CreatePartitions>
@@ -28,7 +28,6 @@ export function decideCreatePartitions(
   context: DecisionContext,
 ): Decision<ResponseOf<typeof CreatePartitions>> {
   const doubled = duplicatesOf(request.topics.map(({ name }) => name))
-  const available = isAvailable(image)
   const records: MetadataRecord[] = []
   let added = 0
   const results = [...new Map(request.topics.map(topic => [topic.name, topic])).values()].map(growing => {
@@ -42,8 +41,9 @@ export function decideCreatePartitions(
     if ('errorCode' in replicas) return { name, ...replicas }
     added += replicas.length
     if (!request.validateOnly) {
+      const rules = { ...presence(image), minInsyncReplicas: minInsyncReplicas(image, context, name) }
       for (const [nth, ids] of replicas.entries()) {
-        const state = newPartition(topic.partitions.length + nth, ids, available)
+        const state = newPartition(topic.partitions.length + nth, ids, rules)
         records.push({ type: 'partitionCreated', topicId: topic.topicId, state })
       }
     }

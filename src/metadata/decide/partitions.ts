@@ -5,9 +5,9 @@
 // A replica that may lack acknowledged records leaves ISR and ELR:
 // after an unclean stop with data that was not flushed, if it is corrupt, or if it is in another directory.
 
-import type { MetadataImage, PartitionImage } from '../image/image.ts'
+import { isDemoted, type MetadataImage, type PartitionImage } from '../image/image.ts'
 import type { PartitionState } from '../image/records.ts'
-import { type Assignment, completedAssignment, effectiveMinIsr } from './moves.ts'
+import { type Assignment, awaitedOf, completedAssignment, effectiveMinIsr, leastIsrOf } from './moves.ts'
 
 /** State of the brokers. */
 export interface Presence {
@@ -15,6 +15,8 @@ export interface Presence {
   readonly isAvailable: (brokerId: number) => boolean
   /** True if the broker is not fenced. It still serves while it shuts down. */
   readonly isServing: (brokerId: number) => boolean
+  /** True if the broker leads, and is in sync, only where no other replica can stand in for it (demotions.ts). */
+  readonly isDemoted: (brokerId: number) => boolean
 }
 
 /** A change that affects a partition, with everything needed to compute its new state. */
@@ -58,7 +60,11 @@ export function changePartition(before: PartitionImage, event: PartitionEvent): 
   const wanted = event.assignment ?? before
   const assignment = completedAssignment(wanted, { ...event, isr: inSync }) ?? wanted
   const { replicas, addingReplicas, removingReplicas } = assignment
-  const stayed = inSync.filter(id => replicas.includes(id))
+  const stayed = withoutDemoted(
+    inSync.filter(id => replicas.includes(id)),
+    assignment,
+    event,
+  )
   const isLeft = (id: number) => replicas.includes(id) && !isUnfit(id)
   const eligible = [...new Set([...before.elr, ...before.isr])].filter(id => !stayed.includes(id) && isLeft(id))
   const lastKnown = (before.leader === -1 ? before.lastKnownElr : [before.leader]).filter(
@@ -90,9 +96,21 @@ export function changePartition(before: PartitionImage, event: PartitionEvent): 
 
 const LISTS = ['replicas', 'isr', 'elr', 'lastKnownElr', 'addingReplicas', 'removingReplicas'] as const
 
+type TopicRules = Presence & Pick<PartitionEvent, 'minInsyncReplicas'>
+
+/** Leaves out demoted members, except those that a move waits for, and as many as are needed for two copies and min.insync.replicas. */
+function withoutDemoted(isr: readonly number[], assignment: Assignment, rules: TopicRules): readonly number[] {
+  if (!isr.some(rules.isDemoted)) return isr
+  const others = isr.filter(id => !rules.isDemoted(id) && rules.isAvailable(id))
+  const lacking = leastIsrOf(effectiveMinIsr(assignment, rules.minInsyncReplicas)) - others.length
+  const needed = isr.filter(rules.isDemoted).slice(0, Math.max(0, lacking))
+  return isr.filter(id => !rules.isDemoted(id) || needed.includes(id) || awaitedOf(assignment).includes(id))
+}
+
 /**
  * Chooses the leader, in this order:
  * the current leader, the ISR, the ELR, the last known leader, and any replica if unclean elections are allowed.
+ * A demoted broker leads only if no other member of the ISR can.
  */
 function elect(
   before: PartitionImage,
@@ -104,7 +122,10 @@ function elect(
   const first = (ids: readonly number[]) =>
     candidate(ids, event.isAvailable) ??
     (ids.includes(before.leader) && event.isServing(before.leader) ? before.leader : candidate(ids, event.isServing))
-  if (fit.isr.includes(before.leader) && event.isAvailable(before.leader)) return { leader: before.leader, unclean: false }
+  const isPreferable = (id: number) => event.isAvailable(id) && !event.isDemoted(id)
+  const stays = fit.isr.includes(before.leader) && event.isAvailable(before.leader)
+  const inSync = stays && isPreferable(before.leader) ? before.leader : candidate(fit.isr, isPreferable)
+  if (inSync !== undefined || stays) return { leader: inSync ?? before.leader, unclean: false }
   const safe = first(fit.isr) ?? first(fit.elr)
   if (safe !== undefined) return { leader: safe, unclean: false }
   const last = fit.isr.length === 0 && fit.elr.length === 0 ? first(fit.lastKnown) : undefined
@@ -114,16 +135,16 @@ function elect(
   return any === undefined ? undefined : { leader: any, unclean: true }
 }
 
-/** Returns the state of a new partition: all available replicas are in sync, and the first of them leads. */
-export function newPartition(partition: number, replicas: readonly number[], isAvailable: (brokerId: number) => boolean): PartitionState {
-  const isr = replicas.filter(isAvailable)
+/** Returns the state of a new partition: all available replicas are in sync, and the first of them leads. Demoted ones come last. */
+export function newPartition(partition: number, replicas: readonly number[], rules: TopicRules): PartitionState {
+  const isr = withoutDemoted(replicas.filter(rules.isAvailable), { replicas, addingReplicas: [], removingReplicas: [] }, rules)
   return {
     partition,
     replicas,
     isr,
     elr: [],
     lastKnownElr: [],
-    leader: isr[0] ?? -1,
+    leader: isr.find(id => !rules.isDemoted(id)) ?? isr[0] ?? -1,
     leaderEpoch: 0,
     partitionEpoch: 0,
     addingReplicas: [],
@@ -134,12 +155,22 @@ export function newPartition(partition: number, replicas: readonly number[], isA
 /** @param changed  a broker that the current decision fences or unfences */
 export function presence(image: MetadataImage, changed?: { readonly brokerId: number; readonly serves: boolean }): Presence {
   const isServing = (id: number) => (id === changed?.brokerId ? changed.serves : image.brokers.get(id)?.fenced === false)
-  return { isServing, isAvailable: id => isServing(id) && (id === changed?.brokerId || image.brokers.get(id)?.shuttingDown === false) }
+  return {
+    isServing,
+    isAvailable: id => isServing(id) && (id === changed?.brokerId || image.brokers.get(id)?.shuttingDown === false),
+    isDemoted: id => isDemoted(image.brokers.get(id)),
+  }
 }
 
 /** True if the broker may become leader and join an ISR. */
 export function isAvailable(image: MetadataImage): (brokerId: number) => boolean {
   return presence(image).isAvailable
+}
+
+/** True if the broker may get its leaderships back. */
+export function isPreferable(image: MetadataImage): (brokerId: number) => boolean {
+  const { isAvailable, isDemoted } = presence(image)
+  return id => isAvailable(id) && !isDemoted(id)
 }
 
 function equal(a: readonly number[], b: readonly number[]): boolean {

@@ -1,6 +1,6 @@
 // CreateTopics (19) and DeleteTopics (20). The functions return the response bodies of these APIs.
 // Facts: org.apache.kafka.controller.ReplicationControlManager, org.apache.kafka.common.internals.Topic; KIP-4, KIP-464, KIP-525, KIP-516.
-import { brokerValue, describeTopicConfigs } from '../../config/config.ts'
+import { brokerValue, describeTopicConfigs, topicValue } from '../../config/config.ts'
 import type { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import type { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
 import {
@@ -24,7 +24,7 @@ import { type MetadataImage, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import { checkTopicValues } from './configs.ts'
 import { type ApiError, apiError, configLayers, type Decision, type DecisionContext, duplicatesOf } from './decision.ts'
-import { isAvailable, newPartition } from './partitions.ts'
+import { newPartition, presence } from './partitions.ts'
 import { placementBrokers, placeReplicas } from './placement.ts'
 import { foldedName, topicNameError } from './topic-names.ts'
 
@@ -63,7 +63,7 @@ export function decideCreateTopics(image: MetadataImage, request: CreateRequest,
     }
     taken.set(foldedName(topic.name), topic.name)
     const topicId = request.validateOnly ? ZERO_UUID : freshTopicId(image, context)
-    if (!request.validateOnly) records.push(...recordsOfTopic(image, { ...plan, name: topic.name, topicId }))
+    if (!request.validateOnly) records.push(...recordsOfTopic(image, { ...plan, name: topic.name, topicId }, context))
     topics.push({
       name: topic.name,
       topicId,
@@ -223,15 +223,20 @@ function freshTopicId(image: MetadataImage, { random }: DecisionContext): Uuid {
   return id
 }
 
-function recordsOfTopic(image: MetadataImage, topic: TopicPlan & { readonly name: string; readonly topicId: Uuid }): MetadataRecord[] {
+function recordsOfTopic(
+  image: MetadataImage,
+  topic: TopicPlan & { readonly name: string; readonly topicId: Uuid },
+  context: DecisionContext,
+): MetadataRecord[] {
   const { name, topicId } = topic
-  const available = isAvailable(image)
+  const layers = { ...configLayers(image, context.nodeId), topic: topic.configs }
+  const rules = { ...presence(image), minInsyncReplicas: topicValue(context.config, layers, 'min.insync.replicas') }
   const resource = topicResource(name)
   return [
     { type: 'topicCreated', name, topicId },
     ...[...topic.configs].map(([key, value]): MetadataRecord => ({ type: 'configChanged', resource, key, value })),
     ...topic.replicas.map((replicas, partition): MetadataRecord => {
-      return { type: 'partitionCreated', topicId, state: newPartition(partition, replicas, available) }
+      return { type: 'partitionCreated', topicId, state: newPartition(partition, replicas, rules) }
     }),
   ]
 }

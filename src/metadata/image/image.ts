@@ -9,7 +9,7 @@ import type { ScramCredential } from '../../security/sasl/credentials.ts'
 import type { ScramMechanism } from '../../security/sasl/mechanisms.ts'
 import { assert, unreachable } from '../../util/assert.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import type { BrokerListener, InternalListener, MetadataRecord, PartitionState, SupportedFeature } from './records.ts'
+import type { BrokerListener, Demotion, InternalListener, MetadataRecord, PartitionState, SupportedFeature } from './records.ts'
 
 export interface BrokerImage {
   readonly brokerId: number
@@ -26,6 +26,13 @@ export interface BrokerImage {
   readonly internalListener: InternalListener | null
   /** True if the broker is shutting down: it still serves, but becomes leader of nothing and joins no ISR. */
   readonly shuttingDown: boolean
+  /** Missing if this process of the broker was never demoted. */
+  readonly demotion?: Demotion
+}
+
+/** True if the broker leads, and is in sync, only where no other replica can stand in for it. */
+export function isDemoted(broker: BrokerImage | undefined): boolean {
+  return (broker?.demotion?.reason ?? null) !== null
 }
 
 export type PartitionImage = PartitionState
@@ -139,6 +146,8 @@ export function applyRecord(image: MetadataImage, record: MetadataRecord): Image
       return setBroker(image, record.brokerId, { ...brokerAt(image, record), fenced: record.fenced })
     case 'brokerShuttingDown':
       return setBroker(image, record.brokerId, { ...brokerAt(image, record), shuttingDown: true })
+    case 'brokerDemotionChanged':
+      return setBroker(image, record.brokerId, { ...brokerAt(image, record), demotion: record.demotion })
     case 'topicCreated': {
       assert(!image.topics.has(record.name), `topic ${record.name} created twice`)
       assert(!image.topicsById.has(record.topicId), `topic id ${record.topicId} created twice`)

@@ -31,6 +31,20 @@ export interface SupportedFeature {
   readonly maxVersion: number
 }
 
+/** The mark of a broker that has kept partitions waiting (src/metadata/decide/demotions.ts). It ends with the broker's process. */
+export interface Demotion {
+  /** `network` also stands for a process that gets too little CPU time. Null: the demotion is over, and is kept for its `count`. */
+  readonly reason: 'disk' | 'network' | null
+  /** Mean wait for the broker's disk, or mean round trip to the broker, when it was demoted. */
+  readonly waitMs: number
+  /** The same for the other brokers. */
+  readonly peersWaitMs: number
+  /** Number of demotions in a row, this one included. */
+  readonly count: number
+  /** Wall time at which the demotion began, or at which the broker was found healthy again. */
+  readonly atMs: number
+}
+
 /** State of one partition. */
 export interface PartitionState {
   readonly partition: number
@@ -78,6 +92,7 @@ export type MetadataRecord =
   | { readonly type: 'brokerFenced'; readonly brokerId: number; readonly brokerEpoch: number; readonly fenced: boolean }
   /** Applies until the broker's process ends. */
   | { readonly type: 'brokerShuttingDown'; readonly brokerId: number; readonly brokerEpoch: number }
+  | { readonly type: 'brokerDemotionChanged'; readonly brokerId: number; readonly brokerEpoch: number; readonly demotion: Demotion }
   | { readonly type: 'topicCreated'; readonly name: string; readonly topicId: Uuid }
   | { readonly type: 'topicDeleted'; readonly topicId: Uuid }
   | { readonly type: 'partitionCreated'; readonly topicId: Uuid; readonly state: PartitionState }
@@ -111,6 +126,9 @@ interface RecordCodec<T extends MetadataRecord['type']> {
 }
 
 export type RecordCodecs = { readonly [T in MetadataRecord['type']]: RecordCodec<T> }
+
+/** Level of ottla.version from which brokers are demoted. Nodes of earlier releases would undo it. */
+export const DEMOTION_LEVEL = 5
 
 /** Numbers are never reused. A new field needs a new version. */
 export const RECORD_CODECS: RecordCodecs = {
@@ -211,6 +229,16 @@ export const RECORD_CODECS: RecordCodecs = {
     since: [2],
     write: r => [r.name, SCRAM[r.mechanism].number],
     read: f => ({ name: f.text(), mechanism: f.scramMechanism() }),
+  },
+  brokerDemotionChanged: {
+    number: 19,
+    since: [DEMOTION_LEVEL],
+    write: ({ brokerId, brokerEpoch, demotion: d }) => [brokerId, brokerEpoch, d.reason, d.waitMs, d.peersWaitMs, d.count, d.atMs],
+    read: f => ({
+      brokerId: f.integer(),
+      brokerEpoch: f.integer(),
+      demotion: { reason: f.demotionReason(), waitMs: f.integer(), peersWaitMs: f.integer(), count: f.integer(), atMs: f.integer() },
+    }),
   },
 }
 
@@ -322,6 +350,10 @@ class FieldReader {
   }
   scramMechanism(): ScramMechanism {
     return scramByNumber(this.integer()) ?? this.#refuse('a SCRAM mechanism')
+  }
+  demotionReason(): Demotion['reason'] {
+    const value = this.#take()
+    return value === null || value === 'disk' || value === 'network' ? value : this.#refuse('a reason for a demotion')
   }
   flag(): boolean {
     const value = this.#take()

@@ -32,7 +32,7 @@ export interface Release {
 export const THIS_RELEASE: Release = {
   features: [
     { name: 'metadata.version', minVersion: 7, maxVersion: 33 },
-    { name: OTTLA_VERSION, minVersion: 1, maxVersion: 4 },
+    { name: OTTLA_VERSION, minVersion: 1, maxVersion: 5 },
     { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
     { name: 'group.version', minVersion: 0, maxVersion: 1 },
     { name: 'share.version', minVersion: 0, maxVersion: 2 },

@@ -15,7 +15,11 @@ const VERSION = 1
 export function* recordsOf(image: MetadataImage): Generator<MetadataRecord> {
   if (image.clusterId !== '') yield { type: 'clusterFormed', clusterId: image.clusterId }
   for (const [name, level] of image.features) yield { type: 'featureFinalized', name, level }
-  for (const broker of image.brokers.values()) yield { type: 'brokerRegistered', ...broker }
+  for (const { demotion, ...broker } of image.brokers.values()) {
+    const { brokerId, brokerEpoch } = broker
+    yield { type: 'brokerRegistered', ...broker }
+    if (demotion !== undefined) yield { type: 'brokerDemotionChanged', brokerId, brokerEpoch, demotion }
+  }
   for (const topic of image.topics.values()) {
     yield { type: 'topicCreated', name: topic.name, topicId: topic.topicId }
     for (const state of topic.partitions) yield { type: 'partitionCreated', topicId: topic.topicId, state }

@@ -1,5 +1,5 @@
 // The methods of messages between nodes on the internal listener. A number is never reused for another method.
-// The numbers from 9 on are those of the table in src/broker/between-brokers/messages.ts.
+// The other numbers from 9 on are those of the table in src/broker/between-brokers/messages.ts.
 
 /** Notice: a raft message (src/raft/codec.ts). */
 export const RPC_RAFT = 1
@@ -13,3 +13,5 @@ export const RPC_PROMISE = 5
 export const RPC_CLUSTER_INFO = 7
 /** Request: the gossip address of a node. The request contains that of the sender (src/node/membership/gossiping.ts). */
 export const RPC_GOSSIP = 8
+/** Request without an effect, whose round trip is measured (src/node/health/waits.ts). */
+export const RPC_ROUND_TRIP = 19

@@ -43,6 +43,7 @@ import { DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
 import { markClean } from '../directory/identity.ts'
 import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
+import { Waits } from '../health/waits.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import { archiveReports, featuresOf, openArchive, serveArchive } from './archive.ts'
@@ -90,6 +91,8 @@ export interface BrokerRoleOptions {
 
 interface Storage {
   readonly registration: Registration
+  /** Undefined on a node alone. */
+  readonly waits: Waits | undefined
   readonly store: LogStore
   readonly archive: BrokerArchive | undefined
 }
@@ -145,8 +148,10 @@ async function openStorage(
   { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions,
   archive: BrokerArchive | undefined,
 ): Promise<Storage> {
-  const { identity, publisher, controller, quorum, alone } = member
+  const { identity, publisher, controller, quorum, alone, others } = member
   const { fail } = lifetime
+  const waits = others && new Waits(env, { nodeId: identity.nodeId, config, image: () => publisher.image, network: others.network })
+  lifetime.owns('waits', () => void waits?.close())
   const registration = new Registration(env, {
     nodeId: identity.nodeId,
     controller,
@@ -155,6 +160,7 @@ async function openStorage(
     sessionTimeoutMs: config['broker.session.timeout.ms'],
     alone,
     slept: () => quorum.resign(),
+    waits: () => waits?.report() ?? [],
     fail,
   })
   lifetime.owns('clean mark', () =>
@@ -164,7 +170,7 @@ async function openStorage(
   const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
   const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, remote: archive?.remote, ...limits, fail })
   lifetime.owns('log store', () => store.close())
-  return { registration, store, archive }
+  return { registration, waits, store, archive }
 }
 
 function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replication {
@@ -197,6 +203,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
     },
     diskSpace,
     budget: grants,
+    appendTimes: storage.waits?.appendTimes,
     ruin: copy => reportRuined(env, o, copy),
     yieldLeadership: leader => void yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),

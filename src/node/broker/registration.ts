@@ -8,6 +8,7 @@
 import { type ClockReading, type Env, EnvError, readClock, sleep, sleptSince, type Timer } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import type { HeartbeatAnswer } from '../../metadata/controller/heartbeats.ts'
+import type { Wait } from '../../metadata/controller/limping.ts'
 import type { ControllerOperations } from '../../metadata/controller/operations.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
@@ -33,6 +34,8 @@ export interface RegistrationOptions {
   readonly alone: boolean
   /** Called when the machine was suspended. Other nodes may have taken over this node's leaderships. */
   readonly slept?: () => void
+  /** Called for each heartbeat, which carries the result. */
+  readonly waits?: () => readonly Wait[]
   readonly fail: (error: Error) => void
 }
 
@@ -199,6 +202,7 @@ export class Registration {
         wantsFence: false,
         wantsShutdown: this.#wantsShutdown,
         wallTimeMs: this.#env.clock.wallTime(),
+        waits: this.#o.waits?.() ?? [],
       })
       // An error may come from a deposed controller that does not know this process. Only the metadata log says who is registered.
       if (response.errorCode === NONE) answer = response

@@ -64,7 +64,7 @@ export function planRecovery(before: MetadataImage, options: PlanOptions): Recov
   }
   // A lost broker stays registered while it has the only copies of a partition, so that they count if its directory is found again.
   const needed = new Set([...options.remaining, ...partitions.flatMap(({ replicas }) => replicas)])
-  for (const [id, broker] of before.brokers) {
+  for (const [id, { demotion: _, ...broker }] of before.brokers) {
     if (needed.has(id)) image.brokers.set(id, { ...broker, fenced: true, shuttingDown: false })
     else image.brokers.delete(id)
   }

@@ -8,11 +8,13 @@
 // - A follower reports its ackable offset in a promise, not with its fetches. A promise counts up to the last fetch offset that was
 //   validated in this epoch. The in-sync set shrinks and grows by these offsets.
 // - A follower may lag for longer while it, or this node, is late again and again (src/env/lateness.ts).
+// - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts).
 // - Nothing is acknowledged while the lease on this broker's registration is over.
 // - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
 //   refused.
 
 import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
+import { leastIsrOf } from '../../metadata/decide/moves.ts'
 import { STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
 import { assert } from '../../util/assert.ts'
 import type { IsrMember } from '../replication-world.ts'
@@ -76,6 +78,7 @@ export interface Follower {
   registeredEpoch: number
   /** Registered and not fenced. */
   isLive: boolean
+  isDemoted: boolean
   /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
   fetchOffset: number
   /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
@@ -96,6 +99,8 @@ export interface BrokerState {
   /** -1: not registered. */
   readonly brokerEpoch: number
   readonly isLive: boolean
+  /** Demoted, and no move of this partition waits for it. Missing: false. */
+  readonly isDemoted?: boolean
 }
 
 export type ReplicaEvent =
@@ -394,6 +399,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         brokerEpoch: -1,
         registeredEpoch: -1,
         isLive: false,
+        isDemoted: false,
         fetchOffset: UNKNOWN_OFFSET,
         promisedOffset: UNKNOWN_OFFSET,
         logStartOffset: UNKNOWN_OFFSET,
@@ -411,6 +417,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
 function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerState, now: number): void {
   follower.registeredEpoch = broker.brokerEpoch
   follower.isLive = broker.isLive
+  follower.isDemoted = broker.isDemoted === true
   if (broker.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, broker.brokerEpoch, now)
 }
 
@@ -459,6 +466,7 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
 function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): boolean {
   const { witnesses } = replica
   if (witnesses !== undefined && now < witnesses.awaitedUntilMs && !witnesses.brokerIds.includes(brokerId)) return false
+  if (follower.isDemoted && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr)) return false
   const { isLive, brokerEpoch, registeredEpoch } = follower
   const offset = ackableOffsetOf(follower)
   return isLive && brokerEpoch === registeredEpoch && offset >= replica.highWatermark && offset >= replica.epochStartOffset

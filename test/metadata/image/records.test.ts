@@ -67,6 +67,12 @@ const EVERY_TYPE: { readonly [T in MetadataRecord['type']]: MetadataRecord & { r
     iterations: 4096,
   },
   userScramCredentialRemoved: { type: 'userScramCredentialRemoved', name: 'alice', mechanism: 'SCRAM-SHA-512' },
+  brokerDemotionChanged: {
+    type: 'brokerDemotionChanged',
+    brokerId: 3,
+    brokerEpoch: 17,
+    demotion: { reason: 'disk', waitMs: 400, peersWaitMs: 5, count: 2, atMs: 1_700_000_000_000 },
+  },
 }
 
 test('records are encoded as before at every level, and can be read', () => {

@@ -1,0 +1,43 @@
+// Looks for limping brokers at each heartbeat, for the active controller. The rules are in limping.ts.
+import type { Env } from '../../env/env.ts'
+import type { DecisionContext } from '../decide/decision.ts'
+import { demotesBrokers } from '../decide/demotions.ts'
+import type { MetadataImage } from '../image/image.ts'
+import type { MetadataRecord } from '../image/records.ts'
+import { findLimps, type Limps, newLimps, noteReport, review, type Wait } from './limping.ts'
+
+export interface LimpWatchOptions {
+  readonly nodeId: number
+  /** Lets another voter lead the quorum. @returns false if this node stays the controller */
+  readonly resign: () => boolean
+}
+
+/** Lives as long as the controller is active. */
+export class LimpWatch {
+  readonly #env: Env
+  readonly #o: LimpWatchOptions
+  readonly #limps: Limps
+
+  constructor(env: Env, options: LimpWatchOptions) {
+    this.#env = env
+    this.#o = options
+    this.#limps = newLimps(env.clock.now())
+  }
+
+  heard(brokerId: number, waits: readonly Wait[]): void {
+    noteReport(this.#limps, brokerId, waits, this.#env.clock.now())
+  }
+
+  /** If this node limps, it resigns and decides nothing: its successor gets the same reports, and commits sooner. */
+  review(image: MetadataImage, context: DecisionContext): readonly MetadataRecord[] {
+    const { clock, logger } = this.#env
+    const now = clock.now()
+    const found = findLimps(this.#limps, now)
+    const own = found.find(({ brokerId }) => brokerId === this.#o.nodeId)
+    if (own === undefined || !demotesBrokers(image, context) || !this.#o.resign())
+      return review(this.#limps, image, { found, context, now, wallTimeMs: clock.wallTime() })
+    const { brokerId: nodeId, ...cause } = own
+    logger.log('warn', 'resigned as active controller: this node is far slower than the others', { nodeId, ...cause })
+    return []
+  }
+}

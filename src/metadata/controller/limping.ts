@@ -1,0 +1,125 @@
+// The rules by which the active controller finds a *limping* broker, and ends its demotion. Brokers report their waits with each heartbeat
+// (src/node/health/waits.ts). A broker limps if it is slow again and again, and far slower than the healthy ones, which must be more.
+// So nothing happens when all are slow, or when only the link between two brokers is: it is unknown which of the two is to blame.
+import type { DecisionContext } from '../decide/decision.ts'
+import { demote, demotesBrokers, isMinorityWith, isNeeded, type Limp, restore, termMsOf } from '../decide/demotions.ts'
+import { type BrokerImage, isDemoted, type MetadataImage } from '../image/image.ts'
+import type { MetadataRecord } from '../image/records.ts'
+
+/** A limping broker is at least this many times slower than the others. */
+const FAR_SLOWER = 5
+/** An older report is ignored. Heartbeats to a limping controller can take seconds. */
+const REPORT_MS = 4000
+/** A demotion ends only after the broker has not limped for this long. */
+const HEALED_MS = 30_000
+
+/** Waits of one kind, as a broker has measured them in the last seconds. */
+export interface Wait {
+  /** The broker at the other end of round trips. The id of the reporting broker stands for its own disk. */
+  readonly nodeId: number
+  readonly meanMs: number
+  /** True if waits were long again and again. One long wait is an outage, and has other rules. */
+  readonly isSlow: boolean
+}
+
+/** The knowledge of one active controller. All times are monotonic. */
+export interface Limps {
+  readonly activeMs: number
+  readonly reports: Map<number, { readonly atMs: number; readonly waits: readonly Wait[] }>
+  /** The time at which each broker was last found limping. */
+  readonly limpedMs: Map<number, number>
+  /** The time at which this controller demoted each broker. */
+  readonly demotedMs: Map<number, number>
+}
+
+export function newLimps(now: number): Limps {
+  return { activeMs: now, reports: new Map(), limpedMs: new Map(), demotedMs: new Map() }
+}
+
+export function noteReport({ reports }: Limps, brokerId: number, waits: readonly Wait[], now: number): void {
+  if (waits.length === 0) reports.delete(brokerId)
+  else reports.set(brokerId, { atMs: now, waits })
+}
+
+/** Returns the brokers that limp now, by the latest reports. */
+export function findLimps(limps: Limps, now: number): Limp[] {
+  const { reports } = limps
+  let isAnySlow = false
+  for (const [brokerId, { atMs, waits }] of reports) {
+    if (now - atMs > REPORT_MS) reports.delete(brokerId)
+    else isAnySlow ||= waits.some(({ isSlow }) => isSlow)
+  }
+  if (!isAnySlow) return []
+  // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip.
+  const network = limpingLinks(limps)
+  const found = [...network, ...limpingDisks(limps).filter(disk => !network.some(({ brokerId }) => brokerId === disk.brokerId))]
+  for (const { brokerId } of found) limps.limpedMs.set(brokerId, now)
+  return found
+}
+
+/** Returns the records of at most one demotion, or of the end of one. */
+export function review(
+  limps: Limps,
+  image: MetadataImage,
+  o: { readonly found: readonly Limp[]; readonly context: DecisionContext; readonly now: number; readonly wallTimeMs: number },
+): readonly MetadataRecord[] {
+  const { found, context, now } = o
+  const atMs = Math.floor(o.wallTimeMs)
+  const demoted = [...image.brokers.values()].filter(isDemoted)
+  if (demoted.length === 0 && found.length === 0) return []
+  if (!demotesBrokers(image, context)) return demoted.map(broker => restore(broker))
+  const ended = demoted.find(
+    broker => !isMinorityWith(image, broker.brokerId) || isNeeded(image, broker.brokerId) || hasHealed(limps, broker, { now, atMs }),
+  )
+  if (ended !== undefined) return [restore(ended, atMs)]
+  for (const limp of found) {
+    const records = demote(image, limp, { ...context, atMs })
+    if (records.length === 0) continue
+    limps.demotedMs.set(limp.brokerId, now)
+    return records
+  }
+  // A broker that has healed makes room for one that limps. Only from its first demotion, or two could take turns without end.
+  const isWaiting = found.some(({ brokerId }) => !isDemoted(image.brokers.get(brokerId)) && !isMinorityWith(image, brokerId))
+  const healthy = demoted.find(({ brokerId, demotion }) => demotion?.count === 1 && !found.some(limp => limp.brokerId === brokerId))
+  return isWaiting && healthy !== undefined ? [restore(healthy, atMs)] : []
+}
+
+/** The term also ends by this controller's own time, because the wall clock of its predecessor may have been wrong. */
+function hasHealed(limps: Limps, { brokerId, demotion }: BrokerImage, o: { readonly now: number; readonly atMs: number }): boolean {
+  const servedMs = Math.max(o.atMs - demotion!.atMs, o.now - (limps.demotedMs.get(brokerId) ?? limps.activeMs))
+  return servedMs >= termMsOf(demotion!) && o.now - (limps.limpedMs.get(brokerId) ?? limps.activeMs) >= HEALED_MS
+}
+
+function limpingDisks({ reports }: Limps): Limp[] {
+  const disks = [...reports].flatMap(([brokerId, { waits }]) => waits.filter(({ nodeId }) => nodeId === brokerId))
+  const slow = disks.filter(({ isSlow }) => isSlow)
+  const healthy = disks.filter(({ isSlow }) => !isSlow)
+  if (healthy.length <= slow.length) return []
+  return slow.flatMap(disk => ifFarSlower({ brokerId: disk.nodeId, reason: 'disk', own: [disk], peers: healthy }))
+}
+
+function limpingLinks({ reports }: Limps): Limp[] {
+  const ids = [...new Set([...reports].flatMap(([brokerId, { waits }]) => [brokerId, ...waits.map(({ nodeId }) => nodeId)]))]
+  /** The worse direction counts. */
+  const linksOf = (id: number, others: readonly number[]): Wait[] =>
+    others.flatMap(nodeId => {
+      const both = nodeId === id ? [] : [...waitFrom(id, nodeId), ...waitFrom(nodeId, id)]
+      const meanMs = Math.max(...both.map(wait => wait.meanMs))
+      return both.length === 0 ? [] : [{ nodeId, meanMs, isSlow: both.some(({ isSlow }) => isSlow) }]
+    })
+  const waitFrom = (from: number, to: number) => reports.get(from)?.waits.filter(({ nodeId }) => nodeId === to) ?? []
+  const slow = ids.filter(id => 2 * linksOf(id, ids).filter(({ isSlow }) => isSlow).length > ids.length - 1)
+  const healthy = ids.filter(id => !slow.includes(id) && reports.has(id))
+  const peers = healthy.flatMap(id => linksOf(id, healthy))
+  if (healthy.length <= slow.length || peers.length === 0) return []
+  return slow.flatMap(brokerId => ifFarSlower({ brokerId, reason: 'network', own: linksOf(brokerId, healthy), peers }))
+}
+
+/** Compares medians. If two values are in the middle, the one that speaks for the broker counts. */
+function ifFarSlower(o: Pick<Limp, 'brokerId' | 'reason'> & { readonly own: readonly Wait[]; readonly peers: readonly Wait[] }): Limp[] {
+  const sorted = (waits: readonly Wait[]) => waits.map(({ meanMs }) => meanMs).sort((a, b) => a - b)
+  const waitMs = sorted(o.own)[(o.own.length - 1) >> 1] ?? 0
+  const peersWaitMs = sorted(o.peers)[o.peers.length >> 1]!
+  if (!(waitMs > FAR_SLOWER * peersWaitMs)) return []
+  return [{ brokerId: o.brokerId, reason: o.reason, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs) }]
+}

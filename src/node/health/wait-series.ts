@@ -1,0 +1,40 @@
+// The recent waits of one kind, which do not overlap, and whether they were long again and again.
+
+/** A shorter wait troubles no application. */
+export const LONG_WAIT_MS = 100
+/** A series is slow if its long waits add up to this. */
+const SLOW_TOTAL_MS = 2000
+/** One wait counts as at most this much, so that it takes four. An outage is one wait. */
+const COUNTED_MS = 500
+/** A series has the waits that ended within WINDOW_MS. If they are rare or very long, it has the last LEAST_WAITS within OLDEST_MS. */
+const WINDOW_MS = 6000
+const LEAST_WAITS = 10
+const OLDEST_MS = 30_000
+
+/** Oldest first. */
+export type WaitSeries = { readonly endedMs: number; readonly waitMs: number }[]
+
+export function noteWait(series: WaitSeries, waitMs: number, now: number): void {
+  series.push({ endedMs: now, waitMs })
+  forgetOld(series, now)
+}
+
+/**
+ * @param waitingMs  the time so far of a wait that has not ended; 0 if there is none
+ * @returns undefined if there were no waits of late
+ */
+export function summaryOf(series: WaitSeries, waitingMs: number, now: number): { meanMs: number; isSlow: boolean } | undefined {
+  forgetOld(series, now)
+  const waits = [...series.map(({ waitMs }) => waitMs), ...(waitingMs >= LONG_WAIT_MS ? [waitingMs] : [])]
+  if (waits.length === 0) return undefined
+  const longMs = waits.reduce((sum, ms) => sum + (ms >= LONG_WAIT_MS ? Math.min(ms, COUNTED_MS) : 0), 0)
+  return { meanMs: waits.reduce((sum, ms) => sum + ms) / waits.length, isSlow: longMs >= SLOW_TOTAL_MS }
+}
+
+export function hasLongWait(series: WaitSeries): boolean {
+  return series.some(({ waitMs }) => waitMs >= LONG_WAIT_MS)
+}
+
+function forgetOld(series: WaitSeries, now: number): void {
+  while (series.length > 0 && now - series[0]!.endedMs > (series.length > LEAST_WAITS ? WINDOW_MS : OLDEST_MS)) series.shift()
+}

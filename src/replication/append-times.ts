@@ -1,0 +1,81 @@
+// Measures how long appends to replicated partitions wait: for the disk of this broker, and on a leader for all in-sync replicas.
+// One append of each kind is timed at a time, so that the others cost a comparison. src/node/health/waits.ts uses the results.
+import type { Clock } from '../env/env.ts'
+import type { LocalReplica } from './local-replica.ts'
+
+/** The shortest time from one timed append to the next. */
+const SPACING_MS = 50
+
+export interface AppendTimesOptions {
+  /** False if no other replica waits for this one, such as while it catches up. */
+  readonly counts: (replica: LocalReplica) => boolean
+  /** Called with the time that an append took until it was durable here. */
+  readonly durable: (waitMs: number) => void
+  /** Called with the time that an append took until the high watermark passed it. */
+  readonly replicated: (waitMs: number) => void
+}
+
+export class AppendTimes {
+  readonly disk: Stopwatch
+  readonly replication: Stopwatch
+
+  constructor(clock: Clock, { counts, durable, replicated }: AppendTimesOptions) {
+    this.disk = new Stopwatch(clock, { counts, reached: ({ log }) => log.ackableOffset, took: durable })
+    this.replication = new Stopwatch(clock, {
+      counts: replica => replica.leader !== undefined && counts(replica),
+      reached: ({ highWatermark }) => highWatermark,
+      took: replicated,
+    })
+  }
+
+  appended(replica: LocalReplica): void {
+    this.disk.appended(replica)
+    this.replication.appended(replica)
+  }
+
+  progressed(replica: LocalReplica): void {
+    this.disk.progressed(replica)
+    this.replication.progressed(replica)
+  }
+}
+
+interface StopwatchOptions {
+  readonly counts: (replica: LocalReplica) => boolean
+  readonly reached: (replica: LocalReplica) => number
+  readonly took: (waitMs: number) => void
+}
+
+class Stopwatch {
+  readonly #clock: Clock
+  readonly #o: StopwatchOptions
+  #timed: { readonly replica: LocalReplica; readonly leaderEpoch: number; readonly endOffset: number } | undefined
+  #startedMs = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock, options: StopwatchOptions) {
+    this.#clock = clock
+    this.#o = options
+  }
+
+  /** Returns how long the timed append has waited so far; 0 if there is none. An append that was cut or overtaken is given up here. */
+  poll(): number {
+    if (this.#timed === undefined) return 0
+    const { replica, leaderEpoch, endOffset } = this.#timed
+    if (replica.leaderEpoch === leaderEpoch && replica.log.logEndOffset >= endOffset) return this.#clock.now() - this.#startedMs
+    this.#timed = undefined
+    return 0
+  }
+
+  appended(replica: LocalReplica): void {
+    if (this.#timed !== undefined) return
+    const now = this.#clock.now()
+    if (now < this.#startedMs + SPACING_MS || !this.#o.counts(replica)) return
+    this.#startedMs = now
+    this.#timed = { replica, leaderEpoch: replica.leaderEpoch, endOffset: replica.log.logEndOffset }
+  }
+
+  progressed(replica: LocalReplica): void {
+    if (this.#timed?.replica !== replica || this.#o.reached(replica) < this.#timed.endOffset) return
+    this.#timed = undefined
+    this.#o.took(this.#clock.now() - this.#startedMs)
+  }
+}
