@@ -36,6 +36,7 @@ export {
   type GroupKey,
   groupSetting,
   isGroupKey,
+  isSetForGroup,
   rackTagsOf,
   type ShareReading,
   type ShareStart,

@@ -132,6 +132,11 @@ export function groupSetting(config: Config, settings: ReadonlyMap<string, strin
   return Math.max(least, Math.min(most, Number(text)))
 }
 
+/** Whether somebody has set the value, if only to the default: for the group, or for the broker at its start. */
+export function isSetForGroup(config: Config, settings: ReadonlyMap<string, string> | undefined, name: NumericGroupKey): boolean {
+  return settings?.has(name) === true || config.properties.has(INHERITED[name].broker)
+}
+
 function boundsOf(config: Config, name: NumericGroupKey): { readonly least: number; readonly most: number } {
   const { min, max }: InheritedKey = INHERITED[name]
   return {

@@ -6,6 +6,7 @@
 // - Leaderships return to a preferred replica 1.5 s after it is in sync, and not only every leader.imbalance.check.interval.seconds.
 // - Answers about leaders wait for an election that is under way, and Metadata lists a fenced broker until Kafka would have fenced it.
 // - A transaction is aborted as soon as it times out, and not at the next check, which Kafka makes every 10 s.
+// - Members of consumer, share and streams groups are told to send heartbeats sooner than configured.
 // Facts: KRaftConfigs, QuorumConfig, ReplicationConfigs and GroupCoordinatorConfig of Kafka 4.
 import type { ConfigKey } from './keys.ts'
 

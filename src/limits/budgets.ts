@@ -162,6 +162,10 @@ export const COUNTS = {
   archiveTails: { size: 100_000, per: 'node', whenUsedUp: 'the records of a partition are copied into one object earlier' },
   /** Partitions for which fetch requests wait. */
   awaitedPartitions: { size: 100_000, per: 'node', whenUsedUp: 'fetch requests for more than 100 partitions are answered at once' },
+  /** Heartbeats a second from members of consumer, share and streams groups, beyond those of the configured interval. */
+  earlyHeartbeats: { size: 50, per: 'node', whenUsedUp: 'the members get longer intervals, and learn of a rebalance later' },
+  /** The same from members that wait for partitions, or have to give some up. */
+  waitingHeartbeats: { size: 100, per: 'node', whenUsedUp: 'these members get longer intervals' },
 } as const satisfies Record<string, Budget>
 
 /** Approximate memory use of a node without partitions and clients. */

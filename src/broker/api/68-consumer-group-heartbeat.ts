@@ -34,11 +34,13 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
     const { clientId, connection } = context
     const body = request.memberId === '' ? { ...request, memberId: uuidFromBytes(env.random.bytes(16)) } : request
     const heartbeat = { kind: 'consumer', body, clientId, clientHost: clientHostOf(connection.clientHost), resolved } as const
-    return groups.ask<PartitionsAnswer>(body.groupId, {
+    const askedAt = env.clock.now()
+    const answer = await groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),
       isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
+    return groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id })
   },
   failed: (_request, refusal) => refusedHeartbeat(refusal),
 })

@@ -27,11 +27,13 @@ export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
     if (!broker.image.topics.has(SHARE_TOPIC)) await broker.topicCreation.make([{ name: SHARE_TOPIC }])
     const { clientId, connection } = context
     const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost) } as const
-    return broker.groups.ask<PartitionsAnswer>(body.groupId, {
+    const askedAt = broker.env.clock.now()
+    const answer = await broker.groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
       isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
+    return broker.groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id })
   },
   failed: (_request, refusal) => refusedHeartbeat(refusal),
 })

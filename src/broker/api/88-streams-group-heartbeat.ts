@@ -45,17 +45,19 @@ export const streamsGroupHeartbeat = handler(StreamsGroupHeartbeat, {
   failed: (_request, refusal) => refusedStreamsHeartbeat(refusal),
 })
 
-function ask(
-  { groups }: Broker,
+async function ask(
+  { groups, env }: Broker,
   body: StreamsRequest,
   { clientId, connection, version }: RequestContext,
-): StreamsReply | Promise<StreamsReply> {
+): Promise<StreamsReply> {
   const heartbeat = { kind: 'streams', body, clientId, clientHost: clientHostOf(connection.clientHost), apiVersion: version } as const
-  return groups.ask<StreamsReply>(body.groupId, {
+  const askedAt = env.clock.now()
+  const { answer, missing } = await groups.ask<StreamsReply>(body.groupId, {
     decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
     isHeartbeat: true,
     refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: errorMessage(errorCode) }),
   })
+  return { answer: groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id }), missing }
 }
 
 /** Creates internal topics, and waits for them. @returns the reason if some cannot be created */

@@ -7,6 +7,7 @@ import { refusedHeartbeat } from './assigned/answers.ts'
 import { type Committer, judgeCommit, judgeFetch } from './assigned/commits.ts'
 import type { HeldGroups, Removal } from './assigned/held-groups.ts'
 import { KINDS, type KindName } from './assigned/kinds.ts'
+import { isReconciled } from './assigned/reconcile.ts'
 import type { AssignedState, Refusal } from './assigned/types.ts'
 import type { ClassicGroup } from './classic/classic-group.ts'
 import type { GroupState } from './classic/types.ts'
@@ -99,6 +100,14 @@ export class AssignedGroups {
   /** Rises with each member that joins or leaves. Undefined: there is no such group. */
   epochOf(groupId: string): number | undefined {
     return this.#holding(groupId)?.get(groupId)?.epoch
+  }
+
+  /** Whether the member has yet to get its part of the newest assignment, or to give up partitions for it. */
+  isWaiting(groupId: string, memberId: string): boolean {
+    const group = this.#holding(groupId)?.get(groupId)
+    const current = group?.members.get(memberId)?.current
+    if (group === undefined || current === undefined) return false
+    return 'state' in current ? !isReconciled(current, group.epoch) : current.memberEpoch !== group.epoch
   }
 
   deletionOf(groupId: string): readonly AssignedRecord[] {

@@ -1,10 +1,10 @@
 // The group coordinator of a broker. A group lives in one partition of __consumer_offsets, and the leader of that partition coordinates it.
 // The first FindCoordinator request creates the topic. Facts: Kafka's GroupCoordinatorService.
-import { type Config, groupSetting, keepUnreadMs, rackTagsOf } from '../../config/config.ts'
-import type { Env } from '../../env/env.ts'
+import { type Config, groupSetting, isQuick, isSetForGroup, keepUnreadMs, rackTagsOf } from '../../config/config.ts'
+import type { Clock, Env } from '../../env/env.ts'
 import { MEMORY } from '../../limits/budgets.ts'
 import { groupResource, type ImageChange, type MetadataImage, topicResource } from '../../metadata/image/image.ts'
-import { NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNSTABLE_OFFSET_COMMIT } from '../../protocol/errors.ts'
+import { NONE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNSTABLE_OFFSET_COMMIT } from '../../protocol/errors.ts'
 import type { TxnMarker } from '../../protocol/txn-marker.ts'
 import { fullHost } from '../../util/address.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
@@ -12,10 +12,11 @@ import { type Ask, CoordinatorRuntime, partitionOfKey, type Read } from '../runt
 import type { RequestToken } from '../runtime/shard.ts'
 import type { KindName } from './assigned/kinds.ts'
 import type { AssignedSettings, Topics } from './assigned/types.ts'
-import type { ListedGroup } from './assigned-groups.ts'
+import type { Heartbeat, ListedGroup } from './assigned-groups.ts'
 import type { ConsumerSettings } from './consumer/types.ts'
 import { isGone } from './existing-partitions.ts'
 import { IdleGroups } from './idle-groups.ts'
+import { Pace } from './pace.ts'
 import { OFFSETS_TOPIC } from './records.ts'
 import { Shard, type ShardSettings } from './shard.ts'
 import type { StreamsSettings } from './streams/group.ts'
@@ -26,10 +27,18 @@ const MINUTE_MS = 60_000
 export const GROUP_VERSION = 'group.version'
 export const STREAMS_VERSION = 'streams.version'
 
+/** The fields that the answers to heartbeats of all kinds of groups have. */
+interface HeartbeatAnswer {
+  readonly errorCode?: number | undefined
+  readonly heartbeatIntervalMs: number
+}
+
 export class GroupCoordinator {
   /** The broker reports to it which partitions it leads. */
   readonly runtime: CoordinatorRuntime<Shard>
   readonly idleGroups = new IdleGroups()
+  readonly #clock: Clock
+  readonly #pace = new Pace()
   readonly #config: () => Config
   readonly #image: () => MetadataImage
   #settings: { readonly of: Config; readonly settings: ShardSettings } | undefined
@@ -37,6 +46,7 @@ export class GroupCoordinator {
   #topicsVersion: number | undefined
 
   constructor(env: Env, o: { config: () => Config; image: () => MetadataImage; fail: (error: Error) => void }) {
+    this.#clock = env.clock
     this.#config = o.config
     this.#image = o.image
     const memory = { heldBytes: 0, maxBytes: MEMORY.groupMembers.size }
@@ -94,6 +104,25 @@ export class GroupCoordinator {
   /** Lets the shard of a group decide about a request. */
   ask<T>(groupId: string, o: Ask<Shard, T>): T | Promise<T> {
     return this.runtime.ask(this.partitionOf(groupId), o)
+  }
+
+  /**
+   * Gives the answer to a heartbeat the time until the next one (pace.ts). The configured interval stays if somebody has set it.
+   * @param o.askedAt  when the shard was asked, as `Clock.now`
+   */
+  paced<T extends HeartbeatAnswer>({ kind, body }: Heartbeat, answer: T, o: { askedAt: number; connectionId: number }): T {
+    const { groupId, memberId, memberEpoch } = body
+    if (memberEpoch < 0) this.#pace.left(body)
+    if (memberEpoch < 0 || answer.errorCode !== NONE || this.#keepsInterval(kind, groupId)) return answer
+    const isWaiting = this.read(groupId, { read: shard => shard.assigned.isWaiting(groupId, memberId), refused: () => false })
+    const beat = { ...o, groupId, memberId, isWaiting, answeredAt: this.#clock.now(), configuredMs: answer.heartbeatIntervalMs }
+    return { ...answer, heartbeatIntervalMs: this.#pace.next(beat) }
+  }
+
+  #keepsInterval(kind: KindName, groupId: string): boolean {
+    const config = this.#config()
+    const own = this.#image().configs.get(groupResource(groupId))
+    return !isQuick(config) || isSetForGroup(config, own, `${kind}.heartbeat.interval.ms`)
   }
 
   /** Reads durable state from the shard of a group. */

@@ -53,6 +53,7 @@ export type AssignedState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' |
 /** The settings of one group. */
 export interface AssignedSettings {
   readonly sessionTimeoutMs: number
+  /** As configured. The coordinator may name a shorter one (../pace.ts). */
   readonly heartbeatIntervalMs: number
   /** The shortest time between two target assignments. */
   readonly assignmentIntervalMs: number

@@ -42,7 +42,7 @@ function beat(client: RawClient, memberId: string, o: Heartbeat, version = 1) {
 test('two members share a topic, are listed and described, and the group goes on after a crash', () =>
   withOrders(async (client, scene) => {
     const first = await beat(client, 'a', { ...joining, rackId: 'r' })
-    expect(first).toMatchObject({ errorCode: NONE, memberId: 'a', memberEpoch: 2, heartbeatIntervalMs: 5000 })
+    expect(first).toMatchObject({ errorCode: NONE, memberId: 'a', memberEpoch: 2, heartbeatIntervalMs: 250 })
     const [{ topicId, partitions }] = first.assignment!.topicPartitions as [{ topicId: string; partitions: number[] }]
     expect(partitions).toEqual([0, 1])
     expect(await beat(client, 'b', joining)).toMatchObject({ memberEpoch: 3, assignment: { topicPartitions: [] } })

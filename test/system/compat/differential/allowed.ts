@@ -227,6 +227,12 @@ export const ALLOWED: readonly Allowed[] = [
       reason: 'Timeouts are only for brokers that do not answer, and should cost seconds instead of half a minute.',
     },
   ),
+  {
+    step: /./,
+    path: /(^|\.)heartbeatIntervalMs$/,
+    when: (kafka, ottla) => Number(ottla) > 0 && Number(ottla) < Number(kafka) && kafka === '5000',
+    reason: 'Unless the interval is set, members are told to send heartbeats sooner, so that they learn of a rebalance sooner.',
+  },
   described('ssl\\.allow\\.(dn|san)\\.changes', {
     path: /^readOnly$/,
     reason: 'A certificate with other names can be allowed together with the certificate, while the broker runs.',
