@@ -26,6 +26,7 @@ import { benchPartitions } from './start/partitions.ts'
 import { benchScale } from './start/scale.ts'
 import { benchClusterStart, benchStart } from './start/start.ts'
 import { benchClusterInProcess, benchStartInProcess } from './start/start-in-process.ts'
+import { benchMembers } from './waits/members.ts'
 
 /** The id of a row begins with the name of its cell and a dot. */
 export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
@@ -49,6 +50,7 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   consume: benchConsume,
   tls: benchTls,
   groups: benchGroups,
+  members: benchMembers,
   commits: benchCommits,
   compaction: benchCompaction,
   partitions: benchPartitions,

@@ -18,6 +18,8 @@ export const MANUAL_ROWS: readonly ManualRow[] = [
   { id: 'idle.rss', what: 'Memory when idle', unit: 'MB', readme: 'memory when idle' },
   { id: 'produce.paged.rss', what: 'Memory after producing', unit: 'MB' },
   { id: 'failover.time', what: 'Failover after the leader is killed', unit: 'ms', readme: 'failover after `kill -9`' },
+  { id: 'members.leave', what: 'Rebalance after a member leaves', unit: 'ms' },
+  { id: 'members.join', what: 'Rebalance after a member joins', unit: 'ms' },
   { id: 'clean-tests.kafka', what: 'One test in Node, with a new topic and group', unit: 'ms', readme: 'one test' },
   { id: 'python.first', what: 'pytest: first test has its broker', unit: 'ms' },
   { id: 'python.next', what: 'pytest: next test is clean', unit: 'ms' },

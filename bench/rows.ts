@@ -197,6 +197,10 @@ export const ROWS: readonly Row[] = [
   { id: 'tls.consume.cpu', what: 'over TLS: consume 1 KiB × 16 partitions in a group', unit: 'broker CPU-s/GB', better: 'lower' },
   ...groups('quick', 'heartbeats every 20 ms', 0.6),
   ...groups('usual', 'heartbeats every 3 s'),
+  { id: 'members.leave', what: 'consumer protocol: one of 4 members leaves → stable', unit: 'ms', better: 'lower', limit: 500 },
+  { id: 'members.join', what: 'consumer protocol: a fourth member joins → stable', unit: 'ms', better: 'lower', limit: 500 },
+  { id: 'members.idle-10', what: 'consumer protocol: 10 idle members', unit: 'CPU, of a core in %', better: 'lower' },
+  { id: 'members.idle-1000', what: 'consumer protocol: 1,000 idle members', unit: 'CPU, of a core in %', better: 'lower' },
   ...modes.flatMap(([mode, how]): Row[] => [
     { id: `commits.${mode}.rate`, what: `offset commits, 50 connections, ${how}`, unit: 'commits/s', better: 'higher' },
     { id: `commits.${mode}.cpu`, what: `offset commits, 50 connections, ${how}`, unit: 'broker CPU µs each', better: 'lower' },
