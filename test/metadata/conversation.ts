@@ -2,6 +2,7 @@
 // resulting records follow as `> ` lines. Ids are assigned in order, and random numbers are always 0, so that the text stays readable.
 import { parseConfig } from '../../src/config/config.ts'
 import { decideHeartbeat } from '../../src/metadata/controller/heartbeats.ts'
+import { findLimps, newLimps, noteReport, review } from '../../src/metadata/controller/limping.ts'
 import { decideCreateAcls, decideDeleteAcls } from '../../src/metadata/decide/access/acls.ts'
 import { decideAlterUserScramCredentials } from '../../src/metadata/decide/access/scram-credentials.ts'
 import {
@@ -36,6 +37,10 @@ export class Conversation {
   lastRecords: Buffer[] = []
   #context: DecisionContext
   #dealt = 0
+  #now = 0
+  /** The difference between the wall clock of the controller and `#now`. */
+  #clockOffsetMs = 0
+  #limps = newLimps(0)
   readonly #directories = new Map<number, string>()
 
   constructor() {
@@ -78,6 +83,16 @@ export class Conversation {
         return this.#isr(words)
       case 'beat':
         return this.#beat(words)
+      case 'brokers':
+        for (const id of list(words[0])) this.say(`register ${id} features=ottla.version:1:5`)
+        this.say(`level ottla.version=${words[1] ?? 5}`)
+        return []
+      case 'waits':
+        return this.#waits(words)
+      case 'elected':
+        this.#limps = newLimps(this.#now)
+        this.#clockOffsetMs = Number(optionsOf(words)('clock') ?? 0) * 1000
+        return []
       case 'ruin': {
         const [brokerId, brokerEpoch] = this.#incarnation(words[0]!)
         const { topic, partition } = named(words[1]!)
@@ -249,6 +264,27 @@ export class Conversation {
       const said = [r.isFenced ? 'fenced' : 'serves', r.isCaughtUp ? 'caught up' : 'behind', ...(r.mayShutDown ? ['may shut down'] : [])]
       return [said.join(', ')]
     })
+  }
+
+  /**
+   * Parses `at=12 1 disk=5 3=150! & 2 …`: the time in seconds, and the mean waits that brokers report. `!` marks slow ones.
+   * The controller then reviews once.
+   */
+  #waits(words: readonly string[]): string[] {
+    const isTime = (word: string) => word.startsWith('at=')
+    if (words.some(isTime)) this.#now = Number(optionsOf(words)('at')) * 1000
+    const now = this.#now
+    for (const [id, ...rest] of split(words.filter(word => !isTime(word)))) {
+      const waits = rest.map(pair).map(([of, ms]) => ({
+        nodeId: Number(of === 'disk' ? id : of),
+        meanMs: Number.parseFloat(ms),
+        isSlow: ms.endsWith('!'),
+      }))
+      noteReport(this.#limps, Number(id), waits, now)
+    }
+    const found = findLimps(this.#limps, now)
+    const records = review(this.#limps, this.image, { found, context: this.#context, now, wallTimeMs: now + this.#clockOffsetMs })
+    return this.#take({ records, response: found }, limps => limps.map(({ brokerId, reason }) => `${brokerId} limps: ${reason}`))
   }
 
   /** Parses `orders partitions=2 rf=1 assign=1,2;2,1 config:k=v & payments … validateOnly` */
@@ -442,6 +478,12 @@ function describe(record: MetadataRecord, names: ReadonlyMap<string, string>): s
       return `${record.fenced ? 'brokerFenced' : 'brokerUnfenced'} ${record.brokerId}@${record.brokerEpoch}`
     case 'brokerShuttingDown':
       return `brokerShuttingDown ${record.brokerId}@${record.brokerEpoch}`
+    case 'brokerDemotionChanged': {
+      const { reason, waitMs, peersWaitMs, count } = record.demotion
+      return reason === null
+        ? `demotion of ${record.brokerId} is over`
+        : `demotion ${count} of ${record.brokerId}: ${reason} ${waitMs} ms, others ${peersWaitMs} ms`
+    }
     case 'brokerUnregistered':
       return `brokerUnregistered ${record.brokerId}@${record.brokerEpoch}`
     case 'configChanged':

@@ -13,7 +13,7 @@ import type { IsrMember } from '../../../src/replication/replication-world.ts'
 
 export class Conversation {
   #replica!: LeaderReplica
-  readonly #epochs = new Map<number, { brokerEpoch: number; isLive: boolean }>()
+  readonly #epochs = new Map<number, { brokerEpoch: number; isLive: boolean; isDemoted?: boolean }>()
   #now = 0
 
   /** Events that come together stand in one line, with `|` between them. */
@@ -80,9 +80,10 @@ export class Conversation {
       case 'holds':
         return [...this.#one(['fetched', ...words]), ...this.#one(['promised', ...words])]
       case 'registered':
+      case 'demoted':
       case 'fenced': {
         const { brokerId, brokerEpoch } = member(plain[0]!)
-        this.#epochs.set(brokerId, { brokerEpoch, isLive: verb === 'registered' })
+        this.#epochs.set(brokerId, { brokerEpoch, isLive: verb !== 'fenced', isDemoted: verb === 'demoted' })
         return this.#step({ type: 'brokerChanged', broker: { brokerId, ...this.#epochs.get(brokerId)! } })
       }
       case 'applied':

@@ -218,6 +218,11 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     step: /^describe configs: a broker v/,
+    path: /^keys\.broker\.demotion\.enable$/,
+    reason: 'Only Ottla demotes a broker that keeps partitions waiting.',
+  },
+  {
+    step: /^describe configs: a broker v/,
     path: /^keys\.(leader|follower)\.replication\.throttled\.rate$/,
     reason: 'Throttles are listed with their default. Kafka omits them until they are set.',
   },
