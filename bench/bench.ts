@@ -3,7 +3,7 @@ import { Kafka } from '../src/index.ts'
 import { buildKfake, startFloor, startKfake } from './fastest/fastest.ts'
 import { Probe } from './native.ts'
 import { type Peer, startKafka, startOttla } from './peers.ts'
-import { Results } from './results.ts'
+import { type PeerName, Results } from './results.ts'
 
 /** The first processes of each kind save V8's compiled code after a build, which takes time, so they are not measured. */
 export const COMPILING_STARTS = 5
@@ -18,6 +18,8 @@ export interface BenchOptions {
   readonly archive?: string | undefined
   /** The folder of another build of Ottla, which takes the place of all other peers. */
   readonly against?: string | undefined
+  /** Only this build of Ottla is measured. */
+  readonly alone?: boolean
 }
 
 export interface PeerSettings {
@@ -37,18 +39,21 @@ export class Bench {
   readonly archive: string | undefined
   readonly #rounds: number | undefined
   readonly against: string | undefined
+  /** The brokers that are compared, for cells that start them themselves. */
+  readonly peerNames: readonly PeerName[]
   readonly #begun = performance.now()
   #probe: Probe | undefined
   #cell = ''
   #inFull = false
 
-  constructor({ quick, rounds, tieredGigabytes, archive, against }: BenchOptions) {
+  constructor({ quick, rounds, tieredGigabytes, archive, against, alone }: BenchOptions) {
     this.results = new Results()
     this.quick = quick
     this.tieredGigabytes = tieredGigabytes ?? (quick ? 0.3 : 10)
     this.archive = archive
     this.#rounds = rounds
     this.against = against
+    this.peerNames = alone ? ['ottla'] : ['ottla', against === undefined ? 'kafka' : 'other']
   }
 
   /** False if the cell is asked only for the rows of the manual: it then leaves out all else, to save time. */
@@ -101,7 +106,7 @@ export class Bench {
 
   async *#startOthers({ ottla, kafka = [], nodeCount = 1, withFastest, isKafkaOnlyInFull }: PeerSettings): AsyncGenerator<Peer> {
     if (this.against !== undefined) return yield await startOttla(ottla, nodeCount, { build: this.against })
-    if (isKafkaOnlyInFull && !this.inFull) return
+    if (!this.peerNames.includes('kafka') || (isKafkaOnlyInFull && !this.inFull)) return
     // The value that Ottla uses by default in a cluster of this size.
     const minIsr = nodeCount >= 3 ? ['min.insync.replicas=2'] : []
     yield await startKafka([...minIsr, ...kafka], nodeCount)

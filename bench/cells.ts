@@ -26,6 +26,7 @@ import { benchPartitions } from './start/partitions.ts'
 import { benchScale } from './start/scale.ts'
 import { benchClusterStart, benchStart } from './start/start.ts'
 import { benchClusterInProcess, benchStartInProcess } from './start/start-in-process.ts'
+import { benchLimping } from './waits/limping.ts'
 import { benchMembers } from './waits/members.ts'
 
 /** The id of a row begins with the name of its cell and a dot. */
@@ -34,6 +35,7 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   'start-in-process': benchStartInProcess,
   idle: benchIdle,
   failover: benchFailover,
+  limping: benchLimping,
   'clean-tests': benchCleanTests,
   python: benchPython,
   java: benchJava,

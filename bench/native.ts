@@ -4,12 +4,11 @@ import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, renameSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { ROOT } from '../test/system/compat/root.ts'
 
 const exec = promisify(execFile)
-const SOURCE = join(ROOT, 'bench', 'native', 'probe.c')
 
 export interface LatencyFigures {
   /** All in microseconds. */
@@ -39,23 +38,7 @@ export class Probe {
    * @throws Error that says what to install if that is impossible
    */
   static async build(): Promise<Probe> {
-    const name = `ottla-bench-probe-${createHash('sha256').update(readFileSync(SOURCE)).digest('hex').slice(0, 12)}`
-    const binary = join(tmpdir(), name)
-    if (existsSync(binary)) return new Probe(binary)
-    const unfinished = `${binary}.${process.pid}`
-    const compile = () => exec('gcc', ['-O2', '-o', unfinished, SOURCE, '-lrdkafka'])
-    try {
-      await compile().catch(() => installLibrary().then(compile))
-    } catch (cause) {
-      throw new Error(
-        'the probe cannot be compiled: it needs gcc and librdkafka (on Debian: apt-get install gcc libc6-dev librdkafka-dev)',
-        {
-          cause,
-        },
-      )
-    }
-    renameSync(unfinished, binary)
-    return new Probe(binary)
+    return new Probe(await compiled('probe.c', ['-lrdkafka']))
   }
 
   /** Produces a record and waits until it is acknowledged and read back, `count` times. */
@@ -82,6 +65,28 @@ export class Probe {
     const { stdout } = await exec(this.#binary, args, { timeout: 300_000 })
     return JSON.parse(stdout)
   }
+}
+
+/**
+ * Compiles a file in native/, unless its text was compiled before. @returns the path of the result
+ * @throws Error that says what to install if that is impossible
+ */
+export async function compiled(file: string, options: readonly string[] = []): Promise<string> {
+  const source = join(ROOT, 'bench', 'native', file)
+  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)
+  const binary = join(tmpdir(), `ottla-bench-${basename(file, '.c')}-${hash}`)
+  if (existsSync(binary)) return binary
+  const unfinished = `${binary}.${process.pid}`
+  const compile = () => exec('gcc', ['-O2', '-o', unfinished, source, ...options])
+  try {
+    await compile().catch(() => installLibrary().then(compile))
+  } catch (cause) {
+    throw new Error(`${file} cannot be compiled: it needs gcc and librdkafka (on Debian: apt-get install gcc libc6-dev librdkafka-dev)`, {
+      cause,
+    })
+  }
+  renameSync(unfinished, binary)
+  return binary
 }
 
 /** Installs librdkafka. Works only as root on Debian, such as on a CI machine. */

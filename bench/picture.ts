@@ -8,9 +8,9 @@ const ROW_HEIGHT = 28
 const TOP = 92
 const LEFT = 370
 const RIGHT = WIDTH - 120
-/** The ends of the scale: Kafka is 5 times better, and Ottla 100 times. */
+/** The ends of the scale: Kafka is 5 times better, and Ottla 1,000 times. */
 const LOWEST = 0.2
-const HIGHEST = 100
+const HIGHEST = 1000
 
 const STYLE = `
   text { font-family: ui-sans-serif, -apple-system, 'Segoe UI', Helvetica, Arial, 'DejaVu Sans', sans-serif; font-size: 13px; fill: #1f2328 }
@@ -27,7 +27,7 @@ export function picture(all: readonly ManualFigure[]): string {
   const figures = all.filter(({ lead }) => lead !== undefined)
   const bottom = TOP + figures.length * ROW_HEIGHT
   const height = bottom + 20
-  const axis = [1 / 3, 1, 3, 10, 30, 100].map(
+  const axis = [1 / 3, 1, 3, 10, 30, 100, 300, 1000].map(
     tick =>
       `<line x1="${x(tick)}" y1="${TOP - 6}" x2="${x(tick)}" y2="${bottom}" class="${tick === 1 ? 'even' : 'line'}"/>` +
       `<text x="${x(tick)}" y="${TOP - 12}" text-anchor="middle" class="quiet">${Math.max(tick, 1 / tick)}×</text>`,

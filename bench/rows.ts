@@ -51,6 +51,14 @@ function latency(cell: string, what: string): Row[] {
   ])
 }
 
+function limping(id: string, trouble: string, limit?: number): Row[] {
+  const what = `3 nodes, 100 records a second: ${trouble}`
+  return [
+    { id: `limping.${id}.p50`, what, unit: 'p50 ms', better: 'lower' },
+    { id: `limping.${id}.p99`, what, unit: 'p99 ms', better: 'lower', ...(limit === undefined ? {} : { limit }) },
+  ]
+}
+
 function transactions(cell: string, what: string): Row[] {
   return modes.flatMap(([mode, how]): Row[] => [
     { id: `${cell}.${mode}.rate`, what: `${what}, ${how}`, unit: 'transactions/s', better: 'higher', ratio: 1.2 },
@@ -162,6 +170,10 @@ export const ROWS: readonly Row[] = [
   },
   { id: 'clean-tests.mock', what: "the same, beside librdkafka's mock cluster instead of Kafka", unit: 'ms', better: 'lower' },
   { id: 'failover.time', what: '3 nodes: the leader is killed → the next record is acked', unit: 'ms', better: 'lower' },
+  ...limping('calm', 'all are healthy'),
+  ...limping('link', 'one loses 30 % of its packets', 150),
+  ...limping('controller', 'the controller loses 30 % of its packets', 150),
+  ...limping('disk', 'one disk takes 200 ms a write', 150),
   { id: 'python.first', what: 'pytest: collection begins → the first test has its broker', unit: 'ms', better: 'lower', limit: 1000 },
   { id: 'python.next', what: 'pytest: a test ends → the next one has a clean broker', unit: 'ms', better: 'lower', limit: 30 },
   {

@@ -23,6 +23,7 @@ Measures the rows of docs/operate/performance.md beside Apache Kafka, in at most
   --rounds N         counted rounds of each cell (default: as many as it needs)
   --quick            one short round of each cell: a trial, which is not saved
   --against FOLDER   beside another built checkout of Ottla instead of other brokers, not saved; "." shows the spread
+  --alone            without other brokers, not saved
   --tiered-gb N      size of the topic in the cell tiered, of which a tenth is on the disk (default: 10)
   --archive ADDRESS  a bucket for the cells with tiered storage (default: a temporary folder)
   --report           afterwards, write the saved figures into README.md, docs/operate/performance.md and bench/README.md
@@ -34,6 +35,7 @@ const OPTIONS = {
   all: { type: 'boolean', default: false },
   only: { type: 'string' },
   against: { type: 'string' },
+  alone: { type: 'boolean', default: false },
   rounds: { type: 'string' },
   'tiered-gb': { type: 'string' },
   archive: { type: 'string' },
@@ -72,12 +74,14 @@ const against = values.against === undefined ? undefined : resolve(values.agains
 if (against !== undefined && !existsSync(join(against, 'dist', 'bin', 'ottla.js'))) {
   refuse(`--against ${values.against}: no build of Ottla is in this folder; run npm ci there`)
 }
+if (against !== undefined && values.alone) refuse('--alone and --against exclude each other')
+const isSaved = !values.quick && !values.alone && against === undefined
 
 /** @returns the cells that failed, each with its reason */
 async function measure(): Promise<string[]> {
   if (process.platform !== 'linux') refuse('The benchmarks need Linux: they read CPU time and memory from /proc.')
   await localKafka().catch((error: Error) => refuse(error.message))
-  const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive, against })
+  const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive, against, alone: values.alone })
   const failures: string[] = []
   const whole: Figure[] = []
   for (const name of NAMES.filter(name => wanted.includes(name))) {
@@ -93,7 +97,7 @@ async function measure(): Promise<string[]> {
     const figures = bench.results.figures().filter(({ row }) => row.id.startsWith(`${name}.`) && (bench.inFull || MANUAL_IDS.has(row.id)))
     whole.push(...figures)
     // A run that is interrupted keeps the figures of its finished cells.
-    if (!values.quick && against === undefined) save(bench.inFull ? 'all' : 'manual', figures)
+    if (isSaved) save(bench.inFull ? 'all' : 'manual', figures)
   }
   print(whole)
   return failures
@@ -107,7 +111,7 @@ function print(figures: readonly Figure[]): void {
   else say(aligned(manualTable(manualFigures(figures).filter(({ ottla }) => ottla !== undefined))))
   if (figures.some(({ values }) => values.floor !== undefined)) say(fastestTable(figures))
   if (values.quick) say('A trial: loads are smaller than the rows say. Nothing was saved.')
-  else if (against === undefined) say('Saved in bench/results/.')
+  else if (isSaved) say('Saved in bench/results/.')
 }
 
 process.once('exit', killLeftovers)

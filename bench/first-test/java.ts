@@ -30,7 +30,7 @@ export async function benchJava(bench: Bench): Promise<void> {
     }
     await measure('ottla', 1)
     for (let round = 0; round < bench.rounds(3); round++) {
-      for (const peer of ['ottla', 'kafka'] as const) {
+      for (const peer of bench.peerNames) {
         const [first, ...later] = await measure(peer, CLASSES)
         const next = later.sort((a, b) => a - b)[later.length >> 1]!
         bench.results.add('java.first', peer, first!)

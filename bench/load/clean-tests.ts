@@ -32,7 +32,7 @@ export async function benchCleanTests(bench: Bench): Promise<void> {
   }
   const { against } = bench
   // With its default, Apache Kafka would hold each new group for 3 s.
-  const kafka = against === undefined ? await startKafka(['group.initial.rebalance.delay.ms=0']) : undefined
+  const kafka = bench.peerNames.includes('kafka') ? await startKafka(['group.initial.rebalance.delay.ms=0']) : undefined
   try {
     for (let round = 0; round < bench.rounds(3); round++) {
       await run('ottla', ROOT)
@@ -42,7 +42,7 @@ export async function benchCleanTests(bench: Bench): Promise<void> {
   } finally {
     await kafka?.stop()
   }
-  if (!bench.inFull || against !== undefined) return
+  if (!bench.inFull || kafka === undefined) return
   const mock = await (await bench.probe()).mockTests(MOCK_TESTS)
   bench.results.add('clean-tests.mock', 'kafka', median(mock))
   bench.say(`librdkafka's mock cluster, median of ${MOCK_TESTS} tests: ${median(mock).toFixed(0)} ms`)

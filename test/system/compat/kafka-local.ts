@@ -44,6 +44,15 @@ export class LocalKafka {
     return run('java', ['-Xmx512m', ...this.javaOptions, program, ...args], options)
   }
 
+  /** Prepares the data directory that a file of settings names. */
+  async format(settingsFile: string, clusterId: string): Promise<void> {
+    await this.run('kafka.tools.StorageTool', ['format', `--cluster-id=${clusterId}`, '-c', settingsFile], { timeoutMs: START_TIMEOUT_MS })
+  }
+
+  brokerCommand(settingsFile: string): [string, ...string[]] {
+    return ['java', ...BROKER_OPTIONS, ...this.javaOptions, 'kafka.Kafka', settingsFile]
+  }
+
   /**
    * Starts a new cluster on free ports of the loopback. Each node is broker and controller. Resolves when all accept connections.
    * @param settings  lines of server.properties
@@ -63,6 +72,8 @@ export class LocalKafka {
 }
 
 interface Layout {
+  /** Addresses of the nodes, in the order of their ids. Default: the loopback. */
+  readonly hosts?: readonly string[]
   /** Ports for clients, in the order of the node ids, which begin at 1. */
   readonly ports: readonly number[]
   readonly controllerPorts: readonly number[]
@@ -104,7 +115,7 @@ export class KafkaCluster {
     for (const id of this.nodeIds) {
       const file = join(this.directory, `${id}.properties`)
       writeFileSync(file, propertiesOf(this.#layout, id, this.dataDirectory(id)))
-      await this.#kafka.run('kafka.tools.StorageTool', ['format', `--cluster-id=${clusterId}`, '-c', file], { timeoutMs: START_TIMEOUT_MS })
+      await this.#kafka.format(file, clusterId)
     }
   }
 
@@ -112,8 +123,8 @@ export class KafkaCluster {
   async startNodes(ids: readonly number[]): Promise<void> {
     for (const id of ids) {
       const log = openSync(join(this.directory, `${id}.log`), 'a')
-      const args = [...BROKER_OPTIONS, ...this.#kafka.javaOptions, 'kafka.Kafka', join(this.directory, `${id}.properties`)]
-      this.#processes.set(id, spawn('java', args, { stdio: ['ignore', log, log] }))
+      const [java, ...args] = this.#kafka.brokerCommand(join(this.directory, `${id}.properties`))
+      this.#processes.set(id, spawn(java, args, { stdio: ['ignore', log, log] }))
       closeSync(log)
     }
     const deadline = performance.now() + START_TIMEOUT_MS
@@ -148,14 +159,15 @@ export class KafkaCluster {
 }
 
 /** Addresses, and the replication factors that a cluster of this size needs. All other settings are Kafka's defaults. */
-function propertiesOf({ ports, controllerPorts, settings }: Layout, id: number, dataDirectory: string): string {
-  const address = `PLAINTEXT://127.0.0.1:${ports[id - 1]}`
+export function propertiesOf({ hosts, ports, controllerPorts, settings }: Layout, id: number, dataDirectory: string): string {
+  const hostOf = (id: number) => hosts?.[id - 1] ?? '127.0.0.1'
+  const address = `PLAINTEXT://${hostOf(id)}:${ports[id - 1]}`
   const [replicas, minIsr] = ports.length < 3 ? [ports.length, 1] : [3, 2]
   return [
     'process.roles=broker,controller',
     `node.id=${id}`,
-    `controller.quorum.voters=${controllerPorts.map((port, i) => `${i + 1}@127.0.0.1:${port}`).join()}`,
-    `listeners=${address},CONTROLLER://127.0.0.1:${controllerPorts[id - 1]}`,
+    `controller.quorum.voters=${controllerPorts.map((port, i) => `${i + 1}@${hostOf(i + 1)}:${port}`).join()}`,
+    `listeners=${address},CONTROLLER://${hostOf(id)}:${controllerPorts[id - 1]}`,
     `advertised.listeners=${address}`,
     'inter.broker.listener.name=PLAINTEXT',
     'controller.listener.names=CONTROLLER',
