@@ -30,6 +30,9 @@ export class ChildCluster {
       '0',
       '--json',
       '--breakable',
+      // A slow disk is meant to delay the load.
+      '-X',
+      'broker.demotion.enable=false',
       '--log-level',
       'info',
     ]

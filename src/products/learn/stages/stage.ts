@@ -42,6 +42,8 @@ export const NODE_SETTINGS: Readonly<Record<string, string>> = {
   'offsets.topic.num.partitions': '1',
   'transaction.state.log.num.partitions': '1',
   'share.coordinator.state.topic.num.partitions': '1',
+  // A slow disk stays in sight until the reader mends it.
+  'broker.demotion.enable': 'false',
   // Nobody watches a dead consumer for 45 s.
   'group.min.session.timeout.ms': '3000',
   'group.share.min.session.timeout.ms': '3000',

@@ -312,6 +312,8 @@ function propertiesOf({ nodes, config }: Settings): Record<string, string> {
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': 1,
     'share.coordinator.state.topic.num.partitions': 1,
+    // A fault that slows a node down is meant to reach the program.
+    'broker.demotion.enable': false,
     ...config,
   }
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [key, String(value)]))

@@ -71,6 +71,8 @@ function propertiesOfNode(id: number, given: NodeProperties, count: number): Nod
     ...(roles.includes('broker') ? { listeners: `PLAINTEXT://${HOST}:0` } : {}),
     // Kafka's default of 50 takes longer to create, and to open again, than all else in a small test.
     'offsets.topic.num.partitions': '3',
+    // A test that slows a node down wants to see slow requests.
+    'broker.demotion.enable': 'false',
     ...given,
     'node.id': String(id),
     // Port 0 takes any free port. It must be set even for the only controller of a cluster, which would otherwise start as a single node.

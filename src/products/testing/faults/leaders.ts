@@ -1,7 +1,7 @@
 // Moves the leader of a partition as an operator of Kafka does: the new leader becomes the first of the replicas, and a preferred election
 // follows. Because it is the preferred replica then, the controller never moves the leadership back by itself.
 import type { Broker } from '../../../broker/broker.ts'
-import type { PartitionImage } from '../../../metadata/image/image.ts'
+import { isDemoted, type PartitionImage } from '../../../metadata/image/image.ts'
 import { ELECTION_NOT_NEEDED, errorMessage, KafkaError, NONE, REQUEST_TIMED_OUT } from '../../../protocol/errors.ts'
 import { plainText } from '../../../util/quote.ts'
 import type { Uuid } from '../../../util/uuid.ts'
@@ -98,6 +98,7 @@ export class LeaderMoves {
     const { state } = this.#nodes.node(id)
     if (!replicas.includes(id)) return `it has no replica; those are on ${replicas.join(', ')}`
     if (state !== 'running') return `it is ${state}`
+    if (isDemoted(newestImage(this.#nodes.running)?.brokers.get(id))) return 'it is demoted'
     if (!isr.includes(id)) return 'its replica is not in sync'
     if (addingReplicas.length + removingReplicas.length > 0) return 'the partition is being reassigned'
     return this.#nodes.hasMajority ? undefined : 'most controllers are down or paused'
