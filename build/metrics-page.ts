@@ -47,11 +47,12 @@ replicas, the largest lag and the fullest disk. Below are traffic, latency, grou
 |---|---|
 | \`kafka_controller_kafkacontroller_offlinepartitionscount > 0\` | a partition cannot be written or read |
 | \`kafka_server_replicamanager_underminisrpartitioncount > 0\` | a partition refuses records with \`acks=all\` |
-| \`kafka_server_replicamanager_underreplicatedpartitions > 0\` | a copy is missing or behind |
+| \`kafka_server_replicamanager_underreplicatedpartitions > 0\` | a copy is missing or behind, or its broker is demoted |
 | \`sum(kafka_controller_kafkacontroller_activecontrollercount) != 1\` | the cluster has no controller |
 | \`kafka_consumergroup_lag_sum > 10000\` | a group does not keep up |
 | \`ottla_disk_free_bytes < 1e9\` | the disk is nearly full |
 | \`process_open_fds / process_max_fds > 0.8\` | a node will soon be unable to open files or accept connections |
+| \`max by (broker, reason) (ottla_broker_demoted) == 1\` | a broker is [demoted](../operate/cluster.md#a-slow-broker) for its slow disk or network |
 | \`ottla_disk_slow == 1\` | a slow disk delays the partitions that have a replica on it |
 | \`ottla_archive_failing == 1 or ottla_archive_whole_age_seconds == -1 or ottla_archive_whole_age_seconds > 300\` | there is no current backup, or tiered records cannot be read. Give it \`for: 5m\` |
 | \`ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400\` | a certificate ends within two weeks |

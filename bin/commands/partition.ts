@@ -39,7 +39,7 @@ function advice(type: 'preferred' | 'unclean', failed: readonly Election[], lead
   if (failed.every(result => !leaders.has(nameOf(result)))) return 'To list the partitions: ottla topic describe NAME'
   if (type === 'unclean') return 'No broker with a replica of it is running: start one.'
   if (failed.every(result => (leaders.get(nameOf(result)) ?? -1) >= 0))
-    return 'They keep their current leaders, because the first replica is not up or not in sync yet. To see the state: ottla cluster status'
+    return 'They keep their current leaders, because the first replica is down, demoted or not in sync yet. To see the state: ottla cluster status'
   return 'No broker with an in-sync replica is running: start the brokers that have one. If none is left, --unclean elects another replica; records that it does not have are lost.'
 }
 

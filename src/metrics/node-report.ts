@@ -1,5 +1,6 @@
 // The facts about a node that only Ottla reports, for `ottla cluster status`. They travel in tagged fields of Kafka's messages, and only
 // to clients that ask for them: in DescribeLogDirs from a broker that serves, and in ApiVersions from a node that waits for others.
+// Demotions travel in DescribeCluster, because a demoted broker may be hard to reach.
 
 export interface NodeReport {
   /** The reporting node, and the others that it knows. */
@@ -75,6 +76,21 @@ export interface LostRecords {
   readonly partition: number
   readonly offset: number
   readonly logStartOffset: number
+}
+
+/** A broker that has kept partitions waiting far longer than the others. It gives up its leaderships and leaves the in-sync sets. */
+export interface DemotionReport {
+  readonly nodeId: number
+  /** 'disk', or 'network', which also covers a process that gets too little processor time. */
+  readonly reason: string
+  /** The mean wait for this broker before its demotion, in milliseconds. */
+  readonly waitMs: number
+  /** The mean wait for the other brokers at that time. */
+  readonly peersWaitMs: number
+  /** The number of its demotions in a row. */
+  readonly count: number
+  /** Milliseconds since 1970, by the controller's clock. */
+  readonly demotedAt: number
 }
 
 export interface NodeRelease {

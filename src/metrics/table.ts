@@ -119,6 +119,7 @@ export const METRICS = {
   ottla_set_aside_bytes: gauge('Bytes of logs that were set aside after damage, until somebody empties logs/set-aside'),
   ottla_disk_flush_seconds: summary('Time of a flush of records or metadata, in the last one to two minutes'),
   ottla_disk_slow: gauge('1: flushes took 0.5 s or more again and again in the last 30 s, or one does not end'),
+  ottla_broker_demoted: gauge('1: this broker is demoted, because it kept partitions waiting. The reason is disk or network. Each voter reports all brokers', 'broker', 'reason'),
   ottla_certificate_expiry_timestamp_seconds: gauge('End of the certificate that a listener shows, in seconds since 1970. Without the label: the earliest of all, +Inf without TLS', 'listener'),
   ottla_build_info: gauge('Always 1; the label has the release and the build of this node', 'version'),
   process_cpu_seconds_total: counter('Processor time that this process has used'),

@@ -69,7 +69,7 @@ const COLOURS = { critical: RED, warning: YELLOW, ok: GREEN }
 const PAINTS: readonly (readonly [RegExp, number])[] = [
   [/^(NODE|TOPIC|LATELY)\b/, BOLD],
   [/^ *\d+ .* (down|silent) |^The cluster (does not answer|cannot tell)/, RED],
-  [/^Quorum: not known/, YELLOW],
+  [/^ *\d+ .* demoted |^Quorum: not known/, YELLOW],
   [/^All replicas are in sync/, GREEN],
   [/^q or Ctrl-C/, DIM],
 ]

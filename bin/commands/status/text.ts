@@ -29,8 +29,8 @@ export function statusText(status: ClusterStatus, options: TextOptions): string 
 
 function headline({ clusterId, nodes, topics }: ClusterStatus): string {
   const brokers = nodes.filter(({ state }) => state !== 'controller')
-  const lacking = (['down', 'silent'] as const).flatMap(wanted => {
-    const count = brokers.filter(({ state }) => state === wanted).length
+  const lacking = (['down', 'silent', 'demoted'] as const).flatMap(wanted => {
+    const count = brokers.filter(node => stateText(node) === wanted).length
     return count === 0 ? [] : [`${count} ${wanted}`]
   })
   const partitions = topics.reduce((total, topic) => total + topic.partitions.length, 0)
@@ -75,7 +75,7 @@ function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {
     String(node.id),
     node.host === null || node.port === null ? '' : formatAddress({ host: node.host, port: node.port }),
     ...(racks ? [node.rack ?? ''] : []),
-    node.state === 'controller' ? '' : node.state,
+    stateText(node),
     roleText(node),
     String(node.leads),
     `${node.replicas - node.outOfSync}/${node.replicas}`,
@@ -85,6 +85,11 @@ function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {
     ...(releases ? [node.release ?? ''] : []),
   ])
   return table(head, rows)
+}
+
+function stateText({ state, demotion }: NodeStatus): string {
+  if (state === 'controller') return ''
+  return state === 'up' && demotion !== undefined ? 'demoted' : state
 }
 
 /** A follower that has not fetched for this long is shown as silent. Followers fetch at least twice a second. */
@@ -104,11 +109,12 @@ function rateText(perSecond: number | undefined): string {
   return perSecond === undefined ? '' : Math.round(perSecond).toLocaleString('en-US')
 }
 
-function concernLines({ topics, concerns }: ClusterStatus): string[] {
+function concernLines({ topics, concerns, underReplicated }: ClusterStatus): string[] {
   const has = (wanted: string) => concerns.some(({ kind }) => kind === wanted)
   const lines = concerns.map(concernText)
   if (has('no-quorum')) return [...lines, 'Leaders and replicas in sync are shown as they were agreed on last.']
-  return has('partitions') || topics.length === 0 ? lines : ['All replicas are in sync.', ...lines]
+  if (has('partitions') || topics.length === 0) return lines
+  return [`All replicas are in sync${underReplicated.length === 0 ? '' : ', except on demoted brokers'}.`, ...lines]
 }
 
 function topicTable({ topics }: ClusterStatus, { rates, topicCount }: TextOptions): string {

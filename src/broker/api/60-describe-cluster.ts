@@ -1,5 +1,8 @@
 // DescribeCluster: the brokers, with the endpoint of the listener that the client uses. KIP-700, KIP-919, KIP-1073. Endpoint type 1 means
 // brokers; type 2 means controllers, which clients cannot reach through a broker's listener.
+// Only in Ottla: a client can ask for the demoted brokers.
+import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
+import type { DemotionReport } from '../../metrics/node-report.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import { MISMATCHED_ENDPOINT_TYPE, NONE, UNSUPPORTED_ENDPOINT_TYPE } from '../../protocol/errors.ts'
 import { authorizedClusterOperations } from '../authorization.ts'
@@ -33,10 +36,18 @@ export const describeCluster = handler(DescribeCluster, {
       controllerId: broker.nodeId,
       brokers,
       clusterAuthorizedOperations: authorizedClusterOperations(context, request.includeClusterAuthorizedOperations),
+      demotions: request.wantsDemotions ? demotionsIn(broker.image) : [],
     }
   },
   failed: (_request, { errorCode, errorMessage }) => refused(errorCode, errorMessage),
 })
+
+function demotionsIn({ brokers }: MetadataImage): DemotionReport[] {
+  return [...brokers.values()].filter(isDemoted).map(({ brokerId: nodeId, demotion }) => {
+    const { reason, waitMs, peersWaitMs, count, atMs } = demotion!
+    return { nodeId, reason: reason!, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs), count, demotedAt: Math.round(atMs) }
+  })
+}
 
 function refused(errorCode: number, errorMessage: string) {
   return { errorCode, errorMessage, clusterId: '', brokers: [] }

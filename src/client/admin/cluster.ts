@@ -2,7 +2,7 @@
 // Facts: KIP-595, KIP-836 and KIP-853 (DescribeQuorum; every broker forwards it to the leader of the metadata log), KIP-700 and KIP-1073
 // (DescribeCluster, fenced brokers from version 2 on), KIP-113 and KIP-827 (DescribeLogDirs, which asks one broker at a time).
 
-import { type NodeReport, olderRelease } from '../../metrics/node-report.ts'
+import { type DemotionReport, type NodeReport, olderRelease } from '../../metrics/node-report.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
@@ -105,7 +105,7 @@ export interface DescribeClusterOptions extends AdminOptions, Given<typeof DESCR
 
 export async function describeCluster(call: AdminCall, { options }: Arguments<'describeCluster'>): Promise<ClusterDescription> {
   const { clusterId, controllerId, brokers } = await metadataOf(call, [])
-  const fenced = options.includeFencedBrokers ? await askAny(call, askForFencedBrokers) : undefined
+  const fenced = options.includeFencedBrokers ? (await askAny(call, askForTroubledBrokers))?.fenced : undefined
   const live = brokers.map(({ nodeId, host, port, rack }) => ({ nodeId, host, port, rack, isFenced: false }))
   const gone = (fenced ?? []).filter(({ nodeId }) => !brokers.some(broker => broker.nodeId === nodeId))
   return { clusterId, controllerId, brokers: [...live, ...gone].sort((a, b) => a.nodeId - b.nodeId) }
@@ -206,18 +206,23 @@ function quorumReplica({ replicaId, replicaDirectoryId, logEndOffset, ...times }
   return { nodeId: replicaId, directoryId: known ? replicaDirectoryId : null, logEndOffset, ...times }
 }
 
-/** Returns the fenced brokers; undefined if the broker is too old to report them. */
-export async function askForFencedBrokers(connection: Connection, options: AskOptions): Promise<BrokerDescription[] | undefined> {
+/** The brokers that Metadata does not tell about. */
+export interface TroubledBrokers {
+  readonly fenced: readonly BrokerDescription[]
+  /** Always empty from Apache Kafka. */
+  readonly demotions: readonly DemotionReport[]
+}
+
+/** Returns undefined if the broker is too old to report them. */
+export async function askForTroubledBrokers(connection: Connection, options: AskOptions): Promise<TroubledBrokers | undefined> {
   if ((connection.versionOf(DescribeCluster) ?? 0) < FIRST_VERSION_WITH_FENCED) return undefined
-  const answer = await connection.request(
-    DescribeCluster,
-    { includeClusterAuthorizedOperations: false, includeFencedBrokers: true },
-    options,
-  )
+  const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true, wantsDemotions: true }
+  const answer = await connection.request(DescribeCluster, request, options)
   if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the cluster', answer.errorMessage)
-  return answer.brokers.flatMap(({ brokerId: nodeId, host, port, rack, isFenced }) =>
+  const fenced = answer.brokers.flatMap(({ brokerId: nodeId, host, port, rack, isFenced }) =>
     isFenced ? [{ nodeId, host, port, rack, isFenced }] : [],
   )
+  return { fenced, demotions: answer.demotions }
 }
 
 /** Returns the log directories of the broker at the other end of the connection, with all their logs. */

@@ -1,5 +1,5 @@
 // Metrics of the cluster's metadata, as a controller reports them, and of the quorum that agrees on it.
-import type { MetadataImage } from '../../metadata/image/image.ts'
+import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
 import type { MetricsPage } from '../../metrics/page.ts'
 import type { RaftDriver } from '../../raft/driver.ts'
 
@@ -22,6 +22,9 @@ export function putCluster(page: MetricsPage, { brokers, topics, offset }: Metad
   page.put('kafka_controller_kafkacontroller_lastappliedrecordoffset', offset - 1)
   page.put('kafka_controller_kafkacontroller_lastcommittedrecordoffset', quorum.committedOffset - 1)
   page.put('kafka_brokers', brokers.size - fenced)
+  for (const broker of brokers.values())
+    for (const reason of ['disk', 'network'])
+      page.put('ottla_broker_demoted', Number(isDemoted(broker) && broker.demotion?.reason === reason), { broker: broker.brokerId, reason })
 }
 
 export function putQuorum(page: MetricsPage, quorum: RaftDriver): void {

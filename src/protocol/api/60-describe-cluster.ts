@@ -1,5 +1,5 @@
 // DescribeCluster (60): cluster id, controller and brokers. KIP-700, KIP-919, KIP-1073 (fenced brokers).
-import { api, arr, bool, i8, i16, i32, str } from '../schema.ts'
+import { api, arr, bool, FIRST_OWN_TAG, i8, i16, i32, i64, str } from '../schema.ts'
 
 export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
   flex: 0,
@@ -7,6 +7,8 @@ export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
     includeClusterAuthorizedOperations: bool,
     endpointType: i8.in('1+', 1),
     includeFencedBrokers: bool.in('2+'),
+    /** Only in Ottla. */
+    wantsDemotions: bool.tag(FIRST_OWN_TAG, '2+'),
   },
   response: {
     throttleTimeMs: i32.def(0),
@@ -23,5 +25,7 @@ export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
       isFenced: bool.in('2+'),
     }),
     clusterAuthorizedOperations: i32.def(-2147483648),
+    /** Only in Ottla: the demoted brokers, if the request wants them (src/metrics/node-report.ts). */
+    demotions: arr({ nodeId: i32, reason: str, waitMs: i64, peersWaitMs: i64, count: i32, demotedAt: i64 }).tag(FIRST_OWN_TAG, '2+', []),
   },
 })

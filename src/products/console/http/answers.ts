@@ -138,6 +138,7 @@ export const TOPIC_DETAILS = struct({
   partitions: pageOf(state.PARTITION),
   /** The ids of all brokers, to which copies can be moved. */
   brokers: list(COUNT),
+  demotedBrokers: list(COUNT),
 })
 export type TopicDetails = TypeOf<typeof TOPIC_DETAILS>
 

@@ -171,6 +171,20 @@ export const DISK = struct({
 })
 export type DiskState = TypeOf<typeof DISK>
 
+/** A demoted broker has kept partitions waiting. It leads none and leaves their in-sync sets, as far as they can do without it. */
+export const DEMOTION = struct({
+  /** `disk`, or `network`, which also covers a process that gets too little processor time. */
+  reason: TEXT,
+  /** The mean waits for this broker and for the others that led to the demotion. */
+  waitMs: NUMBER,
+  peersWaitMs: NUMBER,
+  /** The number of its demotions in a row. */
+  count: COUNT,
+  /** By the controller's clock. */
+  demotedAt: TIME,
+})
+export type DemotionState = TypeOf<typeof DEMOTION>
+
 export const NODE = struct({
   nodeId: COUNT,
   /** A node that is only a controller is down when it has stopped fetching the metadata log. */
@@ -180,6 +194,8 @@ export const NODE = struct({
   /** The time at which `status` was seen to change; null if it was so at the first poll. */
   changedAt: orNull(TIME),
   isBroker: FLAG,
+  /** Null unless the broker is demoted. */
+  demotion: orNull(DEMOTION),
   /** Its role in the metadata quorum. The leader is the active controller. */
   quorumRole: orNull(choice(['leader', 'voter', 'observer'])),
   /** `host:port` for clients. */
@@ -388,6 +404,8 @@ export const LAG_CURVE = list(struct({ at: TIME, value: NUMBER }))
 /** A node id of -1 stands for none. */
 export type ClusterChange =
   | { readonly event: 'brokerUp' | 'brokerDown' | 'brokerSilent' | 'brokerGone' | 'controllerUp' | 'controllerDown'; readonly node: number }
+  | { readonly event: 'brokerDemoted'; readonly node: number; readonly reason: string }
+  | { readonly event: 'demotionEnded'; readonly node: number }
   | { readonly event: 'quorumLeader'; readonly from: number; readonly to: number; readonly epoch: number }
   | { readonly event: 'leader'; readonly from: number; readonly to: number; readonly partitions: readonly string[] }
   | { readonly event: 'outOfSync' | 'inSync'; readonly node: number; readonly partitions: readonly string[] }

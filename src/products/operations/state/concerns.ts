@@ -9,7 +9,7 @@ import { isOpenTooLong } from '../why/rhythm.ts'
 import { transactionName } from '../why/sentences.ts'
 import type { Cluster, Disk } from './build/cluster.ts'
 import type { Concern, Health, Repair, Subject } from './cluster-state.ts'
-import { listed, nodeName, sentence, waitingText } from './words.ts'
+import { listed, nodeName, sentence, slownessText, waitingText } from './words.ts'
 
 interface Row<Found> extends Pick<Concern, 'name' | 'kind' | 'severity'> {
   /** True: the user may want it this way. The concern is listed, but the cluster counts as healthy. */
@@ -39,6 +39,10 @@ const WANTED_REPLICAS = 3
 
 const CLUSTER: Subject = { type: 'cluster' }
 const STATUS: Repair = { sentence: 'This shows the nodes and their copies.', command: ['cluster', 'status'], action: null }
+const CHECK_DISK = 'Check that disk, and the other programs that use it.'
+const CHECK_NETWORK =
+  'Check its network, and the load of its machine.\n' +
+  'If it is far from the others on purpose: ottla config set --brokers broker.demotion.enable=false'
 const WITHOUT_MAJORITY =
   'Without a majority of the voters nothing can be written or changed. Start the voters that are down.\n' +
   'Do not restart the nodes that still run: they serve reads where they lead, and after a restart they serve nothing.\n' +
@@ -91,6 +95,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
   partitionsRow('offline', 'critical'),
   partitionsRow('under-min-isr', 'critical'),
   partitionsRow('under-replicated', 'warning'),
+  row({ name: 'node-demoted', kind: 'node', severity: 'warning', when: ({ demoted }) => demoted, says: aboutDemoted }),
 
   row({
     name: 'records-lost',
@@ -250,12 +255,15 @@ export const CONCERNS: readonly Row<unknown>[] = [
     name: 'disk-slow',
     kind: 'disk',
     severity: 'warning',
-    when: ({ reports }) => reports.filter(({ slowFlushMs }) => slowFlushMs > 0),
+    when: ({ reports, demoted }) =>
+      reports.filter(
+        ({ nodeId, slowFlushMs }) => slowFlushMs > 0 && !demoted.some(each => each.nodeId === nodeId && each.demotion.reason === 'disk'),
+      ),
     says: node =>
       aboutNode(
         node,
         `The disk of node ${node.nodeId} is slow: flushes took up to ${(node.slowFlushMs / 1000).toFixed(1)} s in the last 30 s. Partitions with a replica there wait for them.`,
-        'Check that disk, and the other programs that use it.',
+        CHECK_DISK,
       ),
   }),
   certificateRow('certificate-ended', 'critical', 'ended', date => `ended on ${date}: clients refuse it`),
@@ -395,6 +403,25 @@ function aboutCluster(text: string, remedy?: string): Said {
 
 function aboutNode({ nodeId }: { readonly nodeId: number }, text: string, remedy?: string): Said {
   return { subject: { type: 'node', nodeId }, sentence: text, repairs: advice(remedy) }
+}
+
+function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics }: Cluster): Said {
+  const { reason, waitMs, peersWaitMs, count } = demotion
+  const waits = `${duration(waitMs)}, against ${duration(peersWaitMs)} on the others${count > 1 ? `; ${count} times in a row` : ''}`
+  // Users count their own partitions, so those come first.
+  const needing = [...topics.filter(each => !each.isInternal), ...topics.filter(each => each.isInternal)].flatMap(
+    ({ name: topic, partitions }) =>
+      partitions
+        .filter(({ replicas }) => replicas.some(each => each.nodeId === nodeId && each.isInSync))
+        .map(({ partition }) => keyOf({ topic, partition })),
+  )
+  const effect =
+    needing.length === 0 ? 'Writes no longer wait for it.' : `Writes still wait for it where its copy is needed: ${listed(needing)}.`
+  return aboutNode(
+    { nodeId },
+    `Broker ${nodeId} is demoted because ${slownessText(reason)} (mean wait ${waits}).`,
+    `${effect}\nIt goes on copying, and returns by itself within 10 minutes after it is healthy again.\n${reason === 'disk' ? CHECK_DISK : CHECK_NETWORK}`,
+  )
 }
 
 function aboutDisk(disk: Disk, text: string, remedy = 'Raise --max-disk.'): Said {

@@ -1,7 +1,7 @@
 // Everything that the watcher has heard from a cluster. The functions in `ask/` write it, and those in `build/` make the state of it.
 // Times are in milliseconds since 1970. A time of 0 means never.
 import type { BrokerDescription, QuorumDescription, TopicPartition } from '../../../client/api.ts'
-import type { NodeReport } from '../../../metrics/node-report.ts'
+import type { DemotionReport, NodeReport } from '../../../metrics/node-report.ts'
 import { type GroupHistory, nextOffsetTimes, type OffsetTimes } from '../why/history.ts'
 import type { GroupState, MemberState, PartName, PartStatus, Problem } from './cluster-state.ts'
 
@@ -43,6 +43,7 @@ export interface BrokerFacts extends BrokerDescription {
   /** Only Ottla sends one. */
   report: NodeReport | null
   reportAskedAt: number
+  readonly demotion?: DemotionReport | undefined
   /** Why its process runs but does not serve; '' if it does not. Asked only while the broker is fenced or silent. */
   waiting?: { readonly reason: string; readonly askedAt: number } | undefined
 }

@@ -7,7 +7,7 @@ import { pollBriefly } from './ask/round.ts'
 import { type Cluster, clusterOf } from './build/cluster.ts'
 import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
-import type { ClusterState, Concern, Health } from './cluster-state.ts'
+import type { ClusterState, Concern, DemotionState, Health } from './cluster-state.ts'
 import { type Facts, noFacts, sumOfAll } from './facts.ts'
 
 export interface ClusterStatus {
@@ -23,6 +23,7 @@ export interface ClusterStatus {
   /** Names of the partitions that have this problem. The most serious problem comes first. */
   readonly leaderless: readonly string[]
   readonly belowMinInsync: readonly string[]
+  /** Also those that lack only the copy of a demoted broker, which are no concern of their own. */
   readonly underReplicated: readonly string[]
   /** The concerns that no other field shows, each with its advice. */
   readonly warnings: readonly string[]
@@ -62,6 +63,8 @@ export interface NodeStatus {
    * silent: in service for the other brokers, but it does not answer this program. controller: has no partitions.
    */
   readonly state: 'up' | 'down' | 'silent' | 'controller'
+  /** Undefined unless the broker is demoted. It is `up` then. */
+  readonly demotion?: DemotionState | undefined
   readonly role: 'leader' | 'voter' | 'observer' | null
   /** True if the node follows as an observer because its voter entry belongs to another data directory, which is gone. */
   readonly lostVote: boolean
@@ -196,6 +199,7 @@ function nodesOf({ nodes, described, reports }: Cluster, facts: Facts, topics: r
       port: broker?.port ?? null,
       rack: broker?.rack ?? null,
       state: !node?.isBroker ? 'controller' : node.isSilent ? 'silent' : node.status,
+      demotion: node?.demotion ?? undefined,
       ...(members.get(id) ?? NO_MEMBER),
       leads: node?.leaderCount ?? 0,
       replicas: node?.replicaCount ?? 0,

@@ -21,6 +21,11 @@ export function nodeName({ nodeId, isBroker }: { readonly nodeId: number; readon
   return `${isBroker ? 'broker' : 'node'} ${nodeId}`
 }
 
+/** "its disk is slow" */
+export function slownessText(reason: string): string {
+  return reason === 'disk' ? 'its disk is slow' : 'it answers slowly'
+}
+
 /** Makes a sentence of a clause. */
 export function sentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${clause.endsWith('.') ? '' : '.'}`

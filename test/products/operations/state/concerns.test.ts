@@ -1,12 +1,12 @@
 // Each row of the table of concerns, as the terminal and the console show it.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { statusText } from '../../../../bin/commands/status/text.ts'
 import type { Context } from '../../../../src/products/console/http/context.ts'
 import { clusterStatus } from '../../../../src/products/console/http/reads/cluster.ts'
 import { ROUTES } from '../../../../src/products/console/http/routes/routes.ts'
 import { CONCERNS } from '../../../../src/products/operations/state/concerns.ts'
 import { whyUnfit } from '../../../../src/util/input/check-json.ts'
-import { BROKEN, type Edit, polled, WELL } from './examples.ts'
+import { BROKEN, broker, demoted, type Edit, partition, polled, report, WELL } from './examples.ts'
 
 async function shown(edits: readonly Edit[]) {
   const { state, status } = polled(edits)
@@ -43,4 +43,45 @@ test('harm that is being done comes before risks, dead letters and advice, whate
   const edits = worstFirst.toReversed().flatMap(name => BROKEN[name]![0])
   const { answer } = await shown(edits)
   expect(answer.concerns.map(({ name }) => name)).toEqual(worstFirst)
+})
+
+describe('a demoted broker', () => {
+  const namesOf = async (...edits: Edit[]) => (await shown(edits)).answer.concerns.map(({ name }) => name)
+
+  test('stands in the headline and in its row, and stays up for programs', async () => {
+    const { answer, status, terminal } = await shown([demoted('network', { count: 2 })])
+    expect(answer.summary.sentence).toBe('All 3 brokers are up; broker 3 is demoted.')
+    expect(status.nodes[2]).toMatchObject({ state: 'up', demotion: { reason: 'network', count: 2 } })
+    expect(terminal).toMatch(/3 brokers \(1 demoted\).*:9094 +demoted .*All replicas are in sync, except on demoted brokers\./s)
+    expect(terminal).toMatch(/2 times in a row.*Writes no longer wait for it.*Check its network/s)
+  })
+
+  test('is the only concern about its slow disk and its missing copies', async () => {
+    expect(await namesOf(demoted('disk'), report(3, { slowFlushMs: 900 }))).toEqual(['node-demoted'])
+  })
+
+  test('hides no other missing copy', async () => {
+    const behind = partition(1, { replicas: [2, 1, 3, 4], isr: [2, 1] })
+    expect(await namesOf(demoted('disk'), behind)).toContain('partitions-under-replicated')
+    expect(await namesOf(demoted('disk'), partition(0, { isr: [1] }))).toEqual(['partitions-under-min-isr', 'node-demoted'])
+  })
+
+  test('is only down when it has died', async () => {
+    expect(await namesOf(demoted('disk'), broker(3, { isFenced: true }))).toEqual(['node-down', 'partitions-under-replicated'])
+  })
+
+  test('is named with the partitions that still wait for it', async () => {
+    const { terminal } = await shown([demoted('disk'), partition(1, { replicas: [2, 3], isr: [2, 3] })])
+    expect(terminal).toContain('Writes still wait for it where its copy is needed: orders-1.')
+  })
+
+  test('is one event, and so is its return', () => {
+    const { events, changes } = polled([], [demoted('disk')], [demoted('disk')], []).state
+    expect(events.map(({ sentence }) => sentence).sort()).toEqual([
+      'Broker 3 has caught up in 2 partitions.',
+      'Broker 3 is demoted because its disk is slow.',
+      'Broker 3 is no longer demoted.',
+    ])
+    expect(changes).toContainEqual({ event: 'demotionEnded', node: 3 })
+  })
 })

@@ -1,5 +1,5 @@
 // A healthy cluster of three brokers as facts, and one way to break it for each row of the table of concerns.
-import type { ArchiveReport, DiskBudgetReport, NodeReport } from '../../../../src/metrics/node-report.ts'
+import type { ArchiveReport, DemotionReport, DiskBudgetReport, NodeReport } from '../../../../src/metrics/node-report.ts'
 import { noRows } from '../../../../src/products/operations/state/build/row-index.ts'
 import { nextState } from '../../../../src/products/operations/state/build/state.ts'
 import type { ClusterState } from '../../../../src/products/operations/state/cluster-state.ts'
@@ -87,6 +87,12 @@ export function archive(nodeIds: readonly number[], own: Partial<ArchiveReport> 
   return facts => nodeIds.map(nodeId => report(nodeId, { archives: [{ ...whole, ...rest, ...own }] })(facts))
 }
 
+/** Broker 3 is demoted, and has left all in-sync sets. */
+export function demoted(reason: string, own: Partial<DemotionReport> = {}): Edit {
+  const demotion = { nodeId: 3, reason, waitMs: 204, peersWaitMs: 3, count: 1, demotedAt: NOW - 5000, ...own }
+  return facts => [broker(3, { demotion }), partition(0, { isr: [1, 2] }), partition(1, { isr: [1, 2] })].map(edit => edit(facts))
+}
+
 export function quorumFails(kind: 'unreachable' | 'denied' | 'unsupported'): Edit {
   const problem = { kind, sentence: 'No answer came in time.', permission: null }
   return facts => Object.assign(facts.parts, { quorum: { updatedAt: NOW - 5000, triedAt: NOW, problem } })
@@ -138,6 +144,7 @@ export const BROKEN: Readonly<Record<string, readonly [readonly Edit[], string]>
   'partitions-offline': [[partition(0, { leaderId: -1 })], '1 partition has no leader: orders-0.'],
   'partitions-under-min-isr': [[partition(0, { isr: [1] })], 'too few copies to take writes: orders-0.'],
   'partitions-under-replicated': [[partition(1, { isr: [2, 3] })], '1 partition has 2 of 3 copies: orders-1.'],
+  'node-demoted': [[demoted('disk')], 'Broker 3 is demoted because its disk is slow (mean wait 204 ms, against 3 ms on the others).'],
   'disk-failed': [[disk(1, [], 'KAFKA_STORAGE_ERROR')], 'Broker 1 cannot use /data: KAFKA_STORAGE_ERROR.'],
   'disk-full': [[disk(1, [0.01])], 'Broker 1 has 10.0 MB of 100 GB free on its disk.'],
   'disk-filling': [[disk(1, [50, 45, 40])], 'at this pace it is full in 8 min.'],

@@ -39,7 +39,7 @@ test.each([
 ])('%s', async (_, isAfterPause, leaderEpoch, leaderId) => {
   const facts = healthy()
   const topic = { name: 'orders', topicId: 'id', partitions: [{ partition: 0, leaderId: 3, leaderEpoch, replicas: [3], isr: [3] }] }
-  const brokers = { askAny: async () => [{ brokers: [], topics: [{ errorCode: 0, topic }] }, []] }
+  const brokers = { askAny: async () => [{ brokers: [], topics: [{ errorCode: 0, topic }] }, undefined] }
   await askTopics({ brokers, facts, isAfterPause, outcomes: new Map(), changed: { topics: new Set() } } as unknown as Poll, null)
   expect(facts.topics.get('orders')!.partitions[0]).toMatchObject({ leaderId })
 })

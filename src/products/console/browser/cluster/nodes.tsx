@@ -17,7 +17,7 @@ export function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }): VNod
 }
 
 function NodeCard({ node }: { readonly node: NodeState }): VNode {
-  const { nodeId, status, changedAt, isBroker, quorumRole, address, rack, disks } = node
+  const { nodeId, status, changedAt, isBroker, demotion, quorumRole, address, rack, disks } = node
   const { nodeControls } = useContext(SurroundingsContext)
   return (
     <li class="card node" data-node={nodeId} data-state={status}>
@@ -30,7 +30,9 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
             controller
           </span>
         )}
-        <span class="push">{status === 'up' ? <Badge severity="ok">up</Badge> : <Badge severity="critical">down</Badge>}</span>
+        <span class="push">
+          <NodeBadge node={node} />
+        </span>
       </div>
       <p class="quiet small">{[address ?? 'No address for clients', ...(rack === null ? [] : [`rack ${rack}`])].join(' · ')}</p>
       <p>{workOf(node)}</p>
@@ -40,9 +42,19 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
           Down since <Time at={changedAt} />
         </p>
       )}
+      {demotion !== null && (
+        <p class="small">
+          Demoted since <Time at={demotion.demotedAt} />: {demotion.reason === 'disk' ? 'slow disk' : 'slow answers'}
+        </p>
+      )}
       <div class="row controls">{nodeControls?.(nodeId)}</div>
     </li>
   )
+}
+
+function NodeBadge({ node: { status, demotion } }: { readonly node: NodeState }): VNode {
+  if (status === 'down') return <Badge severity="critical">down</Badge>
+  return demotion === null ? <Badge severity="ok">up</Badge> : <Badge severity="warning">demoted</Badge>
 }
 
 function workOf({ isBroker, leaderCount, replicaCount }: NodeState): string {

@@ -44,12 +44,17 @@ export function HealthBadge({ health }: { readonly health: Health }): VNode {
   return <Badge severity={HEALTH[health][0]}>{HEALTH[health][1]}</Badge>
 }
 
-export function Partitions({ partitions }: { readonly partitions: readonly PartitionState[] }): VNode {
+interface PartitionsProps {
+  readonly partitions: readonly PartitionState[]
+  readonly demotedBrokers: readonly number[]
+}
+
+export function Partitions({ partitions, demotedBrokers }: PartitionsProps): VNode {
   const { partitionControls } = useContext(SurroundingsContext)
   const columns: Column<PartitionState>[] = [
     { title: 'Partition', width: 5.5, cell: ({ partition }) => <strong>{partition}</strong> },
     { title: 'Health', width: 9.5, cell: ({ health }) => <HealthBadge health={health} /> },
-    { title: 'Copies', cell: partition => <Copies partition={partition} /> },
+    { title: 'Copies', cell: partition => <Copies partition={partition} demotedBrokers={demotedBrokers} /> },
     { title: 'First offset', width: 7.5, isFigure: true, cell: ({ logStartOffset }) => count(logStartOffset) },
     { title: 'Next offset', width: 7.5, isFigure: true, hint: 'The high watermark', cell: ({ highWatermark }) => count(highWatermark) },
     {
@@ -63,13 +68,14 @@ export function Partitions({ partitions }: { readonly partitions: readonly Parti
   return <Table label="Partitions" columns={columns} rows={partitions} keyOf={({ partition }) => partition} />
 }
 
-function Copies({ partition }: { readonly partition: PartitionState }): VNode {
+function Copies({ partition, demotedBrokers }: { readonly partition: PartitionState; readonly demotedBrokers: readonly number[] }): VNode {
   return (
     <ul class="copies">
       {partition.replicas.map(replica => (
         <li key={replica.nodeId} class={copyClass(replica, partition)}>
           {!replica.isInSync && <Icon name="warning" />}
-          <strong>Broker {replica.nodeId}</strong> {copyWords(replica, partition)}
+          <strong>Broker {replica.nodeId}</strong>{' '}
+          {!replica.isInSync && demotedBrokers.includes(replica.nodeId) ? 'is demoted' : copyWords(replica, partition)}
         </li>
       ))}
     </ul>

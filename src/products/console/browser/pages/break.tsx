@@ -17,6 +17,7 @@ const SHOWN_EVENTS = 8
 const CONDITIONS: Readonly<Record<string, Condition>> = { running: 'running', starting: 'starting', paused: 'paused', killed: 'killed' }
 const CHANGES: Partial<Record<Condition, readonly NodeChange[]>> = {
   running: ['kill', 'pause', 'stop'],
+  impaired: ['kill', 'pause', 'stop'],
   starting: ['kill'],
   paused: ['kill', 'resume'],
 }
@@ -85,7 +86,9 @@ function Broken({ status: { nodes, localNodes, quorum }, topics = [], groups = [
   const drawn = localNodes.map(({ nodeId, state }) => {
     const condition = CONDITIONS[state] ?? 'down'
     const isUp = condition === 'paused' || (condition === 'running' && nodes.some(node => node.nodeId === nodeId && node.status === 'up'))
-    return { nodeId, condition, status: isUp ? 'up' : 'down' } as const
+    const isDemoted = condition === 'running' && nodes.some(node => node.nodeId === nodeId && node.demotion !== null)
+    const shown = isDemoted ? ({ condition: 'impaired', fault: 'demoted' } as const) : { condition }
+    return { nodeId, ...shown, status: isUp ? 'up' : 'down' } as const
   })
   const node = (nodeId: number, condition: Condition) =>
     (CHANGES[condition] ?? ['start' as const]).map(change => <NodeButton key={change} change={change} nodeId={nodeId} noun="broker" />)

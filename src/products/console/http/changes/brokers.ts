@@ -6,6 +6,7 @@ import { beginAll, nameOf, planDrain, requireBroker } from '../../../operations/
 import { listed } from '../../../operations/state/words.ts'
 import type { Context, LocalCluster, ProcessAction } from '../context.ts'
 import type { RequestOf } from '../contract.ts'
+import { demotedIn } from '../reads/cluster.ts'
 import { CHANGING, ottla, type Plan, withJsonInput } from './change.ts'
 
 /** The states of a process that has not ended. */
@@ -14,16 +15,20 @@ const ALIVE: ReadonlySet<string> = new Set(['starting', 'running', 'paused', 'st
 export async function electLeaders({ client, setup }: Context, { topic, partition }: RequestOf<'electLeaders'>): Promise<Plan> {
   const partitions = await client.partitionsOf(topic, partition === undefined ? [] : [partition])
   const others = partitions.filter(({ leaderId, replicas }) => leaderId !== replicas[0])
-  const ready = others.filter(({ isr, replicas }) => isr.includes(replicas[0]!))
-  const waiting = others.filter(({ isr, replicas }) => !isr.includes(replicas[0]!)).map(each => each.partition)
+  const demoted = demotedIn(await client.states.latest())
+  const obstacleOf = ({ isr, replicas }: (typeof others)[number]) =>
+    demoted.includes(replicas[0]!) ? 'demoted' : isr.includes(replicas[0]!) ? undefined : 'not in sync'
+  const ready = others.filter(each => obstacleOf(each) === undefined)
   return {
     text:
       others.length === 0
         ? `Nothing changes in topic ${topic}: the preferred leaders lead already.`
         : `${counted(ready.length, 'partition')} of topic ${topic} ${verb(ready.length, 'gets its', 'get their')} preferred leader back.`,
     details: ready.map(each => `Partition ${each.partition}: broker ${each.replicas[0]}`),
-    warnings:
-      waiting.length === 0 ? [] : [`The preferred leader is not in sync for partition ${listed(waiting)}, so nothing changes there.`],
+    warnings: ['not in sync', 'demoted'].flatMap(obstacle => {
+      const waiting = others.filter(each => obstacleOf(each) === obstacle).map(each => each.partition)
+      return waiting.length === 0 ? [] : [`The preferred leader is ${obstacle} for partition ${listed(waiting)}, so nothing changes there.`]
+    }),
     command: ottla(setup, 'partition elect', { options: { '--topic': topic, '--partition': partition } }),
     execute: () =>
       elect(
@@ -46,7 +51,8 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
   const brokers = await Promise.all(replicas.map(async id => (await requireBroker(admin, id)).broker))
   const down = brokers.filter(({ nodeId, isFenced }) => isFenced && !now.replicas.includes(nodeId)).map(({ nodeId }) => nodeId)
   const first = replicas[0]!
-  const elects = now.leaderId !== first && now.isr.includes(first)
+  const isDemoted = demotedIn(await client.states.latest()).includes(first)
+  const elects = now.leaderId !== first && now.isr.includes(first) && !isDemoted
   const move = { topic, partition, replicas }
   const commands = [
     withJsonInput(
@@ -55,8 +61,8 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
     ),
     ...(elects ? [ottla(setup, 'partition elect', { options: { '--topic': topic, '--partition': partition } })] : []),
   ]
-  const leader =
-    now.leaderId === first ? 'stays its leader' : elects ? 'becomes its leader' : 'is its preferred leader once it has caught up'
+  const later = `is its preferred leader once it ${isDemoted ? 'is no longer demoted' : 'has caught up'}`
+  const leader = now.leaderId === first ? 'stays its leader' : elects ? 'becomes its leader' : later
   return {
     text: `The copies of ${nameOf(move)} move from brokers ${now.replicas.join(', ')} to ${replicas.join(', ')}. Broker ${first} ${leader}.`,
     warnings: [
@@ -116,7 +122,9 @@ async function takeAway(context: Context, { action, node, text }: { action: Proc
   const { cluster, state, nodes } = await localNode(context, node)
   if (!ALIVE.has(state)) throw new OperationError('refused', `Broker ${node} is not running.`)
   const left = nodes.filter(each => each.nodeId !== node && each.state === 'running').length
-  const alone = (await context.client.states.latest()).topics.filter(({ partitions }) =>
+  const latest = await context.client.states.latest()
+  const demoted = demotedIn(latest).filter(id => id !== node)
+  const alone = latest.topics.filter(({ partitions }) =>
     partitions.some(
       ({ leaderId, replicas }) => leaderId === node && replicas.every(({ nodeId, isInSync }) => nodeId === node || !isInSync),
     ),
@@ -126,6 +134,9 @@ async function takeAway(context: Context, { action, node, text }: { action: Proc
     warnings: [
       ...(left * 2 > nodes.length ? [] : [`That leaves ${left} of ${nodes.length} brokers. Without a majority the cluster stops working.`]),
       ...(alone.length === 0 ? [] : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other copy in sync, and go offline.`]),
+      ...demoted.map(
+        id => `Broker ${id} is demoted. Writes that need its copy then wait until it has caught up, and are as slow as it is.`,
+      ),
       ...(context.setup.servedBy === node ? ['This console is served by that broker, and stops with it.'] : []),
     ],
     ...processChange(cluster, action, node),

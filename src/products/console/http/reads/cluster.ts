@@ -93,7 +93,12 @@ export async function describeTopic(
     transactions: state.transactions.filter(holdsRecords).slice(0, MOST_CAUSES_OF_TOPIC),
     partitions: pageOf(topic.partitions, request, ({ partition }) => String(partition)),
     brokers: state.nodes.filter(({ isBroker }) => isBroker).map(({ nodeId }) => nodeId),
+    demotedBrokers: demotedIn(state),
   }
+}
+
+export function demotedIn({ nodes }: ClusterState): number[] {
+  return nodes.filter(({ demotion }) => demotion !== null).map(({ nodeId }) => nodeId)
 }
 
 function causesIn({ groups }: ClusterState, topic: string): contract.TopicDetails['causes'] {

@@ -6,12 +6,15 @@ import { type Clock, within } from '../../../../env/env.ts'
 import type { Connection } from '../../../../net/kafka/connection.ts'
 import { BROKER_NOT_AVAILABLE, KafkaError, REQUEST_TIMED_OUT } from '../../../../protocol/errors.ts'
 import type { Address } from '../../../../util/address.ts'
+import type { BrokerFacts } from '../facts.ts'
 import { whyWaits } from './waiting.ts'
 
 export type Request<T> = (connection: Connection, options: { readonly timeoutMs: number }) => Promise<T>
 
 /** A broker answers in order. Requests that may wait for a disk, for coordinators or for the quorum have connections of their own. */
 export type Lane = 'main' | 'fetch' | 'group' | 'join'
+
+type Listed = Address & Pick<BrokerFacts, 'isFenced' | 'demotion'>
 
 interface Link {
   /** The duration of its slowest recent answer. A busy broker is given more time. */
@@ -42,19 +45,14 @@ const BOOTSTRAP = -1
 export class Brokers {
   readonly #clock: Clock
   readonly #cluster: Cluster
-  readonly #addresses: ReadonlyMap<number, Address & { readonly isFenced: boolean }>
+  readonly #addresses: ReadonlyMap<number, Listed>
   readonly #patience: Patience
   readonly #links = new Map<string, Link>()
   /** By node id: ends the last call of `whyWaits`, whose connection does not belong to the client. */
   readonly #cancels = new Map<number, (error: Error) => void>()
 
   /** @param addresses  by node id; the caller keeps them up to date */
-  constructor(
-    clock: Clock,
-    cluster: Cluster,
-    addresses: ReadonlyMap<number, Address & { readonly isFenced: boolean }>,
-    patience = WATCHING,
-  ) {
+  constructor(clock: Clock, cluster: Cluster, addresses: ReadonlyMap<number, Listed>, patience = WATCHING) {
     this.#patience = patience
     this.#clock = clock
     this.#cluster = cluster
@@ -126,9 +124,10 @@ export class Brokers {
     this.#cluster.close()
   }
 
-  /** The brokers in service, those first whose last request was answered. */
+  /** The brokers in service, those first whose last request was answered. A demoted broker answers late, and its view may be old. */
   #answering(): number[] {
-    const rank = (nodeId: number) => (this.#link(nodeId, 'main').failingSinceMs === undefined ? 0 : 1)
+    const rank = (nodeId: number) =>
+      this.#link(nodeId, 'main').failingSinceMs !== undefined ? 2 : this.#addresses.get(nodeId)?.demotion === undefined ? 0 : 1
     const ids = [...this.#addresses].filter(([, { isFenced }]) => !isFenced).map(([nodeId]) => nodeId)
     return ids.sort((a, b) => rank(a) - rank(b) || a - b)
   }

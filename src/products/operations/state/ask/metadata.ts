@@ -1,8 +1,8 @@
 // Asks for brokers, topics, leaders and the metadata quorum.
-// Facts: Metadata lists only the brokers in service, and names any of them as the controller. DescribeCluster has the fenced brokers,
-// and DescribeQuorum the true controller.
+// Facts: Metadata lists only the brokers in service, and names any of them as the controller. DescribeCluster has the fenced and the
+// demoted brokers, and DescribeQuorum the true controller.
 import { asFailure, askMetadata, type MetadataAnswer, type TopicMetadata } from '../../../../client/engine.ts'
-import { askForFencedBrokers, askForQuorum, RESOURCE_NUMBERS } from '../../../../client/internal.ts'
+import { askForQuorum, askForTroubledBrokers, RESOURCE_NUMBERS, type TroubledBrokers } from '../../../../client/internal.ts'
 import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
 import { INVALID_TOPIC_EXCEPTION, NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../../../protocol/errors.ts'
 import { liveBrokerIds, type TopicFacts } from '../facts.ts'
@@ -20,14 +20,14 @@ const DEFAULT_FACTOR_MS = { answered: 10_000, refused: 900_000 }
 export async function askTopics(poll: Poll, names: readonly string[] | null): Promise<boolean> {
   const { facts } = poll
   try {
-    const [answer, fenced] = await poll.brokers.askAny((connection, options) =>
+    const [answer, troubled] = await poll.brokers.askAny((connection, options) =>
       Promise.all([
         askMetadata(connection, names, { ...options, allowAutoTopicCreation: false }),
-        askForFencedBrokers(connection, options),
+        askForTroubledBrokers(connection, options),
       ]),
     )
     const before = String(liveBrokerIds(facts).sort())
-    takeBrokers(poll, answer, fenced)
+    takeBrokers(poll, answer, troubled)
     if (String(liveBrokerIds(facts).sort()) !== before) facts.isListStale = true
     takeTopics(poll, answer, { isAll: names === null })
     answered(poll, 'nodes')
@@ -42,17 +42,16 @@ export async function askTopics(poll: Poll, names: readonly string[] | null): Pr
   }
 }
 
-/** @param fenced  undefined if the brokers are too old to list them. A broker that was seen before counts as fenced then */
-function takeBrokers(
-  { facts }: Poll,
-  { brokers, clusterId }: MetadataAnswer,
-  fenced: Awaited<ReturnType<typeof askForFencedBrokers>>,
-): void {
-  const absent = fenced ?? [...facts.brokers.values()].map(broker => ({ ...broker, isFenced: true }))
+/** @param troubled  undefined if the brokers are too old to list them. A broker that was seen before counts as fenced then */
+function takeBrokers({ facts }: Poll, { brokers, clusterId }: MetadataAnswer, troubled: TroubledBrokers | undefined): void {
+  const absent = troubled?.fenced ?? [...facts.brokers.values()].map(broker => ({ ...broker, isFenced: true }))
   const known = new Map([...absent, ...brokers.map(broker => ({ ...broker, isFenced: false }))].map(broker => [broker.nodeId, broker]))
   for (const nodeId of facts.brokers.keys()) if (!known.has(nodeId)) facts.brokers.delete(nodeId)
   const unknown = { isSilent: false, disks: [], report: null, reportAskedAt: 0 }
-  for (const [nodeId, broker] of known) facts.brokers.set(nodeId, { ...unknown, ...facts.brokers.get(nodeId), ...broker })
+  for (const [nodeId, broker] of known) {
+    const demotion = troubled?.demotions.find(each => each.nodeId === nodeId)
+    facts.brokers.set(nodeId, { ...unknown, ...facts.brokers.get(nodeId), ...broker, demotion })
+  }
   facts.clusterId = clusterId
 }
 

@@ -9,7 +9,7 @@ export type Members = Pick<Rows, 'nodes' | 'quorum'>
 const ORDER = ['leader', 'outOfSync', 'inSync']
 
 export function changesBetween(before: Members, after: Members, topics: readonly Change<TopicState>[]): ClusterChange[] {
-  return [...nodeChanges(before, after), ...quorumChanges(before, after), ...topicChanges(topics)]
+  return [...nodeChanges(before, after), ...demotionChanges(before, after), ...quorumChanges(before, after), ...topicChanges(topics)]
 }
 
 function nodeChanges(before: Members, after: Members): ClusterChange[] {
@@ -27,6 +27,14 @@ function nodeChanges(before: Members, after: Members): ClusterChange[] {
     ...changed.map((node): ClusterChange => ({ event: eventOf(node), node: node.nodeId })),
     ...gone.map(({ nodeId }): ClusterChange => ({ event: 'brokerGone', node: nodeId })),
   ]
+}
+
+function demotionChanges(before: Members, after: Members): ClusterChange[] {
+  return after.nodes.flatMap(({ nodeId: node, demotion }): ClusterChange[] => {
+    const known = before.nodes.find(({ nodeId }) => nodeId === node)?.demotion
+    if (known?.demotedAt === demotion?.demotedAt) return []
+    return [demotion === null ? { event: 'demotionEnded', node } : { event: 'brokerDemoted', node, reason: demotion.reason }]
+  })
 }
 
 function quorumChanges({ quorum: was }: Members, { quorum: is }: Members): ClusterChange[] {

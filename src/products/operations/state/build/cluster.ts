@@ -2,7 +2,7 @@
 import type { QuorumDescription, TopicPartition } from '../../../../client/api.ts'
 import type { ArchiveReport, DiskBudgetReport, NodeReport } from '../../../../metrics/node-report.ts'
 import { counted, verb } from '../../../../util/words.ts'
-import type { ClusterState, DiskState, GroupState, Health, NodeState } from '../cluster-state.ts'
+import type { ClusterState, DemotionState, DiskState, GroupState, Health, NodeState } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
 
 export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'changes' | 'events' | 'rates'>
@@ -11,13 +11,14 @@ export interface Cluster extends Rows, Pick<Facts, 'defaultFactor'> {
   readonly brokers: readonly NodeState[]
   /** The brokers that are down, although their process runs. */
   readonly waiting: readonly (NodeState & { readonly reason: string })[]
+  readonly demoted: readonly (NodeState & { readonly demotion: DemotionState })[]
   /** The quorum as its leader describes it; null if the last request failed. */
   readonly described: QuorumDescription | null
   /** These three lists are about the brokers that are up. Only Ottla sends reports. */
   readonly disks: readonly Disk[]
   readonly reports: readonly (NodeReport & { readonly nodeId: number })[]
   readonly archives: readonly (ArchiveReport & { readonly nodeId: number; readonly problems: readonly string[] })[]
-  /** The worst first. */
+  /** The worst first. A partition that lacks only the copies of demoted brokers is not among them. */
   readonly unhealthy: readonly Unhealthy[]
   readonly troubledGroups: readonly GroupState[]
 }
@@ -51,6 +52,7 @@ export function clusterOf(rows: Rows, facts: Facts): Cluster {
       const reason = facts.brokers.get(node.nodeId)?.waiting?.reason ?? ''
       return node.status === 'up' || reason === '' ? [] : [{ ...node, reason }]
     }),
+    demoted: brokers.flatMap(({ demotion, ...node }) => (demotion === null ? [] : [{ ...node, demotion }])),
     described: rows.parts.quorum.problem === null ? facts.quorum : null,
     defaultFactor: facts.defaultFactor,
     disks: up.flatMap(({ nodeId, disks }) => {
@@ -68,6 +70,7 @@ export function clusterOf(rows: Rows, facts: Facts): Cluster {
 
 function unhealthyOf({ topics, nodes }: Rows): Unhealthy[] {
   const down = new Set(nodes.filter(({ status }) => status === 'down').map(({ nodeId }) => nodeId))
+  const demoted = new Set(nodes.filter(({ demotion }) => demotion !== null).map(({ nodeId }) => nodeId))
   const found: (TopicPartition & { isInternal: boolean; health: Health; copies: string })[] = []
   for (const { name: topic, isInternal, health: worst, partitions } of topics) {
     if (worst === 'healthy' && down.size === 0) continue
@@ -75,6 +78,8 @@ function unhealthyOf({ topics, nodes }: Rows): Unhealthy[] {
       const inSync = replicas.filter(({ isInSync, nodeId }) => isInSync && !down.has(nodeId)).length
       // Without a quorum, a broker that is down stays the leader of its partitions.
       const health = down.has(leaderId ?? -1) ? 'offline' : own === 'healthy' && inSync < replicas.length ? 'under-replicated' : own
+      const spared = replicas.filter(({ isInSync, nodeId }) => !isInSync && demoted.has(nodeId)).length
+      if (health === 'under-replicated' && inSync + spared === replicas.length) continue
       if (health !== 'healthy') found.push({ topic, partition, isInternal, health, copies: `${inSync} of ${replicas.length}` })
     }
   }

@@ -2,7 +2,7 @@
 import { plainText } from '../../../../util/quote.ts'
 import { counted, verb } from '../../../../util/words.ts'
 import type { ClusterChange, ClusterEvent, GroupState, Severity, TopicState } from '../cluster-state.ts'
-import { listed, nodeName, sentence } from '../words.ts'
+import { listed, nodeName, sentence, slownessText } from '../words.ts'
 import type { Members } from './changes.ts'
 import type { Rows } from './cluster.ts'
 import type { Change } from './row-index.ts'
@@ -61,6 +61,7 @@ function eventOf(change: ClusterChange, before: Members, after: Members, all: re
     return [{ kind, severity, subject: { type: 'node', nodeId }, sentence: sentence(`${name} ${clause}`) }]
   }
   const hasFailed = (id: number) => nodeIn(before, id)?.status === 'up' && nodeIn(after, id)?.status === 'down'
+  const isDemoted = (id: number) => nodeIn(after, id)?.demotion != null
   const moves = all.filter(each => each.event === 'leader')
   switch (change.event) {
     case 'brokerUp':
@@ -73,6 +74,10 @@ function eventOf(change: ClusterChange, before: Members, after: Members, all: re
       const text = ['is down', ...leaderClauses(led, 'of its partitions')].join('; ')
       return hasFailed(change.node) ? aboutNode('node', 'warning', change.node, text) : []
     }
+    case 'brokerDemoted':
+      return aboutNode('node', 'warning', change.node, `is demoted because ${slownessText(change.reason)}`)
+    case 'demotionEnded':
+      return hasFailed(change.node) ? [] : aboutNode('node', 'ok', change.node, 'is no longer demoted')
     case 'brokerGone':
       return aboutNode('node', 'ok', change.node, 'is no longer part of the cluster')
     case 'quorumLeader':
@@ -87,12 +92,12 @@ function eventOf(change: ClusterChange, before: Members, after: Members, all: re
     }
     case 'outOfSync':
     case 'inSync': {
-      // A copy leaves the in-sync set as a matter of course if its node is down, or if it was moved away.
+      // A copy leaves the in-sync set as a matter of course if its node is down or demoted, or if it was moved away.
       const [was, is] = [nodeIn(before, change.node), nodeIn(after, change.node)]
       if (is?.status !== 'up' || (change.event === 'outOfSync' && is.replicaCount < (was?.replicaCount ?? 0))) return []
       const count = counted(change.partitions.length, 'partition')
       if (change.event === 'inSync') return aboutNode('copies', 'ok', change.node, `has caught up in ${count}`)
-      return aboutNode('copies', 'warning', change.node, `has fallen behind in ${count}`)
+      return isDemoted(change.node) ? [] : aboutNode('copies', 'warning', change.node, `has fallen behind in ${count}`)
     }
     default:
       return []

@@ -2,8 +2,8 @@
 
 import type { DiskBudgetReport } from '../../../../metrics/node-report.ts'
 import { formatAddress } from '../../../../util/address.ts'
-import type { DiskState, NodeState, QuorumState } from '../cluster-state.ts'
-import { changePerSecond, type DiskFacts, type Facts } from '../facts.ts'
+import type { DemotionState, DiskState, NodeState, QuorumState } from '../cluster-state.ts'
+import { type BrokerFacts, changePerSecond, type DiskFacts, type Facts } from '../facts.ts'
 import type { Load } from './row-index.ts'
 
 /** A node that is only a controller fetches the metadata log twice a second. */
@@ -37,6 +37,7 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
         isSilent: broker?.isSilent === true,
         changedAt: known === undefined ? null : known.status === status ? known.changedAt : now,
         isBroker,
+        demotion: demotionRow(broker),
         quorumRole: nodeId === leaderId ? 'leader' : voters.has(nodeId) ? 'voter' : isObserver ? 'observer' : null,
         address: broker === undefined ? null : formatAddress(broker),
         rack: broker?.rack ?? null,
@@ -61,6 +62,12 @@ export function quorumRow({ quorum, parts }: Facts): QuorumState | null {
   }))
   const hasLeader = leaderId >= 0 && parts.quorum.problem === null
   return { leaderId: hasLeader ? leaderId : null, epoch, highWatermark, members: members.sort((a, b) => a.nodeId - b.nodeId) }
+}
+
+function demotionRow(broker: BrokerFacts | undefined): DemotionState | null {
+  if (broker?.demotion === undefined || broker.isFenced) return null
+  const { nodeId: _, ...demotion } = broker.demotion
+  return demotion
 }
 
 function diskRow({ path, totalBytes, free, error }: DiskFacts, logBytes: number): DiskState {

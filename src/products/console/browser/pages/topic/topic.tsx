@@ -120,7 +120,7 @@ function Troubles({ details: { topic, causes, transactions } }: { readonly detai
   )
 }
 
-function PartitionsTab({ details: { topic, partitions, brokers } }: { readonly details: TopicDetails }): VNode {
+function PartitionsTab({ details: { topic, partitions, brokers, demotedBrokers } }: { readonly details: TopicDetails }): VNode {
   const partitionControls = (partition: PartitionState): VNode => (
     <ChangeButton
       route="/api/partition/reassign"
@@ -147,7 +147,7 @@ function PartitionsTab({ details: { topic, partitions, brokers } }: { readonly d
         </div>
       </div>
       <Surrounded by={brokers.length > 1 ? { partitionControls } : {}}>
-        <Partitions partitions={partitions.rows} />
+        <Partitions partitions={partitions.rows} demotedBrokers={demotedBrokers} />
       </Surrounded>
       <Pager total={partitions.total} />
     </>
