@@ -48,6 +48,13 @@ export async function operate(env: Env, plan: Plan, stage: Stage, random: Seeded
   await kafka.close()
 }
 
+export async function turnDemotionOff(env: Env, stage: Stage): Promise<void> {
+  const kafka = kafkaOf(env, 'admin', stage)
+  const operations = [{ operation: 'set', name: 'broker.demotion.enable', value: 'false' }] as const
+  await untilDone(env, [], () => kafka.admin().incrementalAlterConfigs([{ type: 'broker', name: '', operations }]))
+  await kafka.close()
+}
+
 const OPERATION_MS = 2000
 
 function drawChange(random: SeededRandom): { name: string; value: string } {

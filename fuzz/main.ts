@@ -1,6 +1,7 @@
 // One process of `npm run sim` (test/fuzz/run.ts):
-// [--cluster] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M] [--only-troubles 2,5]
-// A seed simulates a single broker, or with --cluster a cluster of one to five nodes.
+// [--cluster | --limping] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M]
+// [--only-troubles 2,5]
+// A seed simulates a single broker; with --cluster a cluster of one to five nodes; with --limping a cluster whose disks and links limp.
 // --transactions passes over the seeds without transactions.
 // Every K-th seed runs twice (default: each) and must give the same result both times.
 // The output has the failures with the command that repeats them, and names the fewest faults that cause each, unless --bail is given.
@@ -8,13 +9,17 @@
 
 import type { SimWorld } from '../src/env/virtual/world.ts'
 import { clusterPlanOf } from './cluster/cluster-plan.ts'
+import { limpingPlanOf } from './cluster/limping-plan.ts'
 import { brokerPlanOf, type Plan, type Steady } from './plan.ts'
 import { reasonsOf, shrinkTroubles, withTroubles } from './shrink.ts'
 import { type SimulationResult, simulate } from './simulation.ts'
 import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
 
 const USAGE =
-  'npm run sim -- [--cluster] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions]'
+  'npm run sim -- [--cluster | --limping] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions]'
+
+/** The plans of seeds, by the argument that chooses them. */
+const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf } as const
 
 interface Arguments {
   readonly first: number
@@ -25,7 +30,7 @@ interface Arguments {
   /** Index of this process and number of processes. It runs every `count`-th seed. */
   readonly share: { readonly index: number; readonly count: number } | undefined
   readonly bail: boolean
-  readonly cluster: boolean
+  readonly plans: keyof typeof PLANS
   /** True if only the seeds with transactions run. */
   readonly transactions: boolean
   /** No seed starts after this many minutes. Infinity: all seeds run. */
@@ -38,7 +43,8 @@ interface Arguments {
 
 function parseArguments(words: readonly string[]): Arguments {
   let [first, last, twice] = [1, 20, 1]
-  let [trace, bail, cluster, transactions] = [false, false, false, false]
+  let [trace, bail, transactions] = [false, false, false]
+  let plans: Arguments['plans'] = ''
   let minutes = Number.POSITIVE_INFINITY
   let share: Arguments['share']
   let onlyTroubles: Arguments['onlyTroubles']
@@ -47,7 +53,7 @@ function parseArguments(words: readonly string[]): Arguments {
     const word = words[i]!
     if (word === '--trace') trace = true
     else if (word === '--bail') bail = true
-    else if (word === '--cluster') cluster = true
+    else if (word === '--cluster' || word === '--limping') plans = word
     else if (word === '--transactions') transactions = true
     else if (word === '--seed') first = last = numberOf(word, words[++i])
     else if (word === '--minutes') minutes = numberOf(word, words[++i])
@@ -63,7 +69,8 @@ function parseArguments(words: readonly string[]): Arguments {
     } else throw new Error(`unknown argument ${word}: ${USAGE}`)
   }
   if (transactions && steady.transactions === true) throw new Error(`--transactions and --steady-transactions leave no seed: ${USAGE}`)
-  return { first, last, trace, twice, share, bail, cluster, transactions, minutes, onlyTroubles, steady }
+  if (plans === '--limping' && Object.keys(steady).length > 0) throw new Error(`--limping goes with no --steady argument: ${USAGE}`)
+  return { first, last, trace, twice, share, bail, plans, transactions, minutes, onlyTroubles, steady }
 }
 
 function listOf(name: string, word: string | undefined): number[] {
@@ -88,10 +95,10 @@ process.on('unhandledRejection', error => {
   current.failures.push({ host: 'somewhere', error })
 })
 
-type Drawing = Pick<Arguments, 'cluster' | 'steady' | 'onlyTroubles'>
+type Drawing = Pick<Arguments, 'plans' | 'steady' | 'onlyTroubles'>
 
-function planOf(seed: number, { cluster, steady, onlyTroubles }: Drawing): Plan {
-  const plan = cluster ? clusterPlanOf(seed, steady) : brokerPlanOf(seed, steady)
+function planOf(seed: number, { plans, steady, onlyTroubles }: Drawing): Plan {
+  const plan = PLANS[plans](seed, steady)
   return onlyTroubles === undefined ? plan : withTroubles(plan, onlyTroubles)
 }
 
@@ -126,7 +133,7 @@ async function report(
   const steady = Object.keys(o.steady)
     .map(part => ` --steady-${part}`)
     .join('')
-  console.log(`  replay: npm run sim -- ${o.cluster ? '--cluster ' : ''}--seed ${seed}${steady}${only} --trace`)
+  console.log(`  replay: npm run sim -- ${o.plans && `${o.plans} `}--seed ${seed}${steady}${only} --trace`)
 }
 
 /**

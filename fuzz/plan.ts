@@ -130,6 +130,11 @@ export interface Plan {
   readonly backups: boolean
   /** Number of disks that are damaged one after the other when all faults are over (cluster/bad-disks.ts). Default: 0. */
   readonly badDisks?: number
+  /**
+   * If set, the clients finish while nodes are still demoted. Then the demotions end: after their term, by a restart of the node, or
+   * because the setting is turned off. Default: the run waits for their term as soon as the faults are over.
+   */
+  readonly demotionsEnd?: 'term' | 'restart' | 'setting'
   /** Consumer groups. None if bits are flipped. */
   readonly groups: readonly GroupPlan[]
   readonly transactions?: TransactionsPlan

@@ -15,10 +15,11 @@ import { BROKER, type ClusterNode, hostOf } from '../src/products/simulation/clu
 import { NEXT_LEVEL, NEXT_RELEASE, RELEASE_BEFORE } from '../src/products/testing/next-release.ts'
 import { NONE } from '../src/protocol/errors.ts'
 import { uuidFromBytes } from '../src/util/uuid.ts'
-import { churn, createTopics, movePartitions, operate } from './administration.ts'
+import { churn, createTopics, movePartitions, operate, turnDemotionOff } from './administration.ts'
 import { restoreBackup } from './cluster/backups.ts'
 import { damageDisk } from './cluster/bad-disks.ts'
 import { ClusterTroubles } from './cluster/cluster-troubles.ts'
+import { DemotionRules } from './cluster/demotion-rules.ts'
 import { leadsWith } from './cluster/partition-troubles.ts'
 import { changeVoters, type QuorumWork, replaceDisks } from './cluster/quorum-operator.ts'
 import { Damages } from './damage.ts'
@@ -40,6 +41,7 @@ const HEAL_ALONE_MS = 180_000
 /** Time in which a working cluster lets every consumer read on, beside the time limits of its group. */
 const PROGRESS_MS = 10_000
 const POLL_MS = 50
+const TERM_POLL_MS = 1000
 /** Time after which a node has noticed half-open connections. Before that, a former leader may still answer readers, which is allowed. */
 const NOTICED_MS = 3000
 const CLIENT_HOSTS = ['producers', 'readers', 'observer', 'admin', MEMBERS_HOST]
@@ -73,7 +75,7 @@ export interface SimulationOptions {
   readonly onWorld?: (world: SimWorld) => void
 }
 
-/** @param plan  the plan of the seed, from `brokerPlanOf` or `clusterPlanOf`, or a changed one */
+/** @param plan  the plan of the seed, from `brokerPlanOf`, `clusterPlanOf` or `limpingPlanOf`, or a changed one */
 export async function simulate(seed: number, plan: Plan, options: SimulationOptions = {}): Promise<SimulationResult> {
   const world = new SimWorld(seed, plan.world)
   world.trace.sink = options.trace
@@ -111,8 +113,9 @@ function countGroups({ events }: History): Record<string, number> {
   return Object.fromEntries(counts.filter(([, count]) => count > 0))
 }
 
-function countOperations({ operations, transactions }: Simulation): Record<string, number> {
-  return Object.fromEntries(Object.entries({ ...operations, ...transactions?.counts }).filter(([, count]) => count > 0))
+function countOperations({ operations, demotions, transactions }: Simulation): Record<string, number> {
+  const counts = { ...operations, demotions: demotions.count, ...transactions?.counts }
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 }
 
 class Simulation {
@@ -135,6 +138,7 @@ class Simulation {
   }
   readonly nodes: readonly ClusterNode[]
   readonly transactions: Transactions | undefined
+  readonly demotions: DemotionRules
   readonly #world: SimWorld
   readonly #cluster: SimulatedCluster
   readonly #plan: Plan
@@ -164,7 +168,7 @@ class Simulation {
     this.#releases = [plan.upgrades ? releasing.pick([RELEASE_BEFORE, THIS_RELEASE]) : THIS_RELEASE]
     const release = () => releasing.pick(this.#releases)
     const votersChange = plan.quorum !== 'as it is'
-    const properties = { ...BUSY_MAINTENANCE, ...plan.properties }
+    const properties = { ...BUSY_MAINTENANCE, 'broker.demotion.enable': 'true', ...plan.properties }
     const nameOf = (id: number) => (plan.isAlone ? BROKER : hostOf(id))
     const { nodes, voters } = plan
     this.#cluster = new SimulatedCluster(world, { nodes, voters, nameOf, votersChange, properties, release, fail, onPowerCut })
@@ -177,6 +181,7 @@ class Simulation {
     this.#damages = new Damages(this.nodes[0]!, { history: this.history, topics, random: this.#random })
     const clients = [...CLIENT_HOSTS, ...(plan.transactions?.participants.map(({ name }) => name) ?? [])]
     this.#troubles = new ClusterTroubles(this.#cluster, { clients, plan, damages: this.#damages })
+    this.demotions = new DemotionRules(this.nodes, { healthyForMs: id => this.#troubles.healthyForMs(id), fail })
     this.#stage = {
       bootstrapServers: this.#cluster.brokers.join(','),
       requestTimeoutMs: plan.requestTimeoutMs,
@@ -258,21 +263,16 @@ class Simulation {
     this.#troubles.heal()
     if (this.#plan.troubles.some(({ trouble }) => trouble.type === 'disconnect' && trouble.way === 'half-open'))
       await sleep(admin.clock, NOTICED_MS)
-    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#cluster.whatIsMissing()}`)
+    await (this.#plan.demotionsEnd === undefined ? this.#allInSync(admin) : this.#inSyncButDemoted(admin))
     if (this.#plan.backups) {
       await restoreBackup(admin, this.#stage, this.#workOn('backups'))
-      const missing = () => `every replica to be in sync after a backup was restored: ${this.#cluster.whatIsMissing()}`
-      await this.#within(this.#healMs, this.#whole(admin), missing)
+      await this.#allInSync(admin, ' after a backup was restored')
     }
     if (this.#plan.upgrades) await this.#within(this.#healMs, this.#upgrade(admin), 'the upgrade to the next release')
     const disks = this.#workOn('bad disks')
     for (let left = this.#plan.badDisks ?? 0; left > 0; left--) {
       await damageDisk(admin, this.#stage, disks)
-      await this.#within(
-        this.#healMs,
-        this.#whole(admin),
-        () => `every replica to be in sync after a bad disk: ${this.#cluster.whatIsMissing()}`,
-      )
+      await this.#allInSync(admin, ' after a bad disk')
     }
     await sleep(admin.clock, 100 + this.#random.integer(400))
     this.#running = false
@@ -284,7 +284,9 @@ class Simulation {
     await this.#within(this.#healMs, read, 'reading everything back')
     this.failures.push(...this.#damages.judge(topic => this.#plan.topics.some(({ name, flushesFirst }) => name === topic && flushesFirst)))
     this.operations['flipped bits'] = this.#damages.flippedBits
-    await this.#within(this.#healMs, this.#whole(admin), () => `every replica to be in sync: ${this.#cluster.whatIsMissing()}`)
+    if (this.demotions.demoted.length > 0 && this.#plan.demotionsEnd !== 'term')
+      await this.#within(this.#healMs, this.#endDemotions(admin), 'demotions to end before their term')
+    await this.#allInSync(admin)
     this.#invariants.checkLogs()
     world.afterEvent = undefined
     await this.#within(2 * this.#healMs, Promise.all(this.nodes.map(node => node.stop())), 'clean closes')
@@ -346,6 +348,7 @@ class Simulation {
     } catch (error) {
       this.#fail((error as Error).stack ?? String(error))
     }
+    if (!this.#plan.isAlone) this.demotions.afterEvent(host)
     this.#troubles.afterEvent()
   }
 
@@ -377,10 +380,33 @@ class Simulation {
     this.operations.upgrades++
   }
 
+  async #endDemotions(env: Env): Promise<void> {
+    if (this.#plan.demotionsEnd === 'setting') await turnDemotionOff(env, this.#stage)
+    while (this.demotions.demoted.length > 0) {
+      if (this.#plan.demotionsEnd === 'restart') await this.nodes.find(({ id }) => id === this.demotions.demoted[0])!.restart(0)
+      await sleep(env.clock, POLL_MS)
+      await this.#whole(env)
+    }
+  }
+
+  /** Also waits for the term of demotions, which `DemotionRules` limits. */
+  async #allInSync(env: Env, when = ''): Promise<void> {
+    await this.#inSyncButDemoted(env, when)
+    while (this.demotions.demoted.length > 0) {
+      await sleep(env.clock, TERM_POLL_MS)
+      await this.#inSyncButDemoted(env, when)
+    }
+  }
+
+  #inSyncButDemoted(env: Env, when = ''): Promise<void> {
+    const missing = () => `every replica to be in sync${when}: ${this.#cluster.whatIsMissing(this.demotions.demoted)}`
+    return this.#within(this.#healMs, this.#whole(env), missing)
+  }
+
   async #whole({ clock }: Env): Promise<void> {
     // Damaged partitions of a single broker may stay without a leader.
     if (this.#plan.isAlone) return this.nodes[0]!.up()
-    while (this.#cluster.whatIsMissing() !== '') await sleep(clock, POLL_MS)
+    while (this.#cluster.whatIsMissing(this.demotions.demoted) !== '') await sleep(clock, POLL_MS)
   }
 
   async #within<T>(ms: number, promise: Promise<T>, what: string | (() => string)): Promise<T> {

@@ -77,7 +77,7 @@ function drawPartitionTrouble(random: SeededRandom, topic: string): PartitionTro
   return { type: 'pausedFollowers', topic, ms: random.integerBetween(1000, 4000), apartMs: random.integer(1000) }
 }
 
-function drawPlan(random: SeededRandom): Plan {
+export function drawPlan(random: SeededRandom): Plan {
   const nodes = random.pick(NODE_COUNTS)
   const voters = nodes > 3 && random.chance(0.5) ? 3 : nodes
   const topics = Array.from({ length: random.integerBetween(1, 2) }, (_, index) => drawReplicated(random, { index, nodes }))
@@ -208,11 +208,11 @@ function drawDownMs(random: SeededRandom): number {
   return random.pick([1, 30, 300, 3000]) * random.fraction()
 }
 
-function drawAim(random: SeededRandom): Aim {
+export function drawAim(random: SeededRandom): Aim {
   return random.pick(['controller', 'controller', 'leader', 'leader', 'starting', 'any', 'any'] as const)
 }
 
-function drawTrouble(random: SeededRandom): Trouble {
+export function drawTrouble(random: SeededRandom): Trouble {
   const aim = drawAim(random)
   const downMs = drawDownMs(random)
   const ms = random.pick([30, 500, 2500, 6000]) * random.fraction()

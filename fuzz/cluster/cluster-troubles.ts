@@ -28,6 +28,8 @@ export class ClusterTroubles {
   readonly #nodes: readonly ClusterNode[]
   readonly #plan: Plan['troubles']
   readonly #random: SeededRandom
+  /** The time until which the disk or the links of a node are slow, by node id. */
+  readonly #limpsUntil = new Map<number, number>()
   #next: number | undefined
   /** The last fault: the number of events until then, and the process of a single broker. */
   #last: { readonly eventCount: number; readonly process?: SimProcess } = { eventCount: 0 }
@@ -61,6 +63,11 @@ export class ClusterTroubles {
     return (this.#healed || this.over) && this.#world.eventCount - this.#last.eventCount > AFTERMATH_EVENTS
   }
 
+  /** @see DemotionRulesOptions.healthyForMs */
+  healthyForMs(nodeId: number): number {
+    return Math.max(0, this.#world.now - (this.#limpsUntil.get(nodeId) ?? Number.NEGATIVE_INFINITY))
+  }
+
   afterEvent(): void {
     if (this.#next === undefined) return
     const next = this.#plan[this.#next]
@@ -83,6 +90,7 @@ export class ClusterTroubles {
   heal(): void {
     this.#next = undefined
     this.#healed = true
+    for (const [id, untilMs] of this.#limpsUntil) this.#limpsUntil.set(id, Math.min(untilMs, this.#world.now))
     this.#cluster.heal()
   }
 
@@ -91,6 +99,8 @@ export class ClusterTroubles {
     const victim = 'aim' in trouble ? this.#victim(trouble.aim) : this.#nodes[0]!
     this.#world.trace.sink?.(`${this.#world.now.toFixed(3)} world ${victim.name} ${JSON.stringify(trouble)}`)
     this.#world.trace.number(victim.id)
+    if (trouble.type === 'slowDisk' || trouble.type === 'slowLink' || trouble.type === 'lossyLink')
+      this.#limpsUntil.set(victim.id, Math.max(this.#limpsUntil.get(victim.id) ?? 0, this.#world.now + trouble.ms))
     switch (trouble.type) {
       case 'blackout':
         for (const node of this.#nodes) node.kill({ power: true, silent: false, downMs: trouble.downMs * this.#random.fraction() })

@@ -19,6 +19,7 @@ const NO_TROUBLES = new Set([
   'group commits',
   'offsets fetched',
   'moves',
+  'demotions',
   WITH_TRANSACTIONS,
   'transactions',
   'failed transactions',

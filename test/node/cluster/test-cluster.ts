@@ -28,6 +28,8 @@ export interface ClusterOptions {
   readonly properties?: Readonly<Record<string, string>>
   /** Network for gossip. Default: none. */
   readonly gossip?: GossipDoor
+  /** Limit for the virtual time of the test. Default: 10 minutes. */
+  readonly maxMs?: number
 }
 
 export class TestCluster {
@@ -196,7 +198,7 @@ export async function withCluster(
       await cluster.kafka.close()
       await cluster.stopAll()
     },
-    { maxMs: 600_000 },
+    { maxMs: options.maxMs ?? 600_000 },
   )
   if (world.failures.length > 0) throw world.failures[0]!.error
 }

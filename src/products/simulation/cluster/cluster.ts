@@ -72,8 +72,11 @@ export class SimulatedCluster {
     }
   }
 
-  /** Returns what is not in order yet; '' when all nodes serve and have applied the same metadata, and all replicas are in sync. */
-  whatIsMissing(): string {
+  /**
+   * Returns what is not in order yet; '' when all nodes serve and have applied the same metadata, and all replicas are in sync.
+   * @param excused  ids of the brokers whose replicas need not be in sync
+   */
+  whatIsMissing(excused: readonly number[] = []): string {
     const down = this.nodes.filter(node => !node.serves).map(({ id }) => id)
     if (down.length > 0) return `nodes ${down.join(', ')} do not serve`
     const offset = Math.max(...this.nodes.map(({ node }) => node!.broker.image.offset))
@@ -86,7 +89,7 @@ export class SimulatedCluster {
       for (const { partition, leader, replicas, isr, addingReplicas, removingReplicas } of partitions) {
         if (addingReplicas.length + removingReplicas.length > 0)
           return `${name}-${partition} is still moving from ${removingReplicas.join(', ')} to ${addingReplicas.join(', ')}, in sync are ${isr.join(', ')}`
-        if (leader === -1 || isr.length < replicas.length)
+        if (leader === -1 || replicas.some(id => !isr.includes(id) && !excused.includes(id)))
           return `${name}-${partition} is led by ${leader}, in sync are ${isr.join(', ')} of ${replicas.join(', ')}`
       }
     }

@@ -6,6 +6,7 @@ import type { Broker } from '../../../broker/broker.ts'
 import type { SimHost } from '../../../env/virtual/host.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/image/image.ts'
 import { encodeRecord } from '../../../metadata/image/records.ts'
+import { formatLevel } from '../../../metadata/image/release.ts'
 import { recordsOf } from '../../../metadata/image/snapshot.ts'
 import type { LocalReplica } from '../../../replication/local-replica.ts'
 import { AssertionError } from '../../../util/assert.ts'
@@ -242,7 +243,7 @@ function findReplica({ node }: ClusterNode, topicId: string, partition: number):
 function hashOf(image: MetadataImage): number {
   let sum = image.epoch
   for (const record of recordsOf(image)) {
-    const bytes = encodeRecord(record, { level: 1 })
+    const bytes = encodeRecord(record, { level: formatLevel(image) })
     sum += crc32c(bytes, 0, bytes.length) >>> 0
   }
   return sum
