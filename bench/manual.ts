@@ -18,6 +18,8 @@ export const MANUAL_ROWS: readonly ManualRow[] = [
   { id: 'idle.rss', what: 'Memory when idle', unit: 'MB', readme: 'memory when idle' },
   { id: 'produce.paged.rss', what: 'Memory after producing', unit: 'MB' },
   { id: 'failover.time', what: 'Failover after the leader is killed', unit: 'ms', readme: 'failover after `kill -9`' },
+  { id: 'failover.time.slow', what: 'Slow failover, Java', unit: 'ms' },
+  { id: 'failover.librdkafka.slow', what: 'Slow failover, librdkafka', unit: 'ms' },
   { id: 'members.leave', what: 'Rebalance after a member leaves', unit: 'ms' },
   { id: 'members.join', what: 'Rebalance after a member joins', unit: 'ms' },
   { id: 'limping.calm.p99', what: 'p99 wait of a write, three healthy nodes', unit: 'ms' },

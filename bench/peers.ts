@@ -169,6 +169,12 @@ export async function endProcess(pid: number, timeoutMs: number, isKilledThen = 
   }
 }
 
+/** Sends SIGKILL, and resolves when the process has ended. */
+export async function killProcess(pid: number): Promise<void> {
+  process.kill(pid, 'SIGKILL')
+  while (isRunning(pid)) await pause(5)
+}
+
 /** True if the process exists and is not a zombie. */
 function isRunning(pid: number): boolean {
   try {
