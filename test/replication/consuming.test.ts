@@ -24,6 +24,7 @@ async function consume({ env, image, replicas }: LabBroker, offsets: readonly nu
     fetchSessions: new FetchSessions({ maxSessions: 0, maxBytes: 0, evictionMs: 0, randomId: () => 1 }),
     answerMemory: new AnswerMemory(() => 0),
     readMemory: new ReadMemory(env),
+    departures: { newLeaders: () => undefined },
     endpointsOf: () => [],
   } as unknown as Broker
   const connection = { rest: async () => true, listenerName: '' }
