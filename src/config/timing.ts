@@ -4,7 +4,8 @@
 // - A new process of a broker replaces the old one at once. In Kafka it waits until the session of the old one is over.
 // - A new controller counts the time that its predecessor has been silent before.
 // - Leaderships return to a preferred replica 1.5 s after it is in sync, and not only every leader.imbalance.check.interval.seconds.
-// - Answers about leaders wait for an election that is under way, and Metadata lists a fenced broker until Kafka would have fenced it.
+// - Answers about leaders wait for a ping of those leaders, and for an election that is under way.
+// - Metadata lists a fenced broker until Kafka would have fenced it.
 // - A transaction is aborted as soon as it times out, and not at the next check, which Kafka makes every 10 s.
 // - Members of consumer, share and streams groups are told to send heartbeats sooner than configured.
 // Facts: KRaftConfigs, QuorumConfig, ReplicationConfigs and GroupCoordinatorConfig of Kafka 4.
