@@ -42,6 +42,20 @@ function testOf(name: string, options: SimulationOptions, body: SimulationBody) 
 
 const idle = () => void setInterval(() => undefined, 1000)
 
+test.each([
+  [{}, 'false'],
+  [{ 'broker.demotion.enable': true }, 'true'],
+])('with the settings %j, the demotion of slow brokers is %s', (config, value) =>
+  play(
+    async ({ kafka }) => {
+      await using client = new Kafka({ bootstrapServers: kafka.brokers })
+      const [broker] = await client.admin().describeConfigs([{ type: 'broker', name: '1', keys: ['broker.demotion.enable'] }])
+      expect(broker!.entries).toMatchObject([{ value }])
+    },
+    { config },
+  ),
+)
+
 describe('drawn faults', () => {
   test('are drawn again for a seed that is shorter than the run without faults', async () => {
     const body: SimulationBody = async ({ run, sleep, seed }) => {

@@ -255,10 +255,9 @@ export const CONCERNS: readonly Row<unknown>[] = [
     name: 'disk-slow',
     kind: 'disk',
     severity: 'warning',
+    // The demotion names the cause. A process that gets too little processor time also measures slow flushes.
     when: ({ reports, demoted }) =>
-      reports.filter(
-        ({ nodeId, slowFlushMs }) => slowFlushMs > 0 && !demoted.some(each => each.nodeId === nodeId && each.demotion.reason === 'disk'),
-      ),
+      reports.filter(({ nodeId, slowFlushMs }) => slowFlushMs > 0 && !demoted.some(each => each.nodeId === nodeId)),
     says: node =>
       aboutNode(
         node,

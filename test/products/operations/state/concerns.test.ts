@@ -56,8 +56,8 @@ describe('a demoted broker', () => {
     expect(terminal).toMatch(/2 times in a row.*Writes no longer wait for it.*Check its network/s)
   })
 
-  test('is the only concern about its slow disk and its missing copies', async () => {
-    expect(await namesOf(demoted('disk'), report(3, { slowFlushMs: 900 }))).toEqual(['node-demoted'])
+  test.each(['disk', 'network'])('is the only concern about its slow flushes and its missing copies, for the reason %s', async reason => {
+    expect(await namesOf(demoted(reason), report(3, { slowFlushMs: 900 }))).toEqual(['node-demoted'])
   })
 
   test('hides no other missing copy', async () => {
