@@ -163,7 +163,7 @@ export const COUNTS = {
   /** Partitions for which fetch requests wait. */
   awaitedPartitions: { size: 100_000, per: 'node', whenUsedUp: 'fetch requests for more than 100 partitions are answered at once' },
   /** Heartbeats a second from members of consumer, share and streams groups, beyond those of the configured interval. */
-  earlyHeartbeats: { size: 50, per: 'node', whenUsedUp: 'the members get longer intervals, and learn of a rebalance later' },
+  earlyHeartbeats: { size: 40, per: 'node', whenUsedUp: 'the members get longer intervals, and learn of a rebalance later' },
   /** The same from members that wait for partitions, or have to give some up. */
   waitingHeartbeats: { size: 100, per: 'node', whenUsedUp: 'these members get longer intervals' },
 } as const satisfies Record<string, Budget>

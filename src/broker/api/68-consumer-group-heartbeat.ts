@@ -33,7 +33,15 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
     if ('errorCode' in resolved) return refusedHeartbeat(resolved)
     const { clientId, connection } = context
     const body = request.memberId === '' ? { ...request, memberId: uuidFromBytes(env.random.bytes(16)) } : request
-    const heartbeat = { kind: 'consumer', body, clientId, clientHost: clientHostOf(connection.clientHost), resolved } as const
+    const mayHaveMissedAnswer = groups.mayHaveMissedAnswer(body, connection.id)
+    const heartbeat = {
+      kind: 'consumer',
+      body,
+      clientId,
+      clientHost: clientHostOf(connection.clientHost),
+      resolved,
+      mayHaveMissedAnswer,
+    } as const
     const askedAt = env.clock.now()
     const answer = await groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),

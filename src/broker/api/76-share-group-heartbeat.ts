@@ -26,7 +26,8 @@ export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
     if (refusal !== undefined) return refusedHeartbeat(refusal)
     if (!broker.image.topics.has(SHARE_TOPIC)) await broker.topicCreation.make([{ name: SHARE_TOPIC }])
     const { clientId, connection } = context
-    const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost) } as const
+    const mayHaveMissedAnswer = broker.groups.mayHaveMissedAnswer(body, connection.id)
+    const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost), mayHaveMissedAnswer } as const
     const askedAt = broker.env.clock.now()
     const answer = await broker.groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),

@@ -119,6 +119,11 @@ export class GroupCoordinator {
     return { ...answer, heartbeatIntervalMs: this.#pace.next(beat) }
   }
 
+  /** Whether a member with a short interval has come on a new connection, and so may have missed its last answer. */
+  mayHaveMissedAnswer(member: { readonly groupId: string; readonly memberId: string }, connectionId: number): boolean {
+    return this.#pace.hasReconnected(member, connectionId)
+  }
+
   #keepsInterval(kind: KindName, groupId: string): boolean {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))

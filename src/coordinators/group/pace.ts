@@ -3,7 +3,7 @@
 // We differ from Kafka, which always names the configured interval. Here that is the longest one, unless somebody has set it.
 // Facts about clients:
 // - librdkafka takes the interval as the timeout of its next heartbeat, and closes the connection when that is over. So the interval must
-//   be longer than an answer takes.
+//   be longer than an answer takes. It then sends the same request again, and not a full one, although it has missed an answer.
 // - Java waits for retry.backoff.ms (100 ms) between two heartbeats, and franz-go's share consumer for a second.
 import { COUNTS } from '../../limits/budgets.ts'
 
@@ -96,6 +96,12 @@ export class Pace {
     })
     this.#members.set(key, { connectionId, askedAt, intervalMs: ms, waitsSince, floor })
     return ms
+  }
+
+  /** Whether the member's last heartbeat came on another connection, so that the answer may be lost. */
+  hasReconnected(member: Pick<Beat, 'groupId' | 'memberId'>, connectionId: number): boolean {
+    const last = this.#members.get(keyOf(member))
+    return last !== undefined && last.connectionId !== connectionId
   }
 
   left(member: Pick<Beat, 'groupId' | 'memberId'>): void {

@@ -17,17 +17,17 @@ describe('the rule', () => {
   test.each([
     ['one member', {}, 250],
     ['10 members', { memberCount: 10 }, 250],
-    ['20 members', { memberCount: 20 }, 371],
-    ['100 members', { memberCount: 100 }, 1429],
-    ['1,000 members', { memberCount: 1000 }, 4000],
-    ['10,000 members', { memberCount: 10_000 }, 4879],
+    ['20 members', { memberCount: 20 }, 455],
+    ['100 members', { memberCount: 100 }, 1667],
+    ['1,000 members', { memberCount: 1000 }, 4167],
+    ['10,000 members', { memberCount: 10_000 }, 4902],
     ['a member whose neighbours wait', { memberCount: 10, waitingCount: 9 }, 250],
     ['a waiting member', WAITS, 100],
     ['one of 10 waiting members', { ...WAITS, memberCount: 10, waitingCount: 10 }, 100],
     ['the only waiting member of 10,000', { ...WAITS, memberCount: 10_000 }, 100],
     ['one of 1,000 waiting members', { ...WAITS, memberCount: 1000, waitingCount: 1000 }, 3334],
     ['a member of 1,000 that has waited for 8 s', { ...WAITS, memberCount: 1000, waitedMs: 8000 }, 1000],
-    ['a member of 1,000 that is stuck', { ...WAITS, memberCount: 1000, waitedMs: 300_000 }, 4000],
+    ['a member of 1,000 that is stuck', { ...WAITS, memberCount: 1000, waitedMs: 300_000 }, 4167],
     ['a member of 2 that is stuck', { ...WAITS, memberCount: 2, waitedMs: 300_000 }, 250],
     ['a waiting member whose answers are slow', { ...WAITS, leastMs: 800.2 }, 801],
     ['a member whose answers are very slow', { leastMs: 9000 }, 5000],
@@ -70,20 +70,20 @@ describe('the members of a broker', () => {
 
   test('members count until they leave', () => {
     const pace = crowded({ isWaiting: true })
-    expect([pace.next(beat(0)), pace.next(beat(0, { isWaiting: true }))]).toEqual([1429, 834])
+    expect([pace.next(beat(0)), pace.next(beat(0, { isWaiting: true }))]).toEqual([1667, 834])
     for (let i = 0; i < 99; i++) pace.left({ groupId: `g${i}`, memberId: 'a' })
     expect([pace.next(beat(0)), pace.next(beat(0, { isWaiting: true }))]).toEqual([250, 100])
   })
 
   test('silent members are forgotten', () => {
     const pace = crowded({ isWaiting: true })
-    expect([pace.next(beat(9000)), pace.next(beat(12_000)), pace.next(beat(12_000, { isWaiting: true }))]).toEqual([1429, 250, 100])
+    expect([pace.next(beat(9000)), pace.next(beat(12_000)), pace.next(beat(12_000, { isWaiting: true }))]).toEqual([1667, 250, 100])
   })
 
   test('a waiting member slows down, and is quick again in the next rebalance', () => {
     const pace = crowded()
     const waiting = (at: number) => pace.next(beat(at, { isWaiting: true }))
-    expect([waiting(0), waiting(800), waiting(4000), pace.next(beat(4500)), waiting(6000)]).toEqual([100, 100, 500, 1429, 100])
+    expect([waiting(0), waiting(800), waiting(4000), pace.next(beat(4500)), waiting(6000)]).toEqual([100, 100, 500, 1667, 100])
   })
 
   test('after a slow answer the interval is twice its time, for 10 s', () => {
@@ -159,6 +159,40 @@ describe('a node', () => {
         await intervalOf(client)
         await pause(scene, 1000)
         expect(await intervalOf(await scene.connect())).toBe(500)
+      }))
+  })
+
+  describe('and a member that misses an answer and repeats its request on a new connection', () => {
+    const beat = (client: RawClient, memberId: string, memberEpoch: number) =>
+      client.ask(ConsumerGroupHeartbeat, 1, { groupId: 'g', memberId, memberEpoch })
+
+    async function expectRepeated(scene: Scene, client: RawClient, send: (client: RawClient) => ReturnType<typeof beat>) {
+      const { errorCode, memberEpoch, assignment } = await send(client)
+      expect(assignment).not.toBeNull()
+      expect(await send(await scene.connect())).toMatchObject({ errorCode, memberEpoch, assignment })
+    }
+
+    test('tells it again to give up a partition', () =>
+      withOrders({}, async (client, scene) => {
+        for (const memberId of ['a', 'b']) await JOIN.consumer(client, memberId)
+        await expectRepeated(scene, client, client => beat(client, 'a', 2))
+        const third = await scene.connect()
+        await beat(third, 'a', 2)
+        expect((await beat(third, 'a', 2)).assignment).toBeNull()
+      }))
+
+    test('tells it again its new epoch and partitions, and does not fence it', () =>
+      withOrders({}, async (client, scene) => {
+        for (const memberId of ['a', 'b']) await JOIN.consumer(client, memberId)
+        await beat(client, 'a', -1)
+        await expectRepeated(scene, client, client => beat(client, 'b', 3))
+      }))
+
+    test('tells it again its partitions in a share group', () =>
+      withOrders({}, async (client, scene) => {
+        const { memberEpoch } = await JOIN.share(client, 'a')
+        await JOIN.share(client, 'b')
+        await expectRepeated(scene, client, client => client.ask(ShareGroupHeartbeat, 1, { groupId: 'g', memberId: 'a', memberEpoch }))
       }))
   })
 

@@ -66,7 +66,9 @@ export class ConsumerGroups {
     const { body } = heartbeat
     if (body.memberEpoch < 0) return this.held.leave(body, answerToLeave(body), at)
     const topicsBytes = namesBytes(body.subscribedTopicNames ?? [])
-    const admission = this.held.admit(body, { owned: body.topicPartitions, topicsBytes, converted }, at)
+    // The missed answer took no partition away: a member gets to the next epoch only when it has nothing to give up.
+    const owned = body.topicPartitions ?? (heartbeat.mayHaveMissedAnswer ? [] : null)
+    const admission = this.held.admit(body, { owned, topicsBytes, converted }, at)
     if ('errorCode' in admission) return admission
     const decision = decideHeartbeat(admission, heartbeat)
     this.held.accepted(admission, decision.records, at)

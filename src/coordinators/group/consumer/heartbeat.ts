@@ -15,20 +15,23 @@ export interface ConsumerHeartbeat extends Client {
   readonly body: HeartbeatRequest
   /** Regular expressions whose topics were looked up for this request (see `expressionsToResolve`). */
   readonly resolved: Expressions
+  /** The member gets its assignment again, and may be one epoch behind without naming its partitions. */
+  readonly mayHaveMissedAnswer?: boolean
 }
 
 export function decideHeartbeat(
   admission: Admission<ConsumerKind>,
   heartbeat: ConsumerHeartbeat,
 ): Decision<ConsumerKind, PartitionsAnswer> {
-  const { body, resolved } = heartbeat
+  const { body, resolved, mayHaveMissedAnswer } = heartbeat
   const { before } = admission.found
   const { records, current } = updateMember(admission, { facts: updated(before.facts, heartbeat), owned: body.topicPartitions, resolved })
   const isFull =
     body.rebalanceTimeoutMs !== -1 &&
     (body.subscribedTopicNames !== null || body.subscribedTopicRegex !== null) &&
     body.topicPartitions !== null
-  const needsAssignment = body.memberEpoch === 0 || isFull || !samePartitions(before.current.assigned, current.assigned)
+  const needsAssignment =
+    body.memberEpoch === 0 || isFull || mayHaveMissedAnswer || !samePartitions(before.current.assigned, current.assigned)
   const assigned = needsAssignment
     ? new Map([...current.assigned].map(([topicId, epochs]) => [topicId, [...epochs.keys()].sort((a, b) => a - b)]))
     : null

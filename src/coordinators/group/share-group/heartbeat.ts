@@ -24,6 +24,8 @@ export type ShareHeartbeatRequest = RequestOf<typeof ShareGroupHeartbeat>
 export interface ShareHeartbeat extends Client {
   readonly kind: 'share'
   readonly body: ShareHeartbeatRequest
+  /** The member gets its assignment again. */
+  readonly mayHaveMissedAnswer?: boolean
 }
 
 export function decideShareHeartbeat(
@@ -50,7 +52,7 @@ export function decideShareHeartbeat(
   if (current !== before.current) records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
   const needsAssignment =
     body.memberEpoch === 0 || body.subscribedTopicNames !== null || !isSameTarget(before.current.assigned, current.assigned)
-  const assigned = needsAssignment ? current.assigned : null
+  const assigned = needsAssignment || heartbeat.mayHaveMissedAnswer ? current.assigned : null
   const { heartbeatIntervalMs } = settings
   return { records, answer: partitionsAnswer({ memberId, memberEpoch: current.memberEpoch, heartbeatIntervalMs, assigned }) }
 }
