@@ -83,7 +83,7 @@ export interface DemotionReport {
   readonly nodeId: number
   /** 'disk', or 'network', which also covers a process that gets too little processor time. */
   readonly reason: string
-  /** The mean wait for this broker before its demotion, in milliseconds. */
+  /** The mean of the long waits for this broker before its demotion, in milliseconds. */
   readonly waitMs: number
   /** The mean wait for the other brokers at that time. */
   readonly peersWaitMs: number

@@ -2,7 +2,7 @@
 // resulting records follow as `> ` lines. Ids are assigned in order, and random numbers are always 0, so that the text stays readable.
 import { parseConfig } from '../../src/config/config.ts'
 import { decideHeartbeat } from '../../src/metadata/controller/heartbeats.ts'
-import { findLimps, newLimps, noteReport, review } from '../../src/metadata/controller/limping.ts'
+import { findLimps, hasLimped, newLimps, noteReport, review } from '../../src/metadata/controller/limping.ts'
 import { decideCreateAcls, decideDeleteAcls } from '../../src/metadata/decide/access/acls.ts'
 import { decideAlterUserScramCredentials } from '../../src/metadata/decide/access/scram-credentials.ts'
 import {
@@ -109,7 +109,10 @@ export class Conversation {
         return this.#take(decide(this.image, report, this.#context), r => [error(r)])
       }
       case 'balance':
-        return this.#take(decideBalance(this.image, Number(words[0] ?? 1000)), isMore => [isMore ? 'there are more' : 'all'])
+        return this.#take(
+          decideBalance(this.image, Number(words[0] ?? 1000), id => hasLimped(this.#limps, id, this.#now)),
+          isMore => [isMore ? 'there are more' : 'all'],
+        )
       case 'ids': {
         const [brokerId, brokerEpoch] = this.#incarnation(words[0]!)
         return this.#take(decideAllocateProducerIds(this.image, { brokerId, brokerEpoch }), r => [
@@ -278,7 +281,7 @@ export class Conversation {
       const waits = rest.map(pair).map(([of, ms]) => ({
         nodeId: Number(of === 'disk' ? id : of),
         meanMs: Number.parseFloat(ms),
-        isSlow: ms.endsWith('!'),
+        slowMs: ms.endsWith('!') ? Number.parseFloat(ms) : 0,
       }))
       noteReport(this.#limps, Number(id), waits, now)
     }

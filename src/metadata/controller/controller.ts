@@ -285,7 +285,7 @@ export class Controller {
     })
     if (!config['auto.leader.rebalance.enable']) return
     const balance = () =>
-      this.#decide(pending => decideBalance(pending, MAX_ELECTIONS_AT_ONCE)).then(
+      this.#decide((pending, { limps }) => decideBalance(pending, MAX_ELECTIONS_AT_ONCE, id => limps?.hasLimped(id) === true)).then(
         ({ response }) => response,
         () => false,
       )

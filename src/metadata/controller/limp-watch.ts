@@ -4,7 +4,7 @@ import type { DecisionContext } from '../decide/decision.ts'
 import { demotesBrokers } from '../decide/demotions.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { findLimps, type Limps, newLimps, noteReport, review, type Wait } from './limping.ts'
+import { findLimps, hasLimped, type Limps, newLimps, noteReport, review, type Wait } from './limping.ts'
 
 export interface LimpWatchOptions {
   readonly nodeId: number
@@ -26,6 +26,10 @@ export class LimpWatch {
 
   heard(brokerId: number, waits: readonly Wait[]): void {
     noteReport(this.#limps, brokerId, waits, this.#env.clock.now())
+  }
+
+  hasLimped(brokerId: number): boolean {
+    return hasLimped(this.#limps, brokerId, this.#env.clock.now())
   }
 
   /** If this node limps, it resigns and decides nothing: its successor gets the same reports, and commits sooner. */

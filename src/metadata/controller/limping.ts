@@ -18,8 +18,8 @@ export interface Wait {
   /** The broker at the other end of round trips. The id of the reporting broker stands for its own disk. */
   readonly nodeId: number
   readonly meanMs: number
-  /** True if waits were long again and again. One long wait is an outage, and has other rules. */
-  readonly isSlow: boolean
+  /** The mean of the long waits, if they came again and again; else 0. One long wait is an outage, and has other rules. */
+  readonly slowMs: number
 }
 
 /** The knowledge of one active controller. All times are monotonic. */
@@ -47,7 +47,7 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   let isAnySlow = false
   for (const [brokerId, { atMs, waits }] of reports) {
     if (now - atMs > REPORT_MS) reports.delete(brokerId)
-    else isAnySlow ||= waits.some(({ isSlow }) => isSlow)
+    else isAnySlow ||= waits.some(isSlow)
   }
   if (!isAnySlow) return []
   // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip.
@@ -55,6 +55,11 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   const found = [...network, ...limpingDisks(limps).filter(disk => !network.some(({ brokerId }) => brokerId === disk.brokerId))]
   for (const { brokerId } of found) limps.limpedMs.set(brokerId, now)
   return found
+}
+
+/** True if the broker has limped of late, whether it is demoted or not. */
+export function hasLimped({ limpedMs }: Limps, brokerId: number, now: number): boolean {
+  return now - (limpedMs.get(brokerId) ?? Number.NEGATIVE_INFINITY) < HEALED_MS
 }
 
 /** Returns the records of at most one demotion, or of the end of one. */
@@ -90,10 +95,14 @@ function hasHealed(limps: Limps, { brokerId, demotion }: BrokerImage, o: { reado
   return servedMs >= termMsOf(demotion!) && o.now - (limps.limpedMs.get(brokerId) ?? limps.activeMs) >= HEALED_MS
 }
 
+function isSlow({ slowMs }: Wait): boolean {
+  return slowMs > 0
+}
+
 function limpingDisks({ reports }: Limps): Limp[] {
   const disks = [...reports].flatMap(([brokerId, { waits }]) => waits.filter(({ nodeId }) => nodeId === brokerId))
-  const slow = disks.filter(({ isSlow }) => isSlow)
-  const healthy = disks.filter(({ isSlow }) => !isSlow)
+  const slow = disks.filter(isSlow)
+  const healthy = disks.filter(disk => !isSlow(disk))
   if (healthy.length <= slow.length) return []
   return slow.flatMap(disk => ifFarSlower({ brokerId: disk.nodeId, reason: 'disk', own: [disk], peers: healthy }))
 }
@@ -104,11 +113,11 @@ function limpingLinks({ reports }: Limps): Limp[] {
   const linksOf = (id: number, others: readonly number[]): Wait[] =>
     others.flatMap(nodeId => {
       const both = nodeId === id ? [] : [...waitFrom(id, nodeId), ...waitFrom(nodeId, id)]
-      const meanMs = Math.max(...both.map(wait => wait.meanMs))
-      return both.length === 0 ? [] : [{ nodeId, meanMs, isSlow: both.some(({ isSlow }) => isSlow) }]
+      const worse = (key: 'meanMs' | 'slowMs') => Math.max(...both.map(wait => wait[key]))
+      return both.length === 0 ? [] : [{ nodeId, meanMs: worse('meanMs'), slowMs: worse('slowMs') }]
     })
   const waitFrom = (from: number, to: number) => reports.get(from)?.waits.filter(({ nodeId }) => nodeId === to) ?? []
-  const slow = ids.filter(id => 2 * linksOf(id, ids).filter(({ isSlow }) => isSlow).length > ids.length - 1)
+  const slow = ids.filter(id => 2 * linksOf(id, ids).filter(isSlow).length > ids.length - 1)
   const healthy = ids.filter(id => !slow.includes(id) && reports.has(id))
   const peers = healthy.flatMap(id => linksOf(id, healthy))
   if (healthy.length <= slow.length || peers.length === 0) return []
@@ -118,8 +127,10 @@ function limpingLinks({ reports }: Limps): Limp[] {
 /** Compares medians. If two values are in the middle, the one that speaks for the broker counts. */
 function ifFarSlower(o: Pick<Limp, 'brokerId' | 'reason'> & { readonly own: readonly Wait[]; readonly peers: readonly Wait[] }): Limp[] {
   const sorted = (waits: readonly Wait[]) => waits.map(({ meanMs }) => meanMs).sort((a, b) => a - b)
-  const waitMs = sorted(o.own)[(o.own.length - 1) >> 1] ?? 0
+  const ownMs = sorted(o.own)[(o.own.length - 1) >> 1] ?? 0
   const peersWaitMs = sorted(o.peers)[o.peers.length >> 1]!
-  if (!(waitMs > FAR_SLOWER * peersWaitMs)) return []
+  if (!(ownMs > FAR_SLOWER * peersWaitMs)) return []
+  // The mean would tell an operator little: it includes the waits from before the trouble.
+  const waitMs = Math.max(...o.own.map(({ slowMs }) => slowMs))
   return [{ brokerId: o.brokerId, reason: o.reason, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs) }]
 }

@@ -49,7 +49,7 @@ export const HEARTBEAT = messages('heartbeat', {
     wantsFence: bool,
     wantsShutdown: bool,
     wallTimeMs: i64.tag(FIRST_OWN_TAG, '0+', -1),
-    waits: arr({ nodeId: i32, meanMs: f64, isSlow: bool }).tag(FIRST_OWN_TAG + 1, '0+', []),
+    waits: arr({ nodeId: i32, meanMs: f64, slowMs: f64 }).tag(FIRST_OWN_TAG + 1, '0+', []),
   },
   response: { errorCode: i16, isFenced: bool, isCaughtUp: bool, mayShutDown: bool, leaseMs: i64 },
 })

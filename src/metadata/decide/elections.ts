@@ -60,10 +60,12 @@ export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isPrefer
  * Returns leaderships to preferred replicas that are in sync again.
  * Facts: ReplicationControlManager.maybeBalancePartitionLeaders; leader.imbalance.per.broker.percentage is ignored, as in KRaft.
  * @param maxElections  largest number of elections in this decision
+ * @param limps  names brokers that still limp although their demotion has lapsed
  * @returns true if more elections are needed
  */
-export function decideBalance(image: MetadataImage, maxElections: number): Decision<boolean> {
-  const preferable = isPreferable(image)
+export function decideBalance(image: MetadataImage, maxElections: number, limps: (brokerId: number) => boolean): Decision<boolean> {
+  const mayLead = isPreferable(image)
+  const preferable = (id: number) => mayLead(id) && !limps(id)
   const records: MetadataRecord[] = []
   for (const { topicId, partitions } of image.topics.values()) {
     for (const before of partitions) {

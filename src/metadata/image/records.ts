@@ -35,9 +35,9 @@ export interface SupportedFeature {
 export interface Demotion {
   /** `network` also stands for a process that gets too little CPU time. Null: the demotion is over, and is kept for its `count`. */
   readonly reason: 'disk' | 'network' | null
-  /** Mean wait for the broker's disk, or mean round trip to the broker, when it was demoted. */
+  /** Mean of the long waits for the broker's disk, or of the long round trips to the broker, when it was demoted. */
   readonly waitMs: number
-  /** The same for the other brokers. */
+  /** Mean of all such waits of the other brokers. */
   readonly peersWaitMs: number
   /** Number of demotions in a row, this one included. */
   readonly count: number

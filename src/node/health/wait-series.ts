@@ -1,4 +1,5 @@
 // The recent waits of one kind, which do not overlap, and whether they were long again and again.
+import type { Wait } from '../../metadata/controller/limping.ts'
 
 /** A shorter wait troubles no application. */
 export const LONG_WAIT_MS = 100
@@ -23,16 +24,21 @@ export function noteWait(series: WaitSeries, waitMs: number, now: number): void 
  * @param waitingMs  the time so far of a wait that has not ended; 0 if there is none
  * @returns undefined if there were no waits of late
  */
-export function summaryOf(series: WaitSeries, waitingMs: number, now: number): { meanMs: number; isSlow: boolean } | undefined {
+export function summaryOf(series: WaitSeries, waitingMs: number, now: number): Omit<Wait, 'nodeId'> | undefined {
   forgetOld(series, now)
   const waits = [...series.map(({ waitMs }) => waitMs), ...(waitingMs >= LONG_WAIT_MS ? [waitingMs] : [])]
   if (waits.length === 0) return undefined
-  const longMs = waits.reduce((sum, ms) => sum + (ms >= LONG_WAIT_MS ? Math.min(ms, COUNTED_MS) : 0), 0)
-  return { meanMs: waits.reduce((sum, ms) => sum + ms) / waits.length, isSlow: longMs >= SLOW_TOTAL_MS }
+  const long = waits.filter(ms => ms >= LONG_WAIT_MS)
+  const isSlow = long.reduce((sum, ms) => sum + Math.min(ms, COUNTED_MS), 0) >= SLOW_TOTAL_MS
+  return { meanMs: meanOf(waits), slowMs: isSlow ? meanOf(long) : 0 }
 }
 
 export function hasLongWait(series: WaitSeries): boolean {
   return series.some(({ waitMs }) => waitMs >= LONG_WAIT_MS)
+}
+
+function meanOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value) / values.length
 }
 
 function forgetOld(series: WaitSeries, now: number): void {

@@ -18,7 +18,7 @@ test.each([
   ['a link that delays every third packet', times(10, 1, 1, 200), { everyMs: 20 }],
   ['three long waits, and a fourth that has not ended', times(3, 600), { waitingMs: 600 }],
 ])('slow: %s', (_, waitsMs, options) => {
-  expect(summarise(waitsMs, options)?.isSlow).toBe(true)
+  expect(summarise(waitsMs, options)?.slowMs).toBe(Math.max(...waitsMs))
 })
 
 test.each([
@@ -29,7 +29,7 @@ test.each([
   ['a pause of 2 s every 5 s', times(10, 2000, ...times(60, 5)), {}],
   ['a disk that has healed 6 s ago', [...times(20, 400), ...times(120, 5)], {}],
 ])('not slow: %s', (_, waitsMs, options) => {
-  expect(summarise(waitsMs, options)?.isSlow).toBe(false)
+  expect(summarise(waitsMs, options)?.slowMs).toBe(0)
 })
 
 test('the mean includes a long wait that has not ended', () => {

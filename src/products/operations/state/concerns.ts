@@ -418,7 +418,7 @@ function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics
     needing.length === 0 ? 'Writes no longer wait for it.' : `Writes still wait for it where its copy is needed: ${listed(needing)}.`
   return aboutNode(
     { nodeId },
-    `Broker ${nodeId} is demoted because ${slownessText(reason)} (mean wait ${waits}).`,
+    `Broker ${nodeId} is demoted because ${slownessText(reason)} (waits of ${waits}).`,
     `${effect}\nIt goes on copying, and returns by itself within 10 minutes after it is healthy again.\n${reason === 'disk' ? CHECK_DISK : CHECK_NETWORK}`,
   )
 }

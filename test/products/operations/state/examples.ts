@@ -144,7 +144,7 @@ export const BROKEN: Readonly<Record<string, readonly [readonly Edit[], string]>
   'partitions-offline': [[partition(0, { leaderId: -1 })], '1 partition has no leader: orders-0.'],
   'partitions-under-min-isr': [[partition(0, { isr: [1] })], 'too few copies to take writes: orders-0.'],
   'partitions-under-replicated': [[partition(1, { isr: [2, 3] })], '1 partition has 2 of 3 copies: orders-1.'],
-  'node-demoted': [[demoted('disk')], 'Broker 3 is demoted because its disk is slow (mean wait 204 ms, against 3 ms on the others).'],
+  'node-demoted': [[demoted('disk')], 'Broker 3 is demoted because its disk is slow (waits of 204 ms, against 3 ms on the others).'],
   'disk-failed': [[disk(1, [], 'KAFKA_STORAGE_ERROR')], 'Broker 1 cannot use /data: KAFKA_STORAGE_ERROR.'],
   'disk-full': [[disk(1, [0.01])], 'Broker 1 has 10.0 MB of 100 GB free on its disk.'],
   'disk-filling': [[disk(1, [50, 45, 40])], 'at this pace it is full in 8 min.'],
