@@ -115,7 +115,17 @@ export class GroupCoordinator {
     if (memberEpoch < 0) this.#pace.left(body)
     if (memberEpoch < 0 || answer.errorCode !== NONE || this.#keepsInterval(kind, groupId)) return answer
     const isWaiting = this.read(groupId, { read: shard => shard.assigned.isWaiting(groupId, memberId), refused: () => false })
-    const beat = { ...o, groupId, memberId, isWaiting, answeredAt: this.#clock.now(), configuredMs: answer.heartbeatIntervalMs }
+    // No spread here: it would cost five times as much as all the rest.
+    const { askedAt, connectionId } = o
+    const beat = {
+      askedAt,
+      connectionId,
+      groupId,
+      memberId,
+      isWaiting,
+      answeredAt: this.#clock.now(),
+      configuredMs: answer.heartbeatIntervalMs,
+    }
     return { ...answer, heartbeatIntervalMs: this.#pace.next(beat) }
   }
 
