@@ -121,7 +121,7 @@ function verifyAndAppend(broker: Broker, request: Request, context: RequestConte
     const verified =
       batches.length === 0 || transactionalId === null
         ? NOTHING_VERIFIED
-        : await verifyAll(broker.env.clock, broker.transactions!, { transactionalId, version: context.version, batches })
+        : await verifyAll(broker, broker.transactions!, { transactionalId, version: context.version, batches })
     const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
     while (needsSpace(broker, request, context)) await broker.grants.changed(dueMs)
     // The object keeps `await` from waiting for the acknowledgement.

@@ -4,7 +4,8 @@
 // - up to version 11 of Produce the client has added the partition to the transaction, and the coordinator confirms it
 // - from version 12 on the coordinator adds the partition now
 // Later batches need no answer from the coordinator, because the log knows the open transaction.
-import { type Clock, sleep } from '../../env/env.ts'
+// We differ from Kafka: if the coordinator has just died, the next one is asked. An error would cost the client its retry backoff.
+import { sleep } from '../../env/env.ts'
 import {
   CONCURRENT_TRANSACTIONS,
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -20,6 +21,7 @@ import {
   TRANSACTION_ABORTABLE,
 } from '../../protocol/errors.ts'
 import type { LocalReplica, Verification } from '../../replication/local-replica.ts'
+import type { Broker } from '../broker.ts'
 
 /** The transaction coordinator, here or on another broker. */
 export interface TransactionPartitions {
@@ -55,6 +57,8 @@ export const FIRST_VERSION_THAT_ADDS = 12
 const FIRST_VERSION_WITH_ABORTABLE = 11
 /** Longest wait while the coordinator still ends the producer's last transaction. That usually takes a few milliseconds. */
 const MAX_WAIT_MS = 100
+/** Longest wait after an election, while the next coordinator reads its log. */
+const MAX_LOAD_MS = 250
 const AGAIN_MS = 20
 
 /** Errors that old clients do not retry well, or take for the end of a leadership. */
@@ -68,7 +72,7 @@ const PASSING: ReadonlySet<number> = new Set([
 
 /** Asks the coordinator once for each producer. @param version  of the Produce request */
 export async function verifyAll(
-  clock: Clock,
+  broker: Broker,
   transactions: TransactionPartitions,
   { transactionalId, version, batches }: { transactionalId: string; version: number; batches: readonly FirstBatch[] },
 ): Promise<ReadonlyMap<LocalReplica, Verified>> {
@@ -87,7 +91,7 @@ export async function verifyAll(
         name: some[0]!.replica.topic,
         partitions: some.map(({ replica }) => replica.partition),
       }))
-      const errors = await withRetries(clock, () =>
+      const errors = await withRetries(broker, () =>
         transactions.addPartitions({ transactionalId, producerId, producerEpoch, verifyOnly, topics }),
       )
       for (const { replica, verification } of theirs) {
@@ -110,12 +114,23 @@ function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   return [...groups.values()]
 }
 
-async function withRetries(clock: Clock, ask: () => Promise<ReadonlyMap<string, number>>): Promise<ReadonlyMap<string, number>> {
-  const until = clock.now() + MAX_WAIT_MS
+async function withRetries(
+  { env: { clock }, departures }: Broker,
+  ask: () => Promise<ReadonlyMap<string, number>>,
+): Promise<ReadonlyMap<string, number>> {
+  let until = clock.now() + MAX_WAIT_MS
+  let isAfterElection = false
   for (;;) {
     const errors = await ask()
-    if (clock.now() >= until || ![...errors.values()].includes(CONCURRENT_TRANSACTIONS)) return errors
-    await sleep(clock, AGAIN_MS)
+    const codes = [...errors.values()]
+    const isAway = codes.some(code => PASSING.has(code))
+    const elected = isAway && !isAfterElection ? departures.newLeaders() : undefined
+    if (elected !== undefined) {
+      await elected
+      isAfterElection = true
+      until = clock.now() + MAX_LOAD_MS
+    } else if (clock.now() < until && (codes.includes(CONCURRENT_TRANSACTIONS) || (isAway && isAfterElection))) await sleep(clock, AGAIN_MS)
+    else return errors
   }
 }
 

@@ -1,15 +1,18 @@
 // A client learns of a leader's death before the broker that it asks.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
+import { Produce } from '../../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../src/protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { FindCoordinator } from '../../../src/protocol/api/10-find-coordinator.ts'
+import { InitProducerId } from '../../../src/protocol/api/22-init-producer-id.ts'
 import { OffsetForLeaderEpoch } from '../../../src/protocol/api/23-offset-for-leader-epoch.ts'
 import { DescribeTopicPartitions } from '../../../src/protocol/api/75-describe-topic-partitions.ts'
 import { NONE, NOT_LEADER_OR_FOLLOWER } from '../../../src/protocol/errors.ts'
+import { encodeBatch } from '../../../src/protocol/records.ts'
 import { CLIENT_PORT, type ClusterOptions, hostOf, type TestCluster, withCluster } from '../../node/cluster/test-cluster.ts'
-import { RawClient } from '../../node/test-node.ts'
+import { RawClient, records } from '../../node/test-node.ts'
 
 const connect = ({ clientEnv }: TestCluster, id: number) => RawClient.connect(clientEnv, CLIENT_PORT, hostOf(id))
 const leaderOf = async (client: RawClient) =>
@@ -96,6 +99,21 @@ test.each([3, 4])('FindCoordinator %i names the next coordinator', version =>
     expect(found).toBeOneOf(others)
   }),
 )
+
+test('the first batch of a transaction waits for the next transaction coordinator', () =>
+  withLeader({ replicas: [4, 1, 2] }, async cluster => {
+    const transactionalId = 'tx'
+    const found = await (await connect(cluster, 1)).ask(FindCoordinator, 3, { key: transactionalId, keyType: 1 })
+    expect(found.nodeId).toBeOneOf([...cluster.voters])
+    const [coordinator, leader] = [await connect(cluster, found.nodeId), await connect(cluster, 4)]
+    await sleep(cluster.clientEnv.clock, 500)
+    const { producerId, producerEpoch } = await coordinator.ask(InitProducerId, 4, { transactionalId, transactionTimeoutMs: 60_000 })
+    const batch = encodeBatch({ records: records('x'), codec: 0, producerId, producerEpoch, baseSequence: 0, transactional: true })
+    cluster.kill(found.nodeId)
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: batch }] }]
+    const { responses } = await leader.ask(Produce, 12, { transactionalId, acks: 1, timeoutMs: 1000, topicData })
+    expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(NONE)
+  }))
 
 test('a broker without a connection to the killed leader names the next one', () =>
   withLeader({ replicas: [4, 1, 2] }, async cluster => {
