@@ -137,8 +137,9 @@ function missedLapse(image: MetadataImage, id: number, before: Brokers): string 
   return failed && `broker ${id} stayed demoted when broker ${failed.brokerId}, which shares a partition with it, went down`
 }
 
+/** The end of a demotion moves no leadership, so only brokers that were never demoted count as better leaders. */
 function needlessLeadership({ topics, brokers }: MetadataImage, id: number): string | undefined {
-  const canLead = (other: number) => !isDemoted(brokers.get(other)) && !isDown(brokers.get(other)!)
+  const canLead = (other: number) => brokers.get(other)!.demotion === undefined && !isDown(brokers.get(other)!)
   for (const { name, partitions } of topics.values()) {
     const led = partitions.find(({ leader, isr }) => leader === id && isr.some(canLead))
     if (led !== undefined) return `broker ${id} is demoted and leads ${name}-${led.partition}, in sync are ${led.isr.join(', ')}`
