@@ -8,6 +8,7 @@ import { CONFIG_MUTANTS } from './planted/config.ts'
 import { CONTROLLER_MUTANTS } from './planted/controller.ts'
 import { COORDINATOR_RUNTIME } from './planted/coordinator-runtime.ts'
 import { COPIES } from './planted/copies.ts'
+import { DEMOTION_MUTANTS } from './planted/demotions.ts'
 import { GROUPS } from './planted/groups.ts'
 import { KV_MUTANTS } from './planted/kv.ts'
 import { LOG_MUTANTS } from './planted/log.ts'
@@ -546,6 +547,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLIENT_MUTANTS,
   ...CONFIG_MUTANTS,
   ...CONTROLLER_MUTANTS,
+  ...DEMOTION_MUTANTS,
   ...KV_MUTANTS,
   ...LOG_MUTANTS,
   ...PERMISSION_MUTANTS,
