@@ -26,6 +26,7 @@ import { benchPartitions } from './start/partitions.ts'
 import { benchScale } from './start/scale.ts'
 import { benchClusterStart, benchStart } from './start/start.ts'
 import { benchClusterInProcess, benchStartInProcess } from './start/start-in-process.ts'
+import { benchDistance } from './waits/distance.ts'
 import { benchLimping } from './waits/limping.ts'
 import { benchMembers } from './waits/members.ts'
 
@@ -67,5 +68,6 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   'cluster-transactions': benchClusterTransactions,
   'cluster-partitions': benchClusterPartitions,
   'cluster-idle': benchClusterIdle,
+  distance: benchDistance,
   simulation: benchSimulation,
 }

@@ -59,6 +59,22 @@ function limping(id: string, trouble: string, limit?: number): Row[] {
   ]
 }
 
+function distance(id: string, apart: string): Row[] {
+  const row = (figure: string, unit: string, better: Row['better'] = 'lower'): Row => {
+    return { id: `distance.${id}.${figure}`, what: `3 nodes, ${apart}`, unit, better }
+  }
+  return [
+    row('p50', 'a write, p50 ms'),
+    row('p99', 'a write, p99 ms'),
+    row('one', 'one partition, MB/s', 'higher'),
+    row('many', '24 partitions, MB/s', 'higher'),
+    row('upsets', 'needless elections, fencings and in-sync changes'),
+    row('failover', 'the controller is killed, longest wait ms'),
+    row('form', 'forming the cluster, ms'),
+    row('join', 'joining it, ms'),
+  ]
+}
+
 function transactions(cell: string, what: string): Row[] {
   return modes.flatMap(([mode, how]): Row[] => [
     { id: `${cell}.${mode}.rate`, what: `${what}, ${how}`, unit: 'transactions/s', better: 'higher', ratio: 1.2 },
@@ -258,6 +274,10 @@ export const ROWS: readonly Row[] = [
   { id: 'cluster-partitions.restart', what: '3,000 partitions RF 3: start of a node → all replicas in sync', unit: 's', better: 'lower' },
   { id: 'cluster-idle.rss', what: '3 nodes idle, no topic', unit: 'RSS MB of 3 nodes', better: 'lower' },
   { id: 'cluster-idle.cpu', what: '3 nodes idle, no topic', unit: 'CPU % of a core a node', better: 'lower', limit: 1 },
+  ...distance('2', 'round trips of 2 ms'),
+  ...distance('30', 'round trips of 30 ms'),
+  ...distance('150', 'round trips of 150 ms'),
+  ...distance('one-far', 'one is 150 ms from the two others'),
   {
     id: 'simulation.calm',
     what: 'simulation: 3 nodes, 2 producers and 2 consumers',
