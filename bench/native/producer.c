@@ -1,9 +1,10 @@
-// An idempotent producer with librdkafka and acks=all, for the cells in ../waits. It writes to the partitions in turn.
-//   producer steady BOOTSTRAP TOPIC PARTITIONS   a record of 700 bytes every 10 ms, however long earlier ones wait. For each
-//                                                acknowledgement it prints when the record was sent, and how long it waited
-//   producer brisk BOOTSTRAP TOPIC PARTITIONS    the same every millisecond, which warms a broker up
-//   producer full BOOTSTRAP TOPIC PARTITIONS     records of 1 KiB as fast as they are acknowledged. For each 100th acknowledgement
-//                                                it prints the same
+// A producer with librdkafka and acks=all, for the cells in ../waits. It writes to the partitions in turn.
+//   producer PACE BOOTSTRAP TOPIC PARTITIONS IDEMPOTENT
+// The paces:
+//   steady   a record of 700 bytes every 10 ms, however long earlier ones wait
+//   brisk    the same every millisecond, which warms a broker up
+//   full     records of 1 KiB as fast as they are acknowledged, with up to 32 MiB under way
+// For each acknowledgement (full: each 100th) it prints when the record was sent, and how long it waited.
 // Times are milliseconds of the monotonic clock. The end of standard input ends the writing.
 #include <librdkafka/rdkafka.h>
 #include <poll.h>
@@ -62,12 +63,12 @@ static void full(rd_kafka_t *rk, rd_kafka_topic_t *topic, int partitions) {
 }
 
 int main(int argc, char **argv) {
-  if (argc != 5) fail("arguments", "see the head of producer.c");
+  if (argc != 6) fail("arguments", "see the head of producer.c");
   int is_full = strcmp(argv[1], "full") == 0;
   setvbuf(stdout, NULL, _IOLBF, 0);
   rd_kafka_conf_t *conf = rd_kafka_conf_new();
   set(conf, "bootstrap.servers", argv[2]);
-  set(conf, "enable.idempotence", "true");
+  set(conf, "enable.idempotence", argv[5]);
   set(conf, "socket.nagle.disable", "true");
   set(conf, "log_level", "0");
   set(conf, "linger.ms", is_full ? "20" : "0");

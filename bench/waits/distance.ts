@@ -1,5 +1,6 @@
 // Nodes far apart: three nodes of Ottla with a round trip of 2, 30 or 150 ms between them, or one node 150 ms from two near ones.
 // The links lose nothing and have no limit of bandwidth. The producer is near to all nodes, so the figures show only the cluster's part.
+// It is not idempotent: librdkafka would then wait for each batch of a partition before it sends the next.
 import type { Bench } from '../bench.ts'
 import { pause } from '../peers.ts'
 import { HostedCluster, VOTERS } from './hosted-cluster.ts'
@@ -48,7 +49,7 @@ export async function benchDistance(bench: Bench): Promise<void> {
 }
 
 export async function measure(cluster: HostedCluster, { periodMs, note }: { periodMs: number; note: Note }): Promise<void> {
-  const steady = { pace: 'steady', topic: 'steady', partitionCount: PARTITIONS } as const
+  const steady = { pace: 'steady', topic: 'steady', partitionCount: PARTITIONS, isIdempotent: false } as const
   await cluster.createTopic(steady.topic, PARTITIONS)
   await cluster.whenInSync(steady.topic)
   const upsets = () => VOTERS.flatMap(id => eventsOf(cluster, id)).filter(({ event }) => UPSETS.includes(event)).length
@@ -77,7 +78,7 @@ export async function measure(cluster: HostedCluster, { periodMs, note }: { peri
 
 /** @returns MB/s that were acknowledged */
 async function throughput(cluster: HostedCluster, o: { partitionCount: number; periodMs: number }): Promise<number> {
-  const load = { pace: 'full', topic: `full-${o.partitionCount}`, partitionCount: o.partitionCount } as const
+  const load = { pace: 'full', topic: `full-${o.partitionCount}`, partitionCount: o.partitionCount, isIdempotent: false } as const
   await cluster.createTopic(load.topic, load.partitionCount)
   const [waits, { fromMs, toMs }] = await producing(cluster, load, () => settledPeriod(o.periodMs))
   const reports = waits.filter(({ sentMs, waitMs }) => sentMs + waitMs >= fromMs && sentMs + waitMs < toMs)

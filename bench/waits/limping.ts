@@ -52,7 +52,7 @@ async function measure(bench: Bench, cluster: HostedCluster, trouble: Trouble): 
   await cluster.createTopic(topic, PARTITIONS)
   await cluster.whenInSync(topic)
   const isFirst = trouble === TROUBLES[0]
-  const load = { topic, partitionCount: PARTITIONS }
+  const load = { topic, partitionCount: PARTITIONS, isIdempotent: true }
   if (isFirst) await producing(cluster, { ...load, pace: 'brisk' }, () => pause(WARM_UP_MS))
   const controller = await cluster.controller()
   const node = trouble.isOfController ? controller : VOTERS.findLast(id => id !== controller)!

@@ -18,6 +18,7 @@ export interface Load {
   readonly pace: 'steady' | 'brisk' | 'full'
   readonly topic: string
   readonly partitionCount: number
+  readonly isIdempotent: boolean
 }
 
 /** A time on the clock of `nowMs`. */
@@ -41,7 +42,8 @@ export async function period(ms: number): Promise<Period> {
  * @returns the waits, and the result of `work`
  */
 export async function producing<T>(cluster: HostedCluster, load: Load, work: () => Promise<T>): Promise<[Wait[], T]> {
-  const command = [await compiled('producer.c', ['-lrdkafka']), load.pace, BOOTSTRAP, load.topic, String(load.partitionCount)]
+  const args = [load.pace, BOOTSTRAP, load.topic, load.partitionCount, load.isIdempotent].map(String)
+  const command = [await compiled('producer.c', ['-lrdkafka']), ...args]
   const child = spawn(...cluster.hosts.on(CLIENTS, command), { stdio: ['pipe', 'pipe', 'inherit'] })
   const [waits, ended] = [[] as Wait[], once(child, 'close')]
   const lines = createInterface({ input: child.stdout }).on('line', line => {
