@@ -84,6 +84,7 @@ export async function openOthers(env: Env, { config, meta, lifetime }: MemberOpt
   const network = await InternalNetwork.open(env, {
     listener,
     secret,
+    quorumFetchTimeoutMs: config['controller.quorum.fetch.timeout.ms'],
     self: () => ({
       clusterId: self.identity.clusterId,
       nodeId,

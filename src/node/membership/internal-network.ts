@@ -13,7 +13,8 @@ import { readSettingFile } from '../setting-file.ts'
 
 /** More than the largest batch that a topic can be configured for, and the fetch response around it. */
 const MAX_FRAME_BYTES = 128 * 1024 * 1024
-const CONNECT_TIMEOUT_MS = 1000
+/** A connection and its handshake take three round trips. For nodes that are far apart, the limit grows with the quorum's fetch timeout. */
+const LEAST_CONNECT_TIMEOUT_MS = 1000
 
 type RequestHandler = (payload: Buffer, from: RpcSender) => Promise<RpcAnswer>
 type NoticeHandler = (payload: Buffer, from: RpcSender) => void
@@ -28,7 +29,13 @@ export class InternalNetwork {
   /** @throws EnvError EADDRINUSE, EACCES, EADDRNOTAVAIL */
   static async open(
     env: Env,
-    o: { readonly listener: InternalListener; readonly secret: string; readonly self: () => RpcIdentity; readonly shutOut: ShutOut },
+    o: {
+      readonly listener: InternalListener
+      readonly secret: string
+      readonly self: () => RpcIdentity
+      readonly shutOut: ShutOut
+      readonly quorumFetchTimeoutMs: number
+    },
   ): Promise<InternalNetwork> {
     const { self, shutOut } = o
     const secret = Buffer.from(o.secret, 'utf8')
@@ -45,7 +52,7 @@ export class InternalNetwork {
       secret,
       handler: table,
       shutOut,
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      connectTimeoutMs: Math.max(LEAST_CONNECT_TIMEOUT_MS, o.quorumFetchTimeoutMs),
       maxFrameBytes: MAX_FRAME_BYTES,
     })
     return new InternalNetwork({ server, peers, table, secret })
