@@ -67,8 +67,20 @@ export function onPreVote(step: Step, request: PreVote): void {
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader
   const granted = isEligible && isUpToDate(state, request) && !areEntriesLost(state, request)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
+  if (granted && state.role === 'prospective' && from < state.nodeId && !state.hasGivenWay) giveWay(step)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
   if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
+}
+
+/**
+ * If messages take longer than the voters' turns, two voters ask for pre-votes at the same time. Both would get them, and then split the
+ * vote. So the one with the higher id ends its round. It does so once, because the other one may be unable to win.
+ */
+function giveWay(step: Step): void {
+  const { state, now } = step
+  loseLeader(state)
+  state.hasGivenWay = true
+  state.electionAt = now + electionWait(step)
 }
 
 export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: PreVoteAnswer): void {

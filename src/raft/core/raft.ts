@@ -4,6 +4,7 @@
 //
 // Differences from Kafka:
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
+// - Of two voters that ask each other for pre-votes, one gives way.
 // - Only steps that depend on a write to the disk wait for it.
 // - A process that was paused restarts its timers.
 // - Time limits grow while ticks and messages come late (src/env/lateness.ts).

@@ -48,6 +48,7 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   state.lastLeaderId = -1
   state.namedLeaderId = -1
   state.heldAnswers = []
+  state.hasGivenWay = false
   loseLeader(state)
   saveVote(step)
   if (hadLeader && state.isVoter) state.electionAt = now + electionWait(step)
@@ -79,6 +80,7 @@ export function becomeFollower(step: Step, leaderId: number): void {
   state.role = state.isVoter ? 'follower' : 'observer'
   state.leaderId = state.lastLeaderId = leaderId
   state.isHasty = false
+  state.hasGivenWay = false
   state.namedLeaderId = -1
   state.electionAt = NEVER
   awaitLeader(step)
