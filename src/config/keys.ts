@@ -183,7 +183,7 @@ export const KEYS = {
   'replica.high.watermark.checkpoint.interval.ms': long('broker', 5000, 'How often changed high watermarks are saved.', { min: 1 }),
   'replica.fetch.wait.max.ms': int('broker', 500, 'How long a leader holds a follower\'s fetch request when there are no new records.', { min: 1 }),
   'replica.fetch.min.bytes': int('broker', 1, 'A follower\'s fetch request is held until this many bytes are available.', { min: 0 }),
-  'replica.fetch.max.bytes': int('broker', MIB, 'The most bytes that a follower fetches from one partition at a time; a larger batch is fetched alone.', { min: 0 }),
+  'replica.fetch.max.bytes': int('broker', MIB, 'The most bytes that a follower fetches from one partition at a time; a larger batch is fetched alone. From 1 MiB on, this is also the limit for all partitions of one leader together.', { min: 0 }),
   'replica.fetch.response.max.bytes': int('broker', 10 * MIB, 'The most bytes that a follower fetches from one leader at a time; a larger batch is fetched alone.', { min: 0 }),
   'leader.replication.throttled.rate': long('broker', LONG_MAX, 'Bytes per second that a broker sends to replicas that are catching up, for the partitions in leader.replication.throttled.replicas.', { min: 0, ...everywhere }),
   'follower.replication.throttled.rate': long('broker', LONG_MAX, 'Bytes per second that a broker fetches to catch up, for the partitions in follower.replication.throttled.replicas.', { min: 0, ...everywhere }),

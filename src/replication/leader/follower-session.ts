@@ -30,7 +30,8 @@ type FetchPosition = FetchRequest['topics'][number]['partitions'][number]
 
 /**
  * An answer ends with the partition that reaches this size, even if the follower would take more: memory for answers of this size is reused
- * there (src/util/buffer-pool.ts), and is still in the processor's caches when it is.
+ * there (src/util/buffer-pool.ts), and is still in the processor's caches when it is. A follower gets one answer in a round trip, so one
+ * that is far away needs larger ones: it raises `replica.fetch.max.bytes`, and that size counts instead.
  */
 const ANSWER_BYTES = 1024 * 1024
 
@@ -460,11 +461,12 @@ function availableBytes({ logCheck, copy, sentHighWatermark, isAtEnd, writtenByt
 
 function beginAnswer(at: Step, maxBytes: number): void {
   const { requestCount: request, ready } = at.session
+  const candidates = [...ready]
   fill(at, {
     request,
-    maxBytes: Math.min(maxBytes, ANSWER_BYTES),
+    maxBytes: Math.min(maxBytes, Math.max(ANSWER_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0)),
     totalBytes: 0,
-    candidates: [...ready],
+    candidates,
     doneCount: 0,
     isThrottled: false,
     partitions: new Map(),
