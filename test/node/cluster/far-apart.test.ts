@@ -46,23 +46,3 @@ test.each([
     { seed, properties, starts: false },
   ),
 )
-
-test.each([
-  [1024 * 1024, 7, 10],
-  [8 * 1024 * 1024, 1, 4],
-])('with replica.fetch.max.bytes=%d, copying 7 MB takes %d to %d round trips', (fetchBytes, least, most) =>
-  withCluster(
-    async cluster => {
-      await cluster.kafka.admin().createTopics([{ name: 'orders', numPartitions: 1, replicationFactor: 3 }])
-      const producer = cluster.kafka.producer()
-      await producer.send({ topic: 'orders', value: 'a' })
-      setApart(cluster, 100)
-      const startMs = cluster.world.now
-      await Promise.all(Array.from({ length: 7 }, () => producer.send({ topic: 'orders', value: Buffer.alloc(1_000_000) })))
-      const roundTrips = (cluster.world.now - startMs) / 100
-      expect(roundTrips).toBeGreaterThanOrEqual(least)
-      expect(roundTrips).toBeLessThan(most)
-    },
-    { properties: { 'replica.fetch.max.bytes': String(fetchBytes) } },
-  ),
-)

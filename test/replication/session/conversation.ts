@@ -140,7 +140,7 @@ export class SessionConversation {
     }
   }
 
-  /** `fetch [wait=…] [min=…] [max=…] [forget=N] [pN offset=… epoch=… last=…] …` */
+  /** `fetch [wait=…] [min=…] [max=…] [forget=N] [pN offset=… epoch=… last=… max=…] …` */
   #fetch(words: readonly string[]): string[] {
     const parts: { partition: number; words: string[] }[] = [{ partition: -1, words: [] }]
     for (const word of words) {
@@ -166,7 +166,7 @@ export class SessionConversation {
             fetchOffset: Number(position['offset']),
             lastFetchedEpoch: Number(position['last'] ?? 5),
             logStartOffset: 0,
-            partitionMaxBytes: 1000,
+            partitionMaxBytes: Number(position['max'] ?? 1000),
           } as Extract<SessionEvent, { type: 'named' }>['position'],
         }),
       )
