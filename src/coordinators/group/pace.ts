@@ -125,11 +125,12 @@ function keyOf({ groupId, memberId }: Pick<Beat, 'groupId' | 'memberId'>): strin
 
 /**
  * The broker knows how long its own answer took. It does not know the way to the client: but a member that comes late and on another
- * connection has probably given up its last heartbeat.
+ * connection has probably given up its last heartbeat. It gets the configured interval at once, and not step by step: each timeout also
+ * ends the commit that the heartbeat waited behind, and librdkafka tries a commit only three times.
  */
-function floorAfter(last: Paced | undefined, { connectionId, askedAt, answeredAt }: Beat): Floor {
+function floorAfter(last: Paced | undefined, { connectionId, askedAt, answeredAt, configuredMs }: Beat): Floor {
   const hasTimedOut = last !== undefined && last.connectionId !== connectionId && askedAt > last.askedAt + last.intervalMs
-  if (hasTimedOut) return { ms: 2 * Math.max(last.intervalMs, answeredAt - askedAt), until: answeredAt + TIMEOUT_LASTS_MS }
+  if (hasTimedOut) return { ms: configuredMs, until: answeredAt + TIMEOUT_LASTS_MS }
   const ms = 2 * (answeredAt - askedAt)
   if (last === undefined || last.floor.until <= answeredAt) return { ms, until: answeredAt + SLOW_ANSWER_LASTS_MS }
   return last.floor.ms > ms ? last.floor : { ms, until: answeredAt + SLOW_ANSWER_LASTS_MS }

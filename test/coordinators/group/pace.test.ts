@@ -91,11 +91,11 @@ describe('the members of a broker', () => {
     expect([pace.next(beat(0, { tookMs: 400 })), pace.next(beat(9000)), pace.next(beat(10_400))]).toEqual([800, 800, 250])
   })
 
-  test('each heartbeat that a client gives up doubles its interval, for 10 minutes', () => {
+  test('a client that gives up a heartbeat gets the configured interval, for 10 minutes', () => {
     const pace = new Pace()
-    expect([1, 2, 3].map(connectionId => pace.next(beat(connectionId * 1000, { connectionId })))).toEqual([250, 500, 1000])
-    for (let at = 4000; at < 603_000; at += 1000) expect(pace.next(beat(at, { connectionId: 3 }))).toBe(1000)
-    expect(pace.next(beat(603_000, { connectionId: 3 }))).toBe(250)
+    expect([1, 2, 3].map(connectionId => pace.next(beat(connectionId * 1000, { connectionId })))).toEqual([250, 5000, 5000])
+    for (let at = 4000; at < 602_000; at += 1000) expect(pace.next(beat(at, { connectionId: 3 }))).toBe(5000)
+    expect(pace.next(beat(602_000, { connectionId: 3 }))).toBe(250)
   })
 
   test('a member that is only late, or only on another connection, keeps its interval', () => {
@@ -158,7 +158,7 @@ describe('a node', () => {
       withOrders({}, async (client, scene) => {
         await intervalOf(client)
         await pause(scene, 1000)
-        expect(await intervalOf(await scene.connect())).toBe(500)
+        expect(await intervalOf(await scene.connect())).toBe(5000)
       }))
   })
 
