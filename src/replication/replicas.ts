@@ -7,7 +7,7 @@ import { folderNameOf } from '../log/directory/folder-names.ts'
 import { type LogStore, NoSpaceToOpenError, type Verdict } from '../log/log-store.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
-import { awaitedOf } from '../metadata/decide/moves.ts'
+import { isIndispensable, presence } from '../metadata/decide/partitions.ts'
 import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image/image.ts'
 import { KAFKA_STORAGE_ERROR, NONE, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errors.ts'
 import type { Uuid } from '../util/uuid.ts'
@@ -272,12 +272,13 @@ export class Replicas {
   }
 
   #brokerState(brokerId: number, state?: PartitionImage): BrokerState {
-    const broker = this.#options.world.image().brokers.get(brokerId)
+    const image = this.#options.world.image()
+    const broker = image.brokers.get(brokerId)
     return {
       brokerId,
       brokerEpoch: broker?.brokerEpoch ?? -1,
       isLive: broker?.fenced === false && !broker.shuttingDown,
-      isDemoted: isDemoted(broker) && (state === undefined || !awaitedOf(state).includes(brokerId)),
+      isDemoted: isDemoted(broker) && (state === undefined || !isIndispensable(brokerId, state, presence(image))),
     }
   }
 

@@ -278,12 +278,12 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   // The topic was deleted, or the leadership has ended by now.
   if (topic === undefined || before === undefined || before.leader !== brokerId || before.leaderEpoch !== leaderEpoch)
     return { records: [], response: SUCCESS }
-  const { isServing, isAvailable, isDemoted } = presence(image)
+  const { isServing, isAvailable, ...others } = presence(image)
   const mayLead = (id: number) => successors.length === 0 || successors.includes(id)
   const state = changePartition(before, {
+    ...others,
     isServing: id => mayLead(id) && isServing(id),
     isAvailable: id => id !== brokerId && mayLead(id) && isAvailable(id),
-    isDemoted,
     minInsyncReplicas: minInsyncReplicas(image, context, topic.name),
     uncleanElectionEnabled: false,
     leaving: brokerId,

@@ -1,6 +1,7 @@
 // A *demoted* broker keeps partitions waiting, so it leads, and is in sync, only where no other replica can stand in for it. It goes on
 // copying. partitions.ts enforces that in every change of a partition; src/metadata/controller/limping.ts says which broker limps.
 // - An in-sync set keeps two copies and min.insync.replicas. If it has fewer, its leader takes a demoted broker in again.
+// - It keeps two racks too: a distant site is slow, but is there to hold every acknowledged record.
 // - At most a minority of the brokers is demoted.
 // - A demotion lapses when another replica fails or stops, and ends with the broker's process.
 // Kafka has nothing like it.

@@ -17,6 +17,7 @@ export interface Presence {
   readonly isServing: (brokerId: number) => boolean
   /** True if the broker leads, and is in sync, only where no other replica can stand in for it (demotions.ts). */
   readonly isDemoted: (brokerId: number) => boolean
+  readonly rackOf: (brokerId: number) => string | null
 }
 
 /** A change that affects a partition, with everything needed to compute its new state. */
@@ -98,13 +99,20 @@ const LISTS = ['replicas', 'isr', 'elr', 'lastKnownElr', 'addingReplicas', 'remo
 
 type TopicRules = Presence & Pick<PartitionEvent, 'minInsyncReplicas'>
 
-/** Leaves out demoted members, except those that a move waits for, and as many as are needed for two copies and min.insync.replicas. */
+/** Leaves out demoted members, except indispensable ones, and as many as are needed for two copies and min.insync.replicas. */
 function withoutDemoted(isr: readonly number[], assignment: Assignment, rules: TopicRules): readonly number[] {
   if (!isr.some(rules.isDemoted)) return isr
   const others = isr.filter(id => !rules.isDemoted(id) && rules.isAvailable(id))
   const lacking = leastIsrOf(effectiveMinIsr(assignment, rules.minInsyncReplicas)) - others.length
   const needed = isr.filter(rules.isDemoted).slice(0, Math.max(0, lacking))
-  return isr.filter(id => !rules.isDemoted(id) || needed.includes(id) || awaitedOf(assignment).includes(id))
+  return isr.filter(id => !rules.isDemoted(id) || needed.includes(id) || isIndispensable(id, assignment, rules))
+}
+
+/** True if a demoted broker stays in sync: a move waits for it, or all replicas that are not demoted are in one other rack. */
+export function isIndispensable(brokerId: number, assignment: Assignment, { isDemoted, rackOf }: Presence): boolean {
+  const otherRacks = new Set(assignment.replicas.filter(id => !isDemoted(id)).map(rackOf))
+  const isSecondRack = rackOf(brokerId) !== null && otherRacks.size === 1 && !otherRacks.has(rackOf(brokerId))
+  return isSecondRack || awaitedOf(assignment).includes(brokerId)
 }
 
 /**
@@ -159,6 +167,7 @@ export function presence(image: MetadataImage, changed?: { readonly brokerId: nu
     isServing,
     isAvailable: id => isServing(id) && (id === changed?.brokerId || image.brokers.get(id)?.shuttingDown === false),
     isDemoted: id => isDemoted(image.brokers.get(id)),
+    rackOf: id => image.brokers.get(id)?.rack ?? null,
   }
 }
 

@@ -99,7 +99,7 @@ export interface BrokerState {
   /** -1: not registered. */
   readonly brokerEpoch: number
   readonly isLive: boolean
-  /** Demoted, and no move of this partition waits for it. Missing: false. */
+  /** Demoted, and this partition can do without it. Missing: false. */
   readonly isDemoted?: boolean
 }
 
