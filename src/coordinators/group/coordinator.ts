@@ -27,6 +27,17 @@ const MINUTE_MS = 60_000
 export const GROUP_VERSION = 'group.version'
 export const STREAMS_VERSION = 'streams.version'
 
+const keysOf = (kind: KindName) =>
+  ({
+    session: `${kind}.session.timeout.ms`,
+    heartbeat: `${kind}.heartbeat.interval.ms`,
+    assignment: `${kind}.assignment.interval.ms`,
+    maxSize: `group.${kind}.max.size`,
+  }) as const
+
+/** The settings that each heartbeat reads. Their names are put together once: to look up a new string is slow. */
+const KEYS = { consumer: keysOf('consumer'), share: keysOf('share'), streams: keysOf('streams') }
+
 /** The fields that the answers to heartbeats of all kinds of groups have. */
 interface HeartbeatAnswer {
   readonly errorCode?: number | undefined
@@ -137,7 +148,7 @@ export class GroupCoordinator {
   #keepsInterval(kind: KindName, groupId: string): boolean {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))
-    return !isQuick(config) || isSetForGroup(config, own, `${kind}.heartbeat.interval.ms`)
+    return !isQuick(config) || isSetForGroup(config, own, KEYS[kind].heartbeat)
   }
 
   /** Reads durable state from the shard of a group. */
@@ -182,11 +193,12 @@ export class GroupCoordinator {
   #assignedSettings(kind: KindName, groupId: string): AssignedSettings {
     const config = this.#config()
     const own = this.#image().configs.get(groupResource(groupId))
+    const keys = KEYS[kind]
     return {
-      sessionTimeoutMs: groupSetting(config, own, `${kind}.session.timeout.ms`),
-      heartbeatIntervalMs: groupSetting(config, own, `${kind}.heartbeat.interval.ms`),
-      assignmentIntervalMs: groupSetting(config, own, `${kind}.assignment.interval.ms`),
-      maxSize: config[`group.${kind}.max.size`],
+      sessionTimeoutMs: groupSetting(config, own, keys.session),
+      heartbeatIntervalMs: groupSetting(config, own, keys.heartbeat),
+      assignmentIntervalMs: groupSetting(config, own, keys.assignment),
+      maxSize: config[keys.maxSize],
     }
   }
 

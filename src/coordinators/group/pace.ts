@@ -56,20 +56,16 @@ export interface Beat {
   readonly isWaiting: boolean
 }
 
-/** A lower limit for the interval of one member. */
-interface Floor {
-  readonly ms: number
-  readonly until: number
-}
-
-/** A member as of its last heartbeat. */
+/** A member as of its last heartbeat. It is changed in place: a new object would live for an interval, and so burden the collector. */
 interface Paced {
-  readonly connectionId: number
-  readonly askedAt: number
-  readonly intervalMs: number
+  connectionId: number
+  askedAt: number
+  intervalMs: number
   /** Undefined: the member does not wait. */
-  readonly waitsSince: number | undefined
-  readonly floor: Floor
+  waitsSince: number | undefined
+  /** A lower limit for the interval, and its end. */
+  floorMs: number
+  floorUntil: number
 }
 
 /** The members whose pace one broker sets. Members that are removed, or move to another coordinator, are forgotten when they are silent. */
@@ -82,20 +78,20 @@ export class Pace {
   next(beat: Beat): number {
     const { connectionId, askedAt, answeredAt: now, configuredMs, isWaiting } = beat
     if (now >= this.#sweepAt) this.#sweep(now)
-    const key = keyOf(beat)
-    const last = this.#members.get(key)
-    this.#waitingCount += Number(isWaiting) - Number(last?.waitsSince !== undefined)
-    const waitsSince = isWaiting ? (last?.waitsSince ?? now) : undefined
-    const floor = floorAfter(last, beat)
-    const ms = intervalMs({
+    const member = this.#members.get(keyOf(beat)) ?? this.#add(beat)
+    this.#waitingCount += Number(isWaiting) - Number(member.waitsSince !== undefined)
+    member.waitsSince = isWaiting ? (member.waitsSince ?? now) : undefined
+    adjustFloor(member, beat)
+    member.connectionId = connectionId
+    member.askedAt = askedAt
+    member.intervalMs = intervalMs({
       configuredMs,
-      memberCount: this.#members.size + Number(last === undefined),
+      memberCount: this.#members.size,
       waitingCount: this.#waitingCount,
-      waitedMs: waitsSince === undefined ? undefined : now - waitsSince,
-      leastMs: floor.ms,
+      waitedMs: member.waitsSince === undefined ? undefined : now - member.waitsSince,
+      leastMs: member.floorMs,
     })
-    this.#members.set(key, { connectionId, askedAt, intervalMs: ms, waitsSince, floor })
-    return ms
+    return member.intervalMs
   }
 
   /** Whether the member's last heartbeat came on another connection, so that the answer may be lost. */
@@ -106,6 +102,13 @@ export class Pace {
 
   left(member: Pick<Beat, 'groupId' | 'memberId'>): void {
     this.#forget(keyOf(member))
+  }
+
+  #add(beat: Beat): Paced {
+    const { connectionId, askedAt } = beat
+    const member = { connectionId, askedAt, intervalMs: 0, waitsSince: undefined, floorMs: 0, floorUntil: 0 }
+    this.#members.set(keyOf(beat), member)
+    return member
   }
 
   #sweep(now: number): void {
@@ -128,10 +131,10 @@ function keyOf({ groupId, memberId }: Pick<Beat, 'groupId' | 'memberId'>): strin
  * connection has probably given up its last heartbeat. It gets the configured interval at once, and not step by step: each timeout also
  * ends the commit that the heartbeat waited behind, and librdkafka tries a commit only three times.
  */
-function floorAfter(last: Paced | undefined, { connectionId, askedAt, answeredAt, configuredMs }: Beat): Floor {
-  const hasTimedOut = last !== undefined && last.connectionId !== connectionId && askedAt > last.askedAt + last.intervalMs
-  if (hasTimedOut) return { ms: configuredMs, until: answeredAt + TIMEOUT_LASTS_MS }
-  const ms = 2 * (answeredAt - askedAt)
-  if (last === undefined || last.floor.until <= answeredAt) return { ms, until: answeredAt + SLOW_ANSWER_LASTS_MS }
-  return last.floor.ms > ms ? last.floor : { ms, until: answeredAt + SLOW_ANSWER_LASTS_MS }
+function adjustFloor(member: Paced, { connectionId, askedAt, answeredAt, configuredMs }: Beat): void {
+  const hasTimedOut = member.connectionId !== connectionId && askedAt > member.askedAt + member.intervalMs
+  const ms = hasTimedOut ? configuredMs : 2 * (answeredAt - askedAt)
+  if (!hasTimedOut && member.floorMs > ms && member.floorUntil > answeredAt) return
+  member.floorMs = ms
+  member.floorUntil = answeredAt + (hasTimedOut ? TIMEOUT_LASTS_MS : SLOW_ANSWER_LASTS_MS)
 }
