@@ -60,16 +60,22 @@ function passSignals(child: ChildProcess): () => void {
   const isWindows = process.platform === 'win32'
   const signals = isWindows ? (['SIGINT', 'SIGBREAK'] as const) : PASSED
   let witness = isWindows ? undefined : startWitness(child)
-  const listener = async (signal: NodeJS.Signals) => {
+  // Two signals may reach us in another order than they were sent. So what a witness has got is kept until that signal comes.
+  const sentToGroup = new Set<NodeJS.Signals | undefined>()
+  let passed = Promise.resolve()
+  const listener = (signal: NodeJS.Signals) => {
     const asked = witness
     if (asked === undefined) return
     witness = startWitness(child)
-    if (!(await asked.wasSignalled()) || groupOf(child.pid!) !== groupOf(process.pid)) child.kill(signal)
+    passed = passed.then(async () => {
+      sentToGroup.add(await asked.end())
+      if (!sentToGroup.delete(signal) || groupOf(child.pid!) !== groupOf(process.pid)) child.kill(signal)
+    })
   }
   for (const signal of signals) process.on(signal, listener)
   return () => {
     for (const signal of signals) process.off(signal, listener)
-    void witness?.wasSignalled()
+    void witness?.end()
   }
 }
 
@@ -87,13 +93,17 @@ function groupOf(pid: number): string | undefined {
 /**
  * Node does not tell to whom a signal was sent. So an idle shell in our process group shows whether it has got one too. Without a shell,
  * all signals are passed on. If we are killed, the shell's input ends without a line, and it ends the command, which has lost its cluster.
+ * `end` resolves to the signal that the shell has got, if any.
  */
-function startWitness({ pid }: ChildProcess): { wasSignalled(): Promise<boolean> } {
-  const script = `trap 'exit 1' ${PASSED.map(signal => signal.slice(3)).join(' ')}; read line || kill ${pid}; exit 0`
+function startWitness({ pid }: ChildProcess): { end(): Promise<NodeJS.Signals | undefined> } {
+  const traps = PASSED.map((signal, i) => `trap 'exit ${i + 1}' ${signal.slice(3)}`)
+  const script = `${traps.join('; ')}; read line || kill ${pid}; exit 0`
   const shell = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'ignore', 'ignore'], env: {} })
-  const ended = new Promise<boolean>(resolve => shell.on('error', () => resolve(false)).on('exit', code => resolve(code !== 0)))
+  const ended = new Promise<NodeJS.Signals | undefined>(resolve =>
+    shell.on('error', () => resolve(undefined)).on('exit', (code, signal) => resolve(signal ?? PASSED[code! - 1])),
+  )
   return {
-    wasSignalled() {
+    end() {
       shell.stdin?.on('error', () => {}).end('\n')
       return ended
     },

@@ -115,6 +115,24 @@ describe('ottla run', () => {
     child.stdin.end()
     expect(await Promise.all([once(child, 'exit'), line()])).toEqual([[0, null], undefined])
   })
+
+  test('a signal for ottla alone is not taken for another one that the group has got just before', async () => {
+    const program = `for (const name of ['SIGINT', 'SIGHUP', 'SIGTERM']) process.on(name, () => console.log(name))
+      process.stdin.resume(); console.log('ready')`
+    const { child, line } = started([CLI, 'run', '--', NODE, '-e', program])
+    expect(await line()).toBe('ready')
+    child.kill('SIGHUP')
+    expect(await line()).toBe('SIGHUP')
+    // A stopped process gets its signals in the order of their numbers.
+    child.kill('SIGSTOP')
+    process.kill(-child.pid!, 'SIGTERM')
+    expect(await line()).toBe('SIGTERM')
+    child.kill('SIGINT')
+    child.kill('SIGCONT')
+    expect(await line()).toBe('SIGINT')
+    child.stdin.end()
+    expect(await Promise.all([once(child, 'exit'), line()])).toEqual([[0, null], undefined])
+  })
 })
 
 describe('ottla start --for-tests', () => {
