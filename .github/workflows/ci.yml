@@ -34,6 +34,8 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: .ci/run
+        env:
+          CI_MINUTES: 85
 
   # The two commands of the README, on each system.
   readme:
