@@ -25,6 +25,12 @@ export interface Exchange {
   outcome: Outcome | undefined
 }
 
+/**
+ * At most this many requests of a connection run at a time. Those that wait for the same flush are answered in one go, and other clients
+ * wait meanwhile. One chunk from the socket can hold several hundred.
+ */
+const MAX_RUNNING = 64
+
 const NO_BYTES = Buffer.alloc(0)
 
 export class Pipeline {
@@ -77,7 +83,8 @@ export class Pipeline {
   peek(): Exchange | undefined {
     const exchange = this.#exchanges[this.#next]
     if (exchange === undefined || exchange.outcome !== undefined) return undefined
-    return this.#next > this.#head && !(exchange.mayOverlap && this.#runningOverlaps) ? undefined : exchange
+    const running = this.#next - this.#head
+    return running === 0 || (running < MAX_RUNNING && exchange.mayOverlap && this.#runningOverlaps) ? exchange : undefined
   }
 
   /** Starts the next request and returns it; undefined if none may start now. */

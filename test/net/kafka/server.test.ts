@@ -52,6 +52,16 @@ describe('order', () => {
     expect(bodies().at(-1)).toBe('P4')
   })
 
+  test('64 requests of a connection run together, and the next one starts when the oldest is answered', async () => {
+    const { world, handled, answer } = await open()
+    world.accept().deliver(send(...Array.from({ length: 100 }, (_, i) => `P${i}`)))
+    expect(handled).toHaveLength(64)
+    answer(0)
+    expect(handled).toHaveLength(65)
+    for (let i = 1; i < 100; i++) answer(i)
+    expect(handled).toHaveLength(100)
+  })
+
   test('a request without a response does not delay the others', async () => {
     const { world, handled, answer } = await open()
     const client = world.accept()
