@@ -10,6 +10,8 @@ const MAX_RATIO = 1032
 const MIN_CHUNK_BYTES = 1024
 /** Chunk size for output that is probably too large or damaged, because it will be thrown away. */
 const DOUBTED_CHUNK_BYTES = 64 * 1024
+/** Usual records decompress to less than this many times their size. */
+const USUAL_RATIO = 32
 
 /** @param level  1…9; -1 or undefined for zlib's default, 6 */
 export function gzipPack(bytes: Uint8Array, level?: number): Buffer {
@@ -18,17 +20,28 @@ export function gzipPack(bytes: Uint8Array, level?: number): Buffer {
 
 /** @throws ProtocolError if the data is damaged or the output exceeds maxOutputBytes */
 export function gzipUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
+  const triedBytes = bytesToTry(bytes, maxOutputBytes)
   let plain: Buffer
   try {
-    plain = gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutputBytes), chunkSize: chunkBytes(bytes, maxOutputBytes) })
+    plain = gunzipSync(bytes, { maxOutputLength: Math.max(1, triedBytes), chunkSize: chunkBytes(bytes, maxOutputBytes) })
   } catch (cause) {
-    handedOutNatively(Math.min(maxOutputBytes, bytes.length * MAX_RATIO))
+    handedOutNatively(Math.min(triedBytes, bytes.length * MAX_RATIO))
     if ((cause as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE') throw overCap('gzip', maxOutputBytes)
     // zlib's own errors: damaged data (Z_DATA_ERROR), a truncated stream (Z_BUF_ERROR)
     throw new ProtocolError(`gzip: ${(cause as Error).message}`, { cause })
   }
   if (plain.length > maxOutputBytes) throw overCap('gzip', maxOutputBytes)
   return plain
+}
+
+/**
+ * How much is decompressed before the data counts as too large. A trailer that declares too much is not believed at once, because a stream
+ * that was cut off ends in any four bytes, and is damaged rather than too large.
+ */
+function bytesToTry(bytes: Uint8Array, maxOutputBytes: number): number {
+  const declared = declaredBytes(bytes)
+  const declaresTooMuch = declared > maxOutputBytes && declared <= bytes.length * MAX_RATIO
+  return declaresTooMuch ? Math.min(maxOutputBytes, bytes.length * USUAL_RATIO) : maxOutputBytes
 }
 
 /**

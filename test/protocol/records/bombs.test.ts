@@ -47,6 +47,25 @@ describe('a bomb is refused with little memory', () => {
   })
 })
 
+describe('gzip whose last four bytes declare more than the limit', () => {
+  const declaring = (block: Buffer, bytes: number) => {
+    const changed = Buffer.from(block)
+    changed.writeUInt32LE(bytes, changed.length - 4)
+    return changed
+  }
+
+  test('is too large without being read to its end, where zlib would find damage', () => {
+    const block = gzipSync(Buffer.alloc(CAP))
+    expect(decompress(1, block, CAP)).toHaveLength(CAP)
+    expect(() => decompress(1, declaring(block, CAP + 1), CAP)).toThrow(expect.objectContaining({ isOverLimit: true }))
+  })
+
+  test('is damaged if it holds usual records and was cut off', () => {
+    const block = gzipSync(Array.from({ length: 20_000 }, (_, i) => `{"order":${i},"total":${(i * 7919) % 10_007}}`).join(''))
+    expect(() => decompress(1, declaring(block.subarray(0, -100), CAP + 1), CAP)).toThrow(expect.objectContaining({ isOverLimit: false }))
+  })
+})
+
 test('an lz4 frame whose content size lies is refused', () => {
   const frame = compress(3, Buffer.alloc(1000, 'a'))
   expect(decompress(3, frame, 1000)).toHaveLength(1000)
