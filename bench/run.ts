@@ -17,7 +17,7 @@ import { save } from './saved.ts'
 const NAMES = Object.keys(CELLS)
 
 const HELP = `npm run bench [-- options]
-Measures the rows of docs/operate/performance.md beside Apache Kafka, in at most 15 minutes.
+Measures the rows of docs/operate/performance.md beside Apache Kafka, in 15 to 20 minutes.
   --all              the rows of bench/README.md instead: every cell in full, in about two hours
   --only CELL,CELL   these cells alone: ${NAMES.join(', ')}
   --rounds N         counted rounds of each cell (default: as many as it needs)
