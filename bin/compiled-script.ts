@@ -34,6 +34,8 @@ const AUTHORS = 5
  */
 const LEAST_GROWTH = 0.01
 const KEPT_FILES = 4
+/** Node 22 does not, and Node 24 does; see `compile`. */
+const COMPILES_AHEAD = Number.parseInt(process.versions.node, 10) > 22
 /** Node's own function around a CommonJS module. */
 const WRAPPER = ['(function (exports, require, module, __filename, __dirname) { ', '\n})'] as const
 
@@ -78,9 +80,8 @@ class CompiledScript {
     const text = readIfThere(this.#file, WRAPPER)
     if (text === undefined) return
     this.#textChecksum = checksum(text, checksum(this.#file))
-    const cachedData = this.#savedCode()
     // The script is pure ASCII. As latin1 it takes one byte per character, and V8 uses this very string.
-    const compiled = new vm.Script(text.toString('latin1'), { filename: this.#file, ...(cachedData === undefined ? {} : { cachedData }) })
+    const compiled = compile(text.toString('latin1'), this.#file, this.#savedCode())
     if (compiled.cachedDataRejected === true) {
       this.#authorCounts = new Uint8Array(USES.length)
       this.#isRejected = true
@@ -149,13 +150,36 @@ class CompiledScript {
 }
 
 /**
+ * Fact: a newer V8 makes simple machine code for the busy functions of saved code while it reads it, before their first call. A breakpoint
+ * on a built-in function, as simulations set it, discards that machine code wrongly, and the first call then crashes the process.
+ * So V8 only interprets while it reads saved code. A worker thread cannot ask for that, and compiles the text.
+ */
+function compile(text: string, filename: string, cachedData: Buffer | undefined): import('node:vm').Script {
+  if (cachedData === undefined) return new vm.Script(text, { filename })
+  // If the flags have changed since the first script, V8 refuses the code.
+  if (!COMPILES_AHEAD || flagsOfV8() !== flags) return new vm.Script(text, { filename, cachedData })
+  if (!isMainThread()) return new vm.Script(text, { filename })
+  const compileAgain = interpretOnly()
+  try {
+    cachedData.write(flagsOfV8(), FLAGS_AT, 'hex')
+    return new vm.Script(text, { filename, cachedData })
+  } finally {
+    compileAgain()
+  }
+}
+
+function isMainThread(): boolean {
+  const threads: typeof import('node:worker_threads') = require('worker_threads')
+  return threads.isMainThread
+}
+
+/**
  * Lets V8 interpret the functions that it would compile to simple machine code, until the returned function is called. Compiled code says
  * which functions it did this to, and each later process would do it at their first call, which takes longer than the call.
  */
 function interpretOnly(): () => void {
-  const { isMainThread }: typeof import('node:worker_threads') = require('worker_threads')
   // The flag applies to all threads of the process.
-  if (!isMainThread) return () => undefined
+  if (!isMainThread()) return () => undefined
   const { setFlagsFromString }: typeof import('node:v8') = require('v8')
   const before = flagsOfV8()
   setFlagsFromString('--no-sparkplug')

@@ -68,6 +68,30 @@ test('the first five processes that run a node save the compiled code', () => {
   expect([1, 2, 3, 4, 5, 6].map(() => countsOf(start())[1])).toEqual([1, 2, 3, 4, 5, 5])
 })
 
+test('functions that were busy when the code was saved survive a breakpoint on a built-in function', () => {
+  const functions = Array.from({ length: 3000 }, (_, i) => `function f${i}(n) { return [n].map(each => each + ${i})[0] }`)
+  writeFileSync(join(folder, 'bundle/busy.cjs'), `module.exports = [${functions.join(',\n')}]`)
+  const program = (code: string) => `
+    const file = require('path').resolve('bundle/busy.cjs')
+    const script = new (require('./bin/compiled-script.js').CompiledScript)(file)
+    script.load()
+    const callAll = () => require(file).reduce((sum, f) => sum + f(1), 0)
+    ${code}`
+  const node = (code: string) => spawnSync(process.execPath, ['-e', program(code)], { cwd: folder, encoding: 'utf8' })
+  expect(node("for (let i = 0; i < 300; i++) callAll(); script.save('embedded')").status).toBe(0)
+  const later = node(`
+    const session = new (require('inspector').Session)()
+    session.connect()
+    session.post('Debugger.enable')
+    // V8 makes the machine code in another thread.
+    setTimeout(() => {
+      session.post('Runtime.evaluate', { expression: 'Date.now' }, (_, { result: { objectId } }) =>
+        session.post('Debugger.setBreakpointOnFunctionCall', { objectId, condition: 'false' }))
+      console.log(callAll())
+    }, 300)`)
+  expect([later.signal, later.stdout]).toEqual([null, '4501500\n'])
+})
+
 /** Runs code in a new process of the command line, and returns the saved code of a script. */
 function command(code: string, { isStart, script }: { readonly isStart: boolean; readonly script: string }): Buffer {
   const program = `const server = require('./bin/bundled.js').commandLine(${isStart}); ${code}`
