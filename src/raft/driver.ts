@@ -6,7 +6,7 @@ import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore } from './acknowledged-store.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
-import { isFollowed } from './core/leading.ts'
+import { majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
 import {
@@ -119,6 +119,8 @@ export class RaftDriver implements Quorum {
   #entriesSinceSnapshot = 0
   #bytesSinceSnapshot = 0
   #savingSnapshot: Promise<void> | undefined
+  /** The calls of `confirm` that wait, the oldest first. */
+  readonly #confirming: { readonly askedAt: number; readonly settle: (isConfirmed: boolean) => void }[] = []
   /** Settles `start` of a quorum of one. */
   #elected: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
 
@@ -176,9 +178,9 @@ export class RaftDriver implements Quorum {
   get votedFor(): number {
     return this.#state.votedFor
   }
-  /** Whether this node leads, and a majority of the voters has shown lately that it follows. */
-  get isFollowed(): boolean {
-    return isFollowed(this.#state, this.#env.clock.now())
+  /** The time for which no majority of the voters has shown that it follows this node; Infinity if this node does not lead. */
+  get unconfirmedMs(): number {
+    return Math.max(0, this.#env.clock.now() - majorityFollowedAt(this.#state))
   }
   /** The delay with which this node's timers and its leader's answers have come repeatedly, in milliseconds (src/env/lateness.ts). */
   get delayMs(): number {
@@ -270,6 +272,21 @@ export class RaftDriver implements Quorum {
     this.#step({ type: 'hinted', epoch: hint.epoch, leaderId: hint.leaderId, committedOffset: hint.committedOffset })
   }
 
+  /** Settles with true when a majority has followed this node after the call, and with false when this node does not lead. */
+  confirm(): Promise<boolean> {
+    if (!this.isLeader) return Promise.resolve(false)
+    return new Promise(settle => {
+      this.#confirming.push({ askedAt: this.#env.clock.now(), settle })
+      this.#step({ type: 'probe' })
+    })
+  }
+
+  #settleConfirming(): void {
+    const waiting = this.#confirming
+    while (waiting.length > 0 && (!this.isLeader || waiting[0]!.askedAt <= majorityFollowedAt(this.#state)))
+      waiting.shift()!.settle(this.isLeader)
+  }
+
   /** Passes the leadership to another voter. Does nothing if this node does not lead or is the only voter. */
   resign(): void {
     this.#step({ type: 'resign' })
@@ -332,6 +349,7 @@ export class RaftDriver implements Quorum {
         if (this.#isRunning()) this.#tellVoters()
       }
       this.#rememberAcknowledged()
+      this.#settleConfirming()
       if (this.#isRunning()) this.#maybeSnapshot()
     } catch (error) {
       this.#fail(error as Error)
@@ -564,6 +582,7 @@ export class RaftDriver implements Quorum {
   #stop(): void {
     this.#phase = 'stopped'
     this.#leadership = { epoch: this.epoch, leaderId: -1, isLeader: false }
+    this.#settleConfirming()
     this.#timer?.cancel()
     this.#proposals = []
     this.#proposedCount = 0

@@ -89,6 +89,8 @@ export type RaftEvent =
    * It says that `leaderId` leads `epoch` and that all entries before `committedOffset` are committed.
    */
   | { readonly type: 'hinted'; readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }
+  /** A leader makes the voters show soon that they still follow (`majorityFollowedAt` in core/leading.ts). */
+  | { readonly type: 'probe' }
   /** Gives up the leadership if this node leads. */
   | { readonly type: 'resign' }
 
@@ -138,7 +140,7 @@ export interface ReplicaProgress {
   lastFetchAt: number
   /** Time of our last answer to a fetch request, after which it can fetch again; -Infinity if there was none. */
   releasedAt: number
-  /** Time at which it was last known to follow us: that of the election, or of a fetch request that did not wait out a pause of ours. */
+  /** Time at which it was last known to follow us: that of the election, or of our last answer after which it fetched again. */
   followedAt: number
   lastCaughtUpAt: number
   /** How late its fetch requests came. */

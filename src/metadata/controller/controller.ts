@@ -20,6 +20,7 @@ import type { MetadataRecord } from '../image/records.ts'
 import { type FormatRange, type Release, rangeOf, THIS_RELEASE, writeRecord } from '../image/release.ts'
 import { ClockComparison } from './clocks.ts'
 import type { ControllerContext } from './context.ts'
+import type { HeartbeatAnswer, HeartbeatRequest } from './heartbeats.ts'
 import { LeaderBalance } from './leader-balance.ts'
 import { LimpWatch } from './limp-watch.ts'
 import {
@@ -32,6 +33,7 @@ import {
   operationsBy,
 } from './operations.ts'
 import { type Prober, SessionKeeper } from './session-keeper.ts'
+import { longestLeaseMs } from './sessions.ts'
 
 export type { Answer, ControllerOperations } from './operations.ts'
 
@@ -40,8 +42,10 @@ export interface ControllerOptions {
     describe(): QuorumDescription
     changeVoters(change: VoterChange): number | ChangeRefusal
     resign(): void
-    /** Missing: true. */
-    readonly isFollowed?: boolean
+    /** Missing: it always succeeds. */
+    confirm?(): Promise<boolean>
+    /** Missing: 0. */
+    readonly unconfirmedMs?: number
     /** Missing: 0. */
     readonly delayMs?: number
   }
@@ -139,7 +143,9 @@ export class Controller {
       'decide' in carriedOutBy
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
         : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never))
-    if (name === 'heartbeat') return carryOut().then(answer => this.#ifFollowed(answer))
+    if (name === 'heartbeat')
+      return carryOut().then(answer => this.#limitLease(answer as Answer<HeartbeatAnswer>, request as HeartbeatRequest))
+    if (name === 'confirmMetadata') return this.#confirmed(carryOut())
     const { diskSpace } = this.#options
     return needsDiskSpace === 'none' || diskSpace === undefined
       ? carryOut()
@@ -147,8 +153,22 @@ export class Controller {
   }
 
   /** The answer to a heartbeat is a lease. While a majority is silent there may be another controller, which would know nothing of it. */
-  #ifFollowed<T>(answer: T): T {
-    if (this.#options.quorum.isFollowed === false) throw new KafkaError(NOT_CONTROLLER)
+  #limitLease({ response, offset }: Answer<HeartbeatAnswer>, { brokerId }: HeartbeatRequest): Answer<HeartbeatAnswer> {
+    const { quorum, config } = this.#options
+    const longestMs = longestLeaseMs({
+      timeoutMs: config['broker.session.timeout.ms'],
+      fetchTimeoutMs: config['controller.quorum.fetch.timeout.ms'],
+      unconfirmedMs: quorum.unconfirmedMs ?? 0,
+      isOwnBroker: brokerId === quorum.nodeId,
+    })
+    if (longestMs === undefined) throw new KafkaError(NOT_CONTROLLER)
+    return { response: { ...response, leaseMs: Math.min(response.leaseMs, longestMs) }, offset }
+  }
+
+  /** Passes the answer on when it is certain that no other controller had decided anything before the request came. */
+  async #confirmed<T>(answering: Promise<T>): Promise<T> {
+    const [answer, isConfirmed] = await Promise.all([answering, this.#options.quorum.confirm?.()])
+    if (isConfirmed === false) throw new KafkaError(NOT_CONTROLLER)
     return answer
   }
 

@@ -54,6 +54,8 @@ export const HEARTBEAT = messages('heartbeat', {
   response: { errorCode: i16, isFenced: bool, isCaughtUp: bool, mayShutDown: bool, leaseMs: i64 },
 })
 
+export const CONFIRM_METADATA = messages('confirmMetadata', { request: {}, response: {} })
+
 export const RUIN_REPLICA = messages('ruinReplica', { request: { ...incarnation, topicId: uuid, partition: i32 }, response: error })
 
 export const REPORT_OLD_LEADER = messages('reportOldLeader', {

@@ -111,6 +111,11 @@ export const OPERATIONS = {
   deleteAcls: row(26, messagesOfApi(DeleteAcls), 'toDelete', decideDeleteAcls),
   alterClientQuotas: row(27, messagesOfApi(AlterClientQuotas), 'toChange', decideAlterClientQuotas),
   alterUserScramCredentials: row(29, messagesOfApi(AlterUserScramCredentials), 'toChange', decideAlterUserScramCredentials),
+  /**
+   * Decides nothing. The offset of the answer covers every change that any controller had committed before the request, whatever the
+   * clocks say. A controller of an older release answers UNSUPPORTED_VERSION.
+   */
+  confirmMetadata: row(30, messages.CONFIRM_METADATA, 'none', (_image, _request: Record<string, never>) => ({ records: [], response: {} })),
 } as const
 
 export type OperationName = keyof typeof OPERATIONS

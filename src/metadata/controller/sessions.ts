@@ -68,6 +68,24 @@ export function countSilence(sessions: Sessions, brokerId: number, silentMs: num
 }
 
 /**
+ * The time from now before which no later controller fences a broker for its silence. The voters elect another controller a fetch timeout
+ * after they last followed this one, at the earliest. That controller begins new sessions, and shortens the one of this node's broker
+ * (`countSilence`).
+ * @param o.unconfirmedMs  the time since a majority was last known to follow this controller
+ * @returns undefined when so little is left that the broker would only send heartbeats faster and faster
+ */
+export function longestLeaseMs(o: {
+  readonly timeoutMs: number
+  readonly fetchTimeoutMs: number
+  readonly unconfirmedMs: number
+  readonly isOwnBroker: boolean
+}): number | undefined {
+  const sessionMs = o.timeoutMs - (o.isOwnBroker ? Math.min(o.fetchTimeoutMs, o.timeoutMs / 2) : 0)
+  const leaseMs = Math.floor(o.fetchTimeoutMs - o.unconfirmedMs + sessionMs)
+  return leaseMs < o.timeoutMs / 8 ? undefined : leaseMs
+}
+
+/**
  * The serving brokers that were silent for too long, except `exempt`.
  * @param o.delayMs  the delay that repeats on this node
  */

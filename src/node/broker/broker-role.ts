@@ -159,6 +159,7 @@ async function openStorage(
     heartbeatIntervalMs: config['broker.heartbeat.interval.ms'],
     sessionTimeoutMs: config['broker.session.timeout.ms'],
     alone,
+    isOnController: quorum.isLeader,
     slept: () => quorum.resign(),
     waits: () => waits?.report() ?? [],
     fail,

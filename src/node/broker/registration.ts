@@ -1,7 +1,7 @@
 // The registration of a broker: it registers with the controller, sends heartbeats, is fenced and unfenced, and asks to stop.
 // Each answered heartbeat extends a lease. Only under this lease, the broker acknowledges records for the partitions that it leads. The
 // lease counts from the time when the heartbeat was sent, so it ends before the controller may give the partitions to another broker.
-// Only a lease from a controller that has lost its majority, and does not know it yet, may last longer. The in-sync set covers that case.
+// That holds for the next controller too, because a controller whose majority is silent gives shorter leases, and then none.
 // After the machine was suspended, the lease counts as ended until the next answer, because its monotonic clock stood still.
 // Source: KIP-631, kafka.server.BrokerLifecycleManager.
 // Difference from Kafka: a broker stops when the metadata log shows that another process has registered with its id.
@@ -32,6 +32,8 @@ export interface RegistrationOptions {
   readonly sessionTimeoutMs: number
   /** True if there is no other node. Then no heartbeats are sent, and the lease has no end. */
   readonly alone: boolean
+  /** Whether this node leads the metadata log at the start. Default: false. */
+  readonly isOnController?: boolean
   /** Called when the machine was suspended. Other nodes may have taken over this node's leaderships. */
   readonly slept?: () => void
   /** Called for each heartbeat, which carries the result. */
@@ -51,6 +53,7 @@ export class Registration {
   #leasedAt: ClockReading | undefined
   /** Shorter than the configured interval if the controller's session timeout requires it. */
   #heartbeatIntervalMs: number
+  #isOnController: boolean
   #wantsShutdown = false
   #isServing = false
   #served: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
@@ -64,13 +67,18 @@ export class Registration {
   constructor(env: Env, options: RegistrationOptions) {
     this.#env = env
     this.#o = options
+    this.#isOnController = options.isOnController === true
     this.#heartbeatIntervalMs = options.heartbeatIntervalMs
     this.#leaseUntil = options.alone ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
     options.publisher.subscribe({
       applied: changes => {
         if (changes.some(change => change.type === 'brokerChanged')) this.#check()
       },
-      leaderChanged: ({ leaderId }) => {
+      leaderChanged: ({ leaderId, isLeader }) => {
+        // The next controller may shorten the session of its predecessor's broker by half (`countSilence`).
+        if (this.#isOnController && !options.alone)
+          this.#leaseUntil = Math.min(this.#leaseUntil, env.clock.now() + options.sessionTimeoutMs / 2)
+        this.#isOnController = isLeader
         if (leaderId !== -1 && this.#timer !== undefined) void this.#beat()
       },
     })

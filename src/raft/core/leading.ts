@@ -78,10 +78,10 @@ export function onFetch(step: Step, fetch: Fetch): void {
   const verdict = compare(state, fetch)
   noteFetch(step, replica, fetchOffset)
   // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
-  if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = now
+  if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = replica.releasedAt
   if (verdict !== 'agrees') return void send(step, from, { ...answerTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
-  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark) {
+  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark || replica.releasedAt < state.probedAt) {
     replica.releasedAt = now
     answer(step, from, fetch)
   } else replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
@@ -168,11 +168,18 @@ export function silenceEndsAt(state: RaftState): number {
 }
 
 /**
- * Whether this node leads, and a majority has fetched within the configured time. A leader that was paused, or waits longer because its
- * machine is busy, may have been replaced without knowing it.
+ * The latest time at which this node is known to have been the only leader; -Infinity if it does not lead. A leader that is cut off, or
+ * was paused, may have been replaced since then without knowing it.
  */
-export function isFollowed(state: RaftState, now: number): boolean {
-  return state.role === 'leader' && now < timeOfMajority(state, ({ followedAt }) => followedAt) + longestSilenceMs(state)
+export function majorityFollowedAt(state: RaftState): number {
+  return state.role === 'leader' ? timeOfMajority(state, ({ followedAt }) => followedAt) : Number.NEGATIVE_INFINITY
+}
+
+/** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */
+export function probe(step: Step): void {
+  if (step.state.role !== 'leader' || isOnlyVoter(step.state)) return
+  step.state.probedAt = step.now
+  answerParked(step, Number.POSITIVE_INFINITY)
 }
 
 function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {

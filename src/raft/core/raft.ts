@@ -35,6 +35,7 @@ import {
   onFetchSnapshot,
   onFlushReport,
   onLeaderTick,
+  probe,
   refuseParked,
   resign,
   silenceEndsAt,
@@ -127,6 +128,8 @@ function handle(at: Step, event: RaftEvent): void {
       return void connected(at, event.nodeId)
     case 'hinted':
       return void onHint(at, event)
+    case 'probe':
+      return void probe(at)
     case 'resign':
       return void resign(at)
     default:

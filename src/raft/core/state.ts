@@ -100,6 +100,8 @@ export interface RaftState {
   announceAt: number
   /** Leader: time from which the silence of voters counts. */
   silenceCountsFrom: number
+  /** Leader: time of the last `probe` event. */
+  probedAt: number
 
   /** The content of the last `leaderChanged` effect. */
   announced: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
@@ -179,6 +181,7 @@ export function createRaft(o: RaftOptions): RaftState {
     replicas: new Map(),
     announceAt: Number.POSITIVE_INFINITY,
     silenceCountsFrom: 0,
+    probedAt: Number.NEGATIVE_INFINITY,
     announced: { epoch: -1, leaderId: -1, isLeader: false },
   }
 }

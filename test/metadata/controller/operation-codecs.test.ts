@@ -207,6 +207,7 @@ const EXAMPLES: Examples = {
   },
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },
   reportOldLeader: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7 }, response: refused },
+  confirmMetadata: { request: {}, response: {} },
   yieldLeadership: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7, successors: [] }, response: refused },
   registerBroker: {
     request: {

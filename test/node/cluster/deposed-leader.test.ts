@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
+import { sleep } from '../../../src/env/env.ts'
 import { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../../src/protocol/errors.ts'
 import { fetchFrom, RawClient } from '../test-node.ts'
 import { CLIENT_PORT, hostOf, withCluster } from './test-cluster.ts'
@@ -21,3 +22,23 @@ test('a leader that is cut off serves what it has, and does not call the offsets
     await kafka.close()
     client.close()
   }))
+
+describe.each([0, 130, 260, 390])('a controller is cut off after %d ms', afterMs => {
+  test.each(['its own broker', 'a broker on its side', 'its own broker, as it resigns'])('the lease of %s ends in time', who =>
+    withCluster(async cluster => {
+      const { nodeId: controllerId, quorum } = cluster.node(cluster.controllerId!)
+      const others = cluster.voters.filter(id => id !== controllerId)
+      const { nodeId, broker } = who === 'a broker on its side' ? await cluster.start(4) : cluster.node(controllerId)
+      await cluster.kafka.admin().createTopics([{ name: 't', assignments: [[nodeId, ...others]] }])
+      await sleep(cluster.clientEnv.clock, 1000 + afterMs)
+      if (who.endsWith('resigns')) {
+        quorum.resign()
+        await cluster.until('a successor stands', () => others.some(id => cluster.node(id).quorum.role === 'candidate'))
+      }
+      for (const id of new Set([controllerId, nodeId])) cluster.isolate(id, others)
+      await cluster.until('another broker leads', () => others.some(id => cluster.partition('t', 0, id)!.leader !== nodeId))
+      expect(broker.replicas.all().map(({ isLeaseOver }) => isLeaseOver)).toEqual([true])
+      cluster.heal()
+    }),
+  )
+})

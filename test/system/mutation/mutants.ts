@@ -484,8 +484,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a controller whose majority is silent gives leases for as long as it leads',
     file: 'src/metadata/controller/controller.ts',
-    text: 'quorum.isFollowed === false',
-    replacement: 'quorum.isFollowed === undefined',
+    text: 'unconfirmedMs: quorum.unconfirmedMs ?? 0',
+    replacement: 'unconfirmedMs: 0',
     caughtBy: 'test/node/cluster/busy-machine.test.ts',
   },
   {
