@@ -16,7 +16,7 @@ import { ENTRIES, entriesOf, RELEASES, releasedText } from './releases.ts'
 const USED_BY_PROGRAM = ['ottla', 'testing', 'simulation']
 /** Finds the names of exports, of members, and of the rows in a table of options. */
 const DECLARED = /(?<=[{;] readonly |^export (?:type )?\{ )\w+|\w+(?=: Option<)/gim
-/** Out of a program's reach: a simulation lacks `schemaRegistry`, and the last three are the fields of a row in a table of options. */
+/** Out of a program's reach: a simulation of 0.3.0 lacks `schemaRegistry`, and the last three are the fields of a row in a table of options. */
 const NOT_FOR_PROGRAMS = ['env', 'Env', 'prototype', 'schemaRegistry', 'presence', 'shape', 'byDefault']
 /** Long, because the compiler and a program with three nodes run beside other tests. */
 const TIMEOUT_MS = 120_000
@@ -50,13 +50,14 @@ describe.each(RELEASES)('release %s', release => {
         writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
         mkdirSync(join(folder, 'node_modules'))
         symlinkSync(ROOT, join(folder, 'node_modules/ottla'), 'junction')
+        symlinkSync(join(ROOT, 'node_modules/@electric-sql'), join(folder, 'node_modules/@electric-sql'), 'junction')
         const { stdout, stderr } = spawnSync(process.execPath, ['program.js'], {
           cwd: folder,
           encoding: 'utf8',
           timeout: TIMEOUT_MS - 10_000,
         })
         // A simulation prints its summary when the process ends.
-        expect((stdout + stderr).replace(/^each order is billed once.*\n/m, '')).toBe('the program is done\n')
+        expect((stdout + stderr).replace(/^each order is billed once.*\n/gm, '')).toBe('the program is done\n')
       } finally {
         rmSync(folder, { recursive: true, force: true })
       }

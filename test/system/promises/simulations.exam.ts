@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from '../compat/process.ts'
 import { ROOT } from '../compat/root.ts'
-import { RELEASES_FOLDER, releasesWith } from './releases.ts'
+import { RELEASES_FOLDER, releasedText, releasesWith } from './releases.ts'
 
 const FILES = ['simulation.mjs', 'simulation.mjs.failures.json', 'simulated-program.mjs']
+const PACKAGES = ['kafkajs', 'pg', '@electric-sql']
 const TIMEOUT_MS = 300_000
 
 test.each(releasesWith('simulation.mjs'))('the simulation tests of release %s pass', { timeout: TIMEOUT_MS }, async release => {
@@ -17,8 +18,9 @@ test.each(releasesWith('simulation.mjs'))('the simulation tests of release %s pa
   for (const file of FILES) cpSync(join(RELEASES_FOLDER, release, file), join(cwd, file))
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(ROOT, join(cwd, 'node_modules/ottla'), 'junction')
-  symlinkSync(join(ROOT, 'node_modules/kafkajs'), join(cwd, 'node_modules/kafkajs'), 'junction')
+  for (const name of PACKAGES) symlinkSync(join(ROOT, 'node_modules', name), join(cwd, 'node_modules', name), 'junction')
   const { stdout, stderr } = await run(process.execPath, ['--test-reporter=tap', 'simulation.mjs'], { cwd, timeoutMs: TIMEOUT_MS })
-  expect(String(stdout)).toMatch(/^# pass 3\n# fail 0$/m)
+  const testCount = releasedText(release, 'simulation.mjs').match(/^simulationTest\(/gm)!.length
+  expect(String(stdout)).toContain(`\n# pass ${testCount}\n# fail 0\n`)
   expect(`${stdout}${stderr}`).not.toContain('did not happen')
 })
