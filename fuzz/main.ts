@@ -1,7 +1,7 @@
 // One process of `npm run sim` (test/fuzz/run.ts):
 // [--cluster | --limping] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M]
 // [--only-troubles 2,5]
-// A seed simulates a single broker; with --cluster a cluster of one to five nodes; with --limping a cluster whose disks and links limp.
+// A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp.
 // --transactions passes over the seeds without transactions.
 // Every K-th seed runs twice (default: each) and must give the same result both times.
 // The output has the failures with the command that repeats them, and names the fewest faults that cause each, unless --bail is given.
@@ -16,7 +16,7 @@ import { type SimulationResult, simulate } from './simulation.ts'
 import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
 
 const USAGE =
-  'npm run sim -- [--cluster | --limping] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions]'
+  'npm run sim -- [--cluster | --limping] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
 
 /** The plans of seeds, by the argument that chooses them. */
 const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf } as const
@@ -60,6 +60,7 @@ function parseArguments(words: readonly string[]): Arguments {
     else if (word === '--steady-leases') steady = { ...steady, leases: true }
     else if (word === '--steady-storage') steady = { ...steady, storage: true }
     else if (word === '--steady-transactions') steady = { ...steady, transactions: true }
+    else if (word === '--steady-layout') steady = { ...steady, layout: true }
     else if (word === '--only-troubles') onlyTroubles = listOf(word, words[++i])
     else if (word === '--twice') twice = numberOf(word, words[++i])
     else if (word === '--seeds') [first, last] = pairOf(word, /^(\d+)\.\.(\d+)$/, words[++i])

@@ -98,9 +98,12 @@ export interface Plan {
    */
   readonly isAlone: boolean
   readonly world: Partial<WorldOptions>
-  /** Number of nodes, with ids from 1 on. The first ones are voters. */
+  /** Number of brokers, with ids from 1 on. */
   readonly nodes: number
+  /** Number of brokers that vote: the first ones. */
   readonly voters: number
+  /** Number of further nodes that vote and are no brokers. Their ids follow those of the brokers. Default: 0. */
+  readonly controllers?: number
   /** True if the data directories are prepared before the first start. Otherwise the nodes find each other. */
   readonly prepared: boolean
   /** Configuration of every node. */
@@ -185,6 +188,8 @@ export interface Steady {
   readonly storage?: boolean
   /** Without transactions. */
   readonly transactions?: boolean
+  /** Without separate controllers. */
+  readonly layout?: boolean
 }
 
 /** Share of the seeds of a single broker that have transactions. */

@@ -103,7 +103,7 @@ export async function simulate(seed: number, plan: Plan, options: SimulationOpti
       ...(simulation.transactions?.anomalies() ?? []),
     ],
     failures: simulation.failures,
-    lines: simulation.nodes.flatMap(({ name, host }) => host.lines.slice(-LINES / plan.nodes).map(line => `${name} ${line}`)),
+    lines: simulation.nodes.flatMap(({ name, host }) => host.lines.slice(-LINES / simulation.nodes.length).map(line => `${name} ${line}`)),
   }
 }
 
@@ -170,8 +170,8 @@ class Simulation {
     const votersChange = plan.quorum !== 'as it is'
     const properties = { ...BUSY_MAINTENANCE, 'broker.demotion.enable': 'true', ...plan.properties }
     const nameOf = (id: number) => (plan.isAlone ? BROKER : hostOf(id))
-    const { nodes, voters } = plan
-    this.#cluster = new SimulatedCluster(world, { nodes, voters, nameOf, votersChange, properties, release, fail, onPowerCut })
+    const layout = { nodes: plan.nodes, voters: plan.voters, controllers: plan.controllers ?? 0 }
+    this.#cluster = new SimulatedCluster(world, { ...layout, nameOf, votersChange, properties, release, fail, onPowerCut })
     this.nodes = this.#cluster.nodes
     this.#invariants = new ClusterInvariants(this.nodes, {
       ...plan,
@@ -294,7 +294,7 @@ class Simulation {
 
   async #prepare(): Promise<void> {
     const newId = () => uuidFromBytes(this.#random.bytes(16))
-    const voters = this.nodes.slice(0, this.#plan.voters).map(({ id: nodeId }) => ({ nodeId, directoryId: newId() }))
+    const voters = this.nodes.filter(node => node.isFirstVoter).map(({ id: nodeId }) => ({ nodeId, directoryId: newId() }))
     const clusterId = newId()
     for (const node of this.nodes) await node.prepare({ clusterId, voters })
   }
@@ -313,7 +313,8 @@ class Simulation {
       newest: () => this.#invariants.newest,
       fail: (reason: string) => this.#fail(reason),
     }
-    for (const node of this.nodes) this.#take(`offsets of ${node.name}`, readOffsets(this.#world.env('readers'), { ...options, node }))
+    for (const node of this.#cluster.brokerNodes)
+      this.#take(`offsets of ${node.name}`, readOffsets(this.#world.env('readers'), { ...options, node }))
   }
 
   #changeQuorum(admin: Env): Promise<void> {
@@ -369,9 +370,9 @@ class Simulation {
     }
     const featureUpdates = [{ feature: OTTLA_VERSION, maxVersionLevel: NEXT_LEVEL, allowDowngrade: false, upgradeType: 1 }]
     for (let asked = 0; ; asked++) {
-      const { node } = this.nodes[asked % this.nodes.length]!
+      const { broker } = this.#cluster.brokerNodes[asked % this.#plan.nodes]!
       // A disk may fail once more, so that its node restarts.
-      const answer = await node?.broker.controller
+      const answer = await broker?.controller
         .updateFeatures({ timeoutMs: HEAL_MS, featureUpdates, validateOnly: false })
         .catch(() => undefined)
       if (answer?.response.errorCode === NONE) break

@@ -77,7 +77,7 @@ async function writesOver({ clock }: Env, nodes: readonly ClusterNode[]): Promis
 /** Names of the partitions that have acknowledged records after the backup. There are none while an internal topic is the same as in it. */
 function grownPartitions(nodes: readonly ClusterNode[], copied: Offsets): ReadonlySet<string> {
   const grown = new Set<string>()
-  for (const { topic, topicId, partition, leader } of nodes.flatMap(({ node }) => [...(node?.broker.replicas.all() ?? [])])) {
+  for (const { topic, topicId, partition, leader } of nodes.flatMap(({ broker }) => [...(broker?.replicas.all() ?? [])])) {
     if (leader === undefined) continue
     if (leader.highWatermark > (copied.get(`${topicId} ${partition}`) ?? 0)) grown.add(`${topic}-${partition}`)
     else if (topic.startsWith('__')) return new Set()
@@ -90,16 +90,14 @@ function isRemembered(copied: Offsets, before: Offsets, now: Offsets): boolean {
   return [...now].every(([key, offset]) => offset <= (copied.get(key) ?? 0) || (before.get(key) ?? 0) > (copied.get(key) ?? 0))
 }
 
-function logEndOffsets({ node }: ClusterNode): Offsets {
-  return new Map(
-    [...(node?.broker.replicas.all() ?? [])].map(({ topicId, partition, log }) => [`${topicId} ${partition}`, log.logEndOffset]),
-  )
+function logEndOffsets({ broker }: ClusterNode): Offsets {
+  return new Map([...(broker?.replicas.all() ?? [])].map(({ topicId, partition, log }) => [`${topicId} ${partition}`, log.logEndOffset]))
 }
 
 function highWatermarks(nodes: readonly ClusterNode[]): Offsets {
   const offsets = new Map<string, number>()
-  for (const { node } of nodes)
-    for (const { topicId, partition, leader } of node?.broker.replicas.all() ?? [])
+  for (const { broker } of nodes)
+    for (const { topicId, partition, leader } of broker?.replicas.all() ?? [])
       if (leader !== undefined) offsets.set(`${topicId} ${partition}`, leader.highWatermark)
   return offsets
 }

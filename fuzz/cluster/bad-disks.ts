@@ -46,7 +46,7 @@ const KINDS: readonly Kind[] = [
 /** Damages one disk. Must be called while there are no other faults. */
 export async function damageDisk(env: Env, stage: Stage, { nodes, random, whatIsMissing, done }: QuorumWork): Promise<void> {
   const victim = random.pick(nodes)
-  const hasOtherCopies = stage.topics.every(isHeldByTwo) && canSpare(victim)
+  const hasOtherCopies = victim.isBroker && stage.topics.every(isHeldByTwo) && canSpare(victim)
   const kind = random.pick(KINDS.filter(({ isInLog }) => hasOtherCopies || !isInLog))
   const { storage } = victim.host
   const damage = kind.prepare({ storage, directory: victim.directory, random, topics: stage.topics.map(({ name }) => name) })

@@ -40,12 +40,24 @@ const TRANSACTIONS_SHARE = 0.3
 /** Returns the plan of a seed for a whole cluster. */
 export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
   const world = new SimWorld(seed)
-  const drawn = drawPlan(world.stream('plan'))
+  const combined = drawPlan(world.stream('plan'))
+  const drawn = steady.layout === true ? combined : withLayout(world.stream('layout'), combined)
   const plan = steady.storage === true ? drawn : withTriedStorage(world.stream('tried storage'), drawn)
   const leased = steady.leases === true ? plan : withLostLeases(world.stream('leases'), plan)
   const troubled = () => withPartitionTroubles(world.stream('partition'), withSlowNetwork(leased))
   const tried = steady.storage === true ? leased : withBadDisks(world.stream('bad disk count'), troubled())
   return steady.transactions === true ? tried : withTransactions(world.stream('transactions'), tried, TRANSACTIONS_SHARE)
+}
+
+/**
+ * Gives separate controllers to a third of the plans. In a few of them, some brokers vote too.
+ * @param random  a separate stream, so that the rest of a seed's plan stays the same
+ */
+export function withLayout(random: SeededRandom, plan: Plan): Plan {
+  if (!random.chance(1 / 3)) return plan
+  const controllers = random.pick([1, 3, 3, 3])
+  const voters = controllers === 1 && plan.nodes > 2 && random.chance(0.4) ? 2 : 0
+  return { ...plan, controllers, voters }
 }
 
 /** With a slow network, later batches are on their way when the producer learns that an earlier one was refused. */

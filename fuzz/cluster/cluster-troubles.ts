@@ -171,7 +171,7 @@ export class ClusterTroubles {
   }
 }
 
-function leads({ node }: ClusterNode): boolean {
-  for (const { leader, topic } of node?.broker.replicas.all() ?? []) if (leader !== undefined && topic === 'topic-0') return true
+function leads({ broker }: ClusterNode): boolean {
+  for (const { leader, topic } of broker?.replicas.all() ?? []) if (leader !== undefined && topic === 'topic-0') return true
   return false
 }

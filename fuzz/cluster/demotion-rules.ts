@@ -54,10 +54,10 @@ export class DemotionRules {
       const ms = this.#o.healthyForMs(id)
       if (ms > BACK_WITHIN_MS) this.#o.fail(`broker ${id} is still demoted ${Math.round(ms)} ms after it has healed`)
     }
-    const node = host && this.#byHost.get(host)?.node
+    const { node, broker } = (host && this.#byHost.get(host)) ?? {}
     if (node === undefined) return
     if (!this.#subscribed.has(node)) this.#subscribe(node)
-    for (const { leader, topicId, partition } of node.broker.replicas.all()) {
+    for (const { leader, topicId, partition } of broker?.replicas.all() ?? []) {
       if (leader?.proposedIsr === undefined) continue
       const { isr, proposedIsr, partitionEpoch } = leader
       for (const id of isr) if (!proposedIsr.includes(id)) this.#lagging.add(keyOf(topicId, { partition, partitionEpoch }, id))

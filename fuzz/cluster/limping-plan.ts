@@ -5,7 +5,7 @@ import type { SeededRandom } from '../../src/env/virtual/random.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
 import { drawGroup, type Plan, type TopicPlan, type Trouble } from '../plan.ts'
 import { withTransactions } from '../transactions/transactions-plan.ts'
-import { drawAim, drawPlan, drawTrouble } from './cluster-plan.ts'
+import { drawAim, drawPlan, drawTrouble, withLayout } from './cluster-plan.ts'
 
 const FLUSH_MS = [0.3, 5] as const
 /** Share of the seeds that have transactions. */
@@ -47,7 +47,7 @@ export function limpingPlanOf(seed: number): Plan {
     troubles: [...first, ...further],
     demotionsEnd: random.pick(['term', 'term', 'restart', 'setting']),
   }
-  return withTransactions(world.stream('transactions'), plan, TRANSACTIONS_SHARE)
+  return withTransactions(world.stream('transactions'), withLayout(world.stream('layout'), plan), TRANSACTIONS_SHARE)
 }
 
 /** Most topics flush before they acknowledge: the others do not wait for a slow disk. */

@@ -70,7 +70,7 @@ async function handOver(scene: Scene, topic: string, to: number): Promise<void> 
 
 function findLeader({ nodes }: Scene, topic: string): { leader: ClusterNode; state: PartitionImage } | undefined {
   for (const leader of nodes) {
-    const state = leader.serves ? leader.node!.broker.image.topics.get(topic)?.partitions[0] : undefined
+    const state = leader.serves ? leader.node!.image.topics.get(topic)?.partitions[0] : undefined
     if (state?.leader === leader.id) return { leader, state }
   }
   return undefined

@@ -72,8 +72,7 @@ export function isHeldByTwo({ flushesFirst, configs }: TopicPlan): boolean {
 /** True if the cluster has enough other voters and replicas to lose this node's disk. */
 export function canSpare({ node }: ClusterNode): boolean {
   if (node!.quorum.voters.length < 3) return false
-  for (const { partitions } of node!.broker.image.topics.values())
-    for (const { replicas } of partitions) if (replicas.length < 2) return false
+  for (const { partitions } of node!.image.topics.values()) for (const { replicas } of partitions) if (replicas.length < 2) return false
   return true
 }
 

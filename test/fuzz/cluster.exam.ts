@@ -14,11 +14,11 @@ const NOTED = readFileSync(new URL('cluster-seeds.txt', import.meta.url), 'utf8'
 
 describe('a cluster with faults keeps its guarantees', () => {
   test.each([
-    ...NOTED.map(seed => ({ seed, steady: { storage: true, transactions: true } })),
+    ...NOTED.map(seed => ({ seed, steady: { storage: true, transactions: true, layout: true } })),
     // 22023: a restored backup led first, and only a replica that was being added compared its log.
     // 23190: a leader was taken for an old copy, the eligible replica then lacked records too, and the partition stayed without a leader.
     // 24519: a transaction coordinator decided a refused request again and again, and its node stood still.
-    ...[1, 2, 3, 4, 22023, 23190, 24519].map(seed => ({ seed, steady: {} })),
+    ...[1, 2, 3, 4, 22023, 23190, 24519].map(seed => ({ seed, steady: { layout: true } })),
   ])(
     'seed $seed $steady',
     async ({ seed, steady }) => {
@@ -40,7 +40,7 @@ describe('a cluster with faults keeps its guarantees', () => {
 
 /** Three nodes with one slow producer, and only these faults. */
 function three(seed: number, ...troubles: Trouble[]): Plan {
-  const drawn = clusterPlanOf(seed, { transactions: true })
+  const drawn = clusterPlanOf(seed, { transactions: true, layout: true })
   return {
     ...drawn,
     nodes: 3,

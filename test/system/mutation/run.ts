@@ -74,13 +74,13 @@ class Copy {
    */
   failingSeed(count: number, { simulation, known }: { readonly simulation: string; readonly known: readonly number[] }): number | 'late' {
     this.#run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json'], CHECK_MS)
-    for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation) === seed) return seed
+    for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation, ['--steady-layout']) === seed) return seed
     return this.#failingSeedIn(1, count, simulation)
   }
 
-  #failingSeedIn(first: number, last: number, simulation: string): number | 'late' {
+  #failingSeedIn(first: number, last: number, simulation: string, steady: readonly string[] = []): number | 'late' {
     const [script, ...args] = SIMULATIONS[simulation]!
-    const { status, output } = this.#run(script, [...args, '--seeds', `${first}..${last}`, '--bail'], SEEDS_MS)
+    const { status, output } = this.#run(script, [...args, ...steady, '--seeds', `${first}..${last}`, '--bail'], SEEDS_MS)
     if (status === 0) return 0
     const seed = /^seed (\d+) failed/m.exec(output)?.[1]
     if (seed === undefined && status !== null) throw new Error(`The seeds could not be played (status ${status}):\n${output.slice(-2000)}`)

@@ -6,10 +6,12 @@ import { assert } from '../../../util/assert.ts'
 import { applyHostFault, type Fault } from './faults.ts'
 import { CLIENT_PORT, ClusterNode, type ClusterNodeOptions, hostOf } from './node.ts'
 
-export interface SimulatedClusterOptions extends Omit<ClusterNodeOptions, 'world' | 'id' | 'name' | 'voters'> {
-  /** Number of nodes, with ids from 1 on. */
+export interface SimulatedClusterOptions extends Omit<ClusterNodeOptions, 'world' | 'id' | 'name' | 'voters' | 'controllers'> {
+  /** Number of brokers, with ids from 1 on. */
   readonly nodes: number
-  /** The first nodes are voters. Default: all. */
+  /** Number of further nodes that are controllers and no brokers. Their ids follow those of the brokers, and they vote. Default: 0. */
+  readonly controllers?: number
+  /** The first brokers are voters. Default: all, or none if there are separate controllers. */
   readonly voters?: number
   /** Name of a node's host. Default: `node-1` and so on; only a single node may have another name. */
   readonly nameOf?: (id: number) => string
@@ -17,18 +19,23 @@ export interface SimulatedClusterOptions extends Omit<ClusterNodeOptions, 'world
 
 export class SimulatedCluster {
   readonly world: SimWorld
+  /** All nodes by id: the brokers, then the separate controllers. */
   readonly nodes: readonly ClusterNode[]
+  readonly brokerNodes: readonly ClusterNode[]
 
   /** The nodes do not run yet. */
-  constructor(world: SimWorld, { nodes, voters = nodes, nameOf = hostOf, ...shared }: SimulatedClusterOptions) {
-    const ids = Array.from({ length: nodes }, (_, index) => index + 1)
+  constructor(world: SimWorld, options: SimulatedClusterOptions) {
+    const { nodes, controllers = 0, voters = controllers > 0 ? 0 : nodes, nameOf = hostOf, ...shared } = options
+    const ids = Array.from({ length: nodes + controllers }, (_, index) => index + 1)
+    const roles = { controllers: ids.slice(nodes), voters: [...ids.slice(0, voters), ...ids.slice(nodes)] }
     this.world = world
-    this.nodes = ids.map(id => new ClusterNode({ ...shared, world, id, name: nameOf(id), voters: ids.slice(0, voters) }))
+    this.nodes = ids.map(id => new ClusterNode({ ...shared, ...roles, world, id, name: nameOf(id) }))
+    this.brokerNodes = this.nodes.slice(0, nodes)
   }
 
   /** The addresses for clients, as `host:port`. */
   get brokers(): string[] {
-    return this.nodes.map(({ name }) => `${name}:${CLIENT_PORT}`)
+    return this.brokerNodes.map(({ name }) => `${name}:${CLIENT_PORT}`)
   }
 
   /** Starts all nodes. Resolves when they serve, if the world runs. */
@@ -79,10 +86,10 @@ export class SimulatedCluster {
   whatIsMissing(excused: readonly number[] = []): string {
     const down = this.nodes.filter(node => !node.serves).map(({ id }) => id)
     if (down.length > 0) return `nodes ${down.join(', ')} do not serve`
-    const offset = Math.max(...this.nodes.map(({ node }) => node!.broker.image.offset))
-    const behind = this.nodes.filter(({ node }) => node!.broker.image.offset < offset).map(({ id }) => id)
+    const offset = Math.max(...this.nodes.map(({ node }) => node!.image.offset))
+    const behind = this.nodes.filter(({ node }) => node!.image.offset < offset).map(({ id }) => id)
     if (behind.length > 0) return `nodes ${behind.join(', ')} have not applied all up to ${offset}`
-    const { image } = this.nodes[0]!.node!.broker
+    const { image } = this.nodes[0]!.node!
     const fenced = [...image.brokers].filter(([, { fenced }]) => fenced).map(([id]) => id)
     if (fenced.length > 0) return `brokers ${fenced.join(', ')} are fenced`
     for (const { name, partitions } of image.topics.values()) {

@@ -8,6 +8,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadat
 import { encodeRecord } from '../../../metadata/image/records.ts'
 import { formatLevel } from '../../../metadata/image/release.ts'
 import { recordsOf } from '../../../metadata/image/snapshot.ts'
+import type { Node } from '../../../node/node.ts'
 import type { LocalReplica } from '../../../replication/local-replica.ts'
 import { AssertionError } from '../../../util/assert.ts'
 import { crc32c } from '../../../util/crc32c.ts'
@@ -55,11 +56,11 @@ export class ClusterInvariants {
   readonly #damages: boolean
   readonly #watched: readonly Watched[]
   readonly #byHost: ReadonlyMap<SimHost, Watched>
-  /** Hash of the metadata image at each offset, with the first broker that reached it. */
-  readonly #images = new Map<number, { readonly hash: number; readonly broker: number }>()
+  /** Hash of the metadata image at each offset, with the first node that reached it. */
+  readonly #images = new Map<number, { readonly hash: number; readonly nodeId: number }>()
   /** Node id of the controller, by raft epoch. */
   readonly #controllers = new Map<number, number>()
-  /** The newest image that any broker has applied. */
+  /** The newest image that any node has applied. */
   #newest: MetadataImage | undefined
   /**
    * Highest high watermark by topic id and partition, for topics that flush before they acknowledge.
@@ -100,13 +101,15 @@ export class ClusterInvariants {
       watched.directory = node.directory
       watched.invariants = this.#ofNewDisk()
     }
-    const { broker } = node.node
+    const { image } = node.node
     this.#checkController(node)
-    if (watched.processNumber !== node.processNumber || watched.imageOffset !== broker.image.offset) {
+    if (watched.processNumber !== node.processNumber || watched.imageOffset !== image.offset) {
       watched.processNumber = node.processNumber
-      watched.imageOffset = broker.image.offset
-      this.#checkImage(broker)
+      watched.imageOffset = image.offset
+      this.#checkImage(node.node)
     }
+    const { broker } = node
+    if (broker === undefined) return
     watched.invariants.check(broker, node.processNumber)
     for (const replica of broker.replicas.all()) this.#checkLeader(broker, replica)
   }
@@ -119,13 +122,13 @@ export class ClusterInvariants {
     else if (before !== nodeId) broken(`nodes ${before} and ${nodeId} both lead the metadata log in epoch ${quorum.epoch}`)
   }
 
-  #checkImage({ image, nodeId }: Broker): void {
+  #checkImage({ image, nodeId }: Node): void {
     const hash = hashOf(image)
     const before = this.#images.get(image.offset)
     if (before !== undefined && before.hash !== hash)
-      broken(`brokers ${before.broker} and ${nodeId} have applied different things up to offset ${image.offset}`)
+      broken(`nodes ${before.nodeId} and ${nodeId} have applied different things up to offset ${image.offset}`)
     if (before !== undefined) return
-    this.#images.set(image.offset, { hash, broker: nodeId })
+    this.#images.set(image.offset, { hash, nodeId })
     for (const topic of image.topics.values()) for (const state of topic.partitions) checkPartition(topic, state)
     if (this.#newest === undefined || image.offset > this.#newest.offset) this.#newest = image
   }
@@ -160,8 +163,8 @@ export class ClusterInvariants {
   /** Checks that all in-sync replicas have the same bytes up to the high watermark, on running and stopped nodes. */
   checkLogs(): void {
     for (const { node } of this.#watched) {
-      if (node.node === undefined || node.closing) continue
-      for (const replica of node.node.broker.replicas.all()) {
+      if (node.broker === undefined || node.closing) continue
+      for (const replica of node.broker.replicas.all()) {
         if (replica.leader !== undefined) this.#compare(node, replica, replica.leader.highWatermark)
       }
     }
@@ -170,7 +173,7 @@ export class ClusterInvariants {
   /** Checks that all replicas have all records. */
   checkWhole(): void {
     for (const { node } of this.#watched) {
-      for (const replica of node.node?.broker.replicas.all() ?? []) {
+      for (const replica of node.broker?.replicas.all() ?? []) {
         if (replica.leader !== undefined) this.#compare(node, replica, replica.log.logEndOffset)
       }
     }
@@ -233,9 +236,8 @@ function diskOf({ host: { storage }, directory }: ClusterNode) {
   return { storage, directory }
 }
 
-function findReplica({ node }: ClusterNode, topicId: string, partition: number): LocalReplica | undefined {
-  for (const replica of node?.broker.replicas.all() ?? [])
-    if (replica.topicId === topicId && replica.partition === partition) return replica
+function findReplica({ broker }: ClusterNode, topicId: string, partition: number): LocalReplica | undefined {
+  for (const replica of broker?.replicas.all() ?? []) if (replica.topicId === topicId && replica.partition === partition) return replica
   return undefined
 }
 

@@ -1,5 +1,6 @@
 // One node of a simulation: it can be started, killed and closed, and started again with the data on its disk.
 
+import type { Broker } from '../../../broker/broker.ts'
 import type { Interceptor } from '../../../broker/handler.ts'
 import type { OpenArchive } from '../../../broker/maintenance/archive.ts'
 import { type Config, parseConfig } from '../../../config/config.ts'
@@ -34,6 +35,8 @@ export interface ClusterNodeOptions {
   readonly voterHostOf?: (id: number) => string
   /** Node ids in ascending order. */
   readonly voters: readonly number[]
+  /** Ids of the voters that are no brokers. Default: none. */
+  readonly controllers?: readonly number[]
   /** True if the voters change during the run. Default: false. */
   readonly votersChange?: boolean
   readonly properties?: Readonly<Record<string, string>>
@@ -52,6 +55,10 @@ export interface ClusterNodeOptions {
 export class ClusterNode {
   readonly id: number
   readonly name: string
+  /** False for a separate controller. */
+  readonly isBroker: boolean
+  /** True if the node is a voter when the cluster forms. `node.quorum.voters` has those of now. */
+  readonly isFirstVoter: boolean
   #o: ClusterNodeOptions
   #config: Config
   #node: Node | undefined
@@ -79,6 +86,8 @@ export class ClusterNode {
   constructor(o: ClusterNodeOptions) {
     this.id = o.id
     this.name = o.name
+    this.isBroker = o.controllers?.includes(o.id) !== true
+    this.isFirstVoter = o.voters.includes(o.id)
     this.#o = o
     this.#config = configOf(o)
   }
@@ -90,6 +99,11 @@ export class ClusterNode {
   /** Undefined while the node is down or starting. */
   get node(): Node | undefined {
     return this.#node
+  }
+
+  /** Undefined while the node is down or starting, and for a separate controller. */
+  get broker(): Broker | undefined {
+    return this.isBroker ? this.#node?.broker : undefined
   }
 
   get closing(): boolean {
@@ -213,7 +227,8 @@ export class ClusterNode {
 
   /** Replaces the disk with an empty one and starts the node again. */
   replaceDisk(downMs: number): void {
-    this.lostDirectoryId = this.#node?.broker.image.brokers.get(this.id)?.directoryId
+    const voter = this.#node?.quorum.voters.find(({ nodeId }) => nodeId === this.id)
+    this.lostDirectoryId = (this.#node?.image.brokers.get(this.id) ?? voter)?.directoryId
     this.kill({ power: true, silent: false, downMs })
     this.directory = `/data-${this.processNumber}`
   }
@@ -272,7 +287,7 @@ export class ClusterNode {
   #stopped(processNumber: number, reason: string): void {
     if (this.processNumber !== processNumber || !this.host.running) return
     if (this.#expectedDownMs !== undefined) this.kill({ power: true, silent: false, downMs: this.#expectedDownMs })
-    else if ((this.#o.voters.length > 1 && isForWantOfOthers(reason)) || this.#foundNoSpace(processNumber, reason))
+    else if ((hasOthers(this.#o) && isForWantOfOthers(reason)) || this.#foundNoSpace(processNumber, reason))
       this.kill({ power: false, silent: false, downMs: AGAIN_MS })
     else this.#o.fail(`${this.name}: ${reason}`)
   }
@@ -289,10 +304,13 @@ export class ClusterNode {
 function configOf(o: ClusterNodeOptions): Config {
   const voters = o.voters.map(id => `${id}@${(o.voterHostOf ?? hostOf)(id)}:${INTERNAL_PORT}`).join(',')
   const isVoter = o.voters.includes(o.id)
+  const { controllers = [] } = o
+  const isBroker = !controllers.includes(o.id)
+  const mayVote = isVoter || (o.votersChange && controllers.length === 0)
   return parseConfig({
     'node.id': String(o.id),
-    listeners: `PLAINTEXT://${o.name}:${CLIENT_PORT}`,
-    ...(o.voters.length === 1
+    ...(isBroker ? { listeners: `PLAINTEXT://${o.name}:${CLIENT_PORT}` } : { 'process.roles': 'controller' }),
+    ...(!hasOthers(o)
       ? {}
       : {
           ...(isVoter || !o.votersChange
@@ -302,9 +320,13 @@ function configOf(o: ClusterNodeOptions): Config {
           'internal.port': String(INTERNAL_PORT),
           'cluster.secret': SECRET,
         }),
-    ...(isVoter || o.votersChange ? {} : { 'process.roles': 'broker' }),
+    ...(mayVote ? {} : { 'process.roles': 'broker' }),
     ...o.properties,
   })
+}
+
+function hasOthers({ voters, controllers = [] }: ClusterNodeOptions): boolean {
+  return voters.length > 1 || controllers.length > 0
 }
 
 /**
