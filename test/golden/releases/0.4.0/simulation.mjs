@@ -1,4 +1,4 @@
-// A simulation test of a correct program, as it could be written for 0.4.0. The file of failed runs beside it has the steps that 0.4.0 added.
+// A simulation test of a correct program, as it could be written for 0.4.0. Its file of failed runs has the steps that 0.4.0 added.
 import { simulationTest } from 'ottla/simulation'
 
 const IDS = [1, 2, 3, 4, 5, 6]
