@@ -48,7 +48,7 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
       isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
     })
-    return groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id })
+    return groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id, softwareName: context.session.software?.name })
   },
   failed: (_request, refusal) => refusedHeartbeat(refusal),
 })

@@ -16,7 +16,7 @@ import type { Heartbeat, ListedGroup } from './assigned-groups.ts'
 import type { ConsumerSettings } from './consumer/types.ts'
 import { isGone } from './existing-partitions.ts'
 import { IdleGroups } from './idle-groups.ts'
-import { Pace } from './pace.ts'
+import { mayTimeOut, Pace } from './pace.ts'
 import { OFFSETS_TOPIC } from './records.ts'
 import { Shard, type ShardSettings } from './shard.ts'
 import type { StreamsSettings } from './streams/group.ts'
@@ -120,8 +120,13 @@ export class GroupCoordinator {
   /**
    * Gives the answer to a heartbeat the time until the next one (pace.ts). The configured interval stays if somebody has set it.
    * @param o.askedAt  when the shard was asked, as `Clock.now`
+   * @param o.softwareName  only for the consumer protocol: the client's name in ApiVersions
    */
-  paced<T extends HeartbeatAnswer>({ kind, body }: Heartbeat, answer: T, o: { askedAt: number; connectionId: number }): T {
+  paced<T extends HeartbeatAnswer>(
+    { kind, body }: Heartbeat,
+    answer: T,
+    o: { askedAt: number; connectionId: number; softwareName?: string | undefined },
+  ): T {
     const { groupId, memberId, memberEpoch } = body
     if (memberEpoch < 0) this.#pace.left(body)
     if (memberEpoch < 0 || answer.errorCode !== NONE || this.#keepsInterval(kind, groupId)) return answer
@@ -137,7 +142,9 @@ export class GroupCoordinator {
       answeredAt: this.#clock.now(),
       configuredMs: answer.heartbeatIntervalMs,
     }
-    return { ...answer, heartbeatIntervalMs: this.#pace.next(beat) }
+    // Every member is noted, for `mayHaveMissedAnswer`.
+    const heartbeatIntervalMs = this.#pace.next(beat)
+    return mayTimeOut(o.softwareName) ? answer : { ...answer, heartbeatIntervalMs }
   }
 
   /** Whether a member with a short interval has come on a new connection, and so may have missed its last answer. */

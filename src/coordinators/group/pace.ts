@@ -2,8 +2,9 @@
 // answers to their heartbeats, so this time is most of a rebalance. A core: no I/O, no clock.
 // We differ from Kafka, which always names the configured interval. Here that is the longest one, unless somebody has set it.
 // Facts about clients:
-// - librdkafka takes the interval as the timeout of its next heartbeat, and closes the connection when that is over. So the interval must
-//   be longer than an answer takes. It then sends the same request again, and not a full one, although it has missed an answer.
+// - With the consumer protocol, librdkafka takes the interval as the timeout of its next heartbeat, and closes the connection when that is
+//   over. A commit on that connection fails with it. No broker knows how long the next commit will take, so librdkafka always gets the
+//   configured interval. After a timeout it sends the same request again, and not a full one, although it has missed an answer.
 // - Java waits for retry.backoff.ms (100 ms) between two heartbeats, and franz-go's share consumer for a second.
 import { COUNTS } from '../../limits/budgets.ts'
 
@@ -20,6 +21,17 @@ const TIMEOUT_LASTS_MS = 600_000
 /** A member does not count any more when its heartbeat is overdue by this time. */
 const FORGET_MS = 10_000
 const SWEEP_MS = 1000
+
+/** The names of Java, franz-go and this client in ApiVersions. Their timeouts do not depend on the interval. */
+const PATIENT_CLIENTS: ReadonlySet<string> = new Set(['apache-kafka-java', 'kgo', 'ottla'])
+
+/**
+ * Whether a member with the consumer protocol may take the interval as a timeout. Each wrapper of librdkafka has a name of its own, and
+ * so may each program, but none is without a name.
+ */
+export function mayTimeOut(softwareName: string | undefined): boolean {
+  return softwareName !== undefined && !PATIENT_CLIENTS.has(softwareName)
+}
 
 export interface PaceFacts {
   readonly configuredMs: number
@@ -128,8 +140,8 @@ function keyOf({ groupId, memberId }: Pick<Beat, 'groupId' | 'memberId'>): strin
 
 /**
  * The broker knows how long its own answer took. It does not know the way to the client: but a member that comes late and on another
- * connection has probably given up its last heartbeat. It gets the configured interval at once, and not step by step: each timeout also
- * ends the commit that the heartbeat waited behind, and librdkafka tries a commit only three times.
+ * connection has probably given up its last heartbeat. It gets the configured interval at once, and not step by step, because each timeout
+ * also ends the other requests on that connection.
  */
 function adjustFloor(member: Paced, { connectionId, askedAt, answeredAt, configuredMs }: Beat): void {
   const hasTimedOut = member.connectionId !== connectionId && askedAt > member.askedAt + member.intervalMs

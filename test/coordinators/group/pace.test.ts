@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Beat, intervalMs, Pace } from '../../../src/coordinators/group/pace.ts'
 import { COUNTS } from '../../../src/limits/budgets.ts'
+import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
 import { IncrementalAlterConfigs } from '../../../src/protocol/api/44-incremental-alter-configs.ts'
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/api/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../src/protocol/api/76-share-group-heartbeat.ts'
@@ -161,6 +162,21 @@ describe('a node', () => {
         expect(await intervalOf(await scene.connect())).toBe(5000)
       }))
   })
+
+  test.each([
+    ['consumer', 'librdkafka', [5000, 5000]],
+    ['consumer', 'confluent-kafka-python', [5000, 5000]],
+    ['consumer', 'a-name-of-its-own', [5000, 5000]],
+    ['consumer', 'apache-kafka-java', [250, 100]],
+    ['consumer', 'kgo', [250, 100]],
+    ['share', 'librdkafka', [250, 100]],
+  ] as const)('gives a settled and a waiting member of a %s group of %s the intervals %j', (kind, clientSoftwareName, expected) =>
+    withOrders({ [`group.${kind}.assignment.interval.ms`]: '1000' }, async client => {
+      await client.ask(ApiVersions, 3, { clientSoftwareName, clientSoftwareVersion: '1' })
+      const answers = [await JOIN[kind](client, 'a'), await JOIN[kind](client, 'b')]
+      expect(answers.map(({ heartbeatIntervalMs }) => heartbeatIntervalMs)).toEqual(expected)
+    }),
+  )
 
   describe('and a member that misses an answer and repeats its request on a new connection', () => {
     const beat = (client: RawClient, memberId: string, memberEpoch: number) =>
