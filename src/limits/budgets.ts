@@ -102,6 +102,10 @@ export const TIME = {
    * producers that are in the log wait, and so do requests to coordinators.
    */
   endedLease: { size: 2000, per: 'request', whenUsedUp: 'the client is sent to look for another leader or coordinator' },
+  /** A leader asks the controller whether it still leads, before a response that costs a client its position. */
+  leadershipProof: { size: 2000, per: 'request', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client asks again' },
+  /** The first fetch requests of a share group wait until the offset at which it begins is stored. */
+  shareStart: { size: 5000, per: 'partition', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client asks again' },
   /** A produce request waits for a disk budget that is freeing space. */
   spaceInBudget: { size: 5000, per: 'request', whenUsedUp: 'its batches get KAFKA_STORAGE_ERROR, and clients send them again' },
   /** Asking all coordinators which records are read. */

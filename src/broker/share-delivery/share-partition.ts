@@ -5,7 +5,8 @@ import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import type { ShareKey } from '../../coordinators/share-state/records.ts'
 import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
-import { type Clock, nextTurn, sleep } from '../../env/env.ts'
+import { type Clock, nextTurn, sleep, within } from '../../env/env.ts'
+import { TIME } from '../../limits/budgets.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { DeadLetters } from './dead-letters.ts'
@@ -29,7 +30,7 @@ export interface SharePartitionOptions {
   readonly states: ShareCoordinator
   readonly deadLetters: DeadLetters
   readonly settings: () => SharePartitionSettings
-  /** Whether records are deleted by the positions of groups. Otherwise, as in Kafka, the start is stored with the first change. */
+  /** Whether records are deleted by the positions of groups. Otherwise a start at the earliest offset is stored with the first change. */
   readonly needsStart: () => boolean
   /** Called when the partition is closed, and no session reads it. */
   readonly forget: () => void
@@ -39,6 +40,8 @@ const RETRY_MS = 100
 
 export class SharePartition {
   readonly replica: LocalReplica
+  /** Settles when the state is loaded or could not be, or when fetch requests have waited long enough for that. */
+  readonly started: Promise<void>
   readonly #o: SharePartitionOptions
   readonly #state: SharePartitionState
   readonly #lockTimer: ShardTimer
@@ -60,7 +63,7 @@ export class SharePartition {
       deadline: () => lockDeadline(this.#state),
       due: () => this.#step({ type: 'lockTimer', now: o.clock.now(), settings: o.settings() }),
     })
-    void this.#load()
+    this.started = within(o.clock, TIME.shareStart.size, this.#load())
   }
 
   /** Whether the group may use it. A new leadership begins with a new object. */
@@ -184,15 +187,23 @@ export class SharePartition {
 
   async #load(): Promise<void> {
     const { replica, clock, settings } = this.#o
+    const { log, highWatermark } = replica
     const { errorCode, state } = await this.#ask({ type: 'lead', leaderEpoch: this.#state.leaderEpoch })
     if (errorCode !== NONE) {
       this.#step({ type: 'loadFailed', errorCode })
       return
     }
     try {
-      const startOffset = state!.startOffset < 0 ? await startOf(replica, settings().start, clock) : state!.startOffset
+      const { start } = settings()
+      const isNew = state!.startOffset < 0
+      const startOffset = isNew ? await startOf({ log, highWatermark }, start, clock) : state!.startOffset
       this.#stateEpoch = state!.stateEpoch
-      this.#hasUnstoredStart = state!.startOffset < 0
+      // The next leader, or the next session, would choose a later start and skip the records in between.
+      if (isNew && start !== 'earliest' && this.isValid) {
+        const written = await this.#write({ startOffset, runs: [], doneCount: 0 })
+        if (written !== NONE) throw new KafkaError(written)
+      }
+      this.#hasUnstoredStart = isNew && start === 'earliest'
       this.#step({ type: 'loaded', startOffset, runs: state!.runs, settings: settings() })
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
@@ -201,14 +212,19 @@ export class SharePartition {
   }
 
   async #store(records: InFlightState): Promise<void> {
-    const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
     const isFirst = this.#hasUnstoredStart
     this.#hasUnstoredStart = false
-    const { errorCode } = await this.#ask({ type: 'write', state })
+    const errorCode = await this.#write(records)
     this.#step({ type: 'stored', errorCode })
     if (!isFirst || errorCode === NONE || !this.#o.needsStart()) return
     await sleep(this.#o.clock, RETRY_MS)
     this.#hasUnstoredStart = true
+  }
+
+  /** @returns the error code */
+  async #write(records: InFlightState): Promise<number> {
+    const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
+    return (await this.#ask({ type: 'write', state })).errorCode
   }
 
   async #ask(what: ShareRequest): Promise<ShareAnswer> {
@@ -226,7 +242,11 @@ export class SharePartition {
 }
 
 /** Where a group begins that has not read the partition yet. */
-async function startOf({ log, highWatermark }: LocalReplica, start: ShareStart, clock: Clock): Promise<number> {
+async function startOf(
+  { log, highWatermark }: Pick<LocalReplica, 'log' | 'highWatermark'>,
+  start: ShareStart,
+  clock: Clock,
+): Promise<number> {
   if (start === 'earliest') return log.logStartOffset
   if (start === 'latest') return highWatermark
   const found = await log.offsetForTimestamp(clock.wallTime() - start.ageMs, highWatermark)

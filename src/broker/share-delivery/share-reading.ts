@@ -1,6 +1,9 @@
 // Reads records for a member of a share group and locks them for it (KIP-932). Partitions are read in the order of the request, from the
 // first record that is available. If there are too few bytes, the request waits until records arrive or are given back by other members.
+// A partition is not answered without an error before the group's start in it is stored, unless that start is the earliest offset. So the
+// group gets every record that is written after such an answer.
 // Facts: Kafka's DelayedShareFetch, ShareFetchUtils.
+import { TIME } from '../../limits/budgets.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import type { LogSlice } from '../../log/batches/walk.ts'
 import type { RemoteLoad } from '../../log/remote/remote-log.ts'
@@ -10,6 +13,7 @@ import {
   errorMessage,
   KafkaError,
   NONE,
+  NOT_LEADER_OR_FOLLOWER,
   OFFSET_OUT_OF_RANGE,
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_ID,
@@ -19,7 +23,7 @@ import type { FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { ReadBudget } from '../fetch/answer-memory.ts'
-import { type FetchLimits, readOrPark } from '../fetch/park.ts'
+import { type FetchLimits, type Parking, park, readOrPark } from '../fetch/park.ts'
 import type { RequestContext } from '../handler.ts'
 import type { AcquiredRange, OffsetRange } from './in-flight.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -55,6 +59,7 @@ interface StoredBatch extends OffsetRange {
 
 /** A partition that can be read, with or without new records. */
 interface Awaited {
+  readonly target: ShareTarget
   readonly partition: SharePartition
   readonly watch: FetchWatch
 }
@@ -88,23 +93,44 @@ export function readShares(
   query: ShareQuery,
   context: RequestContext,
 ): Promise<readonly ShareRead[] | undefined> {
-  const { isCommitted } = shares.settingsOf(query.groupId)
+  const { isCommitted, start } = shares.settingsOf(query.groupId)
   const { clock } = broker.env
   const { minBytes, maxWaitMs } = query
   const deadline = clock.now() + maxWaitMs
   return readOrPark<readonly ShareRead[]>(broker, query, context, async (budget, occasion) => {
-    const pass = await readPass({ broker, shares, query, context, isCommitted, budget })
+    const reading = { broker, shares, query, context, isCommitted, budget }
+    let pass = await readPass(reading)
+    const unstarted = () => (start === 'earliest' ? [] : pass.awaited.filter(({ partition }) => partition.startOffset === undefined))
+    if (unstarted().length > 0) {
+      giveUp(pass)
+      budget.giveBack()
+      await park(broker, untilStarted(unstarted()), context)
+      pass = await readPass(reading)
+    }
     // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
     const isLeaving = context.connection.isEnding === true
     const isLast = isLeaving || occasion === 'answer now'
     if (isLast || pass.failed.length > 0 || budget.answerBytes >= minBytes) {
       const answer = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
-      if (answer.length > 0 || isLast) return { answer }
+      if (answer.length > 0 || isLast)
+        return { answer: [...answer, ...unstarted().map(({ target }) => refused(target, NOT_LEADER_OR_FOLLOWER))] }
     } else giveUp(pass)
     const watches = pass.awaited.map(({ watch }) => watch)
     const events = [...pass.awaited.map(({ partition }) => partition), ...pass.loads]
     return { watches, events, minBytes, maxWaitMs: deadline - clock.now() }
   })
+}
+
+/** A wait that no records end. */
+function untilStarted(awaited: readonly Awaited[]): Parking {
+  const wait = (goOn: () => void) => {
+    let isWaiting = true
+    const end = () => isWaiting && goOn()
+    void Promise.all(awaited.map(({ partition }) => partition.started)).then(end)
+    return () => void (isWaiting = false)
+  }
+  const watches = awaited.map(({ watch }) => watch)
+  return { watches, events: [{ wait }], minBytes: Number.MAX_SAFE_INTEGER, maxWaitMs: TIME.shareStart.size }
 }
 
 // --------------------------------------------------------------------------------------------------------------------------------- read
@@ -124,7 +150,7 @@ async function readPass(reading: Reading): Promise<Pass> {
         const visibleBytesAtRead = source.visibleBytes
         const fetchOffset = beginRead(reading, pass, partition)
         const readBytes = fetchOffset === undefined ? 0 : await readSlice(reading, pass, { target, partition, fetchOffset })
-        pass.awaited.push({ partition, watch: { source, visibleBytesAtRead, readBytes, maxBytes: Number.MAX_SAFE_INTEGER } })
+        pass.awaited.push({ target, partition, watch: { source, visibleBytesAtRead, readBytes, maxBytes: Number.MAX_SAFE_INTEGER } })
       }
     }
     return pass

@@ -73,13 +73,13 @@ interface Sharing {
   member(memberId: string): Promise<Member>
 }
 
-/** The topic `orders` has the given records, and the group `g` begins with the first one. */
-export function sharing(values: readonly string[], body: (o: Sharing) => Promise<void>): Promise<void> {
+/** The topic `orders` has the given records, and the group `g` begins with the first one, or as `start` says. */
+export function sharing(values: readonly string[], body: (o: Sharing) => Promise<void>, start = 'earliest'): Promise<void> {
   return withNode(async scene => {
     const client = await scene.connect()
     const { topicId } = await createTopic(client, 'orders')
     await findCoordinator(scene, client, 'g')
-    const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
+    const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: start }]
     await client.ask(IncrementalAlterConfigs, 1, { resources: [{ resourceType: GROUP, resourceName: 'g', configs }], validateOnly: false })
     for (const value of values) await produce(client, 'orders', batchOf(value))
     await body({ scene, client, topicId: topicId!, member: async memberId => new Member(memberId, await scene.connect(), topicId!) })
