@@ -25,8 +25,6 @@ export interface Scene {
   readonly counts: Record<'records' | 'records read again' | 'searches by time' | 'DeleteRecords', number>
   /** Factor for the pauses of the clients. */
   slowness: number
-  /** Until this time of `clock`, a leader that is cut off may not know of its successor, nor of the newest records. */
-  staleUntilMs: number
   isRunning(): boolean
 }
 
@@ -86,11 +84,9 @@ export async function browse(scene: Scene, random: SeededRandom): Promise<void> 
     const [startOffset, endOffset] = [scene.deletedBefore.get(name) ?? 0, scene.acked.get(name) ?? 0]
     if (startOffset >= endOffset) continue
     const offset = startOffset + random.integer(endOffset - startOffset)
-    const askedMs = scene.clock.now()
     const found = await admin.listOffsets([{ ...target, spec: { timestamp: FIRST_TIME + offset } }]).catch(unlessOfCluster)
     if (found !== undefined) scene.counts['searches by time']++
-    const isStale = found?.[0]?.offset === -1 && askedMs < scene.staleUntilMs
-    if (found !== undefined && found[0]!.offset !== offset && !isStale && !isDeleted(scene, name, offset))
+    if (found !== undefined && found[0]!.offset !== offset && !isDeleted(scene, name, offset))
       throw new Error(`the time of record ${offset} of ${name} leads to offset ${found[0]!.offset}`)
     await readOrders(scene, target, { offset, endOffset: Math.min(endOffset, offset + 40) })
   }
@@ -112,8 +108,7 @@ export async function readOrders(scene: Scene, target: TopicPartition, range: { 
       }
     }
   } catch (error) {
-    const isExplained = isDeleted(scene, name, offset) || scene.clock.now() < scene.staleUntilMs
-    if (!(error instanceof KafkaError && error.code === OFFSET_OUT_OF_RANGE && isExplained)) throw error
+    if (!(error instanceof KafkaError && error.code === OFFSET_OUT_OF_RANGE && isDeleted(scene, name, offset))) throw error
   }
   await consumer.close()
 }

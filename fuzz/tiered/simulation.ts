@@ -41,8 +41,6 @@ const SLIPS_MS = 600_000
 const SLOWNESS_IN_SLIPS = 10
 /** After the last fault, all clients must finish and all records be read within this time. */
 const HEAL_MS = 120_000
-/** A node that was cut off has the new metadata after this time. */
-const CATCH_UP_MS = 2000
 const CHECKED_EVERY = 16
 const PROPERTIES = {
   ...BUSY_MAINTENANCE,
@@ -131,7 +129,6 @@ class TieredSimulation {
       transactions: new Map(),
       counts: this.counts,
       slowness: 1,
-      staleUntilMs: 0,
       isRunning: () => this.#isRunning,
     }
     const { deletedBefore } = this.#scene
@@ -211,9 +208,7 @@ class TieredSimulation {
         [node.name],
         others.map(({ name }) => name),
       )
-      const cutMs = random.integer(5000)
-      this.#scene.staleUntilMs = clock.now() + cutMs + CATCH_UP_MS
-      await sleep(clock, cutMs)
+      await sleep(clock, random.integer(5000))
       this.#world.network.healAll()
     }
   }

@@ -17,6 +17,7 @@ import type { Departures } from './departures/departures.ts'
 import type { Grants } from './disk-budget/grants.ts'
 import type { AnswerMemory } from './fetch/answer-memory.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
+import type { Confirmations } from './leadership-proof.ts'
 import type { Certificates } from './maintenance/certificate-settings.ts'
 import type { TopicCreation } from './maintenance/topic-creation.ts'
 import type { ProducerIds } from './producer-ids.ts'
@@ -61,6 +62,7 @@ export interface Broker {
   /** The disk budgets of this node and of its followers. */
   readonly grants: Grants
   readonly departures: Departures
+  readonly confirmations: Confirmations
   readonly certificates: Certificates
   /** Path of the data directory, as it was configured. */
   readonly directory: string

@@ -14,6 +14,7 @@
 //   a topic
 // - from version 11 on consumers may read from a follower, up to the high watermark it knows; a leader sends them there
 //   (src/broker/fetch/read-replica.ts)
+// - OFFSET_OUT_OF_RANGE and a diverging epoch need a proof that this broker still leads (src/broker/leadership-proof.ts)
 // We differ from Kafka: an error of one topic ends the wait for the others, too. Followers have a listener of their own
 // (src/replication/leader/follower-fetches.ts): a replica id on a client listener closes the connection.
 
@@ -33,7 +34,17 @@ import type { Broker } from '../broker.ts'
 import type { FetchContext, FetchTarget, RequestedPartition } from '../fetch/fetch-sessions.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { limitsOf, readOrPark } from '../fetch/park.ts'
-import { isEnough, leasesOf, needsOtherLeader, type PartitionRead, type Pass, readPartitions, watchesOf } from '../fetch/read-partitions.ts'
+import {
+  costsPosition,
+  isEnough,
+  leasesOf,
+  needsOtherLeader,
+  type PartitionRead,
+  type Pass,
+  protectPositions,
+  readPartitions,
+  watchesOf,
+} from '../fetch/read-partitions.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 
 /** From this version on consumers name their rack, and may read from followers. */
@@ -68,6 +79,7 @@ export const fetch = handler(Fetch, {
         return { watches: watchesOf(pass), events: pass.loads, minBytes: Math.max(1, minBytes), maxWaitMs: waitMs }
       }
       context.answerLeases = leasesOf(pass)
+      if (pass.reads.some(costsPosition)) await protectPositions(pass)
       return { answer: await compose(broker, request, session, pass, context) }
     })
     return response ?? new CloseConnection('client closed')

@@ -7,6 +7,8 @@
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
 //   LEADER_NOT_AVAILABLE)
+// - a leader that may have been replaced names neither the end of the log nor "nothing found": NOT_LEADER_OR_FOLLOWER. Some clients
+//   compare their position with the end, and give it up if it lies beyond (src/broker/leadership-proof.ts)
 
 import { within } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -16,6 +18,7 @@ import {
   KafkaError,
   LEADER_NOT_AVAILABLE,
   NONE,
+  NOT_LEADER_OR_FOLLOWER,
   OFFSET_NOT_AVAILABLE,
   REQUEST_TIMED_OUT,
   TOPIC_AUTHORIZATION_FAILED,
@@ -28,6 +31,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { CloseConnection, handler } from '../handler.ts'
+import { LeadershipProof, mayBeReplaced } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 import type { Slices } from '../slices.ts'
 
@@ -41,6 +45,7 @@ interface Asked {
   readonly isOfCopy: boolean
   /** For all searches among remote records together; 0: the broker's limit applies. */
   readonly timeoutMs: number
+  readonly proof: LeadershipProof
   /** The end of that time, by the monotonic clock. The first such search sets it. */
   dueMs?: number
 }
@@ -74,7 +79,8 @@ export const listOffsets = handler(ListOffsets, {
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
     const { timeoutMs, replicaId } = request
-    const asked: Asked = { version: context.version, isCommitted, isOfCopy: replicaId === DEBUGGING_REPLICA_ID, timeoutMs }
+    const isOfCopy = replicaId === DEBUGGING_REPLICA_ID
+    const asked: Asked = { version: context.version, isCommitted, isOfCopy, timeoutMs, proof: new LeadershipProof(broker) }
     const { slices } = context
     await broker.departures.newLeaders(() =>
       request.topics.some(({ name, partitions }) =>
@@ -142,11 +148,16 @@ function at(log: PartitionLog, offset: number): Found {
   return { offset, timestamp: -1, leaderEpoch: log.leaderEpochAt(offset) }
 }
 
-function answerTo(replica: LocalReplica, timestamp: number, { version, isCommitted }: Asked): Found | number | Promise<Found | number> {
+function answerTo(
+  replica: LocalReplica,
+  timestamp: number,
+  { version, isCommitted, proof }: Asked,
+): Found | number | Promise<Found | number> {
   const { log } = replica
   const { leaderEpoch } = replica.leader!
   const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
   const unavailable = version < 5 ? LEADER_NOT_AVAILABLE : OFFSET_NOT_AVAILABLE
+  if ((timestamp === LATEST || timestamp === MAX_TIMESTAMP) && mayBeReplaced(replica)) return NOT_LEADER_OR_FOLLOWER
   switch (timestamp) {
     case LATEST:
       return knowsLatest(replica.leader!) ? { offset: endOffset, timestamp: -1, leaderEpoch } : unavailable
@@ -160,9 +171,11 @@ function answerTo(replica: LocalReplica, timestamp: number, { version, isCommitt
       return log.config.tiering === undefined ? NOT_FOUND : at(log, log.tiers.copiedOffset)
     default: {
       // Decided before the search, because the log is searched only up to the end offset of this moment.
-      // Without a lease, another leader may have newer records.
-      const missing = knowsLatest(replica.leader!) && !replica.isLeaseOver ? NOT_FOUND : unavailable
-      return search(log, timestamp, endOffset).then(found => found ?? missing)
+      const isComplete = knowsLatest(replica.leader!)
+      return search(log, timestamp, endOffset).then(async found => {
+        if (found !== undefined || !isComplete) return found ?? unavailable
+        return (await proof.holdsFor(replica)) && replica.leader?.leaderEpoch === leaderEpoch ? NOT_FOUND : NOT_LEADER_OR_FOLLOWER
+      })
     }
   }
 }

@@ -3,8 +3,8 @@
 // - topics null (v2+): all committed offsets, of the topics that the client may describe
 // - commits for a deleted topic are never returned, even if a full disk or too few replicas have kept the broker from deleting them
 // - requireStable: a partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT, and clients ask again
-// - requireStable also waits for commits under way, and while it is uncertain whether this broker is still the coordinator. If that takes
-//   too long, the answer is UNSTABLE_OFFSET_COMMIT
+// - requireStable also waits for commits under way. If that takes too long, the answer is UNSTABLE_OFFSET_COMMIT
+// - every request waits while the coordinator's lease is over, because a successor may have newer offsets
 // - v9: a member of a group with the consumer protocol is refused if its epoch is old (KIP-848)
 // - v10: topics stand for their ids
 // We differ from Kafka: the error of a group is repeated at each requested partition (Kafka does so only below v2, which has no other field
@@ -89,9 +89,9 @@ async function answerOne(broker: Broker, question: GroupQuestion, requireStable:
   const { groupId } = question
   const { slices } = context
   if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(question, GROUP_AUTHORIZATION_FAILED, requireStable)
-  if (requireStable) {
+  if (requireStable || broker.groups.runtime.mayBeStale(broker.groups.partitionOf(groupId))) {
     const errorCode = await broker.groups.readStable(groupId, { read: () => NONE, refused: code => code })
-    if (errorCode !== NONE) return refused(question, errorCode, requireStable)
+    if (errorCode !== NONE) return refused(question, requireStable ? errorCode : NOT_COORDINATOR, requireStable)
   }
   // Each part checks again that this broker still coordinates the group. Otherwise offsets would seem to be missing.
   const read = <T>(part: (shard: Shard) => T) => broker.groups.read<T | number>(groupId, { read: part, refused: code => code })

@@ -24,6 +24,7 @@ import {
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { handler } from '../handler.ts'
+import { LeadershipProof } from '../leadership-proof.ts'
 
 const HIGH_WATERMARK = -1
 const NO_LOW_WATERMARK = -1
@@ -81,7 +82,8 @@ async function deleteBefore(broker: Broker, name: string, o: { partition: number
   if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) return refused(POLICY_VIOLATION)
   const { highWatermark } = replica.leader!
   const offset = o.offset === HIGH_WATERMARK ? highWatermark : o.offset
-  if (offset < 0 || offset > highWatermark) return refused(OFFSET_OUT_OF_RANGE)
+  if (offset < 0 || offset > highWatermark)
+    return refused((await new LeadershipProof(broker).holdsFor(replica)) ? OFFSET_OUT_OF_RANGE : NOT_LEADER_OR_FOLLOWER)
   return moveStart(broker, replica, { offset, timeoutMs: o.timeoutMs })
 }
 

@@ -2,14 +2,22 @@
 // exist. KIP-101, KIP-279, KIP-320.
 // - an unknown epoch between two known ones: the lower one, and the offset where the higher one begins
 // - an epoch above the latest one: epoch -1, offset -1
+// - a leader that may have been replaced gives neither that nor the end of its own epoch (src/broker/leadership-proof.ts)
 import { OffsetForLeaderEpoch } from '../../protocol/api/23-offset-for-leader-epoch.ts'
-import { NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
+import { NONE, NOT_LEADER_OR_FOLLOWER, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
 import { CloseConnection, handler } from '../handler.ts'
+import { LeadershipProof } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 
 type Question = RequestOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
+
+interface EpochEnd {
+  readonly errorCode: number
+  readonly leaderEpoch: number
+  readonly endOffset: number
+}
 
 export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
   async answer(broker, { replicaId, topics }, context) {
@@ -21,14 +29,17 @@ export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
       ),
     )
     const seesAll = context.maySilently('CLUSTER_ACTION', 'CLUSTER')
+    const proof = new LeadershipProof(broker)
     const answers = []
     for (const { topic, partitions } of topics) {
       if (slices.isOver()) await slices.next()
       const mayDescribe = seesAll || context.may('DESCRIBE', 'TOPIC', topic)
-      const ends = await slices.map(partitions, question => ({
-        partition: question.partition,
-        ...(mayDescribe ? endOf(broker, topic, question) : refused(TOPIC_AUTHORIZATION_FAILED)),
-      }))
+      const ends = []
+      for (const question of partitions) {
+        if (slices.isOver()) await slices.next()
+        const end = mayDescribe ? await endOf(broker, topic, question, proof) : refused(TOPIC_AUTHORIZATION_FAILED)
+        ends.push({ partition: question.partition, ...end })
+      }
       answers.push({ topic, partitions: ends })
     }
     return { topics: answers }
@@ -38,15 +49,17 @@ export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
   }),
 })
 
-function endOf(broker: Broker, name: string, question: Question): { errorCode: number; leaderEpoch: number; endOffset: number } {
+async function endOf(broker: Broker, name: string, question: Question, proof: LeadershipProof): Promise<EpochEnd> {
   const topic = broker.image.topics.get(name)
   const replica =
     topic === undefined ? UNKNOWN_TOPIC_OR_PARTITION : broker.replicas.leaderOf(topic, question.partition, question.currentLeaderEpoch)
   if (typeof replica === 'number') return refused(replica)
   const { epoch, endOffset } = replica.log.epochs.endOffsetFor(question.leaderEpoch)
+  const isFinal = question.leaderEpoch < replica.leaderEpoch
+  if (!isFinal && !(await proof.holdsFor(replica))) return refused(NOT_LEADER_OR_FOLLOWER)
   return { errorCode: NONE, leaderEpoch: epoch, endOffset }
 }
 
-function refused(errorCode: number): { errorCode: number; leaderEpoch: number; endOffset: number } {
+function refused(errorCode: number): EpochEnd {
   return { errorCode, leaderEpoch: -1, endOffset: -1 }
 }

@@ -23,6 +23,7 @@ import type { FetchSource, FetchWatch } from '../../replication/purgatory.ts'
 import type { Held } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
+import { LeadershipProof } from '../leadership-proof.ts'
 import type { ReadBudget } from './answer-memory.ts'
 import type { FetchContext, FetchTarget, RequestedPartition } from './fetch-sessions.ts'
 import { readReplicaFor } from './read-replica.ts'
@@ -110,6 +111,31 @@ export function isEnough({ reads }: Pass, minBytes: number): boolean {
     availableBytes += found.availableBytes
   }
   return reads.length === 0 || availableBytes >= minBytes
+}
+
+/** Whether the consumer gives up its position after this result. */
+export function costsPosition({ errorCode, diverges }: PartitionRead): boolean {
+  return errorCode === OFFSET_OUT_OF_RANGE || diverges
+}
+
+/**
+ * Replaces each result that costs a position by NOT_LEADER_OR_FOLLOWER, unless this broker is certain to lead. The exception is
+ * OFFSET_OUT_OF_RANGE from a follower to a consumer that names the leader epoch: it knows who leads, and asks there next (KIP-392).
+ */
+export async function protectPositions({ reader, reads }: Pass): Promise<void> {
+  const proof = new LeadershipProof(reader.broker)
+  for (const [i, target] of reader.session.targets.entries()) {
+    if (!costsPosition(reads[i]!)) continue
+    if (reader.context.slices.isOver()) await reader.context.slices.next()
+    const replica = replicaFor(reader, target)
+    const isCertain =
+      typeof replica !== 'number' &&
+      (replica.leader === undefined
+        ? target.requested.currentLeaderEpoch >= 0 && !reads[i]!.diverges && !replica.isLeaseOver
+        : await proof.holdsFor(replica))
+    // The log may have changed since the pass.
+    reads[i] = (isCertain ? causeOf(reader, target) : undefined) ?? refusal(reader, target, NOT_LEADER_OR_FOLLOWER)
+  }
 }
 
 /** The partitions to wait for. Only for a pass that is not enough. */
@@ -280,8 +306,6 @@ function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): 
 /** Checks divergence and offset, before anything is read. */
 function check(replica: LocalReplica, requested: RequestedPartition): PartitionRead {
   const { log } = replica
-  // Another leader may have these offsets by now, and OFFSET_OUT_OF_RANGE would make the consumer give up its position.
-  if (requested.fetchOffset > log.logEndOffset && replica.isLeaseOver) return failure(NOT_LEADER_OR_FOLLOWER)
   if (requested.lastFetchedEpoch >= 0) {
     const { epoch, endOffset } = log.epochs.endOffsetFor(requested.lastFetchedEpoch)
     if (epoch < 0 || endOffset < 0 || requested.fetchOffset < log.logStartOffset) return failure(OFFSET_OUT_OF_RANGE)

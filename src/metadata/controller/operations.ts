@@ -115,7 +115,10 @@ export const OPERATIONS = {
    * Decides nothing. The offset of the answer covers every change that any controller had committed before the request, whatever the
    * clocks say. A controller of an older release answers UNSUPPORTED_VERSION.
    */
-  confirmMetadata: row(30, messages.CONFIRM_METADATA, 'none', (_image, _request: Record<string, never>) => ({ records: [], response: {} })),
+  confirmMetadata: row(30, messages.CONFIRM_METADATA, 'none', (_image, _request: { readonly timeoutMs?: number }) => ({
+    records: [],
+    response: {},
+  })),
 } as const
 
 export type OperationName = keyof typeof OPERATIONS

@@ -7,6 +7,7 @@ import { Departures, type DeparturesOptions } from '../../broker/departures/depa
 import type { Grants } from '../../broker/disk-budget/grants.ts'
 import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
+import { Confirmations } from '../../broker/leadership-proof.ts'
 import type { BrokerArchive } from '../../broker/maintenance/archive.ts'
 import type { Certificates } from '../../broker/maintenance/certificate-settings.ts'
 import { type Created, type NewTopic, TopicCreation } from '../../broker/maintenance/topic-creation.ts'
@@ -56,6 +57,7 @@ export class NodeBroker implements Broker {
   readonly diskSpace: DiskSpace
   readonly grants: Grants
   readonly departures: Departures
+  readonly confirmations: Confirmations = new Confirmations(this)
   readonly certificates: Certificates
   readonly directory: string
   readonly topicCreation: TopicCreation

@@ -1,27 +1,127 @@
+// A leader that has been replaced, and does not know it yet.
 import { describe, expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
-import { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../../src/protocol/errors.ts'
+import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
+import { ListOffsets } from '../../../src/protocol/api/02-list-offsets.ts'
+import { OffsetFetch } from '../../../src/protocol/api/09-offset-fetch.ts'
+import { DeleteRecords } from '../../../src/protocol/api/21-delete-records.ts'
+import { OffsetForLeaderEpoch } from '../../../src/protocol/api/23-offset-for-leader-epoch.ts'
+import { errorName } from '../../../src/protocol/errors.ts'
 import { fetchFrom, RawClient } from '../test-node.ts'
-import { CLIENT_PORT, hostOf, withCluster } from './test-cluster.ts'
+import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
-test('a leader that is cut off serves what it has, and does not call the offsets of its successor out of range', () =>
-  withCluster(async cluster => {
-    await cluster.kafka.admin().createTopics([{ name: 't', assignments: [[1, 2, 3]] }])
-    await cluster.kafka.producer().send({ topic: 't', value: 'a' })
-    const client = await RawClient.connect(cluster.clientEnv, CLIENT_PORT, hostOf(1))
-    expect((await fetchFrom(client, 't', 2)).errorCode).toBe(OFFSET_OUT_OF_RANGE)
+const NOT_LEADER = 'NOT_LEADER_OR_FOLLOWER'
+const OUT_OF_RANGE = 'OFFSET_OUT_OF_RANGE'
 
-    cluster.isolate(1)
-    await cluster.until('another broker leads', () => cluster.partition('t', 0, 2)!.leader > 1)
-    const kafka = new Kafka(cluster.clientEnv, { bootstrapServers: `${hostOf(2)}:${CLIENT_PORT}` }, () => () => {})
-    for (const value of ['b', 'c']) await kafka.producer().send({ topic: 't', value })
-    expect((await fetchFrom(client, 't', 0)).errorCode).toBe(NONE)
-    expect((await fetchFrom(client, 't', 2)).errorCode).toBe(NOT_LEADER_OR_FOLLOWER)
-    cluster.heal()
-    await kafka.close()
-    client.close()
-  }))
+async function fetchWith(client: RawClient, o: { fetchOffset: number; lastFetchedEpoch?: number; currentLeaderEpoch?: number }) {
+  const topics = [{ topic: 't', partitions: [{ partition: 0, partitionMaxBytes: 1000, ...o }] }]
+  return (await client.ask(Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics })).responses[0]!.partitions[0]!
+}
+
+async function listOffset(client: RawClient, timestamp: number) {
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }]
+  return (await client.ask(ListOffsets, 7, { replicaId: -1, topics })).topics[0]!.partitions[0]!
+}
+
+async function endOfEpoch(client: RawClient, leaderEpoch: number) {
+  const topics = [{ topic: 't', partitions: [{ partition: 0, leaderEpoch }] }]
+  return (await client.ask(OffsetForLeaderEpoch, 4, { replicaId: -1, topics })).topics[0]!.partitions[0]!
+}
+
+async function deleteBefore(client: RawClient, offset: number) {
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
+  return (await client.ask(DeleteRecords, 2, { topics, timeoutMs: 1000 })).topics[0]!.partitions[0]!
+}
+
+type Question = (client: RawClient) => Promise<{ readonly errorCode?: number | undefined }>
+
+/** Questions about offsets beyond the one record of `t`, and the error code of a leader that is certain. */
+const QUESTIONS: readonly (readonly [string, Question, string])[] = [
+  ['a fetch beyond its end', client => fetchFrom(client, 't', 2), OUT_OF_RANGE],
+  ['a fetch after a later epoch', client => fetchWith(client, { fetchOffset: 1, lastFetchedEpoch: 1 }), OUT_OF_RANGE],
+  ['a fetch that diverges', client => fetchWith(client, { fetchOffset: 2, lastFetchedEpoch: 0 }), 'NONE'],
+  ['a search for a later time', client => listOffset(client, 2 ** 50), 'NONE'],
+  ['the end of its epoch', client => endOfEpoch(client, 0), 'NONE'],
+  ['the end of a later epoch', client => endOfEpoch(client, 1), 'NONE'],
+  ['a deletion beyond its end', client => deleteBefore(client, 2), OUT_OF_RANGE],
+]
+
+const connect = (cluster: TestCluster, id: number) => RawClient.connect(cluster.clientEnv, CLIENT_PORT, hostOf(id))
+const nameOf = async (answer: ReturnType<Question>) => errorName((await answer).errorCode!)
+
+/** Asks all questions at the same time. */
+async function answersOf(cluster: TestCluster, id: number): Promise<Record<string, string>> {
+  const answers = QUESTIONS.map(async ([name, ask]) => [name, await nameOf(ask(await connect(cluster, id)))] as const)
+  return Object.fromEntries(await Promise.all(answers))
+}
+const CERTAIN = Object.fromEntries(QUESTIONS.map(([name, , certain]) => [name, certain]))
+const REFUSED = Object.fromEntries(QUESTIONS.map(([name]) => [name, NOT_LEADER]))
+
+describe.each(['the controller', 'another broker'])('%s leads a partition', who => {
+  function withLeader(body: (cluster: TestCluster, id: number, otherId: number) => Promise<void>): Promise<void> {
+    return withCluster(async cluster => {
+      const id = who === 'the controller' ? cluster.controllerId! : (cluster.controllerId! % 3) + 1
+      const others = cluster.voters.filter(other => other !== id)
+      await cluster.kafka.admin().createTopics([{ name: 't', assignments: [[id, ...others]] }])
+      await cluster.kafka.producer().send({ topic: 't', value: 'a' })
+      await body(cluster, id, others[0]!)
+      cluster.heal()
+    })
+  }
+
+  test('it answers within a few round trips while it is connected', () =>
+    withLeader(async (cluster, id) => {
+      const askedAt = cluster.world.now
+      expect(await answersOf(cluster, id)).toEqual(CERTAIN)
+      expect(cluster.world.now - askedAt).toBeLessThan(50)
+    }))
+
+  test('once it is cut off it costs no client its position, though its lease lasts', () =>
+    withLeader(async (cluster, id) => {
+      cluster.isolate(id)
+      expect(await answersOf(cluster, id)).toEqual(REFUSED)
+    }))
+
+  test('beside its successor it serves its records, and names neither their end nor an offset out of range', () =>
+    withLeader(async (cluster, id, otherId) => {
+      cluster.isolate(id)
+      await cluster.until('another broker leads', () => cluster.partition('t', 0, otherId)!.leader !== id)
+      const kafka = new Kafka(cluster.clientEnv, { bootstrapServers: `${hostOf(otherId)}:${CLIENT_PORT}` }, () => () => {})
+      for (const value of ['b', 'c']) await kafka.producer().send({ topic: 't', value })
+      const client = await connect(cluster, id)
+      expect(await nameOf(listOffset(client, -1))).toBe(NOT_LEADER)
+      expect(await answersOf(cluster, id)).toEqual(REFUSED)
+      expect([await nameOf(fetchFrom(client, 't', 0)), await nameOf(listOffset(client, -2))]).toEqual(['NONE', 'NONE'])
+      await kafka.close()
+    }))
+
+  test('its follower calls an offset out of range only for a consumer that knows the leader', () =>
+    withLeader(async (cluster, _id, otherId) => {
+      const client = await connect(cluster, otherId)
+      expect(await nameOf(fetchWith(client, { fetchOffset: 2 }))).toBe(NOT_LEADER)
+      expect(await nameOf(fetchWith(client, { fetchOffset: 2, currentLeaderEpoch: 0, lastFetchedEpoch: 0 }))).toBe(NOT_LEADER)
+      expect(await nameOf(fetchWith(client, { fetchOffset: 2, currentLeaderEpoch: 0 }))).toBe(OUT_OF_RANGE)
+    }))
+})
+
+test('a coordinator that has been replaced names no committed offsets', () =>
+  withCluster(
+    async cluster => {
+      await cluster.kafka.admin().createTopics([{ name: 't' }])
+      await cluster.kafka.admin().listGroupOffsets('g')
+      const leaderAt = (id: number) => cluster.partition('__consumer_offsets', 0, id)!.leader
+      const id = leaderAt(cluster.controllerId!)
+      const client = await connect(cluster, id)
+      const ask = () => nameOf(client.ask(OffsetFetch, 5, { groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }))
+      expect(await ask()).toBe('NONE')
+      cluster.isolate(id)
+      await cluster.until('another broker coordinates', () => leaderAt((id % 3) + 1) !== id)
+      expect(await ask()).toBe('NOT_COORDINATOR')
+      cluster.heal()
+    },
+    { properties: { 'offsets.topic.num.partitions': '1' } },
+  ))
 
 describe.each([0, 130, 260, 390])('a controller is cut off after %d ms', afterMs => {
   test.each(['its own broker', 'a broker on its side', 'its own broker, as it resigns'])('the lease of %s ends in time', who =>
