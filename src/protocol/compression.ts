@@ -47,7 +47,7 @@ export function compress(codec: Codec, bytes: Uint8Array, level?: number): Buffe
 }
 
 /**
- * Decompresses all of `bytes`. Sizes declared in the data are not trusted: they never cause an allocation above `maxOutputBytes`.
+ * Decompresses all of `bytes`. Sizes declared in the data are not trusted: a large output gets memory only for the bytes that it has.
  * @param maxOutputBytes  larger output is refused
  * @throws ProtocolError if the data is damaged, followed by other bytes, too large, or of an unknown codec
  * @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE if neither the codec's native binary nor its WebAssembly loads

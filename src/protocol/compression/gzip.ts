@@ -3,55 +3,46 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { handedOutNatively } from '../../util/native/memory.ts'
 import { ProtocolError } from '../errors.ts'
-import { overCap } from './library.ts'
+import { gzipOutputBytes } from './gzip-size.ts'
+import { GUESSED_BYTES, overCap } from './library.ts'
 
-/** Deflate's largest compression ratio: one byte decompresses to at most this many. */
-const MAX_RATIO = 1032
 const MIN_CHUNK_BYTES = 1024
-/** Chunk size for output that is probably too large or damaged, because it will be thrown away. */
-const DOUBTED_CHUNK_BYTES = 64 * 1024
-/** Usual records decompress to less than this many times their size. */
+/** Usual records decompress to less than this many times their size, or to less than `SMALL_BYTES`. */
 const USUAL_RATIO = 32
+const SMALL_BYTES = 64 * 1024
 
 /** @param level  1…9; -1 or undefined for zlib's default, 6 */
 export function gzipPack(bytes: Uint8Array, level?: number): Buffer {
   return level === undefined ? gzipSync(bytes) : gzipSync(bytes, { level })
 }
 
-/** @throws ProtocolError if the data is damaged or the output exceeds maxOutputBytes */
+/**
+ * The size in the trailer serves as a first guess if it is small and usual. Otherwise the output is counted before it gets any memory.
+ * @throws ProtocolError if the data is damaged or the output exceeds maxOutputBytes
+ */
 export function gzipUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
-  const triedBytes = bytesToTry(bytes, maxOutputBytes)
-  let plain: Buffer
-  try {
-    plain = gunzipSync(bytes, { maxOutputLength: Math.max(1, triedBytes), chunkSize: chunkBytes(bytes, maxOutputBytes) })
-  } catch (cause) {
-    handedOutNatively(Math.min(triedBytes, bytes.length * MAX_RATIO))
-    if ((cause as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE') throw overCap('gzip', maxOutputBytes)
-    // zlib's own errors: damaged data (Z_DATA_ERROR), a truncated stream (Z_BUF_ERROR)
-    throw new ProtocolError(`gzip: ${(cause as Error).message}`, { cause })
-  }
-  if (plain.length > maxOutputBytes) throw overCap('gzip', maxOutputBytes)
+  const declared = declaredBytes(bytes)
+  const isUsual = declared <= Math.min(maxOutputBytes, GUESSED_BYTES, Math.max(SMALL_BYTES, bytes.length * USUAL_RATIO))
+  const guessed = isUsual ? inflate(bytes, declared) : undefined
+  if (guessed !== undefined) return guessed
+  const outputBytes = gzipOutputBytes(bytes, maxOutputBytes)
+  if (outputBytes > maxOutputBytes) throw overCap('gzip', maxOutputBytes)
+  const plain = inflate(bytes, outputBytes)
+  if (plain === undefined) throw new ProtocolError(`gzip: more than the ${outputBytes} bytes that its blocks hold`)
   return plain
 }
 
-/**
- * How much is decompressed before the data counts as too large. A trailer that declares too much is not believed at once, because a stream
- * that was cut off ends in any four bytes, and is damaged rather than too large.
- */
-function bytesToTry(bytes: Uint8Array, maxOutputBytes: number): number {
-  const declared = declaredBytes(bytes)
-  const declaresTooMuch = declared > maxOutputBytes && declared <= bytes.length * MAX_RATIO
-  return declaresTooMuch ? Math.min(maxOutputBytes, bytes.length * USUAL_RATIO) : maxOutputBytes
-}
-
-/**
- * Chunk size for the output. If the trailer declares the true size, the output fits one allocation.
- * A wrong size does little harm, because the result is bounded by the limit and by deflate's ratio.
- */
-function chunkBytes(bytes: Uint8Array, maxOutputBytes: number): number {
-  const declared = declaredBytes(bytes)
-  if (declared > maxOutputBytes) return Math.max(MIN_CHUNK_BYTES, Math.min(DOUBTED_CHUNK_BYTES, maxOutputBytes + 1))
-  return Math.max(MIN_CHUNK_BYTES, Math.min(declared + 1, bytes.length * MAX_RATIO))
+/** Decompresses into one allocation. @returns undefined if the output is larger than `sizeBytes` */
+function inflate(bytes: Uint8Array, sizeBytes: number): Buffer | undefined {
+  try {
+    const plain = gunzipSync(bytes, { maxOutputLength: Math.max(1, sizeBytes), chunkSize: Math.max(MIN_CHUNK_BYTES, sizeBytes + 1) })
+    return plain.length > sizeBytes ? undefined : plain
+  } catch (cause) {
+    handedOutNatively(sizeBytes)
+    if ((cause as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE') return undefined
+    // zlib's own errors: damaged data (Z_DATA_ERROR), a truncated stream (Z_BUF_ERROR)
+    throw new ProtocolError(`gzip: ${(cause as Error).message}`, { cause })
+  }
 }
 
 /** The uncompressed size that the last member declares, modulo 2^32. */

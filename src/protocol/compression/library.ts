@@ -1,6 +1,9 @@
 // The interfaces by which the codecs call their libraries, native or portable, and what all codecs share.
 import { ProtocolError } from '../errors.ts'
 
+/** The most memory that output gets on the word of the input. More is given only for bytes that were counted or produced. */
+export const GUESSED_BYTES = 2 * 1024 * 1024
+
 /** Both functions work on one raw block. */
 export interface Snappy {
   compress(input: Uint8Array): Buffer

@@ -65,7 +65,7 @@ export function unpackBlock(block: Buffer, out: Buffer, at: number, end: number)
 
 /**
  * Computes the uncompressed size of a block without decompressing it, in a fiftieth of the time and without memory.
- * For a damaged block, the result is meaningless.
+ * Of a damaged block, only the bytes before the damage count.
  */
 export function unpackedBytes(block: Buffer): number {
   const n = block.length
@@ -79,9 +79,12 @@ export function unpackedBytes(block: Buffer): number {
         literals += more
       }
     }
+    if (literals > n - p) break
     p += literals
     total += literals
-    if (p >= n) break
+    if (n - p < 2) break
+    const distance = block[p]! | (block[p + 1]! << 8)
+    if (distance === 0 || distance > total) break
     p += 2
     let length = token & 15
     if (length === LONG) {

@@ -161,7 +161,7 @@ function unpackedFrom(b: Buffer, p: number, flags: number): number {
   while (p + 4 <= b.length) {
     const field = b.readUInt32LE(p)
     const size = field & ~STORED
-    if (size === 0) break
+    if (size === 0 || size > b.length - p - 4) break
     total += field >= STORED ? size : unpackedBytes(b.subarray(p + 4, p + 4 + size))
     p += 4 + size + (flags & BLOCK_CHECKSUMS ? 4 : 0)
   }

@@ -4,8 +4,8 @@
 
 import { handedOutNatively } from '../../util/native/memory.ts'
 import { KafkaError, UNSUPPORTED_COMPRESSION_TYPE } from '../errors.ts'
-import { bufferOf, type Lz4, type Snappy, type Zstd } from './library.ts'
-import { unpackBlock } from './lz4-block.ts'
+import { bufferOf, GUESSED_BYTES, type Lz4, type Snappy, type Zstd } from './library.ts'
+import { unpackBlock, unpackedBytes } from './lz4-block.ts'
 import { portableScript } from './portable-script.ts'
 
 /** An instance is kept if the input and the output of a call are at most this large together. */
@@ -27,11 +27,11 @@ export function portableLz4(): Lz4 {
   return {
     compressSync: input => bufferOf(started('lz4', () => portableScript().lz4()).compress(input)),
     uncompressSync(prefixed) {
-      const scratch = Buffer.allocUnsafe(prefixed.readUInt32LE(0))
-      const end = unpackBlock(prefixed.subarray(4), scratch, 0, scratch.length)
+      const block = prefixed.subarray(4)
+      const plain = Buffer.allocUnsafe(Math.min(prefixed.readUInt32LE(0), unpackedBytes(block)))
+      const end = unpackBlock(block, plain, 0, plain.length)
       if (typeof end !== 'number') throw new Error(`a block that is ${end}`)
-      // A view of a much larger buffer would keep all of it.
-      return end === scratch.length ? scratch : Buffer.from(scratch.subarray(0, end))
+      return plain.subarray(0, end)
     },
   }
 }
@@ -46,7 +46,17 @@ export function portableZstd(): Zstd {
   return {
     // The capacity is above ZSTD_compressBound.
     compress: (bytes, level) => run(bytes, bytes.length + (bytes.length >>> 8) + 128, level),
-    decompress: (frame, maxOutputBytes) => run(frame, maxOutputBytes),
+    // The library needs all memory in advance, so it gets more only when it has filled what it had.
+    decompress(frame, maxOutputBytes) {
+      for (let capacity = GUESSED_BYTES; capacity < maxOutputBytes; capacity *= 4) {
+        try {
+          return run(frame, capacity)
+        } catch (error) {
+          if ((error as { code?: unknown }).code !== 'ERR_BUFFER_TOO_LARGE') throw error
+        }
+      }
+      return run(frame, maxOutputBytes)
+    },
   }
 }
 

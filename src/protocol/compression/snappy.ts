@@ -5,7 +5,7 @@
 
 import { loadBinary } from '../../util/native/binaries.ts'
 import { ProtocolError } from '../errors.ts'
-import { overCap, type Snappy } from './library.ts'
+import { bufferOf, GUESSED_BYTES, overCap, type Snappy } from './library.ts'
 import { portableSnappy } from './portable.ts'
 
 interface SnappyPackage {
@@ -18,6 +18,9 @@ const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
 /** A copy of 64 bytes takes 3 bytes, so no raw block decompresses to more than this times its size. */
 const MAX_RATIO = 22
+const [LITERAL, SHORT_COPY] = [0, 1]
+/** The length of a longer literal follows its tag, in one to four bytes. */
+const LONGEST_SHORT_LITERAL = 60
 /** Copying the result is 3 to 6 times cheaper (measured) than taking over native memory that is finalized later. */
 const COPY = { copyOutputData: true }
 
@@ -59,11 +62,39 @@ export function snappyUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer 
 
 function uncompress(block: Uint8Array): Buffer {
   const snappy = library()
+  const size = declaredSize(block)
+  // The libraries allocate the declared size.
+  if (size > GUESSED_BYTES && countedSize(block) !== size)
+    throw new ProtocolError(`snappy: a block without the ${size} bytes that it declares`)
   try {
-    return snappy.uncompress(block, declaredSize(block))
+    return snappy.uncompress(block, size)
   } catch (cause) {
     throw new ProtocolError(`snappy: ${(cause as Error).message}`, { cause })
   }
+}
+
+/** Adds up the elements of a raw block, which begin with a tag whose lowest two bits are their type. @returns -1 if one is damaged */
+function countedSize(bytes: Uint8Array): number {
+  const block = bufferOf(bytes)
+  let p = block.findIndex(byte => byte <= 0x7f) + 1
+  let total = 0
+  while (p < block.length) {
+    const tag = block[p++]!
+    const [type, high] = [tag & 3, tag >>> 2]
+    const fieldBytes = type === LITERAL ? Math.max(0, high - LONGEST_SHORT_LITERAL + 1) : 1 << (type - 1)
+    if (p + fieldBytes > block.length) return -1
+    const field = fieldBytes === 0 ? high : block.readUIntLE(p, fieldBytes)
+    p += fieldBytes
+    if (type === LITERAL) {
+      p += field + 1
+      total += field + 1
+    } else {
+      const distance = type === SHORT_COPY ? (high >>> 3) * 256 + field : field
+      if (distance === 0 || distance > total) return -1
+      total += type === SHORT_COPY ? (high & 7) + 4 : high + 1
+    }
+  }
+  return p === block.length ? total : -1
 }
 
 function isXerial(bytes: Uint8Array): boolean {
