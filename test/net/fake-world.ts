@@ -46,7 +46,12 @@ export class HandClock implements Clock {
       this.#now = Math.max(this.#now, due.at)
       due.callback()
     }
-    this.#now = end
+    this.#now = Math.max(this.#now, end)
+  }
+
+  /** Time passes within one event, so no timer runs. */
+  work(ms: number): void {
+    this.#now += ms
   }
 }
 

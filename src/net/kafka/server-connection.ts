@@ -23,6 +23,8 @@ import { explainedMs, newUsedTime, TOO_LONG_MS, TURN_MS, type Turns, type TurnTa
 const MAX_IN_FLIGHT_REQUESTS = 256
 /** The same before the client has logged in. A client then waits for each answer, so more are never needed. */
 const MAX_REQUESTS_BEFORE_LOGIN = 16
+/** More requests in flight than this are a backlog. Most producers have at most five. */
+const BACKLOG_REQUESTS = 8
 /** A frame counts with its whole buffer once this many bytes of it have arrived, and before that only with these bytes. */
 const HARDLY_BEGUN_BYTES = 4096
 /** Handling a smaller request takes no time worth measuring. */
@@ -75,6 +77,7 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
   #heavy: Exchange | undefined
   /** True within `#serve`. A handler that answers at once must not start it again. */
   #isInServe = false
+  #hasHadBacklog = false
 
   constructor(shared: SharedParts, socket: Socket, identity: Pick<ServerConnection, 'id' | 'listenerName' | 'certifiedUser'>) {
     const { env, options, framePool } = shared
@@ -359,6 +362,10 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
   #mayStart(exchange: Exchange, workedMs: number): boolean {
     const { options, turns } = this.#shared
     if (!mayStartRequests(this.#flow) || turns.isResting(this)) return false
+    if (!this.#hasHadBacklog && this.#pipeline.inFlightCount > BACKLOG_REQUESTS) {
+      this.#hasHadBacklog = true
+      if (!turns.admitBacklog(this)) return false
+    }
     if (turns.mustWait(this)) {
       turns.defer(this, workedMs)
       return false

@@ -10,6 +10,8 @@
 // - A round of the event loop is limited too. After ROUND_MS, no more requests are started until the loop has run and all sockets were
 //   read. Then connections that used the least time recently come first, so new ones come after those known for short requests. The one
 //   that has waited longest goes on in any case. So a hundred connections with an expensive first request do not form one long turn.
+// - A connection that has a backlog of requests for the first time joins the queue at once if others are in it. Otherwise fifty such
+//   connections would each have their first turn without a pause.
 // - Heavy requests (many names, which decode to many times their size) run one after another,
 //   because several at once would need unlimited memory. One that waits for something delays the others by at most HEAVY_MS.
 import type { Clock, Env, Timer } from '../../env/env.ts'
@@ -32,6 +34,8 @@ const HEAVY_MS = 1000
 const HALF_LIFE_MS = 1000
 /** Time that a new connection is assumed to have used. */
 const NEW_CONNECTION_MS = 1
+/** Time that a connection with its first backlog is assumed to have used. */
+const BACKLOG_MS = 4 * TURN_MS
 /** Limit for the bytes decompressed in one round, because their memory is freed only between events. */
 const UNPACKED_PER_ROUND_BYTES = 8 * 1024 * 1024
 
@@ -139,6 +143,13 @@ export class Turns {
     const alone = this.#resting.size === 1 && now - this.#changedAtMs > PRESENT_MS
     if (!alone) this.#pauseUntilMs = Math.max(this.#pauseUntilMs, now + Math.min(pauseMs, MAX_PAUSE_MS))
     this.#arm(now)
+  }
+
+  /** `taker` has a backlog for the first time. @returns false if it must rest first; `goOn` is called when its turn comes */
+  admitBacklog(taker: TurnTaker): boolean {
+    if (this.#resting.size === 0) return true
+    this.rest(taker, BACKLOG_MS, 0)
+    return false
   }
 
   /** @returns false if another heavy request is running; `goOn` is called when `taker` can try again */

@@ -1,7 +1,7 @@
 // `Turns`: every waiting connection gets its turn, even if another one closes, and one round of the event loop counts as one round.
 import { expect, test } from 'vitest'
 import { type IncomingRequest, Server } from '../../../src/net/kafka/server.ts'
-import { Turns, type TurnTaker } from '../../../src/net/kafka/turns.ts'
+import { TURN_MS, Turns, type TurnTaker } from '../../../src/net/kafka/turns.ts'
 import { frameOf, HandClock, HandWorld } from '../fake-world.ts'
 
 test('a client that disconnects when it may run its heavy request leaves the place to the next one', async () => {
@@ -23,6 +23,28 @@ test('a client that disconnects when it may run its heavy request leaves the pla
   world.clock.advance(5000)
   expect(handled.map(request => String(request.frame))).toEqual(['H0', 'H2'])
   expect(waiter!.destroyed).toBe(false)
+})
+
+test('many connections that begin with a backlog do not have their first turns without a pause, and are all served', async () => {
+  const world = new HandWorld()
+  let handledCount = 0
+  await Server.open(world.env, {
+    listeners: [{ name: 'CLIENT', host: '127.0.0.1', port: 0 }],
+    maxRequestBytes: 1000,
+    onRequest: request => {
+      handledCount++
+      world.clock.work(0.25)
+      request.respondNothing()
+    },
+    mayOverlap: () => false,
+  })
+  const backlog = Buffer.concat(Array.from({ length: 100 }, () => frameOf('a')))
+  for (let i = 0; i < 50; i++) world.accept().deliver(backlog)
+  // Without a pause, no time passes but that of the requests.
+  for (let round = 0; round < 200; round++) world.clock.goRound()
+  expect(handledCount * 0.25).toBeLessThanOrEqual(2 * TURN_MS)
+  for (let ms = 0; ms < 3000; ms++) world.clock.advance(1)
+  expect(handledCount).toBe(5000)
 })
 
 test('a connection with work for many rounds gets one turn in each round', () => {
