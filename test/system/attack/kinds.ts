@@ -11,6 +11,7 @@ import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
 import { CreateTopics } from '../../../src/protocol/api/19-create-topics.ts'
 import { DescribeConfigs } from '../../../src/protocol/api/32-describe-configs.ts'
 import { DescribeTopicPartitions } from '../../../src/protocol/api/75-describe-topic-partitions.ts'
+import { setCrc } from '../../../src/protocol/batch.ts'
 import { CODEC_GZIP, CODEC_LZ4, CODEC_NONE, CODEC_SNAPPY, CODEC_ZSTD, type Codec } from '../../../src/protocol/compression.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
 import { BEFORE_LOGIN } from './before-login.ts'
@@ -181,6 +182,14 @@ function header(apiKey: number, version: number): Buffer {
   return bytes
 }
 
+/** 60 MiB with a false size in the trailer. */
+function gzipDeclaring(bytes: number): Buffer {
+  const batch = batchOf(Buffer.alloc(60 * MIB), CODEC_GZIP)
+  batch.writeUInt32LE(bytes, batch.length - 4)
+  setCrc(batch, 0)
+  return produceOf(batch)
+}
+
 const bomb = (codec: Codec, mib: number) => () => produceOf(batchOf(Buffer.alloc(mib * MIB), codec))
 const fill = () => produceOf(batchOf(Buffer.alloc(MIB - 1000, 7), CODEC_NONE))
 const greedy = () =>
@@ -290,6 +299,8 @@ export const ATTACKS: Record<string, () => Plan> = {
   'zstd bombs, 3 MiB': () => ({ connections: 4, flood: bomb(CODEC_ZSTD, 3)() }),
   'zstd bombs, 60 MiB': () => ({ connections: 4, flood: bomb(CODEC_ZSTD, 60)() }),
   'gzip bombs, 60 MiB': () => ({ connections: 4, flood: bomb(CODEC_GZIP, 60)() }),
+  'gzip bombs that declare 10 bytes': () => ({ connections: 4, flood: gzipDeclaring(10) }),
+  'gzip bombs that declare 15 MiB': () => ({ connections: 4, flood: gzipDeclaring(15 * MIB) }),
   'lz4 bombs, 60 MiB': () => ({ connections: 4, flood: bomb(CODEC_LZ4, 60)() }),
   'lz4 bombs, 200 MiB': () => ({ connections: 4, flood: bomb(CODEC_LZ4, 200)() }),
   'snappy bombs, 60 MiB': () => ({ connections: 4, flood: bomb(CODEC_SNAPPY, 60)() }),

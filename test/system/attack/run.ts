@@ -6,8 +6,9 @@
 // Latency: the p99 of the client's acknowledged writes may be at most twice the p99 beside a harmless client with maximum load.
 // It is not compared with an idle broker (that figure is shown too), because any busy neighbour has a cost.
 // The comparison is measured right before and after the attack, because the machine has other work too. Below FLOOR_MS only noise decides.
-// If the limit is exceeded, the attack is measured twice more and the median counts,
-// because a single stall of the machine determines the p99 of a few hundred writes. Memory counts in every measurement.
+// A few stalls of the machine determine the p99 of a few hundred writes. So if the limit is exceeded, the attack is measured again until
+// most rounds pass or three have failed, and the median counts. Memory counts in every round.
+// The client sends one write at a time, so one long standstill would not show in its p99. No write may take half as long as the attack.
 // Attackers and the harmless client run with the lowest priority (nice 19).
 // With few cores they would otherwise take CPU time from the broker just by running. All connections are on the loopback interface.
 import { fork } from 'node:child_process'
@@ -26,7 +27,8 @@ const MAX_RATIO = 2
 const FLOOR_MS = 20
 const ATTACK_MS = 3000
 const HARMLESS_MS = 800
-const MOST_ROUNDS = 3
+const MOST_FAILED_ROUNDS = 3
+const LONGEST_WRITE_MS = ATTACK_MS / 2
 const QUIET_MS = 700
 /** Time between the end of an attack and the next measurement of memory. */
 const AFTER_MS = 1500
@@ -83,6 +85,8 @@ class Bystander {
   sent = 0
   read = 0
   #latencies: number[] = []
+  /** When the write under way began. */
+  #writingSince: number | undefined
   #stopped = false
   readonly #kafka: Kafka
 
@@ -102,8 +106,9 @@ class Bystander {
     }
   }
 
-  /** Returns the latencies since the last call, in ascending order. */
+  /** Returns the latencies since the last call, in ascending order. A write that is still under way counts with its time so far. */
   latencies(): number[] {
+    if (this.#writingSince !== undefined) this.#latencies.push(performance.now() - this.#writingSince)
     const sorted = this.#latencies.sort((a, b) => a - b)
     this.#latencies = []
     return sorted
@@ -113,11 +118,13 @@ class Bystander {
     const producer = this.#kafka.producer({ lingerMs: 0 })
     while (!this.#stopped) {
       const at = performance.now()
+      this.#writingSince = at
       await producer
         .send({ topic: TOPIC, partition: 3, value: String(this.sent) })
         .then(() => this.sent++)
         .catch(error => this.failures.push(`produce: ${error}`))
       this.#latencies.push(performance.now() - at)
+      this.#writingSince = undefined
       await sleep(5)
     }
   }
@@ -181,6 +188,15 @@ interface Round {
   /** p99 beside a harmless client with maximum load. */
   readonly besideMs: number
   readonly ratio: number
+  readonly longestMs: number
+}
+
+/** Above 1 if the round exceeds a limit. */
+const excessOf = ({ ratio, longestMs }: Round): number => Math.max(ratio / MAX_RATIO, longestMs / LONGEST_WRITE_MS)
+
+function isDecided(rounds: readonly Round[]): boolean {
+  const failedCount = rounds.filter(round => excessOf(round) > 1).length
+  return failedCount === MOST_FAILED_ROUNDS || failedCount < rounds.length / 2
 }
 
 async function measure(name: string, broker: Target, bystander: Bystander): Promise<Round> {
@@ -191,7 +207,7 @@ async function measure(name: string, broker: Target, bystander: Bystander): Prom
   await sleep(AFTER_MS)
   const after = await besideHarmless(neighbour, broker, bystander)
   const besideMs = p99(ascending([...before, ...after]))
-  return { got, latencies, besideMs, ratio: p99(latencies) / Math.max(FLOOR_MS, besideMs) }
+  return { got, latencies, besideMs, ratio: p99(latencies) / Math.max(FLOOR_MS, besideMs), longestMs: latencies.at(-1) ?? 0 }
 }
 
 async function judge(name: string, broker: Target): Promise<void> {
@@ -204,18 +220,21 @@ async function judge(name: string, broker: Target): Promise<void> {
   const before = memory.rss
   memory.forget()
   const rounds = [await measure(name, broker, bystander)]
-  while (rounds[0]!.ratio > MAX_RATIO && rounds.length < MOST_ROUNDS) rounds.push(await measure(name, broker, bystander))
+  while (!isDecided(rounds)) rounds.push(await measure(name, broker, bystander))
   const more = memory.peak - before
   const left = memory.rss - before
   await stop()
-  const { got, latencies, besideMs, ratio } = [...rounds].sort((a, b) => a.ratio - b.ratio)[Math.floor(rounds.length / 2)]!
+  const { got, latencies, besideMs, ratio, longestMs } = [...rounds].sort((a, b) => excessOf(a) - excessOf(b))[
+    Math.floor(rounds.length / 2)
+  ]!
   const { mayTakeMib = MAX_RSS_MIB } = ATTACKS[name]!()
-  const times = [p99(quiet), besideMs, p99(latencies)].map(ms => ms.toFixed(1))
+  const times = [p99(quiet), besideMs, p99(latencies), longestMs].map(ms => ms.toFixed(1))
   const sent = `${Math.round(got.sentBytes / 2 ** 20)} MiB`
   const columns = [got.answers, got.closed, sent, before, `+${more}`, `+${left}`, ...times, ratio.toFixed(2), rounds.length]
   print(name, ...columns)
   if (more > mayTakeMib) failures.push(`${name}: the node took ${more} MiB more`)
   if (ratio > MAX_RATIO) failures.push(`${name}: the p99 of another client was ${ratio.toFixed(1)} times that beside a harmless neighbour`)
+  if (longestMs > LONGEST_WRITE_MS) failures.push(`${name}: a write of another client took ${longestMs.toFixed(0)} ms`)
   if (bystander.sent !== bystander.read) failures.push(`${name}: ${bystander.sent} sent, ${bystander.read} read`)
   lost.sent += bystander.sent
   lost.missing += bystander.sent - bystander.read
@@ -226,7 +245,7 @@ const wanted = process.argv.slice(2).filter(word => word !== '--only')
 const names = Object.keys(ATTACKS).filter(name => wanted.length === 0 || wanted.some(part => name.includes(part)))
 if (names.length === 0) throw new Error(`no kind of attack has ${wanted.join(' or ')} in its name`)
 const folder = mkdtempSync(join(tmpdir(), 'ottla-attack-'))
-print('', 'answers', 'closed', 'sent', 'RSS MiB', 'peak', 'after', 'quiet ms', 'busy', 'p99', 'ratio', 'rounds')
+print('', 'answers', 'closed', 'sent', 'RSS MiB', 'peak', 'after', 'quiet ms', 'busy', 'p99', 'longest', 'ratio', 'rounds')
 for (const [i, name] of names.entries()) {
   const broker = await startTarget(join(folder, String(i)))
   try {
