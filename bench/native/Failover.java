@@ -18,12 +18,18 @@ public class Failover {
             try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
                 ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, 0, null, new byte[100]);
                 write(producer, record);
-                for (long begun = System.nanoTime(); System.nanoTime() - begun < WRITING_BEFORE_NS; ) write(producer, record);
+                for (long begun = System.nanoTime(); System.nanoTime() - begun < WRITING_BEFORE_NS; ) {
+                    write(producer, record);
+                }
                 System.out.println("writing");
                 long longest = 0;
-                while (!input.ready()) longest = Math.max(longest, write(producer, record));
+                while (!input.ready()) {
+                    longest = Math.max(longest, write(producer, record));
+                }
                 input.readLine();
-                for (int i = 0; i < RECORDS_AFTER; i++) longest = Math.max(longest, write(producer, record));
+                for (int i = 0; i < RECORDS_AFTER; i++) {
+                    longest = Math.max(longest, write(producer, record));
+                }
                 System.out.println(longest / 1e6);
             }
         }

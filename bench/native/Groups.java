@@ -1,16 +1,24 @@
 // Measures how long a consumer group takes until it is stable again after a change. Eight consumers run in one process, each in a thread
 // that polls all the time. The group is stable when all current members have the same generation and own all partitions together.
 import java.time.Duration;
-import java.util.*;
-import java.util.concurrent.*;
-import java.util.concurrent.atomic.*;
-import org.apache.kafka.clients.consumer.*;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 public class Groups {
-    static final Map<Integer, int[]> owned = new ConcurrentHashMap<>();
-    static final Map<Integer, Integer> generations = new ConcurrentHashMap<>();
+    static final Map<Integer, int[]> OWNED = new ConcurrentHashMap<>();
+    static final Map<Integer, Integer> GENERATIONS = new ConcurrentHashMap<>();
     static volatile Throwable failure;
 
     static final class Member extends Thread {
@@ -29,15 +37,19 @@ public class Groups {
         @Override public void run() {
             try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(config)) {
                 consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
-                    @Override public void onPartitionsRevoked(Collection<TopicPartition> gone) { owned.remove(id); }
+                    @Override public void onPartitionsRevoked(Collection<TopicPartition> gone) {
+                        OWNED.remove(id);
+                    }
                     @Override public void onPartitionsAssigned(Collection<TopicPartition> all) {
-                        generations.put(id, consumer.groupMetadata().generationId());
-                        owned.put(id, all.stream().mapToInt(TopicPartition::partition).toArray());
+                        GENERATIONS.put(id, consumer.groupMetadata().generationId());
+                        OWNED.put(id, all.stream().mapToInt(TopicPartition::partition).toArray());
                     }
                 });
-                while (!over) consumer.poll(Duration.ofMillis(20));
-                owned.remove(id);
-                generations.remove(id);
+                while (!over) {
+                    consumer.poll(Duration.ofMillis(20));
+                }
+                OWNED.remove(id);
+                GENERATIONS.remove(id);
             } catch (Throwable error) {
                 failure = error;
             }
@@ -52,19 +64,29 @@ public class Groups {
     /** Returns the milliseconds from `from` until exactly these members own all partitions in one generation. */
     static double stable(Set<Integer> members, int partitions, long from) throws Exception {
         for (;;) {
-            if (failure != null) throw new Exception(failure);
+            if (failure != null) {
+                throw new Exception(failure);
+            }
             int sum = 0;
             Set<Integer> at = new HashSet<>();
-            boolean all = owned.keySet().equals(members);
+            boolean all = OWNED.keySet().equals(members);
             for (int id : members) {
-                int[] part = owned.get(id);
-                if (part == null) { all = false; break; }
+                int[] part = OWNED.get(id);
+                if (part == null) {
+                    all = false;
+                    break;
+                }
                 sum += part.length;
-                at.add(generations.get(id));
+                at.add(GENERATIONS.get(id));
             }
             double ms = (System.nanoTime() - from) / 1e6;
-            if (all && sum == partitions && at.size() == 1) return ms;
-            if (ms > 60_000) throw new Exception("not stable after a minute: " + owned.keySet() + " of " + members + ", " + sum + " partitions, generations " + at);
+            if (all && sum == partitions && at.size() == 1) {
+                return ms;
+            }
+            if (ms > 60_000) {
+                String state = OWNED.keySet() + " of " + members + ", " + sum + " partitions, generations " + at;
+                throw new Exception("not stable after a minute: " + state);
+            }
             Thread.sleep(0, 200_000);
         }
     }
@@ -83,7 +105,9 @@ public class Groups {
             config.put("value.deserializer", ByteArrayDeserializer.class.getName());
             Map<Integer, Member> members = new TreeMap<>();
             long from = System.nanoTime();
-            for (int i = 0; i < size; i++) members.put(i, new Member(i, config, topic));
+            for (int i = 0; i < size; i++) {
+                members.put(i, new Member(i, config, topic));
+            }
             double join = stable(members.keySet(), partitions, from);
             from = System.nanoTime();
             members.remove(size - 1).end();
@@ -97,10 +121,14 @@ public class Groups {
                 stable(members.keySet(), partitions, System.nanoTime());
             }
             double rolling = (System.nanoTime() - from) / 1e6;
-            for (Member member : members.values()) member.over = true;
-            for (Member member : members.values()) member.join();
-            owned.clear();
-            generations.clear();
+            for (Member member : members.values()) {
+                member.over = true;
+            }
+            for (Member member : members.values()) {
+                member.join();
+            }
+            OWNED.clear();
+            GENERATIONS.clear();
             System.out.printf(Locale.ROOT, "{\"join\":%.1f,\"leave\":%.1f,\"rolling\":%.1f}%n", join, leave, rolling);
         }
     }

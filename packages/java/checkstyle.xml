@@ -8,7 +8,7 @@
   </module>
   <module name="SuppressionSingleFilter">
     <property name="checks" value="MissingJavadoc"/>
-    <property name="files" value="[\\/](src[\\/]test|examples)[\\/]"/>
+    <property name="files" value="[\\/](bench|test|examples)[\\/]"/>
   </module>
   <module name="TreeWalker">
     <!-- Mistakes -->

@@ -107,6 +107,8 @@
           <configLocation>checkstyle.xml</configLocation>
           <sourceDirectories>
             <directory>${project.basedir}</directory>
+            <directory>${project.basedir}/../../bench</directory>
+            <directory>${project.basedir}/../../test</directory>
           </sourceDirectories>
           <includeResources>false</includeResources>
           <includeTestResources>false</includeTestResources>

@@ -1,7 +1,7 @@
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -16,7 +16,8 @@ import org.apache.kafka.common.protocol.MessageUtil;
 
 /**
  * Reads messages with the classes Kafka generates and writes each back, as bytes and as JSON.
- * In: class name (UTF), version (int16), bytes (int32 length). Out: bytes, JSON or the error (each with int32 length; no bytes on an error).
+ * In: class name (UTF), version (int16), bytes (int32 length).
+ * Out: bytes, JSON or the error (each with int32 length; no bytes on an error).
  */
 public class Reencode {
     private static final Map<String, Method> CONVERTERS = new HashMap<>();
@@ -48,11 +49,15 @@ public class Reencode {
 
     private static Message read(String name, short version, byte[] bytes) throws Exception {
         Message message = (Message) Class.forName(name).getDeclaredConstructor().newInstance();
-        if (version < message.lowestSupportedVersion() || version > message.highestSupportedVersion())
-            throw new IllegalArgumentException("Kafka has versions " + message.lowestSupportedVersion() + "-" + message.highestSupportedVersion());
+        if (version < message.lowestSupportedVersion() || version > message.highestSupportedVersion()) {
+            String versions = message.lowestSupportedVersion() + "-" + message.highestSupportedVersion();
+            throw new IllegalArgumentException("Kafka has versions " + versions);
+        }
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         message.read(new ByteBufferAccessor(buffer), version);
-        if (buffer.remaining() > 0) throw new IllegalArgumentException(buffer.remaining() + " bytes are left");
+        if (buffer.remaining() > 0) {
+            throw new IllegalArgumentException(buffer.remaining() + " bytes are left");
+        }
         return message;
     }
 
