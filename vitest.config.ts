@@ -19,7 +19,16 @@ export default defineConfig({
       // The tests of the codecs again, in processes that cannot load native code.
       { test: { ...common, name: 'portable', include: ['test/protocol/records/*.test.ts'], execArgv: ['--no-addons'] } },
       // Exams start processes, wait on real time or play many rounds. `npm run exams` runs them, and CI does; `npm test` leaves them out.
-      { test: { ...common, name: 'exams', include: ['test/**/*.exam.ts'] } },
+      // Their time limits only end a test that hangs, so they leave room for a busy machine.
+      {
+        test: {
+          name: 'exams',
+          include: ['test/**/*.exam.ts'],
+          testTimeout: 300_000,
+          hookTimeout: 300_000,
+          expect: { poll: { timeout: 60_000 } },
+        },
+      },
     ],
   },
 })

@@ -13,7 +13,7 @@ export interface Ended {
 
 /** Runs `ottla ARGS` and waits until it ends. */
 export async function ottla(args: readonly string[], o: { stdin?: string | Buffer; env?: Record<string, string> } = {}): Promise<Ended> {
-  const { code, stdout, stderr }: Finished = await run(process.execPath, [CLI, ...args], { ...o, expect: 'any', timeoutMs: 20_000 })
+  const { code, stdout, stderr }: Finished = await run(process.execPath, [CLI, ...args], { ...o, expect: 'any', timeoutMs: 60_000 })
   if (stderr.includes('OTTLA_UNKNOWN_OPTION')) throw new Error(`the command line passes options that the client does not have: ${stderr}`)
   return { code, out: stdout.toString(), err: stderr }
 }
@@ -38,7 +38,7 @@ export class Running {
   }
 
   /** Waits until standard output contains `text`. */
-  async prints(text: string, timeoutMs = 15_000): Promise<void> {
+  async prints(text: string, timeoutMs = 60_000): Promise<void> {
     const deadline = Date.now() + timeoutMs
     while (!this.out.includes(text)) {
       if (Date.now() > deadline) throw new Error(`no ${JSON.stringify(text)} within ${timeoutMs} ms; out: ${this.out}; err: ${this.err}`)
@@ -54,7 +54,7 @@ export class Running {
 export async function whileServing<R>(args: readonly string[], body: (ready: R) => Promise<void>): Promise<void> {
   const running = new Running(args)
   try {
-    await running.prints('"ready"', 60_000)
+    await running.prints('"ready"')
     await body(JSON.parse(running.out))
   } finally {
     running.child.kill('SIGTERM')

@@ -19,23 +19,19 @@ describe('a cluster with faults keeps its guarantees', () => {
     // 23190: a leader was taken for an old copy, the eligible replica then lacked records too, and the partition stayed without a leader.
     // 24519: a transaction coordinator decided a refused request again and again, and its node stood still.
     ...[1, 2, 3, 4, 22023, 23190, 24519].map(seed => ({ seed, steady: { layout: true } })),
-  ])(
-    'seed $seed $steady',
-    async ({ seed, steady }) => {
-      const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
-      expect(failures).toEqual([])
-      expect(anomalies).toEqual([])
-      expect(counts.acked).toBeGreaterThan(0)
-    },
-    120_000,
-  )
+  ])('seed $seed $steady', async ({ seed, steady }) => {
+    const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
+    expect(failures).toEqual([])
+    expect(anomalies).toEqual([])
+    expect(counts.acked).toBeGreaterThan(0)
+  })
 
   test('a seed gives the same result twice', async () => {
     const first = await simulate(5, clusterPlanOf(5))
     const second = await simulate(5, clusterPlanOf(5))
     expect(second.hash).toBe(first.hash)
     expect(second.eventCount).toBe(first.eventCount)
-  }, 60_000)
+  })
 })
 
 /** Three nodes with one slow producer, and only these faults. */
@@ -71,12 +67,12 @@ describe('a simulation of a cluster finds', () => {
       if (failures.length > 0) seen.add('failed')
     }
     expect(seen.size).toBeGreaterThan(0)
-  }, 90_000)
+  })
 
   test('a node that never comes back', async () => {
     const { failures } = await simulate(3, three(3, { type: 'kill', aim: 'any', power: false, silent: false, downMs: 1e9 }))
     expect(failures.join()).toMatch(/no progress/)
-  }, 90_000)
+  })
 })
 
 describe('a failing list of faults is reduced', () => {

@@ -14,7 +14,6 @@ test.each(Object.keys(SLIPS))(
     expect(counts[`slips ${slip}`]).toBeGreaterThan(0)
     expect(counts['receipts read']).toBeGreaterThan(0)
   },
-  120_000,
 )
 
 test.each(['wrong-address', 'twin', 'damaged-object'])(
@@ -24,5 +23,4 @@ test.each(['wrong-address', 'twin', 'damaged-object'])(
     expect(failure).toBeUndefined()
     expect(counts[`slips ${slip}`]).toBe(2)
   },
-  120_000,
 )

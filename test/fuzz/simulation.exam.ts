@@ -41,7 +41,7 @@ describe('a simulation finds', () => {
       if (failures.length > 0) kinds.add('failed')
     }
     expect([...kinds]).toContain('lost')
-  }, 90_000)
+  })
 
   test('a broker that never answers again', async () => {
     const deaf = (world: SimWorld): void => {

@@ -13,8 +13,12 @@ const found = await LocalKafka.install({ fetch: false }).catch((error: Error) =>
 /** Reason why Kafka's tools cannot run here; undefined if they can. */
 export const MISSING: string | undefined = typeof found === 'string' ? found : undefined
 
+/** A tool exits before Java's optimizing compiler has paid off. */
+const SHORT_LIVED = { JDK_JAVA_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
+
 /** Runs a class of Kafka's tools. */
-export const runTool: LocalKafka['run'] = (...args) => (found as LocalKafka).run(...args)
+export const runTool: LocalKafka['run'] = (program, args, options) =>
+  (found as LocalKafka).run(program, args, { ...options, env: { ...SHORT_LIVED, ...options?.env } })
 
 /**
  * Runs the body with a log store on the real disk, and closes the store.

@@ -34,7 +34,7 @@ interface Ready {
 async function start(...args: string[]): Promise<{ running: Running; ready: Ready; bootstraps: string[] }> {
   const running = new Running(['start', '-n', '3', '--port', '0', '--data', data, '--json', ...args])
   started.push(running)
-  await running.prints('\n', 30_000)
+  await running.prints('\n')
   const ready: Ready = JSON.parse(running.out)
   return { running, ready, bootstraps: ready.bootstrap.split(',') }
 }
@@ -50,11 +50,11 @@ const node = (action: string, ...ids: number[]) => done('node', action, ...ids.m
 const statusFrom = async (bootstrap: string) => JSON.parse(await done('cluster', 'status', '--json', '-b', bootstrap))
 
 async function until<T>(what: string, poll: () => Promise<T>, good: (found: T) => boolean): Promise<T> {
-  const deadline = Date.now() + 20_000
+  const deadline = Date.now() + 60_000
   for (;;) {
     const found = await poll()
     if (good(found)) return found
-    if (Date.now() > deadline) throw new Error(`not within 20 s: ${what}; the last was ${JSON.stringify(found)}`)
+    if (Date.now() > deadline) throw new Error(`not within 60 s: ${what}; the last was ${JSON.stringify(found)}`)
     await new Promise(resolve => setTimeout(resolve, 20))
   }
 }
@@ -86,7 +86,7 @@ describe('a cluster of three processes', () => {
     expect(JSON.parse(removed.out)).toMatchObject({ executed: true, votersBefore: [1, 2, 3], votersAfter: [2, 3] })
     expect((await change('add', '1', '--execute')).out).toBe('Voters were 2, 3; now 1, 2, 3. 1 of 3 may be down.\n')
     expect((await change('add', '1')).err).toContain('node 1 is already a voter.')
-  }, 60_000)
+  })
 
   test('prints one line when it is ready, works on without a killed node, and takes it back', async () => {
     const { running, ready, bootstraps } = await start()
@@ -111,7 +111,7 @@ describe('a cluster of three processes', () => {
     running.child.kill('SIGINT')
     expect(await running.exit).toBe(0)
     expect(running.out.trim().split('\n')).toHaveLength(1)
-  }, 60_000)
+  })
 
   test('has the same cluster id and records after a restart', async () => {
     const first = await start()
@@ -124,7 +124,7 @@ describe('a cluster of three processes', () => {
     expect(second.ready.bootstrap).toBe(first.ready.bootstrap)
     expect(await done('consume', 'kept', '--from-beginning', '-e', '-b', second.ready.bootstrap)).toBe('still here\n')
     await allInSync(second.bootstraps[0]!)
-  }, 60_000)
+  })
 
   test('reports a node that died by itself, and the others continue', async () => {
     const { running, ready, bootstraps } = await start()
@@ -141,7 +141,7 @@ describe('a cluster of three processes', () => {
     expect(listed.map(({ state }) => state)).toEqual(['running', 'failed', 'running'])
     expect(JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8')).nodes[1].state).toBe('failed')
     expect((await statusFrom(bootstraps[0]!)).leaderless).toEqual([])
-  }, 60_000)
+  })
 
   test('lets nodes be paused, resumed and stopped, and explains what is not possible', async () => {
     const { bootstraps } = await start()
@@ -169,7 +169,7 @@ describe('a cluster of three processes', () => {
     const second = await ottla(['start', '-n', '3', '--port', '0', '--data', data])
     expect(second.code).toBe(1)
     expect(second.err).toMatch(/is already running \(pid \d+\)\.\nTo see its nodes: ottla node list/)
-  }, 60_000)
+  })
 
   test.runIf(process.platform === 'linux')(
     'ends with its parent, however that ends, and can be restarted at once (uses /proc, so only on Linux)',
@@ -181,7 +181,6 @@ describe('a cluster of three processes', () => {
       expect(ready.nodes.map(({ pid }) => isAlive(pid))).toEqual([false, false, false])
       expect(again.ready.clusterId).toBe(ready.clusterId)
     },
-    60_000,
   )
 
   test('restarts without a node whose directory is damaged, but not without a majority', async () => {
@@ -203,12 +202,12 @@ describe('a cluster of three processes', () => {
     expect(third.err).toMatch(
       /^ottla: the cluster did not start: node [23] ended with exit code 1, node [23] ended with exit code 1\. See its output above\.$/m,
     )
-  }, 60_000)
+  })
 
   test('marks log lines with their node', async () => {
     const running = new Running(['start', '-n', '3', '--port', '0', '--data', data, '--log-level', 'info'])
     started.push(running)
-    await running.prints('\n', 30_000)
+    await running.prints('\n')
     expect(running.out).toMatch(
       /^Ottla is ready at 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+ \(3 nodes, data in .*\)\. Ctrl-C stops them all\.\n$/,
     )
@@ -216,7 +215,7 @@ describe('a cluster of three processes', () => {
     for (const id of [1, 2, 3])
       expect(lines.filter(line => line.startsWith(`node ${id} | `) && line.includes('started node'))).toHaveLength(1)
     expect(lines.filter(line => !/^node [123] \| /.test(line))).toEqual([])
-  }, 60_000)
+  })
 })
 
 test('nodes on several machines find each other by the same voters and secret; a broker joins, and one with another secret is refused', async () => {
@@ -231,19 +230,19 @@ test('nodes on several machines find each other by the same voters and secret; a
   }
   const nodes = [1, 2, 3].map(id => new Running([...at(id), '--controller-quorum-voters', voters.join()]))
   started.push(...nodes)
-  for (const running of nodes) await running.prints('\n', 30_000)
+  for (const running of nodes) await running.prints('\n')
   const join1 = ['--join', `127.0.0.1:${ports[0]!.internalPort}`]
   const withOtherSecret = await ottla([...at(4, 'other'), ...join1])
   expect(withOtherSecret.code).toBe(1)
   expect(withOtherSecret.err).toMatch(/Node 4 cannot join its cluster by .*it does not know the cluster secret/)
   const fourth = new Running([...at(4), ...join1])
   started.push(fourth)
-  await fourth.prints('\n', 30_000)
+  await fourth.prints('\n')
   const { port, internalPort } = ports[3]!
   expect(JSON.parse(fourth.out)).toMatchObject({ event: 'ready', bootstrap: `127.0.0.1:${port}`, nodes: [{ id: 4, port, internalPort }] })
   const status = await statusFrom(`127.0.0.1:${port}`)
   expect([status.quorum.voters, status.quorum.observers]).toEqual([[1, 2, 3], [4]])
-}, 60_000)
+})
 
 describe('options of a local cluster', () => {
   test.each<[string[], RegExp]>([
@@ -304,4 +303,4 @@ test('a broker is drained while it serves, stopped, and removed; impossible step
   expect(removed.out).toContain('Remove its vote: ottla quorum remove 3 --execute')
   expect(await at('quorum', 'remove', '3', '--execute')).toContain('Voters were 1, 2, 3; now 1, 2.')
   expect(await refused('node', 'remove', '3')).toContain('there is no broker 3. The cluster has: 1, 2')
-}, 60_000)
+})

@@ -108,7 +108,7 @@ test('on SIGTERM accepted requests are answered, waiting fetches at once, and ac
   expect(highWatermark).toBeGreaterThanOrEqual(writer.frames.length)
   again.running.child.kill('SIGTERM')
   expect(await again.running.exit).toBe(0)
-}, 60_000)
+})
 
 test('a client that reads no answers delays the end for a limited time, and not at all after a second SIGTERM', async () => {
   for (const signals of [1, 2]) {
@@ -133,4 +133,4 @@ test('a client that reads no answers delays the end for a limited time, and not 
     expect(Date.now() - at).toBeLessThan(15_000)
     deaf.socket.destroy()
   }
-}, 90_000)
+})

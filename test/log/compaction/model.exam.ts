@@ -326,5 +326,4 @@ test.each(Array.from({ length: seeds }, (_, i) => Number(process.env['SEED'] ?? 
     })
     await lab.run(() => new History(lab, { mayDelete }).play(60))
   },
-  60_000,
 )

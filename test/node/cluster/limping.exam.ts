@@ -273,25 +273,32 @@ describe('a node that limps on and off for an hour is demoted at most eight time
       ms % (onMs + offMs) < onMs
   const whenBack: Rhythm = (_, { demoted }) => demoted.length === 0
 
+  function play(totalMs: number, limp: Limp, rhythm: Rhythm, judge: (demotions: readonly number[]) => void): Promise<void> {
+    return withScene(async (scene, cluster) => {
+      scene.pauseMs = 500
+      await scene.load()
+      for (let ms = 0; ms < totalMs; ms += 1000) {
+        limp(cluster, 1, rhythm(ms, scene))
+        await scene.pass(1000)
+      }
+      judge(scene.demotions)
+    })
+  }
+
+  test('a disk that is slow as soon as the node is back', { timeout: 600_000 }, () =>
+    play(HOUR_MS, slowDisk, whenBack, demotions => {
+      expect(new Set(demotions)).toEqual(new Set([1]))
+      expect(demotions.length).toBeGreaterThan(3)
+      expect(demotions.length).toBeLessThanOrEqual(8)
+    }),
+  )
+
+  // The third term is the longest, and all later ones are like it. It ends after 14.5 minutes at the earliest.
   test.each([
-    { name: 'a disk that is slow as soon as the node is back', limp: slowDisk, rhythm: whenBack },
     { name: 'a link that loses packets as soon as the node is back', limp: lossyLink('inward'), rhythm: whenBack },
     { name: 'a disk that is slow for 20 s of every 90 s', limp: slowDisk, rhythm: inTurns(20_000, 70_000) },
     { name: 'a link that loses packets for 2 of every 5 minutes', limp: lossyLink('both'), rhythm: inTurns(2 * MINUTE_MS, 3 * MINUTE_MS) },
-  ])(
-    '$name',
-    ({ limp, rhythm }) =>
-      withScene(async (scene, cluster) => {
-        scene.pauseMs = 500
-        await scene.load()
-        for (let ms = 0; ms < HOUR_MS; ms += 1000) {
-          limp(cluster, 1, rhythm(ms, scene))
-          await scene.pass(1000)
-        }
-        expect(new Set(scene.demotions)).toEqual(new Set([1]))
-        expect(scene.demotions.length).toBeGreaterThan(3)
-        expect(scene.demotions.length).toBeLessThanOrEqual(8)
-      }),
-    600_000,
+  ])('$name is in its third term after 14 minutes', { timeout: 600_000 }, ({ limp, rhythm }) =>
+    play(14 * MINUTE_MS, limp, rhythm, demotions => expect(demotions).toEqual([1, 1, 1])),
   )
 })

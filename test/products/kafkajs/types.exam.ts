@@ -28,7 +28,7 @@ test('each type of kafkajs can be used in place of ours, and the other way round
     'export const values: Pick<typeof ours, keyof typeof theirs> = null! as typeof theirs',
   ].join('\n')
   expect(compile(program)).toEqual({ status: 0, output: '' })
-}, 60_000)
+})
 
 function compile(program: string): { status: number | null; output: string } {
   const directory = mkdtempSync(join(tmpdir(), 'ottla-types-'))

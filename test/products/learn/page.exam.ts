@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { serveHttp } from '../../../src/env/real/http/server.ts'
 import { recordingPage } from '../../../src/products/chaos/report/recording-page.ts'
 import { STORIES } from '../../../src/products/learn/stories/stories.ts'
@@ -24,24 +24,6 @@ import {
 
 const MARKUP = '</script><img src=x>'
 const TYPES: Readonly<Record<string, string>> = { html: 'text/html', js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml' }
-
-/** Plays the stories in a worker of its own as fast as it goes. Resolves with the ids of those that came to their end. */
-const PLAY_STORIES = `new Promise((resolve, reject) => {
-  const [ids, ended, { port1: port, port2 }] = [${JSON.stringify(STORIES.slice(1).map(({ id }) => id))}, [], new MessageChannel()]
-  new Worker('cluster.js').postMessage(null, [port2])
-  let seen = ''
-  port.onmessage = ({ data }) => {
-    if (data.type === 'failed') reject(new Error(data.reason))
-    const { story, problem } = JSON.parse(data.view ?? '{}')
-    if (problem) reject(new Error(problem))
-    if (story === undefined || seen === (seen = story.id + story.step)) return
-    if (story.button !== null) port.postMessage({ type: 'next' })
-    else if (ended.push(story.id) < ids.length) port.postMessage({ type: 'story', id: ids[ended.length] })
-    else resolve(ended)
-  }
-  port.postMessage({ type: 'open', seed: 1, storyId: ids[0] })
-  port.postMessage({ type: 'play', speed: 1000, isStopped: false })
-})`
 
 const LAPTOP = { width: 1366, height: 768 }
 
@@ -66,6 +48,17 @@ const UNSEEN_MARKS = `{
   main.dataset.marked = all
   unseen
 }`
+
+function serveStrictly(folder: string): ReturnType<typeof serveHttp> {
+  return serveHttp(
+    async ({ url }) => {
+      const name = url.slice(1) || 'index.html'
+      const headers = { 'content-type': TYPES[name.split('.').at(-1)!]!, 'content-security-policy': "default-src 'self'" }
+      return { status: 200, headers, body: readFileSync(join(folder, name), 'utf8') }
+    },
+    { host: '127.0.0.1', port: 0 },
+  )
+}
 
 const count = async (page: Page, name: string) => Number(await page.locator(`[data-count="${name}"]`).textContent())
 
@@ -136,36 +129,20 @@ describe.skipIf(!HAS_CHROMIUM)(`See Kafka work${WITHOUT_CHROMIUM}`, { timeout: 2
     expect(faults).toEqual([])
   })
 
-  test('from a web server with a strict content security policy, the brokers in the tab play every story to its end', async () => {
-    const server = await serveHttp(
-      async ({ url }) => {
-        const name = url.slice(1) || 'index.html'
-        const headers = { 'content-type': TYPES[name.split('.').at(-1)!]!, 'content-security-policy': "default-src 'self'" }
-        return { status: 200, headers, body: readFileSync(join(site, name), 'utf8') }
-      },
-      { host: '127.0.0.1', port: 0 },
-    )
-    try {
-      const { page, faults } = await openTab(browser, server.url)
-      await page.goto('/')
-      await page.getByRole('button', { name: 'Stop time' }).click()
-      expect(await page.evaluate(PLAY_STORIES)).toHaveLength(11)
-      await page.close()
-      expect(faults).toEqual([])
-    } finally {
-      await server.close()
-    }
-  })
-
-  test('each story is chosen by its name; each step fits 1366 × 768, and shows what its text marks', { timeout: 600_000 }, async () => {
-    const { page, faults } = await openTab(browser, `${pathToFileURL(site)}/`, { viewport: LAPTOP, reducedMotion: 'reduce' })
+  test('under a strict content security policy, each story plays to its end, fits 1366 × 768, and shows what its text marks', {
+    timeout: 900_000,
+  }, async () => {
+    const server = await serveStrictly(site)
+    onTestFinished(() => server.close())
+    const { page, faults } = await openTab(browser, server.url, { viewport: LAPTOP, reducedMotion: 'reduce' })
     const bottom = () => page.evaluate<number>(`document.querySelector('.under-drawing').getBoundingClientRect().bottom + scrollY`)
     await page.addInitScript(HURRY)
-    await page.goto('index.html')
+    await page.goto('/')
     for (const { id, title, steps } of STORIES.slice(1)) {
       await page.getByRole('navigation').getByRole('button', { name: title }).click()
       for (let step = 0; step <= steps.length; step++) {
         await page.locator(`[data-story="${id}"][data-step="${step}"][aria-busy="false"]`).waitFor()
+        expect(await page.locator('.notice[role="status"]').allTextContents(), `${id} ${step}`).toEqual([])
         await expect.poll(() => page.evaluate(UNSEEN_MARKS), { timeout: 60_000, message: `${id} ${step}` }).toEqual([])
         if (step === steps.length) await page.getByText('Show the answer').click()
         if (step === steps.length && (id === 'group' || id === 'queue'))

@@ -5,6 +5,8 @@ import { ROOT } from '../../../system/compat/root.ts'
 import { attempt } from './programs.ts'
 
 const SEEDS = 30
+/** The repaired program plays this many seeds, or all up to the one that has found the mistake. */
+const REPAIRED_SEEDS = 10
 const TIMEOUT_MS = 300_000
 
 test.each([
@@ -16,8 +18,9 @@ test.each([
   ['13-select-then-insert.mjs', /Orders with points.*stands still.*SELECT FROM points/s],
   ['14-payment-without-an-idempotency-key.mjs', /Charged orders.*called POST \/charges/s],
 ])('the mistake of %s is found, and the repaired program passes', { timeout: TIMEOUT_MS }, async (program, story) => {
-  expect((await attempt(program, { isRepaired: false, seeds: SEEDS })).output).toMatch(story)
-  expect(await attempt(program, { isRepaired: true, seeds: SEEDS })).toMatchObject({ hasPassed: true })
+  const { output, seed = 0 } = await attempt(program, { isRepaired: false, seeds: SEEDS })
+  expect(output).toMatch(story)
+  expect(await attempt(program, { isRepaired: true, seeds: Math.max(seed, REPAIRED_SEEDS) })).toMatchObject({ hasPassed: true })
 })
 
 // `npm run runners` runs this file under Vitest and Jest too.

@@ -3,13 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import postgresJs from 'postgres'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { Kafka } from '../../../../src/index/client.ts'
 import { type SimulationBody, type SimulationOptions, simulate } from '../../../../src/index/simulation.ts'
 import { pgliteOf } from '../../../../src/products/simulation/sandbox/pglite.ts'
 import { CONVERSATIONS, connect, pg, wait } from './conversations.ts'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 const play = (body: SimulationBody, options: SimulationOptions = {}) =>
   simulate('a test', { nodes: 1, seeds: 0, keepFailures: false, ...options }, body)

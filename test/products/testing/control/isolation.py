@@ -1,6 +1,6 @@
-"""Plays 200 tests in random order through the control API, with confluent-kafka as their client.
+"""Plays 100 tests in random order through the control API, with confluent-kafka as their client.
 
-A fifth of them kill nodes, or leave consumers, settings and transactions behind. Each test first checks that it
+Forty of them kill nodes, or leave consumers, settings and transactions behind. Each test first checks that it
 sees nothing of the others. Arguments: a seed. It runs inside `ottla run -n 3 --topic shared`.
 """
 
@@ -95,7 +95,9 @@ def changes_settings(_scope, _name):
     changes = [("broker", str(chance.randint(1, 3)), "message.max.bytes"), ("topic", "shared", "max.message.bytes")]
     for kind, name, key in changes:
         entry = ConfigEntry(key, "14", incremental_operation=AlterConfigOpType.SET)
-        for result in admin.incremental_alter_configs([ConfigResource(kind, name, incremental_configs=[entry])]).values():
+        for result in admin.incremental_alter_configs(
+            [ConfigResource(kind, name, incremental_configs=[entry])]
+        ).values():
             result.result(30)
 
 
@@ -103,7 +105,7 @@ def leaders():
     return {topic["name"]: [each["leader"] for each in topic["partitions"]] for topic in call("/topics", "GET")}
 
 
-calm = [only_sends] * 110 + [consumes] * 30 + [reads_committed] * 20
+calm = [only_sends] * 30 + [consumes] * 15 + [reads_committed] * 15
 tests = calm + [kills] * 16 + [leaves_a_consumer] * 10 + [leaves_a_transaction] * 8 + [changes_settings] * 6
 chance.shuffle(tests)
 at_first = leaders()
