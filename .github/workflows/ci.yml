@@ -19,23 +19,22 @@ defaults:
     shell: bash
 
 jobs:
-  # Everything: linter, types, tests, exams and seeds.
+  # All checks. The script installs its tools as root on Debian, and some tests mount disks and make namespaces.
   full:
     runs-on: ubuntu-latest
+    container:
+      image: node:20-bookworm
+      options: --init --privileged --sysctl net.ipv6.conf.all.disable_ipv6=0
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-go@v5
         with:
-          node-version: 20
-          cache: npm
-      - uses: actions/setup-java@v4
+          go-version-file: examples/chaos/go/go.mod
+      - uses: gradle/actions/setup-gradle@v4
         with:
-          distribution: temurin
-          java-version: 17
-      - run: .ci/run
-        env:
-          CI_MINUTES: 85
+          gradle-version: 9.3.1
+      - run: git config --global --add safe.directory "$PWD" && .ci/run
 
   # The two commands of the README, on each system.
   readme:

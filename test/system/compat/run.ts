@@ -33,7 +33,7 @@ const HELP = `npm run compat [-- options]
   --bootstrap host:port   check this broker instead of starting our own
   --node-command COMMAND  with --bootstrap, for the checks of failover: COMMAND kill|stop|start ID does that to node 1, 2 or 3 of it
   --only a,b              these clients alone: kcat, java (or "java 3.9.2"), librdkafka, kafkajs, ottla-kafkajs, platformatic, ottla,
-                          franz-go, sarama, kafka-python
+                          franz-go, sarama, kafka-python. The run fails if one of them cannot be installed
   --checks text           those checks alone whose name has this text ("group:", "failover:", "nodes:", "Kafka Connect")
   --secure                with --checks failover: the three nodes have TLS and logins, and clients log in again every 10 s. Only for franz-go
                           (SCRAM-SHA-512), kafka-python (SCRAM-SHA-256) and sarama (PLAIN)
@@ -120,7 +120,8 @@ async function main(): Promise<number> {
     else rmSync(data, { recursive: true, force: true })
   }
   process.stdout.write(`${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped\n`)
-  return tally.failed === 0 && tally.passed > 0 ? 0 : 1
+  const lacksNamedClient = only !== undefined && tally.skipped > 0
+  return tally.failed === 0 && tally.passed > 0 && !lacksNamedClient ? 0 : 1
 }
 
 /** Starts three nodes if one of the requested checks needs them. */
