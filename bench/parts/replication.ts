@@ -81,7 +81,7 @@ async function open(
     settingsOf: () => ({ log: config, minInsyncReplicas: 2 }),
     diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
     ruin: async () => true,
-    yieldLeadership: () => {},
+    yieldLeadership: async () => false,
     world: {
       image: () => image,
       leaseUntil: () => Number.POSITIVE_INFINITY,

@@ -60,7 +60,14 @@ export class SimulatedNode implements Witness {
     const { fetchTimeoutMs, electionTimeoutMs } = around.plan
     const { startOffset, startEpoch, batches } = log
     const durable = { epoch, votedFor, snapshot, startOffset, startEpoch, batches }
-    this.state = createRaft({ ...o.voter, voters: snapshot?.voters ?? o.voters, fetchTimeoutMs, electionTimeoutMs, durable })
+    this.state = createRaft({
+      ...o.voter,
+      voters: snapshot?.voters ?? o.voters,
+      fetchTimeoutMs,
+      electionTimeoutMs,
+      durable,
+      isBroker: true,
+    })
   }
 
   get isVoter(): boolean {
@@ -133,6 +140,8 @@ export class SimulatedNode implements Witness {
         return void this.#around.send(this.#withChunk(effect.answer))
       case 'committed':
         return void this.#commit(effect.endOffset)
+      case 'metOtherHistory':
+        throw new Error(`node ${this.nodeId} takes the log of node ${effect.nodeId} for another history`)
       case 'leaderChanged':
         this.#leads = effect.isLeader
         if (effect.isLeader) checks.elected(this, effect.epoch)

@@ -8,7 +8,7 @@ import type { Uuid } from '../util/uuid.ts'
 import { appendFromClient, appendFromLeader, type FollowerAppend, type LeaderAppend } from './append/append.ts'
 import type { AppendResult } from './append/append-result.ts'
 import { resume } from './append/full-disk.ts'
-import { appendRestored } from './append/restored.ts'
+import { appendRestored, type RestoredAppend } from './append/restored.ts'
 import { closeActive } from './append/roll.ts'
 import { flush, maybeFlush } from './append/writer.ts'
 import type { LogSlice, ReadBounds } from './batches/walk.ts'
@@ -211,9 +211,9 @@ export class PartitionLog {
     appendFromLeader(this.#log, records, o)
   }
 
-  /** Appends batches of an archive at their own offsets (append/restored.ts). */
-  appendRestored(records: Buffer, leaderEpoch: number): AppendResult {
-    return appendRestored(this.#log, records, leaderEpoch)
+  /** Appends batches of an archive, or of another replica, at their own offsets (append/restored.ts). */
+  appendRestored(records: Buffer, o: RestoredAppend): AppendResult {
+    return appendRestored(this.#log, records, o)
   }
 
   /** A leader epoch begins at the log's end. It counts at once; durable when it settles. */

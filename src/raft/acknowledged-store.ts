@@ -1,39 +1,51 @@
-// Stores the offsets of core/acknowledged.ts across restarts, under "raft/acknowledged" in `meta`. They are written without sync:
-// a power cut may lose the last changes, and then the check may not notice an old copy.
-import { type Clock, isFullDisk, type Kv } from '../env/env.ts'
-import { pack, unpack } from '../util/pack.ts'
+// Stores the offsets of core/acknowledged.ts and core/history.ts across restarts, under "raft/acknowledged" in `meta`. Nothing waits for
+// them: they travel with the next synced write of the metadata log or of a partition, or else are written without sync.
+import { type Clock, isFullDisk, type Kv, type KvOperation } from '../env/env.ts'
+import { pack, type Unpacked, unpack } from '../util/pack.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
+import type { Committed } from './core/history.ts'
 
 const KEY = Buffer.from('raft/acknowledged')
 const ACKNOWLEDGED = 3
 const VERSION = 1
 /**
- * Shortest time between two writes, in milliseconds. The next synced write of `meta` must first make this one durable (`Kv.batch`).
- * If each change of the metadata log were followed by such a write, all changes would wait for the disk twice.
+ * Shortest time between two writes of their own, in milliseconds. The next synced write of `meta` must first make such a write durable
+ * (`Kv.batch`). If each change of the metadata log were followed by one, all changes would wait for the disk twice.
  */
 const REST_MS = 500
 
+export interface Remembered {
+  readonly acknowledged: readonly Acknowledged[]
+  /** Undefined if an older release wrote last. */
+  readonly committed: Committed | undefined
+}
+
 export class AcknowledgedStore {
+  /** `meta`, whose synced writes also store the offsets that have changed. */
+  readonly meta: Kv
   readonly #meta: Kv
   readonly #clock: Pick<Clock, 'now'>
-  /** The offsets that were written last, or read at the start. */
-  #written: ReadonlySet<Acknowledged>
+  #latest: Remembered
+  #isWritten = true
   #writing: Promise<void> | undefined
   #restsUntil = Number.NEGATIVE_INFINITY
 
-  private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: readonly Acknowledged[]) {
+  private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: Remembered) {
     this.#meta = meta
     this.#clock = clock
-    this.#written = new Set(read)
+    this.#latest = read
+    this.meta = {
+      get: key => meta.get(key),
+      batch: (operations, o) => meta.batch(o.sync && !this.#isWritten ? [...operations, this.#take()] : operations, o),
+      entries: range => meta.entries(range),
+      clear: range => meta.clear(range),
+      close: () => meta.close(),
+    }
   }
 
-  static async open(
-    meta: Kv,
-    clock: Pick<Clock, 'now'>,
-  ): Promise<{ readonly memory: AcknowledgedStore; readonly acknowledged: readonly Acknowledged[] }> {
-    const bytes = await meta.get(KEY)
-    const acknowledged = bytes === undefined ? [] : decode(bytes)
-    return { memory: new AcknowledgedStore(meta, clock, acknowledged), acknowledged }
+  static async open(meta: Kv, clock: Pick<Clock, 'now'>): Promise<Remembered & { readonly memory: AcknowledgedStore }> {
+    const read = decode(await meta.get(KEY))
+    return { memory: new AcknowledgedStore(meta, clock, read), ...read }
   }
 
   /**
@@ -41,14 +53,12 @@ export class AcknowledgedStore {
    * A later call writes what has changed meanwhile.
    * @param failed  called after a failed write, unless the disk is full
    */
-  save(all: ReadonlyMap<string, Acknowledged>, failed: (error: Error) => void): void {
-    if (this.#writing !== undefined || this.#clock.now() < this.#restsUntil || [...all.values()].every(each => this.#written.has(each)))
-      return
-    const latest = [...all.values()]
-    this.#written = new Set(latest)
+  save(latest: Remembered, failed: (error: Error) => void): void {
+    this.#isWritten &&= isSame(latest, this.#latest)
+    this.#latest = latest
+    if (this.#isWritten || this.#writing !== undefined || this.#clock.now() < this.#restsUntil) return
     this.#restsUntil = this.#clock.now() + REST_MS
-    const value = pack(ACKNOWLEDGED, VERSION, [latest.map(({ nodeId, directoryId, offset }) => [nodeId, directoryId, offset])])
-    this.#writing = this.#meta.batch([{ type: 'put', key: KEY, value }], { sync: false }).then(
+    this.#writing = this.#meta.batch([this.#take()], { sync: false }).then(
       () => {
         this.#writing = undefined
       },
@@ -62,15 +72,39 @@ export class AcknowledgedStore {
   async close(): Promise<void> {
     await this.#writing
   }
+
+  #take(): KvOperation {
+    const { acknowledged, committed } = this.#latest
+    this.#isWritten = true
+    const voters = acknowledged.map(({ nodeId, directoryId, offset }) => [nodeId, directoryId, offset])
+    const own = committed === undefined ? [] : [[committed.committedOffset, committed.epoch, committed.usedOffset]]
+    return { type: 'put', key: KEY, value: pack(ACKNOWLEDGED, VERSION, [voters, ...own]) }
+  }
+}
+
+function isSame(a: Remembered, b: Remembered): boolean {
+  return (
+    a.committed?.committedOffset === b.committed?.committedOffset &&
+    a.committed?.usedOffset === b.committed?.usedOffset &&
+    a.acknowledged.length === b.acknowledged.length &&
+    a.acknowledged.every((each, index) => each === b.acknowledged[index])
+  )
 }
 
 /** Data that cannot be read counts as empty. */
-function decode(bytes: Buffer): readonly Acknowledged[] {
-  const { type, version, fields } = unpack(bytes, 'what voters acknowledged')
-  if (type !== ACKNOWLEDGED || version !== VERSION || !Array.isArray(fields[0])) return []
-  return fields[0].flatMap(entry => {
-    const [nodeId, directoryId, offset] = Array.isArray(entry) ? entry : []
+function decode(bytes: Buffer | undefined): Remembered {
+  const stored = bytes === undefined ? undefined : unpack(bytes, 'what voters acknowledged')
+  const [voters, own] = stored?.type === ACKNOWLEDGED && stored.version === VERSION ? stored.fields : []
+  const acknowledged = listOf(voters).flatMap(entry => {
+    const [nodeId, directoryId, offset] = listOf(entry)
     if (typeof nodeId !== 'number' || typeof directoryId !== 'string' || typeof offset !== 'number') return []
     return [{ nodeId, directoryId, offset }]
   })
+  const [committedOffset, epoch, usedOffset] = listOf(own)
+  const isWhole = typeof committedOffset === 'number' && typeof epoch === 'number' && typeof usedOffset === 'number'
+  return { acknowledged, committed: isWhole ? { committedOffset, epoch, usedOffset } : undefined }
+}
+
+function listOf(value: Unpacked | undefined): readonly Unpacked[] {
+  return Array.isArray(value) ? value : []
 }

@@ -4,8 +4,10 @@
 import { ProtocolError } from '../protocol/errors.ts'
 import { type Packable, PackError, pack, type Unpacked, unpack } from '../util/pack.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
+import type { History, Split } from './core/history.ts'
 import type { RaftMessage, SnapshotId } from './messages.ts'
 import type { EntryBatch } from './store.ts'
+import { packEpochs, unpackEpochs } from './voter-entry.ts'
 
 const VERSION = 1
 /** Longer than any message. The longest is a fetch response with one proposal, which may have 16 MiB. */
@@ -54,7 +56,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
   switch (m.type) {
     case 'preVote':
     case 'vote':
-      return [m.lastEpoch, m.endOffset, m.voterDirectoryId, ...(m.voterHadOffset === undefined ? [] : [m.voterHadOffset])]
+      return [m.lastEpoch, m.endOffset, m.voterDirectoryId, ...trailing([m.voterHadOffset, 0], [packHistory(m.history), null])]
     case 'preVoteAnswer':
     case 'voteAnswer':
       return [m.granted, m.leaderId]
@@ -63,7 +65,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
     case 'endQuorumEpoch':
       return [m.successors]
     case 'fetch':
-      return [m.fetchOffset, m.lastEpoch, m.flushedOffset, m.highWatermark]
+      return [m.fetchOffset, m.lastEpoch, m.flushedOffset, m.highWatermark, ...trailing([packHistory(m.history), null])]
     case 'flushReport':
       return [m.fetchOffset, m.lastEpoch, m.flushedOffset]
     case 'fetchRefused':
@@ -76,7 +78,11 @@ function fieldsOf(m: RaftMessage): Packable[] {
         pairOf(m.diverging),
         pairOf(m.snapshot),
         m.batches.map(packBatch),
-        ...(m.acknowledged === undefined ? [] : [m.acknowledged.map(each => [each.nodeId, each.directoryId, each.offset])]),
+        ...trailing(
+          [m.acknowledged?.map(each => [each.nodeId, each.directoryId, each.offset]), []],
+          [m.usedOffset, 0],
+          [m.split && [m.split.commonOffset, m.split.mustYield], null],
+        ),
       ]
     case 'fetchSnapshot':
       return [pairOf(m.snapshot), m.index]
@@ -108,6 +114,7 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
         lastEpoch: f.count(),
         flushedOffset: f.count(),
         highWatermark: f.count(),
+        ...(f.isOver ? {} : { history: f.history() }),
       }
     case NUMBERS.flushReport:
       return { type: 'flushReport', ...envelope, fetchOffset: f.count(), lastEpoch: f.count(), flushedOffset: f.count() }
@@ -124,6 +131,8 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
         snapshot: f.pair(),
         batches: f.batches(),
         ...(f.isOver ? {} : { acknowledged: f.acknowledged() }),
+        ...(f.isOver ? {} : { usedOffset: f.count() }),
+        ...(f.isOver ? {} : { split: f.split() }),
       }
     case NUMBERS.fetchSnapshot:
       return { type: 'fetchSnapshot', ...envelope, snapshot: f.somePair(), index: f.count() }
@@ -136,15 +145,24 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
 
 function logAndVoter(f: Fields) {
   const known = { lastEpoch: f.count(), endOffset: f.count(), voterDirectoryId: f.text() }
-  return f.isOver ? known : { ...known, voterHadOffset: f.count() }
+  return { ...known, ...(f.isOver ? {} : { voterHadOffset: f.count() }), ...(f.isOver ? {} : { history: f.history() }) }
+}
+
+/** Optional fields up to the last one that is set. Each comes with the value that stands for it if only a later one is set. */
+function trailing(...fields: readonly (readonly [value: Packable | undefined, empty: Packable])[]): Packable[] {
+  return fields.slice(0, fields.findLastIndex(([value]) => value !== undefined) + 1).map(([value, empty]) => value ?? empty)
+}
+
+function packHistory(history: History | undefined): Packable | undefined {
+  return history && [packEpochs(history.epochs), history.endOffset, history.committedOffset, history.usedOffset]
 }
 
 function pairOf(pair: SnapshotId | null): Packable {
   return pair === null ? null : [pair.endOffset, pair.epoch]
 }
 
-function packBatch({ baseOffset, epoch, payloads }: EntryBatch): Packable {
-  return [baseOffset, epoch, payloads]
+function packBatch({ baseOffset, epoch, payloads, mark }: EntryBatch): Packable {
+  return mark === undefined ? [baseOffset, epoch, payloads] : [baseOffset, epoch, payloads, mark]
 }
 
 /** Reads the fields one after another and checks their types. */
@@ -201,9 +219,20 @@ class Fields {
 
   batches(): EntryBatch[] {
     return listOf(this.#take()).map(value => {
-      const [baseOffset, epoch, payloads] = listOf(value)
-      return { baseOffset: countOf(baseOffset), epoch: countOf(epoch), payloads: listOf(payloads).map(bytesOf) }
+      const [baseOffset, epoch, payloads, mark] = listOf(value)
+      const batch = { baseOffset: countOf(baseOffset), epoch: countOf(epoch), payloads: listOf(payloads).map(bytesOf) }
+      return mark === undefined ? batch : { ...batch, mark: countOf(mark) }
     })
+  }
+
+  history(): History {
+    const f = new Fields(listOf(this.#take()))
+    return { epochs: unpackEpochs(f.#take()), endOffset: f.count(), committedOffset: f.count(), usedOffset: f.count() }
+  }
+
+  split(): Split {
+    const f = new Fields(listOf(this.#take()))
+    return { commonOffset: f.count(), mustYield: f.flag() }
   }
 
   acknowledged(): Acknowledged[] {

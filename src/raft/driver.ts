@@ -3,9 +3,9 @@
 import type { Env, Kv, Timer, WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
-import { AcknowledgedStore } from './acknowledged-store.ts'
+import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
-import type { Acknowledged } from './core/acknowledged.ts'
+import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
 import { majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
@@ -24,7 +24,7 @@ import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
 import { type EntryBatch, type LoadedLog, QuorumStore, type SnapshotParts } from './store.ts'
-import type { RaftEffect, RaftEvent, Role, Voter } from './types.ts'
+import type { OtherHistory, RaftEffect, RaftEvent, Role, Voter } from './types.ts'
 import { encodeVoters, isQuorumsOwn, readVoters } from './voter-entry.ts'
 import { isOnlyVoter, isVoter, votersAt } from './voters.ts'
 import { LogWriter, type Written } from './writer.ts'
@@ -71,15 +71,16 @@ export interface RaftDriverOptions {
   readonly electionTimeoutMs: number
   /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). */
   readonly acceptsOldCopy?: boolean
+  /** As in RaftOptions. */
+  readonly mark?: number
+  /** As in RaftOptions. */
+  readonly isBroker?: boolean
+  /** Called from within the quorum, again and again while another node has another history (core/history.ts). */
+  readonly metOtherHistory?: (other: OtherHistory) => void
   /** After this many entries, a snapshot of the state replaces the log. */
   readonly snapshotEveryEntries?: number | undefined
   /** Called once after a failed write or a bug. The node must then stop, because the contents of its disk are unknown. */
   readonly fail: (error: Error) => void
-}
-
-interface Remembered {
-  readonly acknowledged: readonly Acknowledged[]
-  readonly memory: AcknowledgedStore
 }
 
 export class RaftDriver implements Quorum {
@@ -126,12 +127,17 @@ export class RaftDriver implements Quorum {
 
   /** @throws EnvError ECORRUPT if the data on disk is inconsistent */
   static async open(env: Env, options: RaftDriverOptions): Promise<RaftDriver> {
-    const { store, log } = await QuorumStore.open(env.disk, options)
     const remembered = await AcknowledgedStore.open(options.meta, env.clock)
+    const { store, log } = await QuorumStore.open(env.disk, { ...options, meta: remembered.memory.meta })
     return new RaftDriver(env, store, { ...log, ...remembered }, options)
   }
 
-  private constructor(env: Env, store: QuorumStore, log: LoadedLog & Remembered, options: RaftDriverOptions) {
+  private constructor(
+    env: Env,
+    store: QuorumStore,
+    log: LoadedLog & Remembered & { memory: AcknowledgedStore },
+    options: RaftDriverOptions,
+  ) {
     this.nodeId = options.nodeId
     this.#env = env
     this.#options = options
@@ -141,10 +147,10 @@ export class RaftDriver implements Quorum {
     const startEpoch = snapshot?.epoch ?? 0
     const { nodeId, directoryId, fetchTimeoutMs, electionTimeoutMs } = options
     const voters = readVoters(snapshot?.chunks[0]) ?? options.voters
-    const { acknowledged } = log
-    const durable = { epoch: vote.epoch, votedFor: vote.votedFor, snapshot, startOffset, startEpoch, batches, acknowledged }
-    const acceptsOldCopy = options.acceptsOldCopy ?? false
-    this.#state = createRaft({ nodeId, directoryId, voters, fetchTimeoutMs, electionTimeoutMs, durable, acceptsOldCopy })
+    const known = { acknowledged: log.acknowledged, committed: log.committed, epochs: epochsOfSnapshot(snapshot, snapshot?.chunks[0]) }
+    const durable = { epoch: vote.epoch, votedFor: vote.votedFor, snapshot, startOffset, startEpoch, batches, ...known }
+    const { acceptsOldCopy = false, mark = 0, isBroker = false } = options
+    this.#state = createRaft({ nodeId, directoryId, voters, fetchTimeoutMs, electionTimeoutMs, durable, acceptsOldCopy, mark, isBroker })
     this.#memory = log.memory
     this.#tail = new LogTail(batches, endOffset)
     this.#knownVoters = this.#state.voters
@@ -195,6 +201,14 @@ export class RaftDriver implements Quorum {
    */
   get lostOffset(): number {
     return this.#state.lostOffset
+  }
+  /** True if this node leads, or its leader has found that both have the same history. */
+  get hasLeadersHistory(): boolean {
+    return this.isLeader || isLeadersHistory(this.#state) === true
+  }
+  /** `meta`. A synced write to this one also stores how much of the log is committed. */
+  get meta(): Kv {
+    return this.#memory.meta
   }
   get logEndOffset(): number {
     return this.#state.log.endOffset + this.#proposedCount
@@ -307,6 +321,19 @@ export class RaftDriver implements Quorum {
     return this.logEndOffset
   }
 
+  /**
+   * Empties the log, unless the leader that has another history is lost meanwhile. The listener gets an empty snapshot.
+   * @param prepare  gets the log as it is on disk, before it is emptied
+   */
+  async giveUpHistory(prepare: (log: Pick<LoadedLog, 'snapshot' | 'batches'>) => Promise<void>): Promise<void> {
+    while (this.#savingSnapshot !== undefined) await this.#savingSnapshot
+    await prepare(await this.#store.read())
+    if (this.#savingSnapshot !== undefined) return
+    // The node has no old copy, although its log will be shorter than the other voters remember.
+    this.#hasLoggedOldCopy = true
+    this.#step({ type: 'historyGivenUp', voters: this.#options.voters })
+  }
+
   /** For metrics: shows each effect of the core to `watcher` before it is performed. The watcher may only read. */
   watch(watcher: (effect: RaftEffect) => void): void {
     this.#watcher = watcher
@@ -390,6 +417,9 @@ export class RaftDriver implements Quorum {
       case 'committed':
         this.#handOver(effect.endOffset)
         break
+      case 'metOtherHistory':
+        this.#options.metOtherHistory?.(effect)
+        break
       case 'leaderChanged':
         this.#changeLeader({ epoch: effect.epoch, leaderId: effect.leaderId, isLeader: effect.isLeader })
         break
@@ -399,7 +429,9 @@ export class RaftDriver implements Quorum {
   }
 
   #rememberAcknowledged(): void {
-    this.#memory.save(this.#state.acknowledged, error => this.#fail(error))
+    const state = this.#state
+    if (isOnlyVoter(state) && state.acknowledged.size === 0) return
+    this.#memory.save({ acknowledged: [...state.acknowledged.values()], committed: committedOf(state) }, error => this.#fail(error))
     if (this.#state.lostOffset === 0 || this.#hasLoggedOldCopy) return
     this.#hasLoggedOldCopy = true
     this.#env.logger.log('error', 'found an old copy of the metadata log', {
@@ -546,7 +578,7 @@ export class RaftDriver implements Quorum {
     const state = this.#listener!.takeSnapshot()
     if (state.length === 0) return
     const endOffset = this.#committedOffset
-    const chunks = [encodeVoters(votersAt(this.#state, endOffset)), ...state]
+    const chunks = [encodeVoters(votersAt(this.#state, endOffset), epochsBefore(this.#state, endOffset)), ...state]
     this.#savingSnapshot = this.#saveSnapshot({ endOffset, epoch: this.#committedEpoch, chunks })
       .catch(error => this.#fail(error as Error))
       .then(() => void (this.#savingSnapshot = undefined))

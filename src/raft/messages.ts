@@ -3,6 +3,7 @@
 // KIP-595 (Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch), KIP-630 (FetchSnapshot), KIP-996 (pre-vote). Difference from Kafka:
 // the flushed offset is sent separately from the written one, so that no message waits for the disk.
 import type { Acknowledged } from './core/acknowledged.ts'
+import type { History, Split } from './core/history.ts'
 import type { EntryBatch } from './store.ts'
 
 /**
@@ -30,6 +31,8 @@ interface LogAndVoter {
    * Older releases do not have this field.
    */
   readonly voterHadOffset?: number
+  /** The candidate's log. Older releases do not have this field. */
+  readonly history?: History
 }
 
 /**
@@ -79,6 +82,8 @@ export interface Fetch extends Envelope {
   /** At most `fetchOffset`. All entries before it would survive a power cut. */
   readonly flushedOffset: number
   readonly highWatermark: number
+  /** The sender's log, until this leader has found that it has the same history. Older releases do not have this field. */
+  readonly history?: History
 }
 
 /** A flush has finished while a fetch request waits at the leader. It gets no answer, and the next fetch repeats the information. */
@@ -116,6 +121,10 @@ export interface FetchAnswer extends Envelope {
   readonly batches: readonly EntryBatch[]
   /** How much each voter had on disk, including the receiver. Missing if nothing is known. Older releases do not have this field. */
   readonly acknowledged?: readonly Acknowledged[]
+  /** An observer has had the committed entries before it. Missing if none has had any. Older releases do not have this field. */
+  readonly usedOffset?: number
+  /** Set if the receiver has another history. The other fields then say nothing about its log. Older releases do not have this field. */
+  readonly split?: Split
 }
 
 export interface SnapshotId {

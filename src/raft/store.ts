@@ -24,6 +24,8 @@ export interface EntryBatch {
   readonly baseOffset: number
   readonly epoch: number
   readonly payloads: readonly Uint8Array[]
+  /** Only in the first batch of an epoch: the mark of the leader's process (core/history.ts). Older releases drop it. */
+  readonly mark?: number
 }
 
 export interface SnapshotParts {
@@ -93,8 +95,9 @@ export class QuorumStore {
   /** Settles when everything is on disk, with the vote in both places. Only one write may be under way at a time. */
   async write({ vote, removed = [], append = [], endOffset }: LogWrite): Promise<void> {
     const operations: KvOperation[] = removed.map(base => ({ type: 'delete', key: logKey(base) }))
-    for (const { baseOffset, epoch, payloads } of append) {
-      operations.push({ type: 'put', key: logKey(baseOffset), value: pack(BATCH, VERSION, [epoch, payloads]) })
+    for (const { baseOffset, epoch, payloads, mark } of append) {
+      const value = pack(BATCH, VERSION, mark === undefined ? [epoch, payloads] : [epoch, payloads, mark])
+      operations.push({ type: 'put', key: logKey(baseOffset), value })
     }
     const isNewVote = vote !== undefined || endOffset < this.#vote.logEndOffset
     if (isNewVote) operations.push(this.#nextVote(vote ?? this.#vote, endOffset))
@@ -122,11 +125,13 @@ export class QuorumStore {
 
   /**
    * Replaces the whole log by the leader's snapshot. Settles when that is on disk. No other write may be under way.
+   * A snapshot that ends at offset 0 empties the log.
    * @param o.removed  base offsets of the batches on disk that begin at or after its end
    */
   async installSnapshot(o: SnapshotParts & { readonly removed: readonly number[] }): Promise<void> {
     await this.#writeChunks(o)
-    const removed = o.removed.map((base): KvOperation => ({ type: 'delete', key: logKey(base) }))
+    const keys = o.endOffset === 0 ? await this.#keysOfLog() : o.removed.map(logKey)
+    const removed = keys.map((key): KvOperation => ({ type: 'delete', key }))
     await this.#meta.batch([...removed, snapshotOperation(o), this.#nextVote(this.#vote, o.endOffset)], { sync: true })
     await this.#file.write(this.#vote)
     this.#startOffset = o.endOffset
@@ -153,6 +158,12 @@ export class QuorumStore {
     return this.#meta.get(chunkKey(endOffset, index))
   }
 
+  /** The snapshot and the batches that are on disk. No snapshot may be under way. */
+  async read(): Promise<Pick<LoadedLog, 'snapshot' | 'batches'>> {
+    const snapshot = await this.#loadSnapshot()
+    return { snapshot, batches: await this.#loadBatches(snapshot) }
+  }
+
   close(): Promise<void> {
     return this.#file.close()
   }
@@ -160,6 +171,15 @@ export class QuorumStore {
   #nextVote({ epoch, votedFor }: { readonly epoch: number; readonly votedFor: number }, logEndOffset: number): KvOperation {
     this.#vote = { epoch, votedFor, logEndOffset, sequence: this.#vote.sequence + 1 }
     return { type: 'put', key: VOTE_KEY, value: encodeVote(this.#vote) }
+  }
+
+  /** The keys of all batches, and of the snapshots that replace any. */
+  async #keysOfLog(): Promise<Buffer[]> {
+    const keys: Buffer[] = []
+    const last = Number.MAX_SAFE_INTEGER
+    for await (const [key] of this.#meta.entries({ gte: logKey(0), lt: logKey(last) })) keys.push(key)
+    for await (const [key] of this.#meta.entries({ gte: chunkKey(1, 0), lt: chunkKey(last, 0) })) keys.push(key)
+    return keys
   }
 
   async #writeChunks({ endOffset, chunks }: SnapshotParts): Promise<void> {
@@ -251,10 +271,11 @@ export class QuorumStore {
       const baseOffset = baseOffsetOf(key)
       // A crash may have undone the deletion of batches that the snapshot replaced.
       if (baseOffset < this.#startOffset) continue
-      const { epoch, payloads } = batchOf(key, value)
+      const batch = batchOf(key, value)
+      const { epoch, payloads } = batch
       if (baseOffset !== next) throw this.#refusal(`the metadata log goes on at ${baseOffset} where ${next} is expected`)
       if (epoch < lastEpoch) throw this.#refusal(`the metadata log goes back from epoch ${lastEpoch} to ${epoch} at ${baseOffset}`)
-      batches.push({ baseOffset, epoch, payloads })
+      batches.push(batch)
       next = baseOffset + payloads.length
       lastEpoch = epoch
     }
@@ -280,8 +301,8 @@ function fieldsOf(bytes: Buffer, type: number, what: string): readonly unknown[]
 
 function batchOf(key: Buffer, value: Buffer): EntryBatch {
   const baseOffset = baseOffsetOf(key)
-  const [epoch, payloads] = fieldsOf(value, BATCH, `metadata log at ${baseOffset}`) as readonly [number, readonly Buffer[]]
-  return { baseOffset, epoch, payloads }
+  const [epoch, payloads, mark] = fieldsOf(value, BATCH, `metadata log at ${baseOffset}`) as readonly [number, readonly Buffer[], number?]
+  return mark === undefined ? { baseOffset, epoch, payloads } : { baseOffset, epoch, payloads, mark }
 }
 
 function baseOffsetOf(key: Buffer): number {

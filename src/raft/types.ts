@@ -11,6 +11,7 @@
 // - Times are monotonic milliseconds of the clock.
 import type { Lateness } from '../env/lateness.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
+import type { Committed, MarkedEpoch, Split } from './core/history.ts'
 import type { VoterChange } from './core/membership.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk, SnapshotId } from './messages.ts'
 import type { EntryBatch } from './store.ts'
@@ -42,6 +43,10 @@ export interface RaftOptions {
   readonly durable: DurableState
   /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). Default: false. */
   readonly acceptsOldCopy?: boolean
+  /** A random positive integer that identifies this process in the epochs that it leads (core/history.ts). Default: none. */
+  readonly mark?: number
+  /** True if a broker on this node acts on the committed entries. Default: false. */
+  readonly isBroker?: boolean
 }
 
 export interface DurableState {
@@ -57,6 +62,17 @@ export interface DurableState {
   readonly batches: readonly EntryBatch[]
   /** How much each voter had on disk, as this node knew it last. Default: nothing is known. */
   readonly acknowledged?: readonly Acknowledged[]
+  /** How much of the log was known to be committed. Default: only the snapshot. */
+  readonly committed?: Committed | undefined
+  /** The epochs that the snapshot has replaced. Default: only that of its last entry is known. */
+  readonly epochs?: readonly MarkedEpoch[]
+}
+
+/** Another node has another history of the log. */
+export interface OtherHistory extends Split {
+  readonly nodeId: number
+  /** leader: that node has compared the histories · follower: it leads, but is of an older release · voter: it is a candidate. */
+  readonly foundBy: 'leader' | 'follower' | 'voter'
 }
 
 export type Role = 'observer' | 'unattached' | 'follower' | 'prospective' | 'candidate' | 'leader'
@@ -91,6 +107,8 @@ export type RaftEvent =
   | { readonly type: 'hinted'; readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }
   /** A leader makes the voters show soon that they still follow (`majorityFollowedAt` in core/leading.ts). */
   | { readonly type: 'probe' }
+  /** Empties the log, if the leader has another history. `voters` are those with which the quorum was formed. */
+  | { readonly type: 'historyGivenUp'; readonly voters: readonly Voter[] }
   /** Gives up the leadership if this node leads. */
   | { readonly type: 'resign' }
 
@@ -124,6 +142,8 @@ export type RaftEffect =
   | { readonly type: 'sendChunk'; readonly answer: SnapshotChunk }
   /** All entries before this offset are committed (the high watermark, which never goes back). Comes after the append of these entries. */
   | { readonly type: 'committed'; readonly endOffset: number }
+  /** Repeated for as long as it holds. With `mustYield`, this node takes no part until the event `historyGivenUp`. */
+  | ({ readonly type: 'metOtherHistory' } & OtherHistory)
   /** Epoch, leader or role has changed. A new leader gets it before its first append. */
   | { readonly type: 'leaderChanged'; readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
 

@@ -1,17 +1,35 @@
 // Encodes a voter set for the log and for the beginning of a snapshot. It corresponds to Kafka's VotersRecord (KIP-853), a control record
 // that only the quorum reads. Its first byte never occurs in MessagePack, which distinguishes it from the entries of the code above.
 import { newerError, type Packable, PackError, pack, type Unpacked, unpack } from '../util/pack.ts'
+import type { MarkedEpoch } from './core/history.ts'
 import type { Voter } from './types.ts'
 
 const MARK = 0xc1
 const VOTERS = 1
 const VERSION = 1
 
-export function encodeVoters(voters: readonly Voter[]): Buffer {
+/** @param epochs  for a snapshot: the epochs of the entries that it replaces. Older releases ignore them */
+export function encodeVoters(voters: readonly Voter[], epochs: readonly MarkedEpoch[] = []): Buffer {
   const list = voters.map(({ nodeId, directoryId, address }): Packable => {
     return [nodeId, directoryId, address === undefined ? null : [address.host, address.port]]
   })
-  return Buffer.concat([Buffer.of(MARK), pack(VOTERS, VERSION, [list])])
+  return Buffer.concat([Buffer.of(MARK), pack(VOTERS, VERSION, epochs.length === 0 ? [list] : [list, packEpochs(epochs)])])
+}
+
+export function packEpochs(epochs: readonly MarkedEpoch[]): Packable {
+  return epochs.map(({ epoch, startOffset, mark }) => [epoch, startOffset, mark])
+}
+
+/** @throws PackError */
+export function unpackEpochs(value: Unpacked | undefined): readonly MarkedEpoch[] {
+  const isEpoch = (entry: Unpacked) => Array.isArray(entry) && entry.length >= 3 && entry.slice(0, 3).every(Number.isSafeInteger)
+  if (!Array.isArray(value) || !value.every(isEpoch)) throw new PackError('the epochs of the metadata log are damaged')
+  return value.map(([epoch, startOffset, mark]) => ({ epoch, startOffset, mark }))
+}
+
+/** The epochs in the first chunk of a snapshot; empty if it has none. @throws PackError */
+export function readEpochs(chunk: Uint8Array | undefined): readonly MarkedEpoch[] {
+  return chunk?.[0] === MARK ? unpackEpochs(unpack(chunk.subarray(1), 'voters in the metadata log').fields[1] ?? []) : []
 }
 
 export function isQuorumsOwn(payload: Uint8Array | undefined): boolean {

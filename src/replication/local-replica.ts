@@ -5,6 +5,7 @@ import type { AppendSpace } from '../limits/disk-space.ts'
 import type { LeaderAppend } from '../log/append/append.ts'
 import { rejected } from '../log/append/append-result.ts'
 import { findStored } from '../log/append/producer-answers.ts'
+import type { RestoredAppend } from '../log/append/restored.ts'
 import type { Rejected, UnpackBudget } from '../log/append/validate.ts'
 import type { LogConfig } from '../log/config.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
@@ -70,6 +71,8 @@ export interface ReplicaWorld {
   leaseRenewed(replica: LocalReplica): void
   /** The leader proposes another in-sync set. */
   proposes(replica: LocalReplica, proposal: Extract<ReplicaEffect, { type: 'proposeIsr' }>): void
+  /** Asks the controller to let this follower lead. @returns false if it refuses */
+  yieldsTo(replica: LocalReplica, brokerId: number): Promise<boolean>
   /** Only for partitions with replicas on other brokers. */
   highWatermarkMoved(replica: LocalReplica): void
   /** Bytes of a replica that does not lead were written or flushed. */
@@ -135,6 +138,8 @@ export class LocalReplica implements FetchSource {
   #witnesses: Witnesses | undefined
   /** Set while the replica leads and does not answer clients yet: its log may be an old copy, and a witness is to compare it. */
   #comparison: Timer | undefined
+  /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
+  readonly #successors = new Map<number, 'fenced' | 'asked' | 'refused'>()
   /** The high watermark while the replica does not lead. */
   #highWatermark: number
   /** As LeaderReplica.visibleBytes, while the replica follows. */
@@ -229,6 +234,7 @@ export class LocalReplica implements FetchSource {
       this.#witnesses = this.#leader.witnesses
       this.fetchWaits.disturbed()
     }
+    this.#successors.clear()
     if (!this.#hadRole && (this.#hadRecords || o.state.elr.length > 0)) this.#witnesses = witnessesOf(o.state, now)
     this.#leader = becomeLeader(
       {
@@ -301,6 +307,25 @@ export class LocalReplica implements FetchSource {
     this.#world.roleChanged(this)
   }
 
+  /** True while no witness has confirmed this log, if the follower is one. */
+  mayYieldTo(followerId: number): boolean {
+    return this.#leader?.witnesses?.brokerIds.includes(followerId) === true && this.#successors.get(followerId) !== 'refused'
+  }
+
+  /** Hands the leadership to a witness with a longer log, as soon as its broker serves. That loses nothing, whichever log is complete. */
+  yieldTo(brokerId: number): void {
+    const leader = this.#leader
+    if (leader === undefined || (this.#successors.get(brokerId) ?? 'fenced') !== 'fenced') return
+    const isLive = leader.followers.get(brokerId)?.isLive === true
+    this.#successors.set(brokerId, isLive ? 'asked' : 'fenced')
+    if (!isLive) return
+    void (this.mayYieldTo(brokerId) ? this.#world.yieldsTo(this, brokerId) : Promise.resolve(false)).then(isAgreed => {
+      if (isAgreed || this.#leader !== leader) return
+      this.#successors.set(brokerId, 'refused')
+      for (const watch of [...this.followerWatches]) watch.disturbed()
+    })
+  }
+
   // ------------------------------------------------------------------------------------------------------------------------------- leader
 
   /** A change of the in-sync set under the same leader epoch. */
@@ -317,6 +342,7 @@ export class LocalReplica implements FetchSource {
   brokerChanged(broker: BrokerState): void {
     if (this.#leader?.followers.has(broker.brokerId) !== true) return
     this.#step({ type: 'brokerChanged', broker })
+    if (this.#successors.has(broker.brokerId)) this.yieldTo(broker.brokerId)
     this.#noteLowWatermark()
   }
 
@@ -410,12 +436,20 @@ export class LocalReplica implements FetchSource {
   }
 
   /** Appends batches of an archive at their own offsets, as for acks=all (src/protocol/stored/restored-batches.ts). */
-  appendRestored(records: Buffer): AppendResult {
+  appendRestored(records: Buffer, origin: RestoredAppend['origin'] = 'archive'): AppendResult {
     const { diskSpace, budget } = this.#world
     const refusal = this.acksAllRefusal
     if (refusal !== NONE) return rejected(refusal, errorMessage(refusal))
     if (diskSpace.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, diskSpace.refusal)
-    return budget?.refusalOf(this, records) ?? this.#noteAppended(this.log.appendRestored(records, this.#leader!.leaderEpoch))
+    const { leaderEpoch } = this.#leader!
+    return budget?.refusalOf(this, records) ?? this.#noteAppended(this.log.appendRestored(records, { leaderEpoch, origin }))
+  }
+
+  /** As `appendRestored`, for batches of another replica. A coordinator of this partition then reads its log again. */
+  appendOffered(records: Buffer): AppendResult {
+    const result = this.appendRestored(records, 'replica')
+    if (result.ok && this.isServing) this.#world.roleChanged(this)
+    return result
   }
 
   /**

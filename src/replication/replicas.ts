@@ -56,8 +56,8 @@ export interface ReplicasOptions {
    * @returns true when that change is applied here; false: it never will be
    */
   readonly ruin: (copy: Omit<RuinedReplica, 'brokerId'>) => Promise<boolean>
-  /** Asks the controller to let another replica lead, because the log of this one cannot be opened. */
-  readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId'>) => void
+  /** Asks the controller to let another replica lead. @returns false if none can */
+  readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId'>) => Promise<boolean>
   /** This broker's leadership of the replica began (`leader` is set) or ended. */
   readonly roleChanged?: (replica: LocalReplica) => void
   /** The lease is over, so another replica may lead by now. */
@@ -131,6 +131,8 @@ export class Replicas {
       leaseEnded: replica => options.leaseEnded?.(replica),
       leaseRenewed: replica => options.leaseRenewed?.(replica),
       proposes: (replica, proposal) => this.#proposals.propose(replica, proposal),
+      yieldsTo: ({ topicId, partition, leaderEpoch }, id) =>
+        options.yieldLeadership({ brokerEpoch: this.#brokerEpoch, topicId, partition, leaderEpoch, successors: [id] }),
       highWatermarkMoved: replica => this.#highWatermarks.moved(replica),
       followerProgressed: replica => this.#leaders.progressed(replica),
     }
@@ -430,7 +432,7 @@ export class Replicas {
           break
         case 'yield': {
           const { brokerEpoch, leaderEpoch } = effect
-          this.#options.yieldLeadership({ brokerEpoch, topicId: slot.topicId, partition: slot.partition, leaderEpoch })
+          void this.#options.yieldLeadership({ brokerEpoch, topicId: slot.topicId, partition: slot.partition, leaderEpoch })
           break
         }
         case 'forget':

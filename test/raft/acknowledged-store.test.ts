@@ -24,7 +24,7 @@ test('a hundred changes cause one write, and a second one half a second later', 
   const all = new Map<string, Acknowledged>()
   const save = async (offset: number) => {
     all.set('1/d', { nodeId: 1, directoryId: 'd', offset })
-    memory.save(all, error => expect.unreachable(error.message))
+    memory.save({ acknowledged: [...all.values()], committed: undefined }, error => expect.unreachable(error.message))
     await memory.close()
   }
   const stored = async () => (await AcknowledgedStore.open(meta, { now: () => now })).acknowledged
@@ -36,4 +36,13 @@ test('a hundred changes cause one write, and a second one half a second later', 
   await save(100)
   expect(writeCount).toBe(2)
   expect(await stored()).toEqual([{ nodeId: 1, directoryId: 'd', offset: 100 }])
+})
+
+test('offsets that wait for their write travel with the next synced one', async () => {
+  const [meta, clock] = [await memoryEnv().kv.open('meta'), { now: () => 0 }]
+  const { memory } = await AcknowledgedStore.open(meta, clock)
+  for (const committedOffset of [1, 2])
+    memory.save({ acknowledged: [], committed: { committedOffset, epoch: 3, usedOffset: 1 } }, error => expect.unreachable(error.message))
+  await memory.meta.batch([], { sync: true })
+  expect((await AcknowledgedStore.open(meta, clock)).committed).toEqual({ committedOffset: 2, epoch: 3, usedOffset: 1 })
 })

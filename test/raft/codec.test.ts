@@ -37,6 +37,7 @@ const MESSAGES: readonly RaftMessage[] = [
   { type: 'fetchSnapshot', ...envelope, snapshot: { endOffset: 20, epoch: 3 }, index: 0 },
   { type: 'snapshotChunk', ...envelope, snapshot: { endOffset: 20, epoch: 3 }, index: 1, chunkCount: 2, chunk: Buffer.from('part') },
 ]
+const history = { epochs: [{ epoch: 5, startOffset: 30, mark: 77 }], endOffset: 44, committedOffset: 39, usedOffset: 38 }
 /** Messages with fields at their end that older releases neither send nor read. */
 const LONGER: readonly RaftMessage[] = [
   { type: 'vote', ...envelope, lastEpoch: 5, endOffset: 44, voterDirectoryId: 'e', voterHadOffset: 41 },
@@ -50,6 +51,21 @@ const LONGER: readonly RaftMessage[] = [
     snapshot: null,
     batches: [],
     acknowledged: [{ nodeId: 1, directoryId: 'e', offset: 39 }],
+  },
+  { type: 'preVote', ...envelope, lastEpoch: 5, endOffset: 44, voterDirectoryId: 'e', voterHadOffset: 0, history },
+  { type: 'fetch', ...envelope, fetchOffset: 44, lastEpoch: 5, flushedOffset: 40, highWatermark: 0, history },
+  {
+    type: 'fetchAnswer',
+    ...envelope,
+    fetchOffset: 43,
+    lastEpoch: 5,
+    highWatermark: 39,
+    diverging: null,
+    snapshot: null,
+    batches: [{ ...batches[1]!, mark: 2 ** 32 }],
+    acknowledged: [],
+    usedOffset: 38,
+    split: { commonOffset: 30, mustYield: true },
   },
 ]
 

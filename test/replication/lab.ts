@@ -75,7 +75,7 @@ export class LabBroker {
       settingsOf: () => ({ log: config, minInsyncReplicas: this.#lab.o.minInsyncReplicas ?? 1 }),
       diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
       ruin: () => this.#lab.ruined(this.id),
-      yieldLeadership: () => {},
+      yieldLeadership: async () => false,
       world: {
         image: () => this.image,
         leaseUntil: () => this.leaseUntil,

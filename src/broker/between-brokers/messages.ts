@@ -17,6 +17,7 @@ import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-of
 import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
 import { answerUnreadable, UNREADABLE } from '../tiering/unreadable.ts'
 import { writeMarkers } from '../transactions/markers.ts'
+import { answerOffer, OFFERED_RECORDS } from './offered-records.ts'
 
 /** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
 export interface Answering {
@@ -56,6 +57,8 @@ export const BROKER_MESSAGES = {
   localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
   /** A leader that cannot read remote records asks whether another replica can. */
   unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, question) => answerUnreadable(broker, archive, question)),
+  /** A replica from another history of the metadata offers its leader the records that only that history has. */
+  offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => answerOffer(broker, offer)),
   /** A step of a round of the archive (src/archive/writing/messages.ts). */
   archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
 }

@@ -43,7 +43,7 @@ export async function answerUnreadable({ replicas }: Broker, archive: BrokerArch
 
 interface GiveWayOptions {
   readonly archive: BrokerArchive | undefined
-  readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId' | 'brokerEpoch'>) => Promise<void>
+  readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId' | 'brokerEpoch'>) => Promise<unknown>
 }
 
 export class GiveWayTask {

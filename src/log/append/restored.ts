@@ -1,4 +1,5 @@
 // A leader appends batches of an archive at their own offsets (src/protocol/stored/restored-batches.ts). It takes all of them or none.
+// It does the same with batches that a replica brings from another history of the metadata (src/node/recovery/split-logs.ts).
 import * as batch from '../../protocol/batch.ts'
 import { INVALID_RECORD, KAFKA_STORAGE_ERROR, KafkaError, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
 import { FIRST_RESTORED_PRODUCER_ID, MAX_OFFSET_STEP } from '../../protocol/stored/restored-batches.ts'
@@ -10,15 +11,21 @@ import { type AppendResult, rejected } from './append-result.ts'
 /** The batches get a new epoch, so their own is not compared with that of the log. */
 const ANY_EPOCH = { latestEpoch: -1 }
 
+export interface RestoredAppend {
+  readonly leaderEpoch: number
+  /** The producers of an archive's batches have ids from a range of their own. */
+  readonly origin: 'archive' | 'replica'
+}
+
 /** @param sent  is copied */
-export function appendRestored(log: LogState, sent: Buffer, leaderEpoch: number): AppendResult {
+export function appendRestored(log: LogState, sent: Buffer, { leaderEpoch, origin }: RestoredAppend): AppendResult {
   if (log.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
   const records = Buffer.from(sent)
   const baseOffset = log.logEndOffset
   try {
     let logEndOffset = baseOffset
     for (let p = 0; p < records.length; p += batch.batchSize(records, p)) {
-      checkBatch(records, p, logEndOffset)
+      checkBatch(records, p, { logEndOffset, origin })
       batch.setLeaderEpoch(records, p, leaderEpoch)
       logEndOffset = batch.lastOffset(records, p) + 1
     }
@@ -31,11 +38,15 @@ export function appendRestored(log: LogState, sent: Buffer, leaderEpoch: number)
 }
 
 /** @throws KafkaError */
-function checkBatch(records: Buffer, p: number, logEndOffset: number): void {
+function checkBatch(
+  records: Buffer,
+  p: number,
+  { logEndOffset, origin }: Pick<RestoredAppend, 'origin'> & { readonly logEndOffset: number },
+): void {
   readSent(records, p, { logEndOffset, epochs: ANY_EPOCH }, false)
   const [lastOffset, producerId] = [batch.lastOffset(records, p), batch.producerId(records, p)]
   if (lastOffset - logEndOffset >= MAX_OFFSET_STEP)
     throw new KafkaError(INVALID_RECORD, `Offset ${lastOffset} is too far behind the end of the log, ${logEndOffset}`)
-  if (producerId !== -1 && !(producerId >= FIRST_RESTORED_PRODUCER_ID && Number.isSafeInteger(producerId)))
+  if (origin === 'archive' && producerId !== -1 && !(producerId >= FIRST_RESTORED_PRODUCER_ID && Number.isSafeInteger(producerId)))
     throw new KafkaError(INVALID_RECORD, `A restored batch cannot have the producer id ${producerId}`)
 }

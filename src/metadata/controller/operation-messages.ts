@@ -80,7 +80,7 @@ export const REGISTER_BROKER = messages('registerBroker', {
     features: arr({ name: str, minVersion: i32, maxVersion: i32 }),
     internalListener: struct({ host: str, port: i32 }).null(),
     fenced: bool,
-    partitions: arr({ topicId: uuid, partition: i32, verdict: str, loose: bool }),
+    partitions: arr({ topicId: uuid, partition: i32, verdict: str, loose: bool, usedEpoch: i32.tag(FIRST_OWN_TAG, '0+', -1) }),
   },
   response: { ...error, brokerEpoch: i64 },
 })

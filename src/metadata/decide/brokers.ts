@@ -41,6 +41,8 @@ export interface RegisteredPartition {
   readonly verdict: LogVerdict
   /** True if a crash may have removed acknowledged records, because the topic does not flush before it acknowledges. */
   readonly loose: boolean
+  /** A leader epoch that another history of the metadata has used, so that the partition must go on above it. Missing or -1: none. */
+  readonly usedEpoch?: number
 }
 
 export interface BrokerRegistration {
@@ -100,6 +102,7 @@ export function decideRegisterBroker(
       const unfit = !clean && log?.loose === true
       return {
         restarted: brokerId,
+        usedEpoch: log?.usedEpoch ?? -1,
         ...(ruined ? { ruined: brokerId } : {}),
         ...(unfit ? { unfit: brokerId } : {}),
         ...(fenced ? { leaving: brokerId } : {}),
@@ -264,8 +267,9 @@ export interface ClosedLeader extends BrokerIncarnation {
 }
 
 /**
- * Gives the leadership to another eligible replica, because the leader's disk has no space for opening its log, or because the leader
- * cannot read its remote records. The log is sound: the replica stays eligible if too few others are in sync.
+ * Gives the leadership to another eligible replica, because the leader's disk has no space for opening its log, because the leader
+ * cannot read its remote records, or because a restarted leader has met a longer log.
+ * The log is sound: the replica stays eligible if too few others are in sync.
  * @returns BROKER_ID_NOT_REGISTERED | STALE_BROKER_EPOCH | ELIGIBLE_LEADERS_NOT_AVAILABLE if no other replica can lead, so that the leader
  *   stays
  */

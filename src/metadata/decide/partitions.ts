@@ -42,6 +42,8 @@ export interface PartitionEvent extends Presence {
   readonly newIsr?: readonly number[]
   /** Broker with a new process. If it continues to lead, it does so in a new epoch. */
   readonly restarted?: number
+  /** A leader epoch that logs and clients know from another history of the metadata. The partition goes on above it. */
+  readonly usedEpoch?: number
   /** True if an operator allowed any available replica to become leader. */
   readonly uncleanRequested?: boolean
   /** New replicas of the partition. */
@@ -87,12 +89,12 @@ export function changePartition(before: PartitionImage, event: PartitionEvent): 
     elr,
     lastKnownElr: isr.length > 0 ? [] : lastKnown,
     leader,
-    leaderEpoch: before.leaderEpoch + (led ? 1 : 0),
+    leaderEpoch: Math.max(before.leaderEpoch + (led ? 1 : 0), (event.usedEpoch ?? -1) + 1),
     partitionEpoch: before.partitionEpoch + 1,
     addingReplicas,
     removingReplicas,
   }
-  return led || LISTS.some(list => !equal(after[list], before[list])) ? after : undefined
+  return after.leaderEpoch > before.leaderEpoch || LISTS.some(list => !equal(after[list], before[list])) ? after : undefined
 }
 
 const LISTS = ['replicas', 'isr', 'elr', 'lastKnownElr', 'addingReplicas', 'removingReplicas'] as const

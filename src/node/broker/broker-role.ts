@@ -28,7 +28,7 @@ import { MEMORY, memoryFor, TIME } from '../../limits/budgets.ts'
 import { ClientQuotas } from '../../limits/client-quotas.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { LogStore } from '../../log/log-store.ts'
-import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.ts'
+import type { ClosedLeader, RegisteredPartition, RuinedReplica } from '../../metadata/decide/brokers.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
@@ -36,10 +36,10 @@ import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
 import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
 import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
-import { Replicas, type ReplicaVerdict } from '../../replication/replicas.ts'
+import { Replicas } from '../../replication/replicas.ts'
 import type { ReplicationWorld } from '../../replication/replication-world.ts'
 import { fullHost } from '../../util/address.ts'
-import { DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
+import { DirectoryMemory } from '../directory/directory-memory.ts'
 import { markClean } from '../directory/identity.ts'
 import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
@@ -53,6 +53,7 @@ import { openLogins } from './client-logins.ts'
 import { DynamicConfig } from './dynamic-config.ts'
 import type { ListenerKeys } from './listener-keys.ts'
 import type { ClientTraffic } from './load-meter.ts'
+import { judgeLogs } from './log-verdicts.ts'
 import { NodeBroker } from './node-broker.ts'
 import { Registration, untilAnswered } from './registration.ts'
 
@@ -117,7 +118,7 @@ interface Recovered {
   /** Undefined on a node alone. */
   readonly memory: DirectoryMemory | undefined
   /** The result of opening each log. */
-  readonly verdicts: readonly ReplicaVerdict[]
+  readonly verdicts: readonly RegisteredPartition[]
 }
 
 interface Listening {
@@ -169,7 +170,16 @@ async function openStorage(
   )
   const whenFull = diskSpace.indexRefused
   const limits = { maxFiles: env.net.maxFiles, maxSetAsideBytes: config['log.set.aside.max.bytes'] }
-  const store = await LogStore.open(env, { directory, meta, whenFull, clean: identity.clean, remote: archive?.remote, ...limits, fail })
+  // With each new leader epoch and high watermark, the node then also stores that the metadata behind them are committed.
+  const store = await LogStore.open(env, {
+    directory,
+    meta: quorum.meta,
+    whenFull,
+    clean: identity.clean,
+    remote: archive?.remote,
+    ...limits,
+    fail,
+  })
   lifetime.owns('log store', () => store.close())
   return { registration, waits, store, archive }
 }
@@ -206,7 +216,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
     budget: grants,
     appendTimes: storage.waits?.appendTimes,
     ruin: copy => reportRuined(env, o, copy),
-    yieldLeadership: leader => void yieldLeadership(env, o, leader),
+    yieldLeadership: leader => yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
     leaseEnded: replica => runtimes.forEach(runtime => void runtime.leaseEnded(replica)),
     leaseRenewed: replica => runtimes.forEach(runtime => void runtime.leaseRenewed(replica)),
@@ -240,13 +250,19 @@ async function reportRuined(env: Env, { lifetime, member }: BrokerRoleOptions, c
   }
 }
 
-/** Asks the controller to let another replica lead. Without one this broker stays the leader. */
-async function yieldLeadership(env: Env, { lifetime, member }: BrokerRoleOptions, leader: Omit<ClosedLeader, 'brokerId'>): Promise<void> {
+/** Asks the controller to let another replica lead. @returns false if none can, so that this broker stays the leader */
+async function yieldLeadership(
+  env: Env,
+  { lifetime, member }: BrokerRoleOptions,
+  leader: Omit<ClosedLeader, 'brokerId'>,
+): Promise<boolean> {
   const { identity, controller } = member
   try {
-    await untilAnswered(env, () => controller.yieldLeadership({ brokerId: identity.nodeId, ...leader }))
+    const { response } = await untilAnswered(env, () => controller.yieldLeadership({ brokerId: identity.nodeId, ...leader }))
+    return response.errorCode === NONE
   } catch (error) {
     if (!lifetime.closing && !(error instanceof KafkaError)) lifetime.fail(error as Error)
+    return false
   }
 }
 
@@ -304,9 +320,7 @@ async function recover(env: Env, o: BrokerRoleOptions, { replicas }: Serving): P
   const { incarnationId, publisher, others } = o.member
   const memory = others === undefined ? undefined : await DirectoryMemory.open(o.meta, incarnationId)
   const found = await replicas.openAll(publisher.image)
-  const isOld = memory !== undefined && isOldDirectory(env, o, memory)
-  // The controller then relies on none of the copies until they have caught up.
-  const verdicts = isOld ? found.map(log => ({ ...log, verdict: 'corrupt' as const })) : found
+  const verdicts = memory === undefined ? found : await judgeLogs(env, { ...o, replicas, memory }, found)
   others?.network.onRequest(RPC_FETCH, (payload, from) => replicas.answerFollower(payload, from))
   others?.network.onNotice(RPC_PROMISE, (payload, from) => replicas.promised(payload, from))
   return { memory, verdicts }
@@ -416,20 +430,6 @@ function watchRemoteRecords(env: Env, o: BrokerRoleOptions, { broker, archive, r
     yieldLeadership: leader => yieldLeadership(env, o, { ...leader, brokerEpoch: registration.brokerEpoch }),
   })
   o.lifetime.owns('watch of remote records', () => void task.close())
-}
-
-function isOldDirectory(env: Env, { directory, member }: BrokerRoleOptions, { seen }: DirectoryMemory): boolean {
-  const { identity, metadataEndOffset, publisher, quorum } = member
-  const registered = publisher.image.brokers.get(identity.nodeId)
-  const cause = whyOld({ seen, registered, identity, metadataEndOffset, lostMetadataOffset: quorum.lostOffset })
-  if (cause === undefined) return false
-  env.logger.log('error', 'found an old copy of the data directory', {
-    directory,
-    cause,
-    effect: 'its logs count for nothing until they have caught up with other replicas',
-    advice: 'start the other nodes. A partition that no other node has a complete copy of waits for you to elect a leader uncleanly',
-  })
-  return true
 }
 
 function replicationWorld(

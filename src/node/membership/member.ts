@@ -5,7 +5,7 @@
 // A node alone goes through the same stages without a listener.
 
 import { type Config, hasRole, isQuick } from '../../config/config.ts'
-import { type Env, EnvError } from '../../env/env.ts'
+import { type Env, EnvError, sleep } from '../../env/env.ts'
 import { Controller, type ControllerOperations } from '../../metadata/controller/controller.ts'
 import { answerOperation, ControllerRouter } from '../../metadata/controller/router.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
@@ -16,10 +16,12 @@ import { RPC_CLUSTER_INFO, RPC_CONTROLLER, RPC_RAFT } from '../../net/rpc/rpc-me
 import { KafkaError, NOT_CONTROLLER } from '../../protocol/errors.ts'
 import { RaftDriver } from '../../raft/driver.ts'
 import type { Voter as VoterWithAddress } from '../../raft/types.ts'
+import { crc32c } from '../../util/crc32c.ts'
 import { untilAnswered } from '../broker/registration.ts'
 import { type Identity, isVoter, type Voter } from '../directory/identity.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
 import { loggingWait } from '../logging-wait.ts'
+import { HistoryKeeper } from '../recovery/other-history.ts'
 import { enterCluster, type MemberOptions, type Others, openOthers, openSelf, type Self, watchForOthers } from './entering.ts'
 import { encodeFacts } from './formation.ts'
 import { configuredVoters } from './joining.ts'
@@ -27,12 +29,16 @@ import { configuredVoters } from './joining.ts'
 /** Timeout of a broker's request to the controller if no client waits for the answer. */
 const CONTROLLER_TIMEOUT_MS = 30_000
 
+/** Milliseconds between two polls of a starting node whose log is not yet known to have the history of its leader. */
+const HISTORY_POLL_MS = 10
+
 export interface Member extends Readonly<Self> {
   /** Undefined on a node alone. */
   readonly others: Others | undefined
   /** The address that this node registers for other nodes; null on a node alone. */
   readonly internalListener: BrokerRegistration['internalListener']
   readonly quorum: RaftDriver
+  readonly history: HistoryKeeper
   /** End offset of the metadata log on disk when this process started. */
   readonly metadataEndOffset: number
   /** The active controller, on any node. */
@@ -56,7 +62,8 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
   const self = await openSelf(env, o)
   const others = self.alone ? undefined : await openOthers(env, o, self)
   const wasMember = self.identity.clusterId !== ''
-  const opening = openQuorum(env, o, self, others)
+  const history = new HistoryKeeper(env, { ...o, nodeId: self.identity.nodeId })
+  const opening = openQuorum(env, o, { self, others, history })
   others?.network.onRequest(RPC_CLUSTER_INFO, () => describeSelf(o.config, self, others, opening))
   const quorum = await opening
   if (others !== undefined && wasMember && o.addresses === undefined)
@@ -66,13 +73,14 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
   const { identity } = self
   checkVoters(env, o.config, { ...self, voters: quorum.voters }, o.directory)
   const ended = others === undefined ? new Set<number>() : connect(self, others, quorum, { ...controllers, config: o.config })
-  if (others !== undefined) o.waits(() => whyNoController(identity, quorum, { met: controllers.met, peers: others.network.peers }))
+  if (others !== undefined) o.waits(() => whyNoController(identity, quorum, { met: controllers.met, peers: others.network.peers, history }))
   return {
     ...self,
     met: controllers.met,
     others,
     internalListener: others === undefined ? null : { host: others.own.host, port: others.own.port },
     quorum,
+    history,
     metadataEndOffset,
     controller: controllers.router.operations,
     isHopeless: () => {
@@ -83,20 +91,29 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
 }
 
 /** Settles when everything that was agreed on before this call is applied here. */
-export async function catchUp(env: Env, { publisher, quorum, controller, others }: Member): Promise<void> {
+export async function catchUp(env: Env, { publisher, quorum, controller, others, history }: Member): Promise<void> {
   await publisher.start(quorum)
   if (others === undefined) return
   // With an older image, the broker would take new partitions in its logs folder for foreign ones.
   const log = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }
   const appliesAll = async () => {
-    const { offset } = await untilAnswered(env, () => controller.describeQuorum(log))
-    await publisher.whenApplied(offset)
+    for (;;) {
+      const { offset } = await untilAnswered(env, () => controller.describeQuorum(log))
+      await publisher.whenApplied(offset)
+      // A snapshot of another history may reach that offset too.
+      if (quorum.hasLeadersHistory && !history.isYielding) return history.caughtUp()
+      await sleep(env.clock, HISTORY_POLL_MS)
+    }
   }
   await loggingWait(env, appliesAll(), 'waited for the metadata log')
   others.book.caughtUp()
 }
 
-function whyNoController({ nodeId }: Identity, quorum: RaftDriver, { met, peers }: { met: Member['met']; peers: Peers }): string {
+function whyNoController(
+  { nodeId }: Identity,
+  quorum: RaftDriver,
+  { met, peers, history }: Pick<Member, 'met' | 'history'> & { peers: Peers },
+): string {
   const others = quorum.voters.filter(voter => voter.nodeId !== nodeId)
   const silent = others.filter(voter => !peers.isConnected(voter.nodeId))
   const replaced = others.filter(voter => !silent.includes(voter) && met.get(voter.nodeId)?.directoryId !== voter.directoryId)
@@ -106,6 +123,7 @@ function whyNoController({ nodeId }: Identity, quorum: RaftDriver, { met, peers 
     ...(silent.length > 0 ? [`no answer from ${idsOf(silent).join(', ')}`] : []),
     ...(replaced.length > 0 ? [`another data directory, and so no vote, on ${idsOf(replaced).join(', ')}`] : []),
     ...(quorum.lostOffset > quorum.logEndOffset ? ['its own data directory is an old copy, and its log says what to do'] : []),
+    ...(history.rivalId === -1 ? [] : [`node ${history.rivalId} has another history of the metadata, and the log says what to do`]),
   ].join('; ')
 }
 
@@ -125,12 +143,17 @@ async function describeSelf(config: Config, self: Self, { book }: Others, openin
 }
 
 /** The metadata log. It is opened when the node belongs to a cluster, because only then its voters are known. */
-async function openQuorum(env: Env, o: MemberOptions, self: Self, others: Others | undefined): Promise<RaftDriver> {
+async function openQuorum(
+  env: Env,
+  o: MemberOptions,
+  { self, others, history }: Pick<Member, 'others' | 'history'> & { readonly self: Self },
+): Promise<RaftDriver> {
   const { config, directory, meta, diskSpace, lifetime } = o
   if (others !== undefined) await enterCluster(env, o, self, others)
   const { identity } = self
   await writeMetaProperties(env, directory, identity)
-  return RaftDriver.open(env, {
+  const incarnation = Buffer.from(self.incarnationId)
+  const quorum: RaftDriver = await RaftDriver.open(env, {
     directory,
     meta,
     whenFull: diskSpace.metadataRefused,
@@ -144,9 +167,13 @@ async function openQuorum(env: Env, o: MemberOptions, self: Self, others: Others
     fetchTimeoutMs: config['controller.quorum.fetch.timeout.ms'],
     electionTimeoutMs: config['controller.quorum.election.timeout.ms'],
     acceptsOldCopy: config['controller.quorum.accept.old.copy'],
+    mark: 1 + crc32c(incarnation, 0, incarnation.length),
+    isBroker: hasRole(config, 'broker'),
+    metOtherHistory: other => history.met(other, quorum),
     snapshotEveryEntries: config['internal.snapshot.entries'] ?? undefined,
     fail: lifetime.fail,
   })
+  return quorum
 }
 
 /** Every node has a controller, because every node may become a voter and lead. */

@@ -4,8 +4,8 @@
 // a leader without all committed entries could be elected. So this voter neither votes nor is elected before it has caught up.
 //
 // Only committed entries count, because a follower may rightly truncate later ones. The leader knows how many of them each voter has,
-// and reports it in its fetch responses. The check finds nothing if no running node has received such a report. Difference from Kafka:
-// KIP-853 also identifies a voter by its node id and directory, but Kafka has no such check.
+// and reports it in its fetch responses. The check finds nothing if no running node has received such a report; history.ts then takes over.
+// Difference from Kafka: KIP-853 also identifies a voter by its node id and directory, but Kafka has no such check.
 
 import type { Voter } from '../types.ts'
 import { isCounted, isSameVoter } from '../voters.ts'
@@ -34,6 +34,15 @@ export function noteAcknowledged(state: RaftState, entry: Acknowledged): void {
 /** True if this node's log lacks committed entries that it once had. */
 export function hasLostEntries({ acceptsOldCopy, log, lostOffset }: RaftState): boolean {
   return !acceptsOldCopy && log.endOffset < lostOffset
+}
+
+/**
+ * Call it when this node has all entries that its leader has committed in the present epoch. No voter had more, except in another history,
+ * and this log may never grow to an offset of that one.
+ */
+export function forgetOtherHistories(state: RaftState): void {
+  for (const [key, { offset }] of state.acknowledged) if (offset > state.highWatermark) state.acknowledged.delete(key)
+  state.lostOffset = Math.min(state.lostOffset, state.highWatermark)
 }
 
 /** Leader only: the offsets that it reports to its followers. */

@@ -4,6 +4,7 @@
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
 import { isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged.ts'
+import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
 import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, saveVote, send } from './roles.ts'
@@ -62,10 +63,10 @@ export function onPreVote(step: Step, request: PreVote): void {
   const { state, now } = step
   const { from, epoch } = request
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
-  noteVoterHad(state, request)
+  const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader
-  const granted = isEligible && isUpToDate(state, request) && !areEntriesLost(state, request)
+  const granted = isEligible && isFit
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.hasGivenWay) giveWay(step)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
@@ -96,11 +97,11 @@ export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: 
 export function onVote(step: Step, request: Vote): void {
   const { state, now } = step
   const { from, epoch } = request
-  noteVoterHad(state, request)
+  const isFit = judgeCandidate(step, request)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && state.leaderId === -1
   // A repeated request must pass the other checks again, because another directory may use that node id.
   const isFree = state.votedFor === from || state.votedFor === -1
-  const granted = isEligible && isFree && isUpToDate(state, request) && !areEntriesLost(state, request)
+  const granted = isEligible && isFree && isFit
   if (!granted) return void send(step, from, { type: 'voteAnswer', granted, leaderId: state.leaderId })
   if (state.votedFor === -1) {
     loseLeader(state)
@@ -142,7 +143,7 @@ export function askVoters(step: Step, only?: number): void {
   for (const { nodeId, directoryId: voterDirectoryId } of peersOf(state)) {
     if (state.granted.has(nodeId) || state.refused.has(nodeId) || (only ?? nodeId) !== nodeId) continue
     const voterHadOffset = acknowledgedBy(state, { nodeId, directoryId: voterDirectoryId })
-    const known = voterHadOffset === 0 ? {} : { voterHadOffset }
+    const known = { history: claimOf(state), ...(voterHadOffset > 0 && { voterHadOffset }) }
     send(step, nodeId, { type, lastEpoch: lastEpochOf(state.log), endOffset: state.log.endOffset, voterDirectoryId, ...known })
   }
 }
@@ -177,6 +178,18 @@ function backOffWhenLost(step: Step): void {
   const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
   state.electionAt = now + (state.isHasty ? soon : electionWait(step))
   state.resendAt = Number.POSITIVE_INFINITY
+}
+
+/** Takes note of what the request says about the logs. @returns true if both logs allow a vote for this candidate */
+function judgeCandidate({ state, effects }: Step, request: PreVote | Vote): boolean {
+  const standing = standingOf(state, request.history)
+  if (standing === 'rival')
+    effects.push({ type: 'metOtherHistory', nodeId: request.from, foundBy: 'voter', commonOffset: 0, mustYield: false })
+  // The offsets of another history say nothing about this node's log.
+  if (standing === 'rival' || standing === 'incomplete') return false
+  if (standing === 'prevailing') return true
+  noteVoterHad(state, request)
+  return (standing === 'complete' || isUpToDate(state, request)) && !areEntriesLost(state, request)
 }
 
 function noteVoterHad(state: RaftState, { voterDirectoryId, voterHadOffset }: PreVote | Vote): void {

@@ -3,9 +3,11 @@
 import { noteLate } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { FetchAnswer, FetchRefused, SnapshotChunk, SnapshotId } from '../messages.ts'
-import type { RaftEvent } from '../types.ts'
+import type { OtherHistory, RaftEvent, Voter } from '../types.ts'
+import { encodeVoters } from '../voter-entry.ts'
 import { forgetOldSets } from '../voters.ts'
-import { noteAcknowledged } from './acknowledged.ts'
+import { forgetOtherHistories, noteAcknowledged } from './acknowledged.ts'
+import { claimOf, epochsBefore, epochsOfSnapshot, historyOf, isLeadersHistory, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, type LogIndex, lastEpochOf, restartAt, truncateTo } from './log-index.ts'
 import { askNamedLeader, awaitLeader, becomeFollower, hearOfLeader, leaderIsGone, loseLeader, send } from './roles.ts'
 import type { RaftState, Step } from './state.ts'
@@ -31,7 +33,8 @@ export function ask(step: Step): void {
     send(step, to, { type: 'fetchSnapshot', snapshot: receiving.snapshot, index: receiving.chunks.length })
   } else {
     const { endOffset: fetchOffset, flushedOffset } = log
-    send(step, to, { type: 'fetch', fetchOffset, lastEpoch: lastEpochOf(log), flushedOffset, highWatermark })
+    const history = isLeadersHistory(state) === true ? {} : { history: claimOf(state) }
+    send(step, to, { type: 'fetch', fetchOffset, lastEpoch: lastEpochOf(log), flushedOffset, highWatermark, ...history })
   }
 }
 
@@ -70,15 +73,47 @@ export function onFetchAnswer(step: Step, answer: FetchAnswer): void {
   if (wasSought && state.role !== 'leader' && state.leaderId === -1 && answer.epoch === state.epoch)
     return void becomeFollower(step, answer.from)
   if (!isExpected(state, answer)) return
+  const isCurrent = answer.fetchOffset === log.endOffset && answer.lastEpoch === lastEpochOf(log)
+  const other = answer.split === undefined ? isCurrent && lackOf(state, answer) : { ...answer.split, foundBy: 'leader' as const }
+  if (other) return void (isCurrent && meetOtherHistory(step, other))
   for (const entry of answer.acknowledged ?? []) noteAcknowledged(state, entry)
-  if (answer.fetchOffset !== log.endOffset || answer.lastEpoch !== lastEpochOf(log)) return
+  if (!isCurrent) return
   wasAnswered(step)
+  if (answer.diverging === null) state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: true }
   if (answer.snapshot !== null) startReceiving(state, answer.snapshot)
   else if (answer.diverging !== null) cutOff(step, answer.diverging)
   else {
     appendFetched(step, answer)
     learnHighWatermark(step, Math.min(answer.highWatermark, log.endOffset))
+    state.history.usedOffset = Math.max(state.history.usedOffset, Math.min(answer.usedOffset ?? 0, state.highWatermark))
+    if (lastEpochOf(log) === state.epoch && answer.highWatermark === log.endOffset) forgetOtherHistories(state)
   }
+}
+
+/** Empties the log. The node then gets the leader's history from its beginning. */
+export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
+  const { state } = step
+  if (isLeadersHistory(state) !== false) return
+  state.acknowledged.clear()
+  state.lostOffset = 0
+  Object.assign(state.history, { storedOffset: 0, usedOffset: 0, compared: undefined })
+  install(step, { snapshot: { endOffset: 0, epoch: 0 }, chunks: [encodeVoters(voters)] })
+  state.askAt = step.now
+}
+
+/** A leader of an older release does not compare histories. It shows another one only by asking this node to cut committed entries. */
+function lackOf(state: RaftState, { diverging, highWatermark }: FetchAnswer): Omit<OtherHistory, 'nodeId'> | undefined {
+  if (diverging === null || endOfCommon(state.log, diverging) >= historyOf(state).committedOffset) return undefined
+  return { commonOffset: 0, mustYield: highWatermark > diverging.endOffset || state.acceptsOldCopy, foundBy: 'follower' }
+}
+
+/** The node goes on asking, because the leader may resign or change its verdict. */
+function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void {
+  const { state, now, effects } = step
+  wasAnswered(step)
+  state.askAt = now + SEARCH_MS
+  state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: false }
+  effects.push({ type: 'metOtherHistory', nodeId: state.leaderId, ...other })
 }
 
 /** The node that was asked does not lead. If it was our leader, this epoch no longer has one. */
@@ -105,14 +140,14 @@ export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chun
   receiving.chunks.push(chunk)
   if (receiving.chunks.length < chunkCount) return
   state.receiving = undefined
-  install(step, receiving)
+  if (snapshot.endOffset > state.highWatermark) install(step, receiving)
 }
 
 /** A flush has finished. The leader is informed at once. */
 export function tellFlushed(step: Step): void {
   const { state } = step
   const { endOffset: fetchOffset, flushedOffset } = state.log
-  if (state.role !== 'follower' || !state.hasFetched || !state.hasAsked) return
+  if (state.role !== 'follower' || !state.hasFetched || !state.hasAsked || isLeadersHistory(state) === false) return
   send(step, state.leaderId, { type: 'flushReport', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset })
 }
 
@@ -144,6 +179,7 @@ function appendFetched(step: Step, { batches, epoch }: FetchAnswer): void {
   const { state, effects } = step
   if (batches.length === 0 || !goOn(state.log, batches, epoch)) return
   for (const batch of batches) appendTo(state.log, { ...batch, count: batch.payloads.length })
+  state.history.epochs = withBatches(state.history.epochs, batches)
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
 }
@@ -162,12 +198,16 @@ function goOn(log: LogIndex, batches: FetchAnswer['batches'], leaderEpoch: numbe
 function cutOff(step: Step, diverging: NonNullable<FetchAnswer['diverging']>): void {
   const { state, effects } = step
   const { log } = state
-  const own = endOfEpoch(log, diverging.epoch) ?? { epoch: log.startEpoch, endOffset: log.startOffset }
-  const endOffset = own.epoch === diverging.epoch ? Math.min(own.endOffset, diverging.endOffset) : own.endOffset
-  assert(endOffset >= state.highWatermark, `to be cut at ${endOffset}, and ${state.highWatermark} entries are committed`)
+  const endOffset = endOfCommon(log, diverging)
   truncateTo(log, endOffset)
+  state.history.epochs = epochsBefore(state, endOffset)
   effects.push({ type: 'truncate', endOffset, generation: log.generation })
   forgetVotersFrom(step, endOffset)
+}
+
+function endOfCommon(log: LogIndex, diverging: NonNullable<FetchAnswer['diverging']>): number {
+  const own = endOfEpoch(log, diverging.epoch) ?? { epoch: log.startEpoch, endOffset: log.startOffset }
+  return own.epoch === diverging.epoch ? Math.min(own.endOffset, diverging.endOffset) : own.endOffset
 }
 
 function startReceiving(state: RaftState, snapshot: SnapshotId): void {
@@ -179,8 +219,8 @@ function startReceiving(state: RaftState, snapshot: SnapshotId): void {
 function install(step: Step, { snapshot, chunks }: NonNullable<RaftState['receiving']>): void {
   const { state, effects } = step
   const { log } = state
-  if (snapshot.endOffset <= state.highWatermark) return
   restartAt(log, snapshot.endOffset, snapshot.epoch)
+  state.history.epochs = epochsOfSnapshot(snapshot, chunks[0])
   state.snapshot = snapshot
   state.highWatermark = snapshot.endOffset
   effects.push({ type: 'installSnapshot', snapshot, chunks, generation: log.generation })

@@ -5,8 +5,9 @@ import { assert } from '../../util/assert.ts'
 import type { Fetch, FetchAnswer, FetchSnapshot, FlushReport } from '../messages.ts'
 import type { ReplicaProgress } from '../types.ts'
 import { forgetOldSets, isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
-import { acknowledgedByVoters } from './acknowledged.ts'
-import { appendTo, endOfEpoch, epochAt } from './log-index.ts'
+import { acknowledgedByVoters, forgetOtherHistories } from './acknowledged.ts'
+import { noteUse, splitWith, withBatches } from './history.ts'
+import { appendTo, endOfEpoch, epochAt, lastEpochOf } from './log-index.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
 import { electionWait, loseLeader, send, tellLeadership } from './roles.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
@@ -40,13 +41,14 @@ export function becomeLeader(step: Step): void {
 /**
  * Gives up the leadership and names the successors. This node then waits longer than any of them. Thesis §3.10, §6.2;
  * KIP-595 (EndQuorumEpoch).
+ * @param firstId  the first successor. Default: the voter with the longest log
  */
-export function resign(step: Step): void {
+export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
   if (state.role !== 'leader' || isOnlyVoter(state)) return
   const successors = [...state.replicas.values()]
     .filter(({ isVoter }) => isVoter)
-    .sort((a, b) => b.flushedOffset - a.flushedOffset || a.nodeId - b.nodeId)
+    .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId) || b.flushedOffset - a.flushedOffset || a.nodeId - b.nodeId)
     .map(({ nodeId }) => nodeId)
   for (const to of successors) send(step, to, { type: 'endQuorumEpoch', successors })
   state.lastLeaderId = state.nodeId
@@ -58,12 +60,14 @@ export function resign(step: Step): void {
 export function appendProposals(step: Step, proposals: readonly (readonly Uint8Array[])[]): void {
   const { state, effects } = step
   assert(state.role === 'leader', `a ${state.role} proposes`)
-  const { epoch, log } = state
+  const { epoch, log, history } = state
   const batches = proposals.map(payloads => {
     const baseOffset = log.endOffset
+    const isMarked = epoch > lastEpochOf(log) && history.mark !== 0
     appendTo(log, { baseOffset, epoch, count: payloads.length })
-    return { baseOffset, epoch, payloads }
+    return { baseOffset, epoch, payloads, ...(isMarked && { mark: history.mark }) }
   })
+  history.epochs = withBatches(history.epochs, batches)
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
   answerParked(step)
@@ -73,6 +77,9 @@ export function onFetch(step: Step, fetch: Fetch): void {
   const { state, now } = step
   const { from, fetchOffset, lastEpoch, highWatermark } = fetch
   if (state.role !== 'leader' || fetch.epoch !== state.epoch) return void refuse(step, from)
+  const split = fetch.history && splitWith(state, { nodeId: from, directoryId: fetch.directoryId }, fetch.history)
+  if (split?.prevails === true) return void resign(step, from)
+  if (split !== undefined) return void send(step, from, { ...answerTo(state, fetch), split })
   const replica = senderOf(state, fetch)
   replica.parked = undefined
   const verdict = compare(state, fetch)
@@ -112,6 +119,7 @@ export function advanceHighWatermark(step: Step, offset: number): void {
   if (offset <= state.highWatermark) return
   assert(offset <= state.log.endOffset, `high watermark ${offset} beyond the end of the log ${state.log.endOffset}`)
   state.highWatermark = offset
+  forgetOtherHistories(state)
   forgetOldSets(state)
   effects.push({ type: 'committed', endOffset: offset })
   answerParked(step)
@@ -238,7 +246,9 @@ function answerTo(state: RaftState, { fetchOffset, lastEpoch }: Question) {
   const { highWatermark } = state
   const acknowledged = acknowledgedByVoters(state)
   const body = { type: 'fetchAnswer', fetchOffset, lastEpoch, highWatermark, diverging: null, snapshot: null, batches: [] } as const
-  return acknowledged.length === 0 ? body : { ...body, acknowledged }
+  noteUse(state)
+  const { usedOffset } = state.history
+  return { ...body, ...(acknowledged.length > 0 && { acknowledged }), ...(usedOffset > 0 && { usedOffset }) }
 }
 
 /** Compares our log with one that ends at this offset and epoch. KIP-595, KIP-630. */

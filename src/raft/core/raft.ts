@@ -25,7 +25,7 @@ import {
   onVoteAnswer,
   onVoteSaved,
 } from './election.ts'
-import { ask, onFetchAnswer, onFetchRefused, onFollowerTick, onHint, onSnapshotChunk, tellFlushed } from './following.ts'
+import { ask, giveUpHistory, onFetchAnswer, onFetchRefused, onFollowerTick, onHint, onSnapshotChunk, tellFlushed } from './following.ts'
 import {
   announcementDueAt,
   appendProposals,
@@ -130,6 +130,8 @@ function handle(at: Step, event: RaftEvent): void {
       return void onHint(at, event)
     case 'probe':
       return void probe(at)
+    case 'historyGivenUp':
+      return void giveUpHistory(at, event.voters)
     case 'resign':
       return void resign(at)
     default:
@@ -204,7 +206,10 @@ function receiveOther(at: Step, message: Other): void {
   const { state } = at
   switch (message.type) {
     case 'beginQuorumEpoch':
-      if (message.epoch === state.epoch) becomeFollower(at, message.from)
+      if (message.epoch !== state.epoch) return
+      // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
+      if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
+      else becomeFollower(at, message.from)
       return
     case 'endQuorumEpoch':
       return void onEndQuorumEpoch(at, message)

@@ -3,6 +3,7 @@ import { stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { RaftMessage } from '../messages.ts'
 import { placeAfter } from '../voters.ts'
+import { claimOf, isLeadersHistory } from './history.ts'
 import { lastEpochOf } from './log-index.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
 
@@ -29,7 +30,9 @@ export function awaitLeader({ state, now }: Step): void {
 }
 
 export function tellLeadership({ state, effects }: Step): void {
-  const { epoch, leaderId, announced } = state
+  const { epoch, announced } = state
+  // A controller with another history would answer this node's requests by metadata that the node does not have.
+  const leaderId = isLeadersHistory(state) === false ? -1 : state.leaderId
   const isLeader = state.role === 'leader'
   if (announced.epoch === epoch && announced.leaderId === leaderId && announced.isLeader === isLeader) return
   state.announced = { epoch, leaderId, isLeader }
@@ -108,7 +111,14 @@ export function askNamedLeader(step: Step, leaderId: number): void {
   const { state } = step
   state.namedLeaderId = leaderId
   const { endOffset: fetchOffset, flushedOffset } = state.log
-  send(step, leaderId, { type: 'fetch', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset, highWatermark: 0 })
+  send(step, leaderId, {
+    type: 'fetch',
+    fetchOffset,
+    lastEpoch: lastEpochOf(state.log),
+    flushedOffset,
+    highWatermark: 0,
+    history: claimOf(state),
+  })
 }
 
 /** The leader's process has ended, or it has resigned. Elections are then repeated quickly. */

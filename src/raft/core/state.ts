@@ -6,6 +6,7 @@ import type { RaftMessage, SnapshotId } from '../messages.ts'
 import type { RaftEffect, RaftOptions, ReplicaProgress, Role, Voter } from '../types.ts'
 import { isSameVoter, isVoter, type VoterSet } from '../voters.ts'
 import type { Acknowledged } from './acknowledged.ts'
+import { type HistoryState, newHistory } from './history.ts'
 import { appendTo, type LogIndex, lastEpochOf } from './log-index.ts'
 import { replicaKey } from './replica-progress.ts'
 import { voterSetsOf } from './voter-sets.ts'
@@ -93,6 +94,7 @@ export interface RaftState {
    * 0 if it lost nothing.
    */
   lostOffset: number
+  readonly history: HistoryState
 
   /** Leader: the other nodes, by `id/directory`. */
   readonly replicas: Map<string, ReplicaProgress>
@@ -178,6 +180,7 @@ export function createRaft(o: RaftOptions): RaftState {
     acknowledged: new Map(durable.acknowledged?.map(each => [replicaKey(each), each])),
     acceptsOldCopy: o.acceptsOldCopy ?? false,
     lostOffset: hadOffset > log.endOffset ? hadOffset : 0,
+    history: newHistory(o),
     replicas: new Map(),
     announceAt: Number.POSITIVE_INFINITY,
     silenceCountsFrom: 0,

@@ -211,6 +211,9 @@ class Session {
       case 'note':
         this.#note(effect.partition)
         break
+      case 'yield':
+        this.#watches.get(effect.partition)!.replica.yieldTo(this.state.followerId)
+        break
       case 'read':
         this.#read(effect)
         break

@@ -46,6 +46,8 @@ export interface LedCopy {
         readonly followers: { has(brokerId: number): boolean }
       }
     | undefined
+  /** True if this log may be an old copy, and the follower can lead in its place. Missing: false. */
+  mayYieldTo?(followerId: number): boolean
   readonly log: {
     readonly logStartOffset: number
     readonly localStartOffset: number
@@ -186,6 +188,8 @@ export type SessionEffect =
   | { readonly type: 'unwatch'; readonly partition: FetchedPartition }
   /** The leader's rules are to hear of a good fetch; `noted` is due. */
   | { readonly type: 'note'; readonly partition: FetchedPartition }
+  /** The follower is to lead. Its fetch waits until the leadership ends, or the controller refuses. */
+  | { readonly type: 'yield'; readonly partition: FetchedPartition }
   /** `read` is due. @param minOneBatch  the first batch is read even if it is larger */
   | {
       readonly type: 'read'
@@ -352,7 +356,17 @@ function judge(at: Step, partition: FetchedPartition): void {
   }
   const logCheck = checkLog(session, partition)
   if (logCheck === 'good') effects.push({ type: 'note', partition })
-  else setLogCheck(at, partition, logCheck)
+  else if (hasMore(partition, logCheck) && copy?.mayYieldTo?.(session.followerId) === true) {
+    // The follower would cut these records. They may be acknowledged, although it crashed before it stored that high watermark.
+    setLogCheck(at, partition, 'pending')
+    effects.push({ type: 'yield', partition })
+  } else setLogCheck(at, partition, logCheck)
+}
+
+/** True if the follower's log goes on after the end of this one. */
+function hasMore({ copy, position }: FetchedPartition, logCheck: LogCheck): boolean {
+  const divergesAt = typeof logCheck === 'object' && 'endOffset' in logCheck ? logCheck.endOffset : -1
+  return divergesAt === copy?.log.logEndOffset && position.fetchOffset > divergesAt
 }
 
 function checkLog({ world, followerId }: FollowerSession, { topicId, position, copy, logCheck }: FetchedPartition): LogCheck {

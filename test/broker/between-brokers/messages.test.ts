@@ -67,6 +67,12 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
       { isComplete: true, positions: [{ ...key, offset: 8 }], idleGroups: [{ groupId: 'g', idleMs: 5 }] },
     ],
   ],
+  offeredRecords: [
+    [
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch') },
+      { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 12, sameOffset: 12, isTaken: true },
+    ],
+  ],
   localStart: [
     [
       { topicId, partition: 1, leaderEpoch: 3, skipsArchived: true },

@@ -221,7 +221,7 @@ const EXAMPLES: Examples = {
       features: [{ name: 'metadata.version', minVersion: 7, maxVersion: 30 }],
       internalListener: { host: 'h', port: 10_092 },
       fenced: true,
-      partitions: [{ topicId, partition: 0, verdict: 'torn', loose: true }],
+      partitions: [{ topicId, partition: 0, verdict: 'torn', loose: true, usedEpoch: -1 }],
     },
     response: { ...fine, brokerEpoch: 99 },
   },

@@ -133,6 +133,8 @@ export class OneCore {
         return `install snapshot ${idText(effect.snapshot)}`
       case 'committed':
         return `committed ${effect.endOffset}`
+      case 'metOtherHistory':
+        return `node ${effect.nodeId} has another history${effect.mustYield ? ', which wins' : ''}`
       case 'leaderChanged':
         return effect.isLeader
           ? `leads epoch ${effect.epoch}`

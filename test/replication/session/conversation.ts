@@ -224,6 +224,8 @@ export class SessionConversation {
           ...this.#step({ type: 'noted', partition, isAccepted }),
         ]
       }
+      case 'yield':
+        return [`yield p${effect.partition.partition}`]
       case 'read':
         return this.#read(effect)
       case 'send':

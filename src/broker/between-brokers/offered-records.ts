@@ -1,0 +1,85 @@
+// The message by which a replica from another history of the metadata offers records to its leader (src/node/recovery/split-logs.ts).
+// The leader takes batches at their own offsets, and only if they continue its log. So no record changes its offset or its order.
+// A replica that does not lead only compares them with its own.
+import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
+import * as batch from '../../protocol/batch.ts'
+import { KafkaError, NONE, REPLICA_NOT_AVAILABLE } from '../../protocol/errors.ts'
+import { bool, bytes, i16, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Broker } from '../broker.ts'
+
+const OFFER = schema('offer of records', '0', {
+  flex: 0,
+  fields: {
+    topicId: uuid,
+    partition: i32,
+    /** The response says where this leader epoch ends. */
+    epoch: i32,
+    /** Both logs have the same records before it. */
+    offset: i64,
+    /** Whole batches from `offset` on; may be empty. */
+    records: bytes,
+  },
+})
+const ANSWER = schema('answer to an offer of records', '0', {
+  flex: 0,
+  fields: {
+    errorCode: i16,
+    /** The log's largest epoch that is not above the one in the offer; -1: none. */
+    epoch: i32,
+    epochEndOffset: i64,
+    logEndOffset: i64,
+    /** The offered records before it are in the log now, or lie before its start. */
+    sameOffset: i64,
+    /** True if this is a leader that takes records, and has committed those before `sameOffset`. */
+    isTaken: bool,
+  },
+})
+export const OFFERED_RECORDS = codecOfSchemas(OFFER, ANSWER)
+
+export type Offer = ReturnType<typeof OFFERED_RECORDS.request.decode>
+export type OfferAnswer = ReturnType<typeof OFFERED_RECORDS.response.decode>
+
+export async function answerOffer({ replicas }: Broker, offer: Offer): Promise<OfferAnswer> {
+  const refused = { errorCode: REPLICA_NOT_AVAILABLE, epoch: -1, epochEndOffset: -1, logEndOffset: -1, sameOffset: -1, isTaken: false }
+  const replica = replicas.replicaOf(offer.topicId, offer.partition)
+  if (replica === undefined) return refused
+  const { log } = replica
+  const { epoch, endOffset: epochEndOffset } = log.epochs.endOffsetFor(Math.min(offer.epoch, log.epochs.latestEpoch))
+  try {
+    return { errorCode: NONE, epoch, epochEndOffset, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }
+  } catch (error) {
+    // The log cannot be read, and has said so.
+    if (error instanceof KafkaError) return refused
+    throw error
+  }
+}
+
+async function take(replica: LocalReplica, { offset, records }: Offer): Promise<Pick<OfferAnswer, 'sameOffset' | 'isTaken'>> {
+  const { log, leaderEpoch } = replica
+  let [p, sameOffset] = [0, offset]
+  for (; p + batch.BATCH_HEADER_BYTES <= records.length && sameOffset < log.logEndOffset; p += batch.batchSize(records, p)) {
+    if (batch.batchSize(records, p) < batch.BATCH_HEADER_BYTES || !(await hasBatch(replica, records, p))) break
+    sameOffset = batch.lastOffset(records, p) + 1
+  }
+  if (replica.leaderEpoch !== leaderEpoch || replica.acksAllRefusal !== NONE) return { sameOffset, isTaken: false }
+  if (p < records.length && sameOffset === log.logEndOffset) {
+    const result = replica.appendOffered(records.subarray(p))
+    if (!result.ok) return { sameOffset, isTaken: false }
+    sameOffset = result.lastOffset + 1
+  }
+  if (sameOffset === offset || sameOffset <= replica.highWatermark) return { sameOffset, isTaken: true }
+  const errorCode = await new Promise(resolve => replica.highWatermarkWaits.add(sameOffset, { settle: (_, code) => resolve(code) }, 0))
+  return { sameOffset, isTaken: errorCode === NONE }
+}
+
+/** The checksum covers everything but the offset and the leader epoch. */
+async function hasBatch({ log }: LocalReplica, records: Buffer, p: number): Promise<boolean> {
+  const offset = batch.baseOffset(records, p)
+  if (batch.lastOffset(records, p) < log.logStartOffset) return true
+  if (offset >= log.logEndOffset) return false
+  if (offset >= log.writtenOffset) await log.flush().catch(() => {}) // After a failure the batch cannot be read.
+  const bounds = { offset: Math.max(offset, log.logStartOffset), endOffset: log.logEndOffset, maxBytes: 1, minOneBatch: true }
+  const own = Buffer.concat((await log.read({ ...bounds, withEmpty: true })).chunks)
+  return own.length > 0 && batch.baseOffset(own, 0) === offset && batch.crc(own, 0) === batch.crc(records, p)
+}

@@ -1,0 +1,40 @@
+// A broker of a cluster registers its logs with the verdicts of their recovery, unless the data directory as a whole is an old copy
+// (../directory/directory-memory.ts) or comes from another history of the metadata (../recovery/split-logs.ts).
+import type { Env, Kv } from '../../env/env.ts'
+import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
+import { type DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
+import { forgetSplit, readSplit, type SplitNote } from '../recovery/other-history.ts'
+import { type OpenedLogs, reconcileLogs } from '../recovery/split-logs.ts'
+
+interface Directory extends OpenedLogs {
+  readonly directory: string
+  readonly meta: Kv
+  readonly memory: DirectoryMemory
+}
+
+/** @param opened  the result of opening each log */
+export async function judgeLogs(env: Env, o: Directory, opened: readonly RegisteredPartition[]): Promise<readonly RegisteredPartition[]> {
+  const split = await readSplit(o.meta)
+  const isOld = isOldDirectory(env, o, split)
+  const found = await reconcileLogs(env, o, { split, found: opened })
+  if (split !== undefined) await forgetSplit(o.meta)
+  // The controller then relies on none of the copies until they have caught up.
+  return isOld ? found.map(log => ({ ...log, verdict: 'corrupt' })) : found
+}
+
+function isOldDirectory(env: Env, { directory, member, memory: { seen } }: Directory, split: SplitNote | undefined): boolean {
+  const { identity, publisher, quorum } = member
+  const registered = publisher.image.brokers.get(identity.nodeId)
+  // A node that has given up its history has emptied its metadata log itself.
+  const metadataEndOffset = split?.endOffset ?? member.metadataEndOffset
+  const lostMetadataOffset = split !== undefined && quorum.lostOffset <= split.endOffset ? 0 : quorum.lostOffset
+  const cause = whyOld({ seen, registered, identity, metadataEndOffset, lostMetadataOffset })
+  if (cause === undefined) return false
+  env.logger.log('error', 'found an old copy of the data directory', {
+    directory,
+    cause,
+    effect: 'its logs count for nothing until they have caught up with other replicas',
+    advice: 'start the other nodes. A partition that no other node has a complete copy of waits for you to elect a leader uncleanly',
+  })
+  return true
+}

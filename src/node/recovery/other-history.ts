@@ -1,0 +1,155 @@
+// A node meets another history of the metadata (src/raft/core/history.ts). If the node must yield, it notes where the
+// histories split, empties its metadata log, and takes the cluster's. Its broker later needs the note to tell which records belong to the
+// history that was given up (split-logs.ts). A running broker cannot go back, so it stops, and yields at its next start.
+import { type Config, hasRole } from '../../config/config.ts'
+import { type Env, EnvError, type Kv } from '../../env/env.ts'
+import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
+import { type Release, readRecord } from '../../metadata/image/release.ts'
+import { decodeSnapshot } from '../../metadata/image/snapshot.ts'
+import type { RaftDriver } from '../../raft/driver.ts'
+import { endOf } from '../../raft/log-tail.ts'
+import type { LoadedLog } from '../../raft/store.ts'
+import type { OtherHistory } from '../../raft/types.ts'
+import { isQuorumsOwn } from '../../raft/voter-entry.ts'
+import { newerError, pack, unpack } from '../../util/pack.ts'
+import type { Lifetime } from '../lifetime.ts'
+
+const KEY = Buffer.from('node/split')
+const SPLIT = 6
+const VERSION = 1
+const CAUSE = 'a voter was started on an old copy of its data directory, and formed a majority with voters that had been down'
+
+/** The note of a node that has given up its history. It is deleted when the broker's logs have nothing of that history any more. */
+export interface SplitNote {
+  /** Both histories are equal before this offset; 0 if that is unknown. */
+  readonly commonOffset: number
+  /** End offset of the metadata log that was given up. */
+  readonly endOffset: number
+  /** By `topicId/partition`: the leader epoch at `commonOffset`. Each history has given out the later ones. Empty if that is unknown. */
+  readonly leaderEpochs: ReadonlyMap<string, number>
+  /** False if the controller may be of a release that cannot raise leader epochs. */
+  readonly canRaiseEpochs: boolean
+}
+
+type StoredLog = Pick<LoadedLog, 'snapshot' | 'batches'>
+
+interface KeeperOptions {
+  readonly nodeId: number
+  readonly config: Config
+  readonly meta: Kv
+  readonly release: Release
+  readonly lifetime: Lifetime
+}
+
+export class HistoryKeeper {
+  readonly #env: Env
+  readonly #o: KeeperOptions
+  #phase: 'free' | 'yielding' | 'broker runs' = 'free'
+  #rivalId = -1
+
+  constructor(env: Env, options: KeeperOptions) {
+    this.#env = env
+    this.#o = options
+  }
+
+  /** The last node with another history that this node did not yield to; -1 if there was none. */
+  get rivalId(): number {
+    return this.#rivalId
+  }
+
+  get isYielding(): boolean {
+    return this.#phase === 'yielding'
+  }
+
+  /** The node has applied its leader's history, and its broker acts on it from now on. */
+  caughtUp(): void {
+    if (hasRole(this.#o.config, 'broker')) this.#phase = 'broker runs'
+  }
+
+  met(other: OtherHistory, quorum: RaftDriver): void {
+    const { nodeId, lifetime } = this.#o
+    if (lifetime.closing || this.#phase === 'yielding') return
+    if (!other.mustYield) this.#report(other)
+    else if (this.#phase === 'broker runs') {
+      const text =
+        `Node ${nodeId} has another history of the metadata than controller ${other.nodeId}: ${CAUSE}. ` +
+        'Start this node again, with the same data directory. It then takes over the history of the cluster, and keeps its records.'
+      this.#env.clock.turn(() => lifetime.giveUp(new EnvError('EEXIST', text)))
+    } else {
+      this.#phase = 'yielding'
+      quorum
+        .giveUpHistory(log => this.#note(other, log))
+        .then(
+          () => (this.#phase = 'free'),
+          (error: Error) => lifetime.closing || lifetime.fail(error),
+        )
+    }
+  }
+
+  #report({ nodeId, foundBy }: OtherHistory): void {
+    if (this.#rivalId !== -1) return
+    this.#rivalId = nodeId
+    this.#env.logger.log('error', 'met another history of the metadata', {
+      otherNodeId: nodeId,
+      cause: CAUSE,
+      effect: foundBy === 'voter' ? 'the two nodes do not elect each other' : 'this node does not follow that controller',
+      advice:
+        'start all voters, and the cluster settles on one history. If the missing voters are lost for good, start the nodes that are to ' +
+        'give up their history with -X controller.quorum.accept.old.copy=true. They keep their records',
+    })
+  }
+
+  async #note({ nodeId, commonOffset, foundBy }: OtherHistory, log: StoredLog): Promise<void> {
+    const { config, meta, release } = this.#o
+    const last = log.batches.at(-1)
+    const endOffset = last === undefined ? (log.snapshot?.endOffset ?? 0) : endOf(last)
+    const common = commonOffset === 0 ? undefined : imageAt(release, log, commonOffset)
+    const topics = [...imageAt(release, log, endOffset)!.topicsById.values()]
+    this.#env.logger.log('error', 'gave up its history of the metadata', {
+      leaderId: nodeId,
+      cause: CAUSE,
+      commonOffset,
+      endOffset,
+      lostTopics:
+        common === undefined ? 'unknown' : topics.filter(({ topicId }) => !common.topicsById.has(topicId)).map(({ name }) => name),
+      effect: 'topics, settings, users and ACLs are as the controller has them. Records that it cannot take over go to logs/set-aside',
+      advice: 'make the lost changes again, and see whether records are left: ottla set-aside list',
+    })
+    if (!hasRole(config, 'broker')) return
+    const earlier = await readSplit(meta)
+    // The broker has not run since the earlier note, so that one describes its logs, unless this split lies before it.
+    if (earlier !== undefined && earlier.commonOffset <= commonOffset) return
+    const leaderEpochs = [...(common?.topicsById.values() ?? [])].flatMap(({ topicId, partitions }) =>
+      partitions.map(({ partition, leaderEpoch }) => [`${topicId}/${partition}`, leaderEpoch]),
+    )
+    const value = pack(SPLIT, VERSION, [commonOffset, earlier?.endOffset ?? endOffset, leaderEpochs, foundBy === 'leader'])
+    await meta.batch([{ type: 'put', key: KEY, value }], { sync: true })
+  }
+}
+
+/** @throws PackError if only a newer release can read it */
+export async function readSplit(meta: Kv): Promise<SplitNote | undefined> {
+  const bytes = await meta.get(KEY)
+  if (bytes === undefined) return undefined
+  const unpacked = unpack(bytes, 'note of a split history')
+  if (unpacked.type !== SPLIT || unpacked.version !== VERSION) throw newerError('note of a split history', unpacked)
+  const [commonOffset, endOffset, epochs, canRaiseEpochs] = unpacked.fields as readonly [number, number, [string, number][], boolean]
+  return { commonOffset, endOffset, leaderEpochs: new Map(epochs), canRaiseEpochs }
+}
+
+export function forgetSplit(meta: Kv): Promise<void> {
+  return meta.batch([{ type: 'delete', key: KEY }], { sync: true })
+}
+
+/** Undefined if a snapshot has replaced the entries before it. */
+function imageAt(release: Release, { snapshot, batches }: StoredLog, offset: number): MetadataImage | undefined {
+  if (offset < (snapshot?.endOffset ?? 0)) return undefined
+  const image = snapshot === undefined ? emptyImage() : decodeSnapshot({ ...snapshot, chunks: snapshot.chunks.filter(isOfImage) }, release)
+  for (const { payloads } of batches.filter(batch => endOf(batch) <= offset))
+    for (const payload of payloads.filter(isOfImage)) applyRecord(image, readRecord(release, payload))
+  return image
+}
+
+function isOfImage(payload: Uint8Array): boolean {
+  return !isQuorumsOwn(payload)
+}

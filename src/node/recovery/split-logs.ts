@@ -1,0 +1,183 @@
+// Brings the logs of a broker into the history of its cluster, after the node has given up another one (other-history.ts). Both histories
+// gave out the same leader epochs, so replication could not tell their records apart. Before the broker registers, each log therefore
+// ends where the histories split. Its later records, which may be acknowledged, are never dropped:
+// - The leader takes them at their offsets, unless it has other records there.
+// - If the cluster has waited for this replica, they stay in the log, and the controller raises the leader epoch above theirs.
+// - All others go to `logs/set-aside`.
+import { askOther } from '../../broker/between-brokers/messenger.ts'
+import type { Offer, OfferAnswer } from '../../broker/between-brokers/offered-records.ts'
+import { type Env, sleep } from '../../env/env.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
+import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
+import type { PartitionImage } from '../../metadata/image/image.ts'
+import { NONE } from '../../protocol/errors.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Replicas } from '../../replication/replicas.ts'
+import type { Lifetime } from '../lifetime.ts'
+import type { Member } from '../membership/member.ts'
+import type { SplitNote } from './other-history.ts'
+
+/** The longest wait for leaders that can take records. Their brokers may be starting too. */
+const LEADERS_MS = 10_000
+const POLL_MS = 100
+const OFFER_BYTES = 1024 * 1024
+
+/** A broker whose logs are open, and that has not registered yet. */
+export interface OpenedLogs {
+  readonly member: Member
+  readonly lifetime: Lifetime
+  readonly replicas: Replicas
+}
+
+/** The end of one log, which the cluster may lack. */
+interface Tail {
+  readonly replica: LocalReplica
+  /** The last leader epoch that both histories share; -1 if none is known. */
+  readonly commonEpoch: number
+}
+
+/** The result of an offer to another replica. */
+interface Outcome extends Pick<OfferAnswer, 'sameOffset' | 'isTaken' | 'logEndOffset'> {
+  /** Before it, both logs have the same records under the same leader epochs. */
+  readonly startOffset: number
+}
+
+/**
+ * Without a note it changes no log. It still reports leader epochs, because an earlier process may have ended before it registered.
+ * @returns `found`, as the broker must register it
+ */
+export async function reconcileLogs(
+  env: Env,
+  o: OpenedLogs,
+  { split, found }: { readonly split: SplitNote | undefined; readonly found: readonly RegisteredPartition[] },
+): Promise<readonly RegisteredPartition[]> {
+  const { member, replicas } = o
+  const latestEpochs = new Map(replicas.all().map(replica => [replica, replica.log.epochs.latestEpoch]))
+  const shortened = split === undefined ? [] : await reconcile(env, o, split)
+  return found.map(each => {
+    const replica = replicas.replicaOf(each.topicId, each.partition)
+    if (replica === undefined) return each
+    const usedEpoch = latestEpochs.get(replica) ?? -1
+    const isAhead = usedEpoch > (stateOf(member, replica)?.leaderEpoch ?? usedEpoch)
+    // The controller must not count on a log that may have lost records which the cluster has acknowledged since.
+    return { ...each, ...(isAhead && { usedEpoch }), ...(shortened.includes(replica) && { verdict: 'corrupt' as const }) }
+  })
+}
+
+/** @returns the replicas whose logs were cut */
+async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<readonly LocalReplica[]> {
+  const { member, replicas, lifetime } = o
+  const tails = replicas
+    .all()
+    .map(replica => ({ replica, commonEpoch: split.leaderEpochs.get(`${replica.topicId}/${replica.partition}`) ?? -1 }))
+  const taken = await offerToLeaders(env, o, tails)
+  const shortened: LocalReplica[] = []
+  for (const tail of tails) {
+    const { replica, commonEpoch } = tail
+    const outcome = taken.get(tail)
+    if (outcome === undefined && (await mayStay(member, split, tail))) continue
+    if (lifetime.closing) throw new Error('the node is closing')
+    const startOffset = outcome?.startOffset ?? endOfEpoch(replica.log, commonEpoch)
+    if (startOffset < replica.log.logEndOffset) shortened.push(replica)
+    await cut(env, replica, outcome ?? { startOffset, sameOffset: startOffset })
+  }
+  return shortened
+}
+
+/** @returns the tails on which a leader has decided */
+async function offerToLeaders(env: Env, { member, lifetime }: OpenedLogs, tails: readonly Tail[]): Promise<ReadonlyMap<Tail, Outcome>> {
+  const taken = new Map<Tail, Outcome>()
+  const isOpen = (tail: Tail) => !taken.has(tail) && tail.replica.log.logEndOffset > 0 && mayGetLeader(member, tail.replica)
+  for (const endMs = env.clock.now() + LEADERS_MS; ; await sleep(env.clock, POLL_MS)) {
+    for (const tail of tails.filter(isOpen)) {
+      const outcome = await offer(member, tail, stateOf(member, tail.replica)?.leader ?? -1)
+      if (outcome?.isTaken === true) taken.set(tail, outcome)
+    }
+    if (!tails.some(isOpen) || env.clock.now() > endMs || lifetime.closing) return taken
+  }
+}
+
+/** False if this is the only replica, or if the partition has no leader although all other replicas run. */
+function mayGetLeader(member: Member, replica: LocalReplica): boolean {
+  const state = stateOf(member, replica)
+  const others = state?.replicas.filter(id => id !== member.identity.nodeId) ?? []
+  return others.some(id => state?.leader !== -1 || member.publisher.image.brokers.get(id)?.fenced !== false)
+}
+
+/** @returns undefined if that broker gives no answer */
+async function offer(member: Member, { replica, commonEpoch }: Tail, brokerId: number): Promise<Outcome | undefined> {
+  const { topicId, partition, log } = replica
+  if (brokerId === -1 || brokerId === member.identity.nodeId) return undefined
+  const ask = async (part: Partial<Offer>) => {
+    const request = { topicId, partition, epoch: -1, offset: 0, records: Buffer.alloc(0), ...part }
+    const answer = await askOther(member.others?.network.peers, brokerId, 'offeredRecords', request)
+    return answer?.errorCode === NONE ? answer : undefined
+  }
+  // As in replication: the logs are equal up to the end of the last epoch that both have.
+  let startOffset = log.logEndOffset
+  for (let epoch = epochUpTo(log, commonEpoch), isCommon = false; !isCommon; ) {
+    const answer = await ask({ epoch })
+    if (answer === undefined) return undefined
+    startOffset = Math.max(log.localStartOffset, Math.min(startOffset, answer.epochEndOffset, endOfEpoch(log, answer.epoch)))
+    isCommon = answer.epoch >= epoch
+    epoch = epochUpTo(log, answer.epoch)
+  }
+  for (let offset = startOffset; ; ) {
+    const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: OFFER_BYTES, minOneBatch: true, withEmpty: true })
+    const answer = await ask({ offset, records: Buffer.concat(slice.chunks) })
+    if (answer === undefined) return undefined
+    if (slice.sizeBytes === 0 || answer.sameOffset < slice.nextOffset) return { ...answer, startOffset }
+    offset = slice.nextOffset
+  }
+}
+
+/** True if the cluster counts on this replica, and no other one has got different records since the histories split. */
+async function mayStay(member: Member, { commonOffset, canRaiseEpochs }: SplitNote, tail: Tail): Promise<boolean> {
+  const { nodeId } = member.identity
+  const state = stateOf(member, tail.replica)
+  if (state === undefined) return true
+  if (tail.replica.log.epochs.latestEpoch > state.leaderEpoch && !canRaiseEpochs) return false
+  if (![...state.isr, ...state.elr, ...state.lastKnownElr].includes(nodeId)) return false
+  for (const id of state.replicas) {
+    const broker = member.publisher.image.brokers.get(id)
+    if (id === nodeId || broker === undefined || (broker.fenced && broker.brokerEpoch < commonOffset)) continue
+    const outcome = await offer(member, tail, id)
+    if (outcome === undefined || outcome.logEndOffset > outcome.sameOffset) return false
+  }
+  return true
+}
+
+/** @throws EnvError of a full disk */
+async function cut(
+  { logger }: Env,
+  replica: LocalReplica,
+  { startOffset, sameOffset }: Pick<Outcome, 'startOffset' | 'sameOffset'>,
+): Promise<void> {
+  const { topic, partition, log } = replica
+  const { logEndOffset } = log
+  const from = Math.max(sameOffset, log.localStartOffset)
+  if (from < logEndOffset) {
+    const to = await log.keepTail(from)
+    if (typeof to !== 'string') throw to
+    const advice = 'write them to the topic again: ottla set-aside list'
+    logger.log('error', 'set aside records of another history', { topic, partition, from, logEndOffset, to, advice })
+  }
+  if (sameOffset > startOffset)
+    logger.log('info', 'left records of another history to the leader', { topic, partition, startOffset, endOffset: sameOffset })
+  await log.truncateTo(startOffset)
+  replica.truncated()
+}
+
+function stateOf({ publisher }: Member, { topicId, partition }: LocalReplica): PartitionImage | undefined {
+  return publisher.image.topicsById.get(topicId)?.partitions[partition]
+}
+
+/** The log's largest epoch that is not above this one; -1 if it has none. */
+function epochUpTo({ epochs }: PartitionLog, epoch: number): number {
+  return epochs.entries.findLast(entry => entry.epoch <= epoch)?.epoch ?? -1
+}
+
+/** The offset at which the log's epochs above this one begin. */
+function endOfEpoch({ epochs, logEndOffset }: PartitionLog, epoch: number): number {
+  return epochs.entries.find(entry => entry.epoch > epoch)?.startOffset ?? logEndOffset
+}

@@ -1,0 +1,201 @@
+// Node 1 is down while node 2 is copied. Later both start without node 3, node 2 on the copy, and nothing can tell them that it is old.
+// old-copy.exam.ts plays every order.
+import { expect, test } from 'vitest'
+import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-reader.ts'
+import { hostOf } from '../cluster/test-cluster.ts'
+import { play, type Shop, TOPIC, withShop } from './old-copy.ts'
+
+const YIELDS = { 'controller.quorum.accept.old.copy': 'true' }
+const MET = 'met another history of the metadata'
+const GAVE_UP = 'gave up its history of the metadata'
+
+/** Leaves node 3 running, with a history that nodes 1 and 2 lack. `meanwhile` runs in that history. */
+async function loseHistory(shop: Shop, meanwhile?: () => Promise<unknown>): Promise<void> {
+  await shop.end(1, 'kill')
+  await shop.write()
+  const copy = shop.copy(2)
+  await meanwhile?.()
+  await shop.end(2, 'kill')
+  shop.start(2)
+  await shop.started()
+  await shop.write()
+  await shop.end(2, 'kill')
+  shop.restore(2, copy)
+}
+
+async function start(shop: Shop, ...ids: number[]): Promise<void> {
+  for (const id of ids) shop.start(id)
+  await shop.started()
+}
+
+/** Nodes 1 and 2 run with a history of their own, and node 3 is down. */
+async function split(shop: Shop, meanwhile?: () => Promise<unknown>): Promise<void> {
+  await loseHistory(shop, meanwhile)
+  await shop.end(3, 'kill')
+  await start(shop, 1, 2)
+}
+
+/** As `topic-partition@offset value`. */
+async function setAsideOn({ cluster }: Shop, id: number): Promise<string[]> {
+  const { disk } = cluster.world.host(hostOf(id)).env
+  const found: string[] = []
+  for (const entry of await listSetAside(disk, '/data'))
+    for await (const { records } of readIntact(disk, entry))
+      found.push(...records.map(({ offset, value }) => `${entry.log!.topic}-${entry.log!.partition}@${offset} ${value}`))
+  return found
+}
+
+test.each(['stop', 'kill'] as const)('every record is readable if the copy was made while all nodes ran: %s', async end => {
+  await play({ stops: [1, 2, 3], starts: [1, 2, 3], victim: 2, end, copy: 'running' })
+})
+
+test('records that were acknowledged just before all nodes crashed are not cut for a copy that lacks only them', () =>
+  withShop({ nodes: 3 }, async shop => {
+    await shop.end(1, 'kill')
+    await shop.write()
+    await shop.pause(1000)
+    // This write is the last one whose high watermark reaches the disks.
+    await shop.write()
+    await shop.pause(100)
+    const copy = shop.copy(2)
+    await shop.write()
+    for (const id of [2, 3]) await shop.end(id, 'kill')
+    shop.restore(2, copy)
+    await start(shop, 1, 2)
+    await start(shop, 3)
+    expect(await shop.missing()).toEqual([])
+    await shop.expectOneHistory()
+  }))
+
+test.each([{}, { 'internal.snapshot.entries': '10' }])('the node with the lost history gives its records to the leaders: %o', properties =>
+  withShop({ nodes: 3, properties }, async shop => {
+    await split(shop)
+    await start(shop, 3)
+    expect(shop.logged(GAVE_UP)).toEqual([3])
+    expect(await shop.missing()).toEqual([])
+    expect(await setAsideOn(shop, 3)).toEqual([])
+    await shop.write()
+    await shop.expectOneHistory()
+  }),
+)
+
+test('records whose offsets were used again, or whose topic is lost, are set aside, and no others', () =>
+  withShop({ nodes: 3 }, async shop => {
+    await split(shop, () => shop.create('late', 2).then(() => shop.write('late')))
+    // The same leader epochs, and more records than node 3 has.
+    for (let round = 0; round < 2; round++) await shop.write(TOPIC, [0])
+    await start(shop, 3)
+    const missing = await shop.missing()
+    expect(missing.map(each => each.split('@')[0]).sort()).toEqual(['late-0', 'late-1', 'late-2', 'orders-0'].flatMap(name => [name, name]))
+    expect((await setAsideOn(shop, 3)).sort()).toEqual(missing.sort())
+    expect(shop.cluster.world.host(hostOf(3)).lines.find(line => line.includes(GAVE_UP))).toMatch(/lostTopics\W+late/)
+    await shop.expectOneHistory()
+  }))
+
+test('the committed offsets of the lost history come back', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const commit = (offset: number) =>
+      shop.withClient(kafka => kafka.admin().alterGroupOffsets('readers', [{ topic: TOPIC, partition: 0, offset }]))
+    await commit(1)
+    await split(shop, () => commit(3))
+    await start(shop, 3)
+    expect(await shop.withClient(kafka => kafka.admin().listGroupOffsets('readers'))).toMatchObject([{ offset: 3 }])
+  }))
+
+test('the only replica of a partition keeps its records, and leads above the epochs of the lost history', () =>
+  withShop({ nodes: 3 }, async shop => {
+    await shop.create('single', 1)
+    const partition = [0, 1, 2].find(index => shop.cluster.partition('single', index)!.leader === 3)!
+    await split(shop, async () => {
+      for (let round = 0; round < 3; round++) {
+        await shop.end(3, 'kill')
+        await start(shop, 3)
+        await shop.write('single', [partition])
+      }
+    })
+    await start(shop, 3)
+    await shop.write('single', [partition])
+    expect(await shop.missing()).toEqual([])
+  }))
+
+test('a running broker with the lost history stops, says what to do, and loses no record', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    await loseHistory(shop)
+    cluster.isolate(3)
+    await start(shop, 1, 2)
+    cluster.expectFailure(3)
+    const { failed } = cluster.node(3)
+    cluster.heal()
+    expect((await failed).message).toMatch(/another history of the metadata.*Start this node again/)
+    cluster.kill(3)
+    await start(shop, 3)
+    expect(await shop.missing()).toEqual([])
+    await shop.expectOneHistory()
+  }))
+
+test('two voters with different histories elect nobody and say why, until one is told to yield', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    await split(shop)
+    await cluster.stopAll()
+    void cluster.start(1)
+    shop.start(3)
+    await shop.pause(10_000)
+    expect(cluster.nodes).toEqual([])
+    expect([1, 3].filter(id => cluster.world.host(hostOf(id)).lines.some(line => line.includes(MET)))).toEqual([1, 3])
+    cluster.kill(1)
+    shop.start(1, YIELDS)
+    await shop.started()
+    expect(shop.logged(GAVE_UP)).toEqual([1])
+    expect(await shop.missing()).toEqual([])
+  }))
+
+/** The brokers 4, 5 and 6 run on, and the controllers 1 and 2 have a history without the topic `late`. */
+async function splitControllers(shop: Shop): Promise<void> {
+  await split(shop, () => shop.create('late', 3).then(() => shop.write('late')))
+  await shop.pause(5000)
+  expect(shop.logged(MET)).toEqual([4, 5, 6])
+}
+
+test('separate controllers give up a history that no broker has used, and the brokers run on', () =>
+  withShop({ nodes: 6, layout: 'separate' }, async shop => {
+    await splitControllers(shop)
+    await start(shop, 3)
+    await shop.write('late')
+    expect(await shop.missing()).toEqual([])
+    await shop.expectOneHistory()
+    expect(shop.logged(GAVE_UP)).toEqual([1, 2])
+  }))
+
+test('brokers that are told to yield to the remaining controllers keep every record', () =>
+  withShop({ nodes: 6, layout: 'separate' }, async shop => {
+    await splitControllers(shop)
+    for (const id of [4, 5, 6]) await shop.end(id, 'kill')
+    for (const id of [4, 5, 6]) shop.start(id, YIELDS)
+    await shop.started()
+    await shop.write()
+    const missing = await shop.missing()
+    expect(missing.filter(each => !each.startsWith('late'))).toEqual([])
+    expect((await setAsideOn(shop, 4)).sort()).toEqual(missing.sort())
+    await shop.expectOneHistory()
+  }))
+
+test.each(['stop', 'kill', 'power cut'] as const)('nodes without an old copy raise no alarm in any order of starts: %s', end =>
+  withShop({ nodes: 3 }, async shop => {
+    for (const order of [
+      [1, 2, 3],
+      [3, 1, 2],
+      [2, 3, 1],
+    ]) {
+      await shop.end(order[0]!, end)
+      await shop.write()
+      for (const id of order.slice(1)) await shop.end(id, end)
+      await start(shop, order[0]!, order[1]!)
+      await start(shop, order[2]!)
+      await shop.whole()
+    }
+    expect(await shop.missing()).toEqual([])
+    expect([...shop.logged('history'), ...shop.logged('old copy')]).toEqual([])
+  }),
+)
