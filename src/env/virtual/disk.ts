@@ -30,7 +30,8 @@ class Delays {
     const [least, most] = kind === 'write' ? writeMs : kind === 'flush' ? flushMs : readMs
     const fraction = this.#random.fraction()
     const stretch = this.#random.chance(0.01) ? 10 : 1
-    return (least + (most - least) * fraction * fraction) * stretch * this.#process.host.diskSlowness
+    const { diskSlowness, flushDelayMs } = this.#process.host
+    return (least + (most - least) * fraction * fraction) * stretch * diskSlowness + (kind === 'flush' ? flushDelayMs : 0)
   }
 }
 

@@ -34,6 +34,8 @@ export class SimHost {
   sleptMs = 0
   /** Factor for the duration of every disk operation. */
   diskSlowness = 1
+  /** Time that every flush takes longer, in milliseconds. */
+  flushDelayMs = 0
   /** The machine answers nothing: connecting to it is not even refused. */
   silent = false
   readonly lines: string[] = []

@@ -151,8 +151,9 @@ class SimLevelDb implements LevelDb {
     const { process, random } = this.#world
     const { readMs, writeMs, flushMs } = process.world.options
     const [least, most] = { read: readMs, write: writeMs, sync: flushMs }[kind]
+    const { diskSlowness, flushDelayMs } = process.host
     return new Promise((resolve, reject) => {
-      process.later(random.between(least, most) * process.host.diskSlowness, `kv ${kind}`, () => {
+      process.later(random.between(least, most) * diskSlowness + (kind === 'sync' ? flushDelayMs : 0), `kv ${kind}`, () => {
         try {
           resolve(action())
         } catch (error) {

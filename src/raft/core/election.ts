@@ -1,5 +1,8 @@
 // Elections: pre-votes, votes, and the answers of voters. Raft §5.2, §5.4.1; KIP-996. Two rules make them safe. A voter grants one vote per
 // epoch, and the vote is on disk before it is sent. And it grants no vote to a candidate whose log is older than its own.
+//
+// Two more rules let slow disks elect, however short the election timeout is. A node whose vote is on its way to the disk neither starts
+// nor supports another election. And a vote counts whenever it arrives within its epoch.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
 import { isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
@@ -7,7 +10,7 @@ import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged
 import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
-import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, saveVote, send } from './roles.ts'
+import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, resultWait, saveVote, send } from './roles.ts'
 import type { RaftState, Step } from './state.ts'
 
 /** Wait in milliseconds after a round that was refused or split, if the leader is known to be gone. */
@@ -30,18 +33,21 @@ export function becomeCandidate(step: Step): void {
   const { state, now } = step
   enterEpoch(step, state.epoch + 1, state.nodeId)
   state.role = 'candidate'
-  state.electionAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : now + electionWait(step)
+  state.electionAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : now + resultWait(step)
 }
 
 export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly votedFor: number }): void {
-  const { state, effects } = step
+  const { state, now, effects } = step
   state.savedEpoch = o.epoch
   state.savedVotedFor = o.votedFor
   if (!voteIsSaved(state)) return
   for (const message of state.heldAnswers.splice(0)) effects.push({ type: 'send', message })
+  // The round has waited for the disk so far.
+  if (state.votedFor !== -1) state.electionAt = Math.max(state.electionAt, now + state.electionTimeoutMs)
   if (state.role !== 'candidate' || state.granted.size > 0) return
   state.granted.add(state.nodeId)
-  if (hasMajority(state)) becomeLeader(step)
+  state.votes.add(state.nodeId)
+  if (isMajority(state, state.votes)) becomeLeader(step)
   else askVoters(step)
 }
 
@@ -49,8 +55,7 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
 export function onElectionTick(step: Step): void {
   const { state, now } = step
   if (now >= state.electionAt) {
-    // The candidate's own vote is not on disk yet, so no voter was asked. A new round would have to wait for the slow disk too.
-    if (state.role === 'candidate' && !voteIsSaved(state)) state.electionAt = now + electionWait(step)
+    if (isSavingVote(state)) state.electionAt = now + electionWait(step)
     else startPreVote(step)
   } else if (now >= state.resendAt) askVoters(step)
 }
@@ -65,7 +70,7 @@ export function onPreVote(step: Step, request: PreVote): void {
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
-  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader
+  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isSavingVote(state)
   const granted = isEligible && isFit
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.hasGivenWay) giveWay(step)
@@ -90,7 +95,8 @@ export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: 
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
-  if (count(state, from, granted) === 'won') becomeCandidate(step)
+  count(state, from, granted)
+  if (isMajority(state, state.granted)) becomeCandidate(step)
   else backOffWhenLost(step)
 }
 
@@ -108,7 +114,7 @@ export function onVote(step: Step, request: Vote): void {
     state.votedFor = from
     saveVote(step)
   }
-  if (state.isVoter) state.electionAt = now + electionWait(step)
+  if (state.isVoter) state.electionAt = now + resultWait(step)
   sendWhenVoteIsSaved(step, from)
 }
 
@@ -116,9 +122,12 @@ export function onVoteAnswer(step: Step, { from, epoch, granted, leaderId }: Vot
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   if (!granted && hearOfLeader(step, leaderId, from)) return
-  if (state.role !== 'candidate' || state.granted.size === 0 || hasLostEntries(state)) return
-  if (count(state, from, granted) === 'won') becomeLeader(step)
-  else backOffWhenLost(step)
+  if (state.votes.size === 0 || hasLostEntries(state)) return
+  if (granted) state.votes.add(from)
+  if (isMajority(state, state.votes)) return void becomeLeader(step)
+  if (state.role !== 'candidate') return
+  count(state, from, granted)
+  backOffWhenLost(step)
 }
 
 /**
@@ -152,6 +161,10 @@ function voteIsSaved({ epoch, votedFor, savedEpoch, savedVotedFor }: RaftState):
   return epoch === savedEpoch && votedFor === savedVotedFor
 }
 
+function isSavingVote(state: RaftState): boolean {
+  return state.votedFor !== -1 && !voteIsSaved(state)
+}
+
 function sendWhenVoteIsSaved(step: Step, to: number): void {
   const { state } = step
   const { nodeId: from, directoryId, epoch } = state
@@ -160,15 +173,14 @@ function sendWhenVoteIsSaved(step: Step, to: number): void {
   else state.heldAnswers.push({ ...body, from, directoryId, to, epoch })
 }
 
-function count(state: RaftState, from: number, granted: boolean): 'won' | 'open' {
+function count(state: RaftState, from: number, granted: boolean): void {
   if (granted) state.granted.add(from)
   else state.refused.add(from)
-  return hasMajority(state) ? 'won' : 'open'
 }
 
 /** If this node is removed from the voters, its own vote does not count. */
-function hasMajority(state: RaftState): boolean {
-  return state.granted.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
+function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean {
+  return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
 }
 
 /** If too many voters refused, plans the next round: soon if the leader is known to be gone, otherwise after an election timeout. */

@@ -9,7 +9,7 @@ import { acknowledgedByVoters, forgetOtherHistories } from './acknowledged.ts'
 import { noteUse, splitWith, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, epochAt, lastEpochOf } from './log-index.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
-import { electionWait, loseLeader, send, tellLeadership } from './roles.ts'
+import { electionWait, endElections, loseLeader, send, tellLeadership } from './roles.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
 import { noteVoters } from './voter-sets.ts'
 
@@ -24,8 +24,7 @@ export function becomeLeader(step: Step): void {
   loseLeader(state)
   state.role = 'leader'
   state.leaderId = state.nodeId
-  state.isHasty = false
-  state.electionAt = Number.POSITIVE_INFINITY
+  endElections(state)
   state.silenceCountsFrom = now
   state.replicas.clear()
   for (const voter of peersOf(state)) progressOf(state, voter).isVoter = true

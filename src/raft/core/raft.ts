@@ -5,7 +5,7 @@
 // Differences from Kafka:
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
 // - Of two voters that ask each other for pre-votes, one gives way.
-// - Only steps that depend on a write to the disk wait for it.
+// - Only steps that depend on a write to the disk wait for it, and no election times out meanwhile.
 // - A process that was paused restarts its timers.
 // - Time limits grow while ticks and messages come late (src/env/lateness.ts).
 import type { Random } from '../../env/env.ts'
@@ -258,7 +258,8 @@ function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why
   if (state.namedLeaderId === nodeId) state.namedLeaderId = -1
   const isLeader = state.leaderId === nodeId && state.role !== 'leader'
   const wasLeader = state.leaderId === -1 && state.lastLeaderId === nodeId && !state.isHasty && state.role !== 'candidate'
-  if (isLeader || (wasLeader && state.isVoter)) leaderIsGone(at)
+  const wasChosen = state.leaderId === -1 && state.votedFor === nodeId && state.role === 'unattached'
+  if (isLeader || wasChosen || (wasLeader && state.isVoter)) leaderIsGone(at)
 }
 
 /** There is a new connection to this node. Messages on the old one may be lost. */

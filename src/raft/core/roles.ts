@@ -11,6 +11,8 @@ const NEVER = Number.POSITIVE_INFINITY
 /** Voters that notice the loss of their leader start elections with this distance, so that the first can win before the second starts. */
 const STAGGER_MS = 50
 const STAGGER_JITTER_MS = 10
+/** After lost elections, the wait for the result of the next one grows to at most this many times its usual length. */
+const MAX_BACK_OFF = 8
 
 export type Body<T extends RaftMessage> = T extends unknown ? Omit<T, 'from' | 'directoryId' | 'to' | 'epoch'> : never
 
@@ -22,6 +24,22 @@ export function send({ state, effects }: Step, to: number, body: Body<RaftMessag
 /** A random time between one and two election timeouts, in milliseconds. Longer on a busy machine, unless the leader is known to be gone. */
 export function electionWait({ state, random }: Step): number {
   return stretched(state.electionTimeoutMs, { delayMs: state.isHasty ? 0 : delayOf(state) }) * (1 + random.fraction())
+}
+
+/**
+ * The time that a candidate and its voters wait for the result. It doubles with each election that was lost. Rounds of pre-votes do not
+ * back off: they disturb no other round, and a majority that returns after a long time should elect at once.
+ */
+export function resultWait(step: Step): number {
+  return electionWait(step) * Math.min(2 ** Math.max(0, step.state.epochsWithoutLeader - 1), MAX_BACK_OFF)
+}
+
+/** The epoch has a leader: this node or another one. */
+export function endElections(state: RaftState): void {
+  state.isHasty = false
+  state.electionAt = NEVER
+  state.epochsWithoutLeader = 0
+  state.votes.clear()
 }
 
 /** From now on, the leader has the whole fetch timeout for its next answer. */
@@ -51,6 +69,8 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   state.lastLeaderId = -1
   state.namedLeaderId = -1
   state.heldAnswers = []
+  state.votes.clear()
+  state.epochsWithoutLeader++
   state.hasGivenWay = false
   loseLeader(state)
   saveVote(step)
@@ -82,10 +102,9 @@ export function becomeFollower(step: Step, leaderId: number): void {
   loseLeader(state)
   state.role = state.isVoter ? 'follower' : 'observer'
   state.leaderId = state.lastLeaderId = leaderId
-  state.isHasty = false
   state.hasGivenWay = false
   state.namedLeaderId = -1
-  state.electionAt = NEVER
+  endElections(state)
   awaitLeader(step)
   state.askAt = now
 }

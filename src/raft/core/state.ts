@@ -57,6 +57,13 @@ export interface RaftState {
   readonly granted: Set<number>
   /** Voters that refused their vote in this round. */
   readonly refused: Set<number>
+  /**
+   * The voters that have voted for this node in this epoch, itself included once its vote is on disk. A vote also counts after its round
+   * has timed out. Empty once the epoch has had a leader.
+   */
+  readonly votes: Set<number>
+  /** Number of epochs that this node has entered since it last knew a leader. */
+  epochsWithoutLeader: number
   /** Granted votes that are sent when the vote is on disk. */
   heldAnswers: RaftMessage[]
   /** The last leader followed in this epoch, even if it is lost now; -1 if there was none. */
@@ -165,6 +172,8 @@ export function createRaft(o: RaftOptions): RaftState {
     resendAt: Number.POSITIVE_INFINITY,
     granted: new Set(),
     refused: new Set(),
+    votes: new Set(),
+    epochsWithoutLeader: 0,
     heldAnswers: [],
     lastLeaderId: -1,
     gone: new Set(),

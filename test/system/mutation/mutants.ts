@@ -11,6 +11,7 @@ import { COPIES } from './planted/copies.ts'
 import { DEMOTION_MUTANTS } from './planted/demotions.ts'
 import { GROUPS } from './planted/groups.ts'
 import { KV_MUTANTS } from './planted/kv.ts'
+import { LIVENESS_MUTANTS } from './planted/liveness.ts'
 import { LOG_MUTANTS } from './planted/log.ts'
 import { OPENING } from './planted/opening.ts'
 import { PERMISSION_MUTANTS } from './planted/permissions.ts'
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BORDER,
   ...COPIES,
   ...ARCHIVE_MUTANTS,
+  ...LIVENESS_MUTANTS,
   {
     name: 'records are acknowledged before they are flushed',
     file: 'src/log/state/ackable.ts',
@@ -449,8 +451,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a voter that is being removed counts its own vote',
     file: 'src/raft/core/election.ts',
-    text: 'state.granted.size - (isCounted(state) ? 0 : 1) >=',
-    replacement: 'state.granted.size >=',
+    text: 'supporters.size - (isCounted(state) ? 0 : 1) >=',
+    replacement: 'supporters.size >=',
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },
   {

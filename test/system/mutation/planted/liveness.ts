@@ -1,0 +1,26 @@
+// Bugs that harm no record, and pass as soon as the faults heal. Only faults that stay can show them.
+import type { Mutant } from '../mutants.ts'
+
+export const LIVENESS_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'liveness: an election times out while a vote is written',
+    file: 'src/raft/core/election.ts',
+    text: 'return state.votedFor !== -1 && !voteIsSaved(state)',
+    replacement: "return state.role === 'candidate' && state.votedFor === -1",
+    caughtBy: 'liveness seeds',
+  },
+  {
+    name: 'liveness: a new controller fences only brokers that it has heard',
+    file: 'src/metadata/controller/sessions.ts',
+    text: 'return id !== o.exempt &&',
+    replacement: 'return id !== o.exempt && byBroker.get(id)!.metadataOffset !== -1 &&',
+    caughtBy: 'liveness seeds',
+  },
+  {
+    name: 'liveness: a client asks a cut-off broker for ever',
+    file: 'src/client/engine/cluster/connections.ts',
+    text: 'fruitless < MOST_FRUITLESS ? 0 : 1',
+    replacement: 'fruitless < MOST_FRUITLESS ? 0 : 0',
+    caughtBy: 'liveness seeds',
+  },
+]
