@@ -80,6 +80,8 @@ const MAX_ELECTIONS_AT_ONCE = 1000
 
 /** A limping controller that is elected again stays this long, because elections without end would be worse. */
 const MAKES_WAY_EVERY_MS = 10_000
+/** A voter that has fetched within this time can take part in the next election. */
+const PRESENT_MS = 2000
 
 /** A decide function with its request. */
 type Decide<T> = (image: MetadataImage, context: ControllerContext) => Decision<T>
@@ -196,9 +198,10 @@ export class Controller {
           reject(performed)
           return
         }
-        const { response, offset } = performed
-        this.#waiting.push({ offset, resolve: () => resolve({ response, offset }), reject })
-        if (this.#options.publisher.image.offset >= offset) this.#answer(this.#options.publisher.image)
+        const { response, offset, holdsFromOffset = offset } = performed
+        const appliedOffset = this.#options.publisher.image.offset
+        if (holdsFromOffset <= appliedOffset) resolve({ response, offset: appliedOffset })
+        else this.#waiting.push({ offset, resolve: () => resolve({ response, offset }), reject })
       }
       if (this.#closed || !this.#options.quorum.isLeader) reject(new KafkaError(NOT_CONTROLLER))
       else if (this.#pending === undefined) this.#parked.push({ run, reject })
@@ -230,13 +233,13 @@ export class Controller {
    * Decides, applies the records to the pending image and proposes them.
    * @returns an error when the records are too large for one proposal
    */
-  #perform<T>(decide: Decide<T>): { readonly response: T; readonly offset: number } | KafkaError {
+  #perform<T>(decide: Decide<T>): (Omit<Decision<T>, 'records'> & { readonly offset: number }) | KafkaError {
     const image = this.#pending
     assert(image !== undefined, 'a decision without an image')
     // The quorum may have appended entries of its own.
     image.offset = this.#options.quorum.logEndOffset
-    const { records, response } = decide(image, this.#context)
-    if (records.length === 0) return { response, offset: image.offset }
+    const { records, ...answer } = decide(image, this.#context)
+    if (records.length === 0) return { ...answer, offset: image.offset }
     const { release = THIS_RELEASE } = this.#options
     const payloads = records.map(record => writeRecord(release, image, record))
     const bytes = payloads.reduce((sum, payload) => sum + payload.length, 0)
@@ -249,7 +252,7 @@ export class Controller {
     const offset = this.#options.quorum.propose(payloads)
     assert(offset === image.offset + records.length, `${records.length} records decided at ${image.offset} end at ${offset}`)
     image.offset = offset
-    return { response, offset }
+    return { ...answer, offset }
   }
 
   readonly #fromPublisher: ImageListener = {
@@ -313,11 +316,16 @@ export class Controller {
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
   }
 
-  /** Lets another voter lead, because this node limps. @returns false if there is none, or if this node was elected again */
+  /**
+   * Lets another voter lead, because this node limps.
+   * @returns false if every majority needs this node anyway, or if it was elected again
+   */
   #makeWay(): boolean {
     const { quorum } = this.#options
     const { clock } = this.#env
-    if (quorum.describe().voters.length < 2 || clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS) return false
+    const { voters } = quorum.describe()
+    const others = voters.filter(({ nodeId, lastFetchMs }) => nodeId !== quorum.nodeId && lastFetchMs > clock.wallTime() - PRESENT_MS)
+    if (others.length <= voters.length / 2 || clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS) return false
     this.#madeWayMs = clock.now()
     // Not from within a decision.
     clock.turn(() => quorum.resign())

@@ -69,8 +69,12 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   // The broker's leaderships were given away by this decision, or by a controller before this one.
   const areGivenAway = request.wantsShutdown && !response.mayShutDown && (records.length > 0 || session.shutdownOffset === undefined)
   if (areGivenAway) session.shutdownOffset = image.offset + records.length
+  if (broker.fenced && !response.isFenced) session.unfencedOffset = image.offset + records.length
   // Two decisions on the same image could contradict each other.
-  return records.length > 0 || limps === undefined ? decision : { records: limps.review(image, context), response }
+  if (records.length > 0) return decision
+  // With slow disks other decisions take longer than a lease lasts, so a broker that just goes on serving does not wait for them.
+  const goesOn = !response.isFenced && !request.wantsShutdown
+  return { records: limps?.review(image, context) ?? [], response, ...(goesOn && { holdsFromOffset: session.unfencedOffset }) }
 }
 
 export function decideHeartbeat(

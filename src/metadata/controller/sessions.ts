@@ -15,6 +15,8 @@ export interface Session {
   readonly lateness: Lateness
   /** End offset (exclusive) up to which the broker has applied the metadata log; -1 before its first heartbeat to this controller. */
   metadataOffset: number
+  /** Metadata offset at which this controller last unfenced the broker; 0 if it did not. */
+  unfencedOffset: number
   /** Metadata offset at which its partitions got other leaders, when the broker shuts down. */
   shutdownOffset: number | undefined
 }
@@ -121,7 +123,14 @@ export function lowestOffset(sessions: Sessions, image: MetadataImage, except: r
 function begin({ byBroker }: Sessions, { brokerId, brokerEpoch }: BrokerIncarnation, now: number): Session {
   const existing = byBroker.get(brokerId)
   if (existing?.brokerEpoch === brokerEpoch) return existing
-  const session: Session = { brokerEpoch, heardMs: now, lateness: newLateness(), metadataOffset: -1, shutdownOffset: undefined }
+  const session: Session = {
+    brokerEpoch,
+    heardMs: now,
+    lateness: newLateness(),
+    metadataOffset: -1,
+    unfencedOffset: 0,
+    shutdownOffset: undefined,
+  }
   byBroker.set(brokerId, session)
   return session
 }

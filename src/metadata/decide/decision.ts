@@ -10,6 +10,8 @@ export interface Decision<T> {
   /** All of them are committed, or none. */
   readonly records: readonly MetadataRecord[]
   readonly response: T
+  /** The response holds once the metadata log is committed up to this offset. Default: after all decisions so far, this one included. */
+  readonly holdsFromOffset?: number
 }
 
 export interface DecisionContext {

@@ -226,7 +226,9 @@ export class Registration {
     if (answer?.isFenced === false && !this.#hasSleptSince(sentAt)) this.#renew(answer, { sentAt, decidedOffset })
     const waits = !this.#isServing || this.#wantsShutdown
     this.#timer?.cancel()
-    const intervalMs = waits ? Math.min(WAITING_INTERVAL_MS, this.#heartbeatIntervalMs) : this.#heartbeatIntervalMs
+    // The interval counts from the sending, as the lease does.
+    const leftMs = Math.max(0, sentAt.now + this.#heartbeatIntervalMs - this.#env.clock.now())
+    const intervalMs = waits ? Math.min(WAITING_INTERVAL_MS, this.#heartbeatIntervalMs) : leftMs
     this.#timer = this.#env.clock.setTimer(intervalMs, () => void this.#beat())
     return answer
   }
