@@ -16,7 +16,7 @@ import { onAbort } from '../../signal.ts'
 import { Alarm } from './alarm.ts'
 import { askMetadata } from './ask-metadata.ts'
 import { withCollisions } from './colliding-topics.ts'
-import { Connections, closedError, type Lane, SILENCE_MS } from './connections.ts'
+import { Connections, closedError, type Doubt, type Lane, SILENCE_MS } from './connections.ts'
 import {
   emptyMetadata,
   type LeaderName,
@@ -250,8 +250,8 @@ export class Cluster {
    * Returns a connection to any broker: preferably an open one, else one to a known broker or to a bootstrap server.
    * @throws the error of the last broker tried
    */
-  anyConnection(): Promise<Connection> {
-    return this.#connections.any()
+  anyConnection(doubt?: Doubt): Promise<Connection> {
+    return this.#connections.any(doubt)
   }
 
   /** Stops waiting for brokers that are down. Called when the client begins to close. */

@@ -46,6 +46,14 @@ interface Slot {
   otherClusterId: string | undefined
 }
 
+/** With the backoff between them, this many requests take longer than a failover. */
+const MOST_FRUITLESS = 7
+
+export interface Doubt {
+  /** Number of answers in a row that did not help the caller. Default: those to Metadata. */
+  readonly fruitless?: number
+}
+
 export interface ConnectionListener {
   /** A broker may be gone, which newer metadata would show. */
   onDoubt(): void
@@ -95,11 +103,14 @@ export class Connections {
     return this.#slots.get(slotKey(address, lane))?.connection
   }
 
-  /** @throws the error of the last address tried */
-  async any(): Promise<Connection> {
+  /**
+   * @param o  as for `candidates`
+   * @throws the error of the last address tried
+   */
+  async any(o: Doubt = {}): Promise<Connection> {
     let failure: Error | undefined
     let allRefuse = true
-    for (const address of this.candidates()) {
+    for (const address of this.candidates(o)) {
       try {
         return await this.connect(address, 'main')
       } catch (error) {
@@ -109,7 +120,7 @@ export class Connections {
       }
     }
     this.#allRefuse = allRefuse
-    if (this.moveToOtherCluster()) return this.any()
+    if (this.moveToOtherCluster()) return this.any(o)
     throw failure ?? closedError()
   }
 
@@ -149,8 +160,12 @@ export class Connections {
     throw error
   }
 
-  /** All known addresses, the one most likely to answer first. */
-  candidates(): Address[] {
+  /**
+   * All known addresses, the one most likely to answer first. A broker that is cut off from its cluster answers too, with old metadata.
+   * So after many answers that did not help, open connections are no longer preferred.
+   */
+  candidates({ fruitless = this.#metadata.fruitless }: Doubt = {}): Address[] {
+    const openRank = fruitless < MOST_FRUITLESS ? 0 : 1
     // An idle connection to a dead host looks healthy, but another lane to the same address may have failed already.
     const hasFailed = (address: Address) =>
       LANES.some(lane => {
@@ -160,7 +175,7 @@ export class Connections {
     const rank = (address: Address) => {
       if (hasFailed(address)) return 2
       const connection = this.find(address, 'main')
-      return connection === undefined ? 1 : connection.silentMs < SILENCE_MS ? 0 : 2
+      return connection === undefined ? 1 : connection.silentMs < SILENCE_MS ? openRank : 2
     }
     const known = this.#shuffled([...this.#metadata.brokers.values()])
     const all = [...known, ...this.#shuffled([...this.#bootstrap])]

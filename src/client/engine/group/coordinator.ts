@@ -31,6 +31,8 @@ export class GroupCoordinator {
   #address: Promise<Address & { readonly nodeId: number }> | undefined
   #groupConnection: Connection | undefined
   #changes = 0
+  /** The result of the last search, and the number of searches in a row that had it. */
+  #found = { nodeId: -1, count: 0 }
 
   /** @param kind  the kind of `groupId` */
   constructor(cluster: Cluster, groupId: string, kind: keyof typeof KEY_TYPES = 'group') {
@@ -163,12 +165,14 @@ export class GroupCoordinator {
   }
 
   async #find(): Promise<Address & { readonly nodeId: number }> {
-    const connection = await this.cluster.anyConnection()
+    const connection = await this.cluster.anyConnection({ fruitless: this.#found.count })
     const isList = (connection.versionOf(FindCoordinator) ?? 0) >= FIRST_VERSION_WITH_LIST
     const request = { key: this.groupId, keyType: KEY_TYPES[this.#kind], coordinatorKeys: [this.groupId] }
     const timeoutMs = Math.min(FIND_TIMEOUT_MS, this.cluster.options.requestTimeoutMs)
     const answer = await connection.request(FindCoordinator, request, { timeoutMs })
     const found = isList ? answer.coordinators[0] : answer
+    const nodeId = found?.nodeId ?? -1
+    this.#found = { nodeId, count: nodeId === this.#found.nodeId ? this.#found.count + 1 : 1 }
     if (found === undefined)
       throw new KafkaError(COORDINATOR_NOT_AVAILABLE, `the broker named no coordinator for ${this.#kind} '${this.groupId}'`)
     if (found.errorCode !== NONE)
