@@ -28,6 +28,8 @@ import {
 import { RpcLink } from './rpc-link.ts'
 
 const MAX_ID = 0xffffffff
+/** The handshake takes two round trips, and connecting at least one. */
+const HANDSHAKE_ROUND_TRIPS = 2
 
 export interface DialOptions {
   readonly host: string
@@ -36,7 +38,7 @@ export interface DialOptions {
   readonly expectedNodeId?: number | undefined
   readonly self: () => RpcIdentity
   readonly secret: Uint8Array
-  /** Time limit for connecting and for the handshake. */
+  /** Time limit for connecting. The handshake gets the same again, beyond its round trips. */
   readonly timeoutMs: number
   readonly maxFrameBytes: number
   readonly handler: Pick<RpcHandler, 'notice'>
@@ -91,8 +93,8 @@ export class DialledPeer implements RpcSender {
     const { host, port, timeoutMs, secret } = options
     const dialled = await dialSocket(env, { host, port, timeoutMs, secret })
     return new Promise((resolve, reject) => {
-      const leftMs = Math.max(1, startedAt + timeoutMs - env.clock.now())
-      new DialledPeer(env, dialled, options).#shakeHands(leftMs, { resolve, reject })
+      const limitMs = timeoutMs + HANDSHAKE_ROUND_TRIPS * (env.clock.now() - startedAt)
+      new DialledPeer(env, dialled, options).#shakeHands(limitMs, { resolve, reject })
     })
   }
 

@@ -13,7 +13,7 @@ import { readSettingFile } from '../setting-file.ts'
 
 /** More than the largest batch that a topic can be configured for, and the fetch response around it. */
 const MAX_FRAME_BYTES = 128 * 1024 * 1024
-/** A connection and its handshake take three round trips. For nodes that are far apart, the limit grows with the quorum's fetch timeout. */
+/** Connecting with TLS takes two round trips. For nodes that are far apart, the limit grows with the quorum's fetch timeout. */
 const LEAST_CONNECT_TIMEOUT_MS = 1000
 
 type RequestHandler = (payload: Buffer, from: RpcSender) => Promise<RpcAnswer>
