@@ -14,7 +14,24 @@ export interface NodeReport {
   readonly diskBudgets: readonly DiskBudgetReport[]
   /** One, if the node has an archive or needs one. */
   readonly archives: readonly ArchiveReport[]
+  /** The voters of the metadata log. Empty or missing for a single node, and for releases before 0.5.0. */
+  readonly voters?: readonly VoterReport[]
 }
+
+export interface VoterReport {
+  readonly nodeId: number
+  /** True if it is the reporting node, or connected to that node. */
+  readonly isReached: boolean
+}
+
+export function isMajorityReached(voters: readonly VoterReport[]): boolean {
+  return 2 * voters.filter(({ isReached }) => isReached).length > voters.length
+}
+
+/** The words by which a node that waits for a controller says that it reaches a majority. */
+export const MAJORITY_RUNS = 'a majority of them runs, but has not elected one'
+export const MAJORITY_RUNS_ADVICE =
+  'An election waits for the disks of the voters, and for the network between them. Check both, and read the logs of the voters.'
 
 export interface ArchiveReport {
   /** Empty if the node has records that are only in an archive, and was started without one. */

@@ -34,6 +34,7 @@ import {
   lowWatermark,
   type ReplicaEffect,
   type ReplicaEvent,
+  type Slowness,
   step,
   type Witnesses,
 } from './leader/leader.ts'
@@ -63,6 +64,8 @@ export interface ReplicaWorld {
   readonly budget?: AppendBudget | undefined
   readonly appendTimes?: AppendTimes | undefined
   leaseUntil(): number
+  /** @see ReplicationWorld.wasDemoted */
+  wasDemoted?(brokerId: number): boolean
   /** The replica's leadership began (`leader` is set then) or ended. */
   roleChanged(replica: LocalReplica): void
   /** The lease is over: another replica may lead by now, and this broker may not hear of it. */
@@ -235,7 +238,8 @@ export class LocalReplica implements FetchSource {
       this.fetchWaits.disturbed()
     }
     this.#successors.clear()
-    if (!this.#hadRole && (this.#hadRecords || o.state.elr.length > 0)) this.#witnesses = witnessesOf(o.state, now)
+    if (!this.#hadRole && (this.#hadRecords || o.state.elr.length > 0))
+      this.#witnesses = witnessesOf(o.state, id => this.#world.wasDemoted?.(id) === true, now)
     this.#leader = becomeLeader(
       {
         brokerId: o.brokerId,
@@ -374,7 +378,7 @@ export class LocalReplica implements FetchSource {
   }
 
   /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
-  tick(o: { readonly delayMs?: number } = {}): void {
+  tick(o: Slowness = {}): void {
     if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick', ...o })
   }
 
@@ -607,9 +611,15 @@ export class LocalReplica implements FetchSource {
   }
 }
 
-/** Returns the replicas that can tell whether the log of a leader with a new process is an old copy. */
-function witnessesOf({ leader, leaderEpoch, isr, elr }: PartitionImage, now: number): Witnesses | undefined {
-  const brokerIds = [...isr, ...elr].filter(id => id !== leader)
+/**
+ * Returns the replicas that can tell whether the log of a leader with a new process is an old copy. A demoted one can too: it was out of
+ * sync, but went on copying.
+ */
+function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number) => boolean, now: number): Witnesses | undefined {
+  const { leader, leaderEpoch, replicas, isr, elr } = state
+  const counted = [...isr, ...elr].filter(id => id !== leader)
   // The first leader of a partition began its log.
-  return leaderEpoch === 0 || brokerIds.length === 0 ? undefined : { brokerIds, awaitedUntilMs: now + COMPARISON_MS }
+  if (leaderEpoch === 0 || counted.length === 0) return undefined
+  const brokerIds = replicas.filter(id => counted.includes(id) || (id !== leader && wasDemoted(id)))
+  return { brokerIds, awaitedUntilMs: now + COMPARISON_MS }
 }

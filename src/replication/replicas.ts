@@ -127,6 +127,7 @@ export class Replicas {
       budget: options.budget,
       appendTimes: options.appendTimes,
       leaseUntil: world.leaseUntil,
+      wasDemoted: brokerId => world.wasDemoted?.(brokerId) === true,
       roleChanged: replica => options.roleChanged?.(replica),
       leaseEnded: replica => options.leaseEnded?.(replica),
       leaseRenewed: replica => options.leaseRenewed?.(replica),
@@ -309,9 +310,9 @@ export class Replicas {
     this.#tick = this.#env.clock.setTimer(this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG, () => {
       this.#tick = undefined
       let leadsOthers = false
-      const delayMs = this.#options.world.delayMs?.() ?? 0
+      const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces }
       for (const replica of this.all()) {
-        replica.tick({ delayMs })
+        replica.tick(slowness)
         if (replica.leader !== undefined && replica.leader.followers.size > 0) leadsOthers = true
       }
       if (leadsOthers) this.#tickLater()

@@ -54,8 +54,10 @@ export interface ReplicationWorld {
   image(): MetadataImage
   /** Until this time (clock.now()) this broker may acknowledge records of its partitions; infinite for a quorum of one. */
   leaseUntil(): number
-  /** The delay with which the timers of this node have come repeatedly, in milliseconds (src/env/lateness.ts). Missing: 0. */
-  delayMs?(): number
+  /** The delay with which the timers of this node have come repeatedly (src/env/lateness.ts), and its longest recent flush. Missing: 0. */
+  slowness?(): { readonly delayMs: number; readonly flushMs: number }
+  /** Whether the last process of that broker was demoted, or the present one. Missing: false. */
+  wasDemoted?(brokerId: number): boolean
   /** Sends proposals to the active controller. Rejects with any error if the outcome is unknown; the request is then repeated. */
   alterPartition(request: IsrRequest): Promise<IsrAnswer>
   /**

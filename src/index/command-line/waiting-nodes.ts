@@ -1,6 +1,7 @@
 // For a command that reaches no broker: asks its bootstrap servers whether they run and wait for other nodes.
 import { clientTls } from '../../client/internal.ts'
 import { realEnv } from '../../env/real/env.ts'
+import { MAJORITY_RUNS, MAJORITY_RUNS_ADVICE } from '../../metrics/node-report.ts'
 import { whyWaits } from '../../products/operations/state/ask/waiting.ts'
 import { waitingText } from '../../products/operations/state/words.ts'
 import { parseAddress } from '../../util/address.ts'
@@ -26,5 +27,6 @@ async function reasonAt(text: string, tls: ClientSecurity['tls']): Promise<strin
 /** The explanation for a command that reaches no broker. */
 export function noneServes(nodes: readonly WaitingNode[]): string {
   const wayOut = 'If most voters are lost for good, this shows the way out: ottla quorum recover --data DIR, on the node that is left.'
-  return [...nodes.map(waitingText), `Start the other voters. ${wayOut}`].join('\n')
+  const hasMajority = nodes.some(({ reason }) => reason.includes(MAJORITY_RUNS))
+  return [...nodes.map(waitingText), hasMajority ? MAJORITY_RUNS_ADVICE : `Start the other voters. ${wayOut}`].join('\n')
 }

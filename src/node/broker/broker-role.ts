@@ -220,7 +220,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
     leaseEnded: replica => runtimes.forEach(runtime => void runtime.leaseEnded(replica)),
     leaseRenewed: replica => runtimes.forEach(runtime => void runtime.leaseRenewed(replica)),
-    world: replicationWorld(member, registration, config),
+    world: replicationWorld(o, registration, config),
     follower: followerSettings(o.config),
     throttledRates: {
       leader: () => config.current['leader.replication.throttled.rate'],
@@ -303,6 +303,7 @@ function openBroker(
       certificates: listenerKeys.ends.all,
       diskBudgets: replication.grants.own === undefined ? [] : [await replication.grants.own.report()],
       archives: archiveReports(replication.archive, replicas),
+      voters: member.voterWatch?.report() ?? [],
     }),
     unsentBytes: () => unsent.bytes,
   })
@@ -433,14 +434,15 @@ function watchRemoteRecords(env: Env, o: BrokerRoleOptions, { broker, archive, r
 }
 
 function replicationWorld(
-  { publisher, controller, quorum, others }: Member,
+  { member: { publisher, controller, quorum, others, demoted }, flushes }: BrokerRoleOptions,
   registration: Registration,
   config: DynamicConfig,
 ): ReplicationWorld {
   return {
     image: () => publisher.image,
     leaseUntil: () => registration.leaseUntil,
-    delayMs: () => quorum.delayMs,
+    slowness: () => ({ delayMs: quorum.delayMs, flushMs: flushes.recentMs }),
+    wasDemoted: brokerId => demoted.has(brokerId),
     alterPartition: async request => (await controller.alterPartition(request)).response,
     reportOldLeader: async report => {
       const { errorCode, errorMessage } = (await controller.reportOldLeader(report)).response

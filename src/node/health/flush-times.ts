@@ -12,6 +12,8 @@ const SLOW_TOTAL_MS = 2000
 const WINDOW_MS = 30_000
 /** Time between two checks for a flush that does not end. */
 const POLL_MS = 5000
+/** A flush counts as recent for this many times its own duration. */
+const RECENT_FOR = 8
 
 interface Flush {
   readonly startedAt: number
@@ -28,6 +30,7 @@ export class FlushTimes {
   readonly #underWay = new Set<Flush>()
   /** Slow flushes that did not overlap, oldest first. */
   #slow: { readonly endedAt: number; readonly tookMs: number }[] = []
+  #longest = { tookMs: 0, recentUntil: 0 }
   #isReportedSlow = false
   #timer: Timer | undefined
   #isClosed = false
@@ -48,6 +51,13 @@ export class FlushTimes {
     return Math.round(Math.max(stuckMs, ...(isSlow ? recent : [])))
   }
 
+  /** The longest flush of late in milliseconds, one that has not ended included. Time limits grow with it. */
+  get recentMs(): number {
+    const now = this.env.clock.now()
+    const [oldest] = this.#underWay
+    return Math.max(now - (oldest?.startedAt ?? now), now < this.#longest.recentUntil ? this.#longest.tookMs : 0)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -66,6 +76,7 @@ export class FlushTimes {
     const tookMs = now - flush.startedAt
     this.#underWay.delete(flush)
     this.durations.add(tookMs, now)
+    if (now + RECENT_FOR * tookMs > this.#longest.recentUntil) this.#longest = { tookMs, recentUntil: now + RECENT_FOR * tookMs }
     if (tookMs < SLOW_FLUSH_MS || flush.startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
     this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs }]
     this.#report()

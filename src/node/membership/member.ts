@@ -10,6 +10,7 @@ import { Controller, type ControllerOperations } from '../../metadata/controller
 import { answerOperation, ControllerRouter } from '../../metadata/controller/router.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
 import { bootstrapRecords } from '../../metadata/image/bootstrap.ts'
+import { MAJORITY_RUNS } from '../../metrics/node-report.ts'
 import type { Peers } from '../../net/rpc/peers.ts'
 import type { RpcIdentity } from '../../net/rpc/rpc.ts'
 import { RPC_CLUSTER_INFO, RPC_CONTROLLER, RPC_RAFT } from '../../net/rpc/rpc-methods.ts'
@@ -20,6 +21,8 @@ import { crc32c } from '../../util/crc32c.ts'
 import { untilAnswered } from '../broker/registration.ts'
 import { type Identity, isVoter, type Voter } from '../directory/identity.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
+import { followDemotions } from '../health/demoted.ts'
+import { VoterWatch } from '../health/voter-watch.ts'
 import { loggingWait } from '../logging-wait.ts'
 import { HistoryKeeper } from '../recovery/other-history.ts'
 import { enterCluster, type MemberOptions, type Others, openOthers, openSelf, type Self, watchForOthers } from './entering.ts'
@@ -45,6 +48,10 @@ export interface Member extends Readonly<Self> {
   readonly controller: ControllerOperations
   /** The other nodes as they said who they are when they were last connected, by id. */
   readonly met: ReadonlyMap<number, RpcIdentity>
+  /** Undefined on a node alone. */
+  readonly voterWatch: VoterWatch | undefined
+  /** The brokers whose present or last process was demoted. The set changes. */
+  readonly demoted: ReadonlySet<number>
   /** True if half of the voters or more are known to have ended, so that nothing can be agreed on. */
   isHopeless(): boolean
 }
@@ -77,6 +84,8 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
   return {
     ...self,
     met: controllers.met,
+    voterWatch: others && watchVoters(env, o, { ...self, others, quorum, met: controllers.met }),
+    demoted: followDemotions(self.publisher),
     others,
     internalListener: others === undefined ? null : { host: others.own.host, port: others.own.port },
     quorum,
@@ -109,6 +118,17 @@ export async function catchUp(env: Env, { publisher, quorum, controller, others,
   others.book.caughtUp()
 }
 
+function watchVoters(
+  env: Env,
+  { lifetime }: MemberOptions,
+  { identity, publisher, quorum, met, others }: Self & Pick<Member, 'quorum' | 'met'> & { readonly others: Others },
+): VoterWatch {
+  const connected = (id: number) => (others.network.peers.isConnected(id) ? met.get(id) : undefined)
+  const watch = new VoterWatch(env, { self: identity, quorum, publisher, connected })
+  lifetime.owns('watch of voters', () => void watch.close())
+  return watch
+}
+
 function whyNoController(
   { nodeId }: Identity,
   quorum: RaftDriver,
@@ -120,6 +140,7 @@ function whyNoController(
   return [
     `node ${nodeId} waits for a controller`,
     `the voters are ${idsOf(quorum.voters).join(', ')}`,
+    ...(quorum.leaderId === -1 && 2 * (silent.length + replaced.length) < quorum.voters.length ? [MAJORITY_RUNS] : []),
     ...(silent.length > 0 ? [`no answer from ${idsOf(silent).join(', ')}`] : []),
     ...(replaced.length > 0 ? [`another data directory, and so no vote, on ${idsOf(replaced).join(', ')}`] : []),
     ...(quorum.lostOffset > quorum.logEndOffset ? ['its own data directory is an old copy, and its log says what to do'] : []),

@@ -54,6 +54,7 @@ export const DescribeLogDirs = api('DescribeLogDirs', 35, '1-5', {
         wholeness: str.tag(FIRST_OWN_TAG, '2+', 'seen'),
         furtherProblems: arr(str).tag(FIRST_OWN_TAG + 1, '2+', []),
       }).tag(FIRST_OWN_TAG + 1, '2+', []),
+      voters: arr({ nodeId: i32, isReached: bool }).tag(FIRST_OWN_TAG + 2, '2+', []),
     }).tag(FIRST_OWN_TAG, '2+', []),
   },
 })

@@ -20,6 +20,7 @@ import type { Uuid } from '../../util/uuid.ts'
 import type { FollowerWatch, LocalReplica } from '../local-replica.ts'
 import { FOLLOWER_FETCH_VERSION, type FollowerPeer } from '../replication-world.ts'
 import type { CatchUpThrottle } from '../throttle.ts'
+import { type FollowerPace, newPace, noteAnswer, noteRequest } from './follower-pace.ts'
 import {
   beginSession,
   type FetchedPartition,
@@ -49,6 +50,8 @@ interface Options {
 }
 
 export class FollowerFetches {
+  /** By the follower's node id. A pace outlasts sessions, because a bad link ends them. */
+  readonly paces = new Map<number, FollowerPace>()
   readonly #env: Env
   readonly #o: Options
   /** By the follower's node id. */
@@ -82,7 +85,15 @@ export class FollowerFetches {
     if (replicaId !== peer.nodeId) throw new ProtocolError(`node ${peer.nodeId} fetches as replica ${replicaId}`)
     if (replicaEpoch < (this.#o.image().brokers.get(replicaId)?.brokerEpoch ?? -1)) return encode({ errorCode: STALE_BROKER_EPOCH })
     const session = this.#sessionFor(request, peer)
-    return typeof session === 'number' ? encode({ errorCode: session }) : session.answer(request)
+    if (typeof session === 'number') return encode({ errorCode: session })
+    const pace = this.paces.get(replicaId) ?? newPace()
+    this.paces.set(replicaId, pace)
+    noteRequest(pace, this.#env.clock.now())
+    try {
+      return await session.answer(request)
+    } finally {
+      noteAnswer(pace, this.#env.clock.now())
+    }
   }
 
   /** The metadata log moved: partitions that were not led here may be now, or never will be. */

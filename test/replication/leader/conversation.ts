@@ -1,6 +1,7 @@
 // The leader of one partition as a conversation: each line is an event, and the lines below it are its effects.
 
 import { errorName } from '../../../src/protocol/errors.ts'
+import type { FollowerPace } from '../../../src/replication/leader/follower-pace.ts'
 import {
   becomeLeader,
   hasEnoughReplicas,
@@ -102,7 +103,7 @@ export class Conversation {
         return this.#step({ type: 'leased', untilMs: Number(plain[0]) })
       case 'tick':
         if (plain[0] !== undefined) this.#now = Number(plain[0])
-        return this.#step({ type: 'tick' })
+        return this.#step({ type: 'tick', flushMs: number('flush', 0), paces: pacesOf(named['fetching'] ?? '') })
       case 'produce':
         return [hasEnoughReplicas(this.#replica, this.#now) ? 'may begin' : 'NOT_ENOUGH_REPLICAS']
       case 'hw':
@@ -138,6 +139,12 @@ function member(word: string): IsrMember {
 
 function members(word: string): IsrMember[] {
   return word === '' ? [] : word.split(',').map(member)
+}
+
+/** `2@20`: a fetch of broker 2 is waiting, and its round trips take 20 ms. */
+function pacesOf(word: string): Map<number, FollowerPace> {
+  const paceOf = (roundTripMs: number) => ({ waitingCount: 1, answeredMs: 0, roundTripsMs: Array(8).fill(roundTripMs) })
+  return new Map(members(word).map(({ brokerId, brokerEpoch: roundTripMs }) => [brokerId, paceOf(roundTripMs)]))
 }
 
 function wordsOf(words: readonly string[]): { named: Record<string, string>; plain: string[] } {

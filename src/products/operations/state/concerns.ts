@@ -2,6 +2,7 @@
 // To add a concern, add a row here, and an example of it to test/products/operations/state/examples.ts.
 import { causeText, FULL_CAUSES, holderText, lostText } from '../../../limits/disk-budget-text.ts'
 import { sizeText } from '../../../limits/sizes.ts'
+import { isMajorityReached, MAJORITY_RUNS_ADVICE, type VoterReport } from '../../../metrics/node-report.ts'
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import { plainText, shellWord, visible } from '../../../util/quote.ts'
 import { counted, duration, some, verb } from '../../../util/words.ts'
@@ -59,16 +60,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       (part.problem?.kind === 'unreachable' || part.problem?.kind === 'failed') && builtAt - (part.updatedAt ?? 0) > 2000
         ? [nodes.filter(({ quorumRole }) => quorumRole === 'voter')]
         : [],
-    says: (voters, { reports }) => {
-      const up = voters.filter(({ status }) => status === 'up').length
-      const hasMajority = 2 * up > voters.length || voters.length === 0
-      const reason = hasMajority
-        ? 'No active controller answers'
-        : `Only ${up} of ${counted(voters.length, 'voter')} ${verb(up, 'is', 'are')} up`
-      // The advice is for Ottla, and only its brokers send reports.
-      const repairs = [STATUS, ...(reports.length === 0 ? [] : advice(WITHOUT_MAJORITY))]
-      return { id: 'no-quorum', subject: CLUSTER, sentence: `${reason}, so no leader can be elected and no topic can be changed.`, repairs }
-    },
+    says: aboutNoQuorum,
   }),
   row({
     name: 'node-down',
@@ -402,6 +394,21 @@ function aboutCluster(text: string, remedy?: string): Said {
 
 function aboutNode({ nodeId }: { readonly nodeId: number }, text: string, remedy?: string): Said {
   return { subject: { type: 'node', nodeId }, sentence: text, repairs: advice(remedy) }
+}
+
+/** @param known  the voters as the last controller described them; none if no controller has answered yet */
+function aboutNoQuorum(known: Cluster['nodes'], { reports }: Cluster) {
+  const reachedCount = (voters: readonly VoterReport[]) => voters.filter(({ isReached }) => isReached).length
+  // Brokers know best, also of separate controllers. One of them may be cut off, so the one that reaches most counts.
+  const [reported = []] = reports.map(({ voters = [] }) => voters).sort((a, b) => reachedCount(b) - reachedCount(a))
+  const voters = reported.length > 0 ? reported : known.map(({ nodeId, status }) => ({ nodeId, isReached: status === 'up' }))
+  const up = `${reachedCount(voters)} of ${counted(voters.length, 'voter')} ${verb(reachedCount(voters), 'is', 'are')} up`
+  const hasMajority = isMajorityReached(voters)
+  const reason =
+    voters.length === 0 ? 'No active controller answers' : hasMajority ? `No active controller answers although ${up}` : `Only ${up}`
+  // The advice is for Ottla, and only its brokers send reports.
+  const repairs = [STATUS, ...(reports.length === 0 ? [] : advice(hasMajority ? MAJORITY_RUNS_ADVICE : WITHOUT_MAJORITY))]
+  return { id: 'no-quorum', subject: CLUSTER, sentence: `${reason}, so no leader can be elected and no topic can be changed.`, repairs }
 }
 
 function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics }: Cluster): Said {
