@@ -1,7 +1,8 @@
 // One process of `npm run sim` (test/fuzz/run.ts):
-// [--cluster | --limping] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M]
+// [--cluster | --limping | --liveness] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M]
 // [--only-troubles 2,5]
-// A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp.
+// A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp;
+// with --liveness a cluster whose majority must make progress under faults that stay.
 // --transactions passes over the seeds without transactions.
 // Every K-th seed runs twice (default: each) and must give the same result both times.
 // The output has the failures with the command that repeats them, and names the fewest faults that cause each, unless --bail is given.
@@ -10,16 +11,17 @@
 import type { SimWorld } from '../src/env/virtual/world.ts'
 import { clusterPlanOf } from './cluster/cluster-plan.ts'
 import { limpingPlanOf } from './cluster/limping-plan.ts'
+import { livenessPlanOf } from './liveness/liveness-plan.ts'
 import { brokerPlanOf, type Plan, type Steady } from './plan.ts'
 import { reasonsOf, shrinkTroubles, withTroubles } from './shrink.ts'
 import { type SimulationResult, simulate } from './simulation.ts'
 import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
 
 const USAGE =
-  'npm run sim -- [--cluster | --limping] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
+  'npm run sim -- [--cluster | --limping | --liveness] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
 
 /** The plans of seeds, by the argument that chooses them. */
-const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf } as const
+const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf, '--liveness': livenessPlanOf } as const
 
 interface Arguments {
   readonly first: number
@@ -53,7 +55,7 @@ function parseArguments(words: readonly string[]): Arguments {
     const word = words[i]!
     if (word === '--trace') trace = true
     else if (word === '--bail') bail = true
-    else if (word === '--cluster' || word === '--limping') plans = word
+    else if (word === '--cluster' || word === '--limping' || word === '--liveness') plans = word
     else if (word === '--transactions') transactions = true
     else if (word === '--seed') first = last = numberOf(word, words[++i])
     else if (word === '--minutes') minutes = numberOf(word, words[++i])
@@ -70,7 +72,8 @@ function parseArguments(words: readonly string[]): Arguments {
     } else throw new Error(`unknown argument ${word}: ${USAGE}`)
   }
   if (transactions && steady.transactions === true) throw new Error(`--transactions and --steady-transactions leave no seed: ${USAGE}`)
-  if (plans === '--limping' && Object.keys(steady).length > 0) throw new Error(`--limping goes with no --steady argument: ${USAGE}`)
+  if ((plans === '--limping' || plans === '--liveness') && Object.keys(steady).length > 0)
+    throw new Error(`${plans} goes with no --steady argument: ${USAGE}`)
   return { first, last, trace, twice, share, bail, plans, transactions, minutes, onlyTroubles, steady }
 }
 

@@ -4,6 +4,7 @@
 import type { SeededRandom } from '../src/env/virtual/random.ts'
 import { SimWorld, type WorldOptions } from '../src/env/virtual/world.ts'
 import type { DiskFault, Fault, RefusedBatches } from '../src/products/simulation/cluster/faults.ts'
+import type { LivenessPlan } from './liveness/liveness-plan.ts'
 import { type TransactionsPlan, withTransactions } from './transactions/transactions-plan.ts'
 
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
@@ -141,6 +142,8 @@ export interface Plan {
   /** Consumer groups. None if bits are flipped. */
   readonly groups: readonly GroupPlan[]
   readonly transactions?: TransactionsPlan
+  /** If set, the faults that come and go are followed by faults that stay (liveness/phase.ts). */
+  readonly liveness?: LivenessPlan
   /** Shortest duration of the load, in milliseconds. */
   readonly durationMs: number
   /** Faults. Each one occurs after this many further events. */

@@ -27,6 +27,7 @@ import { DRAINING_PRODUCER, DrainingProducer, keepsAll } from './draining-produc
 import { ClusterGroups, MEMBERS_HOST } from './groups/cluster-groups.ts'
 import { Groups } from './groups/groups.ts'
 import { readOffsets } from './groups/offset-reader.ts'
+import { LivenessPhase } from './liveness/phase.ts'
 import { observe } from './observer.ts'
 import { BUSY_MAINTENANCE, type GroupPlan, type Plan } from './plan.ts'
 import { Transactions } from './transactions/transactions.ts'
@@ -75,7 +76,7 @@ export interface SimulationOptions {
   readonly onWorld?: (world: SimWorld) => void
 }
 
-/** @param plan  the plan of the seed, from `brokerPlanOf`, `clusterPlanOf` or `limpingPlanOf`, or a changed one */
+/** @param plan  the plan of the seed, from `brokerPlanOf`, `clusterPlanOf`, `limpingPlanOf` or `livenessPlanOf`, or a changed one */
 export async function simulate(seed: number, plan: Plan, options: SimulationOptions = {}): Promise<SimulationResult> {
   const world = new SimWorld(seed, plan.world)
   world.trace.sink = options.trace
@@ -113,8 +114,8 @@ function countGroups({ events }: History): Record<string, number> {
   return Object.fromEntries(counts.filter(([, count]) => count > 0))
 }
 
-function countOperations({ operations, demotions, transactions }: Simulation): Record<string, number> {
-  const counts = { ...operations, demotions: demotions.count, ...transactions?.counts }
+function countOperations({ operations, demotions, transactions, liveness }: Simulation): Record<string, number> {
+  const counts = { ...operations, demotions: demotions.count, ...transactions?.counts, ...liveness?.counts }
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 }
 
@@ -138,6 +139,7 @@ class Simulation {
   }
   readonly nodes: readonly ClusterNode[]
   readonly transactions: Transactions | undefined
+  readonly liveness: LivenessPhase | undefined
   readonly demotions: DemotionRules
   readonly #world: SimWorld
   readonly #cluster: SimulatedCluster
@@ -181,7 +183,8 @@ class Simulation {
     this.#damages = new Damages(this.nodes[0]!, { history: this.history, topics, random: this.#random })
     const clients = [...CLIENT_HOSTS, ...(plan.transactions?.participants.map(({ name }) => name) ?? [])]
     this.#troubles = new ClusterTroubles(this.#cluster, { clients, plan, damages: this.#damages })
-    this.demotions = new DemotionRules(this.nodes, { healthyForMs: id => this.#troubles.healthyForMs(id), fail })
+    const healthyForMs = (id: number) => Math.min(this.#troubles.healthyForMs(id), this.liveness?.healthyForMs ?? Number.POSITIVE_INFINITY)
+    this.demotions = new DemotionRules(this.nodes, { healthyForMs, fail })
     this.#stage = {
       bootstrapServers: this.#cluster.brokers.join(','),
       requestTimeoutMs: plan.requestTimeoutMs,
@@ -197,6 +200,7 @@ class Simulation {
       fail,
     }
     this.transactions = plan.transactions && new Transactions(world, plan.transactions, this.#stage)
+    this.liveness = plan.liveness && new LivenessPhase(this.#cluster, plan.liveness, this.#stage)
   }
 
   get #healMs(): number {
@@ -257,12 +261,17 @@ class Simulation {
         ),
       )
     if (this.#plan.quorum !== 'as it is') this.#take('quorum', this.#changeQuorum(admin))
+    if (this.liveness !== undefined) this.#take('probes', this.liveness.probe())
 
     await this.#troublesOver(admin)
     if (this.#plan.isAlone) await this.#within(this.#healMs, this.#whole(admin), 'a broker that serves')
     this.#troubles.heal()
     if (this.#plan.troubles.some(({ trouble }) => trouble.type === 'disconnect' && trouble.way === 'half-open'))
       await sleep(admin.clock, NOTICED_MS)
+    if (this.liveness !== undefined) {
+      await this.#within(this.#healMs, this.liveness.ready(), 'all nodes to serve, and each probe to succeed once')
+      await this.liveness.play()
+    }
     await (this.#plan.demotionsEnd === undefined ? this.#allInSync(admin) : this.#inSyncButDemoted(admin))
     if (this.#plan.backups) {
       await restoreBackup(admin, this.#stage, this.#workOn('backups'))

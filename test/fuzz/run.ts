@@ -33,7 +33,8 @@ async function main(words: string[]): Promise<number> {
   if (isKept) words.splice(words.indexOf('--ledger'), 1)
   if (isKept && !words.includes('--minutes'))
     throw new Error('--ledger goes with --minutes: it keeps runs that go on where the last one ended')
-  if (isKept && words.includes('--limping')) throw new Error('--ledger keeps no runs with --limping')
+  const unkept = words.find(word => word === '--limping' || word === '--liveness')
+  if (isKept && unkept !== undefined) throw new Error(`--ledger keeps no runs with ${unkept}`)
   const story = words.includes('--cluster') ? 'a cluster' : 'a broker'
   const only = words.includes('--transactions') ? ({ only: 'transactions' } as const) : {}
   const from = nextSeed(readLedger(), story)
