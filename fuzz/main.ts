@@ -1,6 +1,6 @@
 // One process of `npm run sim` (test/fuzz/run.ts):
-// [--cluster | --limping | --liveness] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail] [--minutes M]
-// [--only-troubles 2,5]
+// [--cluster | --limping | --liveness] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail]
+// [--minutes M] [--only-troubles 2,5]
 // A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp;
 // with --liveness a cluster whose majority must make progress under faults that stay.
 // --transactions passes over the seeds without transactions.

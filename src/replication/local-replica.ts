@@ -26,6 +26,7 @@ import { assert } from '../util/assert.ts'
 import type { Lease } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
+import type { Slowness } from './leader/lag.ts'
 import {
   type BrokerState,
   becomeLeader,
@@ -34,7 +35,6 @@ import {
   lowWatermark,
   type ReplicaEffect,
   type ReplicaEvent,
-  type Slowness,
   step,
   type Witnesses,
 } from './leader/leader.ts'

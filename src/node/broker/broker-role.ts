@@ -4,7 +4,6 @@
 // The sockets are bound before the registration, because it contains their ports. Requests that arrive in between wait
 // (src/broker/gate.ts). The parts are closed in the reverse order.
 
-import { askOther } from '../../broker/between-brokers/messenger.ts'
 import type { Broker } from '../../broker/broker.ts'
 import { DiskBudget } from '../../broker/disk-budget/disk-budget.ts'
 import { Grants } from '../../broker/disk-budget/grants.ts'
@@ -35,9 +34,8 @@ import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
 import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
-import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
+import { KafkaError, NONE } from '../../protocol/errors.ts'
 import { Replicas } from '../../replication/replicas.ts'
-import type { ReplicationWorld } from '../../replication/replication-world.ts'
 import { fullHost } from '../../util/address.ts'
 import { DirectoryMemory } from '../directory/directory-memory.ts'
 import { markClean } from '../directory/identity.ts'
@@ -56,8 +54,8 @@ import type { ClientTraffic } from './load-meter.ts'
 import { judgeLogs } from './log-verdicts.ts'
 import { NodeBroker } from './node-broker.ts'
 import { Registration, untilAnswered } from './registration.ts'
+import { followerSettings, replicationWorld } from './replication-links.ts'
 
-const FETCH_BACKOFF_MS = 100
 /** API key, version and correlation id. No request is shorter. */
 const LEAST_HEADER_BYTES = 8
 
@@ -431,46 +429,6 @@ function watchRemoteRecords(env: Env, o: BrokerRoleOptions, { broker, archive, r
     yieldLeadership: leader => yieldLeadership(env, o, { ...leader, brokerEpoch: registration.brokerEpoch }),
   })
   o.lifetime.owns('watch of remote records', () => void task.close())
-}
-
-function replicationWorld(
-  { member: { publisher, controller, quorum, others, demoted }, flushes }: BrokerRoleOptions,
-  registration: Registration,
-  config: DynamicConfig,
-): ReplicationWorld {
-  return {
-    image: () => publisher.image,
-    leaseUntil: () => registration.leaseUntil,
-    slowness: () => ({ delayMs: quorum.delayMs, flushMs: flushes.recentMs }),
-    wasDemoted: brokerId => demoted.has(brokerId),
-    alterPartition: async request => (await controller.alterPartition(request)).response,
-    reportOldLeader: async report => {
-      const { errorCode, errorMessage } = (await controller.reportOldLeader(report)).response
-      if (errorCode !== NONE && errorCode !== ELIGIBLE_LEADERS_NOT_AVAILABLE) throw new KafkaError(errorCode, errorMessage ?? undefined)
-      return errorCode === NONE
-    },
-    fetchFrom: (leaderId, payload, timeoutMs) =>
-      others === undefined
-        ? Promise.reject(new Error('a node alone follows nobody'))
-        : others.network.peers.requestLeased(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
-    localStartOf: async (leaderId, { isEmpty, ...question }) => {
-      const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
-      return (await askOther(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
-    },
-    sendPromise: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_PROMISE, payload),
-  }
-}
-
-function followerSettings(config: Config) {
-  return {
-    lagTimeMaxMs: config['replica.lag.time.max.ms'],
-    highWatermarkCheckpointMs: config['replica.high.watermark.checkpoint.interval.ms'],
-    fetchWaitMaxMs: config['replica.fetch.wait.max.ms'],
-    fetchMinBytes: config['replica.fetch.min.bytes'],
-    fetchMaxBytes: config['replica.fetch.max.bytes'],
-    fetchResponseMaxBytes: config['replica.fetch.response.max.bytes'],
-    fetchBackoffMs: FETCH_BACKOFF_MS,
-  }
 }
 
 function advertised(listeners: readonly ListenerConfig[], server: Server): BrokerListener[] {

@@ -1,5 +1,5 @@
 // How the fetch requests of one follower come, for all its partitions together. A follower that goes on fetching is slow, not gone, and
-// may lag for longer than replica.lag.time.max.ms (`shrink` in leader.ts).
+// may lag for longer than replica.lag.time.max.ms (lag.ts).
 
 /** The shortest of this many round trips counts: a longer one may include a pause of either process. */
 const KEPT_ROUND_TRIPS = 8

@@ -7,19 +7,18 @@
 //   have the record on disk.
 // - A follower reports its ackable offset in a promise, not with its fetches. A promise counts up to the last fetch offset that was
 //   validated in this epoch. The in-sync set shrinks and grows by these offsets.
-// - A follower may lag for longer while it, or this node, is late again and again (src/env/lateness.ts). While it goes on
-//   fetching, it also gets the time that its distance and this node's disk need, and more if the partition cannot do without it.
+// - A follower may lag for longer while it, or this node, is slow (lag.ts).
 // - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts).
 // - Nothing is acknowledged while the lease on this broker's registration is over.
 // - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
 //   refused.
 
-import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
+import { type Lateness, newLateness, noteLate } from '../../env/lateness.ts'
 import { leastIsrOf } from '../../metadata/decide/moves.ts'
 import { STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
 import { assert } from '../../util/assert.ts'
 import type { IsrMember } from '../replication-world.ts'
-import { type FollowerPace, roundTripMsOf, silentMsOf } from './follower-pace.ts'
+import { type Slowness, withoutLagging } from './lag.ts'
 
 export interface LeaderReplica {
   readonly brokerId: number
@@ -103,16 +102,6 @@ export interface BrokerState {
   readonly isLive: boolean
   /** Demoted, and this partition can do without it. Missing: false. */
   readonly isDemoted?: boolean
-}
-
-/** The times that this broker has measured. A missing one counts as 0, and a follower without a pace as silent. */
-export interface Slowness {
-  /** The delay that repeats on this node. */
-  readonly delayMs?: number
-  /** The longest recent flush of this node. */
-  readonly flushMs?: number
-  /** By the broker id of the follower. */
-  readonly paces?: ReadonlyMap<number, FollowerPace>
 }
 
 export type ReplicaEvent =
@@ -283,12 +272,6 @@ const UNKNOWN_SIZE_BYTES = 2 ** 31
 const FORGOTTEN_AT_ONCE = 256
 const REFUSED_REST_MS = 200
 const UNKNOWN_OFFSET = -1
-/** A follower that goes on fetching may lag for at most this long, unless replica.lag.time.max.ms is longer. It is Kafka's default. */
-const LONGEST_LAG_MS = 30_000
-/** It may lag by this many of its round trips. It copies 1 MiB in each, and producers can have far more under way. */
-const LAG_ROUND_TRIPS = 200
-/** And by this many flushes of the leader: a lag spans two goals, and each waits for up to two flushes on either side. */
-const LAG_FLUSHES = 8
 
 const NOTHING: readonly ReplicaEffect[] = []
 
@@ -448,9 +431,7 @@ function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: 
 
 // ------------------------------------------------------------------------------------------------------------------------- in-sync set
 
-/**
- * Proposes a set without the members that lacked records for longer than replica.lag.time.max.ms. They count until the change is committed.
- */
+/** Proposes a set without the members that lacked records for too long. They count until the change is committed. */
 function shrink(replica: LeaderReplica, slowness: Slowness, now: number): readonly ReplicaEffect[] {
   const { lagTimeMaxMs } = replica
   const pausedMs = now - replica.lastTickMs - lagTimeMaxMs
@@ -461,27 +442,11 @@ function shrink(replica: LeaderReplica, slowness: Slowness, now: number): readon
     return NOTHING
   }
   if (!mayPropose(replica, now)) return NOTHING
-  const inTime = replica.isr.filter(brokerId => standingOf(replica, brokerId, slowness, now) === 'in time')
-  if (inTime.length === replica.isr.length) return NOTHING
-  // Slow writes are better than none.
-  const alive = replica.isr.filter(brokerId => standingOf(replica, brokerId, slowness, now) !== 'given up')
-  const left = inTime.length < replica.effectiveMinIsr && alive.length >= replica.effectiveMinIsr ? alive : inTime
+  const left = withoutLagging(replica, slowness, now, brokerId => {
+    const follower = replica.followers.get(brokerId)
+    return follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset ? undefined : follower
+  })
   return left.length === replica.isr.length ? NOTHING : propose(replica, left, 'lagging')
-}
-
-/** `slow`: the follower lags for longer than it should, but it goes on fetching. */
-function standingOf(replica: LeaderReplica, brokerId: number, slowness: Slowness, now: number): 'in time' | 'slow' | 'given up' {
-  const follower = replica.followers.get(brokerId)
-  if (follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset) return 'in time'
-  const { delayMs = 0, flushMs = 0, paces } = slowness
-  const lagMs = now - follower.caughtUpMs
-  const limitMs = stretched(replica.lagTimeMaxMs, { delayMs: Math.max(delayMs, repeatedDelayMs(follower.lateness, now)) })
-  if (lagMs <= limitMs) return 'in time'
-  const pace = paces?.get(brokerId)
-  if (pace === undefined || lagMs > LONGEST_LAG_MS) return 'given up'
-  const roundTripMs = roundTripMsOf(pace)
-  if (silentMsOf(pace, now) > stretched(limitMs, { delayMs: roundTripMs })) return 'given up'
-  return lagMs <= limitMs + LAG_ROUND_TRIPS * roundTripMs + LAG_FLUSHES * flushMs ? 'in time' : 'slow'
 }
 
 /** Proposes a set with the replicas that have all acknowledged records. They count from now on. */

@@ -1,0 +1,52 @@
+// Connects the replicas of a broker with its node: the controller, the other brokers, and the settings of followers.
+import { askOther } from '../../broker/between-brokers/messenger.ts'
+import type { Config } from '../../config/config.ts'
+import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
+import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
+import type { FollowerSettings, ReplicationWorld } from '../../replication/replication-world.ts'
+import type { FlushTimes } from '../health/flush-times.ts'
+import type { Member } from '../membership/member.ts'
+import type { DynamicConfig } from './dynamic-config.ts'
+import type { Registration } from './registration.ts'
+
+const FETCH_BACKOFF_MS = 100
+
+export function replicationWorld(
+  { member: { publisher, controller, quorum, others, demoted }, flushes }: { readonly member: Member; readonly flushes: FlushTimes },
+  registration: Registration,
+  config: DynamicConfig,
+): ReplicationWorld {
+  return {
+    image: () => publisher.image,
+    leaseUntil: () => registration.leaseUntil,
+    slowness: () => ({ delayMs: quorum.delayMs, flushMs: flushes.recentMs }),
+    wasDemoted: brokerId => demoted.has(brokerId),
+    alterPartition: async request => (await controller.alterPartition(request)).response,
+    reportOldLeader: async report => {
+      const { errorCode, errorMessage } = (await controller.reportOldLeader(report)).response
+      if (errorCode !== NONE && errorCode !== ELIGIBLE_LEADERS_NOT_AVAILABLE) throw new KafkaError(errorCode, errorMessage ?? undefined)
+      return errorCode === NONE
+    },
+    fetchFrom: (leaderId, payload, timeoutMs) =>
+      others === undefined
+        ? Promise.reject(new Error('a node alone follows nobody'))
+        : others.network.peers.requestLeased(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
+    localStartOf: async (leaderId, { isEmpty, ...question }) => {
+      const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
+      return (await askOther(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
+    },
+    sendPromise: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_PROMISE, payload),
+  }
+}
+
+export function followerSettings(config: Config): FollowerSettings {
+  return {
+    lagTimeMaxMs: config['replica.lag.time.max.ms'],
+    highWatermarkCheckpointMs: config['replica.high.watermark.checkpoint.interval.ms'],
+    fetchWaitMaxMs: config['replica.fetch.wait.max.ms'],
+    fetchMinBytes: config['replica.fetch.min.bytes'],
+    fetchMaxBytes: config['replica.fetch.max.bytes'],
+    fetchResponseMaxBytes: config['replica.fetch.response.max.bytes'],
+    fetchBackoffMs: FETCH_BACKOFF_MS,
+  }
+}
