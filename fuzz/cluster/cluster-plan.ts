@@ -56,7 +56,7 @@ export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
 export function withLayout(random: SeededRandom, plan: Plan): Plan {
   if (!random.chance(1 / 3)) return plan
   const controllers = random.pick([1, 3, 3, 3])
-  const voters = controllers === 1 && plan.nodes > 2 && random.chance(0.4) ? 2 : 0
+  const voters = controllers === 1 && plan.nodes > 1 && random.chance(0.4) ? 2 : 0
   return { ...plan, controllers, voters }
 }
 

@@ -60,6 +60,23 @@ export function internalListener(
   return { host, port, advertisedHost: candidates.find(name => name != null && !isWildcard(name)) ?? hostName }
 }
 
+export interface OwnSetting {
+  readonly name: string
+  readonly value: number
+}
+
+const REPLICATION_SETTINGS = [
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'share.coordinator.state.topic.replication.factor',
+  'min.insync.replicas',
+] as const
+
+/** Returns the settings in a broker's own configuration that the controller must respect while the cluster grows. */
+export function ownReplicationSettings(config: Config): OwnSetting[] {
+  return REPLICATION_SETTINGS.filter(name => config.properties.has(name)).map(name => ({ name, value: config[name] }))
+}
+
 /** @throws ConfigError if settings contradict each other */
 export function checkCluster(config: Config): void {
   const nodeId = config['node.id']

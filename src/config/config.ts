@@ -15,7 +15,15 @@ import { explainUnknown, REFUSED } from './unknown.ts'
 import { ConfigError, type ConfigValue, formatValue, parseValue } from './values.ts'
 
 export { authorizerOptions } from './authorizer.ts'
-export { hasRole, type InternalListener, internalListener, isAlone, quorumVoters } from './cluster.ts'
+export {
+  hasRole,
+  type InternalListener,
+  internalListener,
+  isAlone,
+  type OwnSetting,
+  ownReplicationSettings,
+  quorumVoters,
+} from './cluster.ts'
 export {
   type ConfigSource,
   type DescribedConfig,

@@ -13,6 +13,7 @@ import {
   describeTopicConfigs,
 } from '../../config/config.ts'
 import { BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../../metadata/decide/configs.ts'
+import { ownLayers } from '../../metadata/decide/decision.ts'
 import { topicNameError } from '../../metadata/decide/topic-names.ts'
 import { brokerResource, groupResource, topicResource } from '../../metadata/image/image.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
@@ -76,11 +77,11 @@ function describeTopic(broker: Broker, request: Request, resource: Resource): Re
 
 function describeBroker(broker: Broker, request: Request, resource: Resource): Result {
   const name = resource.resourceName
-  const layers = brokerLayers(broker)
-  if (name === '') return result(request, resource, describeClusterConfigs(layers, wantedKeys(resource)))
+  if (name === '') return result(request, resource, describeClusterConfigs(brokerLayers(broker), wantedKeys(resource)))
   if (!/^\d+$/.test(name)) return refused(resource, INVALID_REQUEST, `Broker id must be a number, but it is: ${name}`)
   if (Number(name) !== broker.nodeId)
     return refused(resource, INVALID_REQUEST, `Unexpected broker id, expected ${broker.nodeId} but received ${name}`)
+  const layers = ownLayers(broker.image, { nodeId: broker.nodeId, config: broker.startConfig })
   return result(request, resource, describeBrokerConfigs(broker.startConfig, layers, wantedKeys(resource)))
 }
 

@@ -58,8 +58,8 @@ export interface ControllerOptions {
   readonly release?: Release
   /** The formats that another node can read, as it said when it was last connected. */
   readonly formatsOf?: (nodeId: number) => FormatRange | undefined
-  /** Defaults of the cluster. They are committed together with its id. */
-  readonly bootstrap?: readonly MetadataRecord[]
+  /** Returns the defaults of the cluster. They are committed together with its id. */
+  readonly bootstrap?: () => readonly MetadataRecord[]
   /** Checks whether the process of a broker still runs, when this controller becomes active and when a connection ends. */
   readonly prober?: Prober
   /** Incarnation id of this process, as its broker registers with it. Missing on a single node. */
@@ -273,7 +273,7 @@ export class Controller {
   }
 
   #activate(image: MetadataImage): void {
-    const { clusterId, bootstrap = [], quorum } = this.#options
+    const { clusterId, bootstrap = () => [], quorum } = this.#options
     assert(
       image.clusterId === '' || image.clusterId === clusterId,
       `the metadata log is of cluster ${image.clusterId}, the directory of ${clusterId}`,
@@ -282,7 +282,7 @@ export class Controller {
     this.#epoch = quorum.epoch
     this.#env.logger.log('info', 'became active controller', { nodeId: quorum.nodeId, epoch: quorum.epoch, offset: image.offset })
     if (image.clusterId === '')
-      this.#perform(() => ({ records: [{ type: 'clusterFormed', clusterId }, ...bootstrap], response: undefined }))
+      this.#perform(() => ({ records: [{ type: 'clusterFormed', clusterId }, ...bootstrap()], response: undefined }))
     this.#watchOver(this.#pending)
     for (const { run, reject } of this.#parked.splice(0)) this.#guard(run, reject)
   }

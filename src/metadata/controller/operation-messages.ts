@@ -81,6 +81,7 @@ export const REGISTER_BROKER = messages('registerBroker', {
     internalListener: struct({ host: str, port: i32 }).null(),
     fenced: bool,
     partitions: arr({ topicId: uuid, partition: i32, verdict: str, loose: bool, usedEpoch: i32.tag(FIRST_OWN_TAG, '0+', -1) }),
+    settings: arr({ name: str, value: i32 }).tag(FIRST_OWN_TAG, '0+', []),
   },
   response: { ...error, brokerEpoch: i64 },
 })

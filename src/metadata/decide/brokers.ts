@@ -2,7 +2,7 @@
 // Facts: KIP-631, KIP-903, org.apache.kafka.controller.ClusterControlManager; rules 2, 3 and 4 of docs/internals/ARCHITECTURE.md.
 // Differences from Kafka: a registration reports the state of the broker's logs; a broker that has applied all metadata can register
 // unfenced; a new process with the same data directory replaces the old one without waiting for the end of its session.
-import { isQuick } from '../../config/config.ts'
+import { isQuick, type OwnSetting } from '../../config/config.ts'
 import {
   BROKER_ID_NOT_REGISTERED,
   DUPLICATE_BROKER_REGISTRATION,
@@ -14,7 +14,6 @@ import {
   UNSUPPORTED_VERSION,
 } from '../../protocol/errors.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import { agreedMinInsync } from '../image/bootstrap.ts'
 import type { BrokerImage, MetadataImage } from '../image/image.ts'
 import type { BrokerListener, InternalListener, MetadataRecord, SupportedFeature } from '../image/records.ts'
 import { supports } from '../image/release.ts'
@@ -28,6 +27,7 @@ import {
   uncleanElectionEnabled,
 } from './decision.ts'
 import { lapsesWith } from './demotions.ts'
+import { growthWith } from './growth.ts'
 import { changedPartitions } from './hosted-partitions.ts'
 import { changePartition, type PartitionEvent, type Presence, presence } from './partitions.ts'
 
@@ -62,6 +62,8 @@ export interface BrokerRegistration {
   readonly fenced: boolean
   /** All logs that the broker has. A partition without an entry has no log there, so the broker has acknowledged nothing for it. */
   readonly partitions: readonly RegisteredPartition[]
+  /** The replication settings in the broker's own configuration. */
+  readonly settings?: readonly OwnSetting[]
 }
 
 /** A process of a broker. The epoch makes sure that a replaced process cannot act for its successor. */
@@ -122,9 +124,7 @@ export function decideRegisterBroker(
     internalListener,
     shuttingDown: false,
   }
-  const isSecond = existing === undefined && image.brokers.size > 0
-  const agreed = isSecond ? agreedMinInsync(image.configs, context.config) : undefined
-  const records = [registered, ...(agreed === undefined ? [] : [agreed]), ...changes, ...lapsesWith(image, brokerId)]
+  const records = [registered, ...changes, ...growthWith(image, registration, context, changes), ...lapsesWith(image, brokerId)]
   return { records, response: { ...SUCCESS, brokerEpoch } }
 }
 

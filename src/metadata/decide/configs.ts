@@ -33,6 +33,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { isSealed } from '../../security/sealed.ts'
+import { CHOSEN } from '../image/bootstrap.ts'
 import {
   brokerResource,
   type ConfigChange,
@@ -64,7 +65,7 @@ export const BROKER_RESOURCE = 4
 export const GROUP_RESOURCE = 32
 
 type Response = ResponseOf<typeof IncrementalAlterConfigs>
-type Resource = { readonly resourceType: number; readonly resourceName: string }
+type Resource = { readonly resourceType: number; readonly resourceName: string; readonly configs: readonly { readonly name: string }[] }
 type Values = ReadonlyMap<string, string>
 type Scope = 'topic' | 'broker' | 'group'
 
@@ -273,7 +274,15 @@ function decideOne<R extends Resource>(
     return { type: 'configChanged', resource: found.resource, key, value }
   })
   const unfit = found.scope === 'broker' ? whyNotDefaults(image, context, records) : undefined
-  return unfit === undefined ? { records } : apiError(INVALID_REQUEST, unfit)
+  if (unfit !== undefined) return apiError(INVALID_REQUEST, unfit)
+  return { records: found.resource === brokerResource() ? [...records, ...noLongerChosen(image, resource)] : records }
+}
+
+/** A default that an operator names is no longer the cluster's own choice, even if its value stays the same. */
+function noLongerChosen(image: MetadataImage, { configs }: Resource): ConfigChange[] {
+  return configs
+    .filter(({ name }) => isConfigKey(name) && image.configs.get(CHOSEN)?.has(name) === true)
+    .map(({ name: key }) => ({ type: 'configChanged', resource: CHOSEN, key, value: null }))
 }
 
 function findResource(image: MetadataImage, r: Resource): { readonly resource: string; readonly scope: Scope } | ApiError {

@@ -3,6 +3,7 @@
 import { type Config, type ConfigLayers, topicValue } from '../../config/config.ts'
 import type { Random } from '../../env/env.ts'
 import { errorMessage, NONE } from '../../protocol/errors.ts'
+import { isLeftToCluster, REPLICATION_KEYS } from '../image/bootstrap.ts'
 import { brokerResource, type MetadataImage, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 
@@ -41,6 +42,14 @@ export function configLayers(image: MetadataImage, brokerId: number, topic?: str
     broker: image.configs.get(brokerResource(brokerId)),
     cluster: image.configs.get(brokerResource()),
   }
+}
+
+/** As `configLayers`, but without the replication factors that the cluster chose itself and that the node's configuration sets. */
+export function ownLayers(image: MetadataImage, { nodeId, config }: Pick<DecisionContext, 'nodeId' | 'config'>): ConfigLayers {
+  const layers = configLayers(image, nodeId)
+  const own: readonly string[] = REPLICATION_KEYS.filter(key => config.properties.has(key) && isLeftToCluster(image, key))
+  if (own.length === 0 || layers.cluster === undefined) return layers
+  return { ...layers, cluster: new Map([...layers.cluster].filter(([key]) => !own.includes(key))) }
 }
 
 /**

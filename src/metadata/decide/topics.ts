@@ -23,7 +23,8 @@ import { checkReplicas, MAX_NEW_PARTITIONS } from '../image/assignments.ts'
 import { type MetadataImage, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import { checkTopicValues } from './configs.ts'
-import { type ApiError, apiError, configLayers, type Decision, type DecisionContext, duplicatesOf } from './decision.ts'
+import { type ApiError, apiError, configLayers, type Decision, type DecisionContext, duplicatesOf, ownLayers } from './decision.ts'
+import { defaultFactorKey } from './growth.ts'
 import { newPartition, presence } from './partitions.ts'
 import { placementBrokers, placeReplicas } from './placement.ts'
 import { foldedName, topicNameError } from './topic-names.ts'
@@ -132,11 +133,16 @@ interface TopicPlan {
   readonly configs: ReadonlyMap<string, string>
 }
 
-function newTopicDefaults(image: MetadataImage, context: DecisionContext): { partitionCount: number; replicationFactor: number } {
-  const layers = configLayers(image, context.nodeId)
+interface TopicDefaults {
+  readonly partitionCount: number
+  readonly replicationFactorOf: (topic: string) => number
+}
+
+function newTopicDefaults(image: MetadataImage, context: DecisionContext): TopicDefaults {
+  const layers = ownLayers(image, context)
   return {
     partitionCount: brokerValue(context.config, layers, 'num.partitions'),
-    replicationFactor: brokerValue(context.config, layers, 'default.replication.factor'),
+    replicationFactorOf: topic => brokerValue(context.config, layers, defaultFactorKey(image, topic)),
   }
 }
 
@@ -164,12 +170,7 @@ function checkName(name: string, taken: ReadonlyMap<string, string>): ApiError |
   return apiError(INVALID_TOPIC_EXCEPTION, `Topic '${name}' collides with existing topic: ${other}`)
 }
 
-function planTopic(
-  image: MetadataImage,
-  topic: NewTopic,
-  context: DecisionContext,
-  defaults: { readonly partitionCount: number; readonly replicationFactor: number },
-): TopicPlan | ApiError {
+function planTopic(image: MetadataImage, topic: NewTopic, context: DecisionContext, defaults: TopicDefaults): TopicPlan | ApiError {
   const configs = new Map<string, string>()
   for (const { name, value } of topic.configs) {
     if (value === null) return apiError(INVALID_CONFIG, `Null value not supported for topic configs: ${name}`)
@@ -183,9 +184,9 @@ function planTopic(
 
 function placed(
   image: MetadataImage,
-  { numPartitions, replicationFactor }: NewTopic,
+  { name, numPartitions, replicationFactor }: NewTopic,
   { random }: DecisionContext,
-  defaults: { readonly partitionCount: number; readonly replicationFactor: number },
+  defaults: TopicDefaults,
 ): number[][] | ApiError {
   if (replicationFactor !== -1 && replicationFactor <= 0)
     return apiError(INVALID_REPLICATION_FACTOR, 'Replication factor must be larger than 0, or -1 to use the default value.')
@@ -194,7 +195,7 @@ function placed(
   const replicas = placeReplicas({
     brokers: placementBrokers(image),
     partitionCount: numPartitions === -1 ? defaults.partitionCount : numPartitions,
-    replicationFactor: replicationFactor === -1 ? defaults.replicationFactor : replicationFactor,
+    replicationFactor: replicationFactor === -1 ? defaults.replicationFactorOf(name) : replicationFactor,
     random,
   })
   return typeof replicas === 'string' ? apiError(INVALID_REPLICATION_FACTOR, replicas) : replicas

@@ -282,7 +282,7 @@ export class Peers {
   }
 
   #opened(peer: Peer, lane: Lane, opened: DialledPeer): void {
-    const { clusterId, nodeId, directoryId, incarnationId, formats, release } = opened
+    const { clusterId, nodeId, directoryId, incarnationId, formats, release, isBroker } = opened
     this.#refusals.forget(nameOf(peer))
     const isNewProcess = peer.incarnationId !== incarnationId
     const isRestarted = peer.incarnationId !== undefined && isNewProcess && !peer.isGone
@@ -296,7 +296,7 @@ export class Peers {
     if (isRestarted) this.#lost(peer, 'restarted')
     if (!isNewProcess && lane !== 'control') return
     for (const listener of this.#connectedListeners)
-      listener(peer.nodeId, { clusterId, nodeId, directoryId, incarnationId, formats, release })
+      listener(peer.nodeId, { clusterId, nodeId, directoryId, incarnationId, formats, release, isBroker })
   }
 
   #hungUp(peer: Peer): void {

@@ -130,6 +130,10 @@ export class DialledPeer implements RpcSender {
   get release(): string | undefined {
     return this.#theirs.release
   }
+
+  get isBroker(): boolean | undefined {
+    return this.#theirs.isBroker
+  }
   get recovery(): Recovery | undefined {
     return this.#theirs.recovery
   }

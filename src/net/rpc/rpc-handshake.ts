@@ -46,9 +46,10 @@ export interface Hellos {
  * @param o.acceptsTls  the sender is a listener that also accepts encrypted connections
  */
 export function encodeHello(identity: RpcIdentity, nonce: Uint8Array, o: { readonly acceptsTls: boolean }): Buffer {
-  const { clusterId, nodeId, directoryId, incarnationId, formats, release, recovery } = identity
+  const { clusterId, nodeId, directoryId, incarnationId, formats, release, recovery, isBroker } = identity
   const levels = [formats.level, formats.min, formats.max]
-  const later = release === undefined && recovery === undefined ? [] : [release ?? null, packRecovery(recovery)]
+  const role = isBroker === undefined ? [] : [isBroker]
+  const later = (release ?? recovery ?? isBroker) === undefined ? [] : [release ?? null, packRecovery(recovery), ...role]
   return pack(HELLO, VERSION, [clusterId, nodeId, directoryId, incarnationId, nonce, levels, o.acceptsTls, ...later])
 }
 
@@ -69,7 +70,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     throw new ProtocolError(
       `it speaks version ${version} of the internal protocol, this node version ${VERSION}: run one release everywhere`,
     )
-  const [clusterId, nodeId, directoryId, incarnationId, nonce, levels, , release] = fields
+  const [clusterId, nodeId, directoryId, incarnationId, nonce, levels, , release, , isBroker] = fields
   const recovery = readRecovery(fields[8])
   const formats = readFormats(levels)
   const texts = [clusterId, directoryId, incarnationId]
@@ -88,6 +89,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     formats,
     ...(typeof release === 'string' && release.length <= MAX_ID_LENGTH ? { release } : {}),
     ...(recovery === undefined ? {} : { recovery }),
+    ...(typeof isBroker === 'boolean' ? { isBroker } : {}),
   }
 }
 

@@ -19,6 +19,8 @@ export interface RpcIdentity {
   readonly release?: string | undefined
   /** Undefined if the node's cluster was never recovered. */
   readonly recovery?: Recovery | undefined
+  /** False for a node that is only a controller. Releases before 0.5.0 do not send it. */
+  readonly isBroker?: boolean | undefined
 }
 
 /** Versions of the formats in which nodes write data for each other (ottla.version, src/metadata/image/release.ts). */

@@ -17,7 +17,15 @@ import type { BrokerArchive, OpenArchive } from '../../broker/maintenance/archiv
 import { CompactionTask } from '../../broker/maintenance/compaction.ts'
 import { RetentionTask } from '../../broker/maintenance/retention.ts'
 import { GiveWayTask } from '../../broker/tiering/unreadable.ts'
-import { type Config, certificateUsers, isQuick, type ListenerConfig, topicConfig, topicValue } from '../../config/config.ts'
+import {
+  type Config,
+  certificateUsers,
+  isQuick,
+  type ListenerConfig,
+  ownReplicationSettings,
+  topicConfig,
+  topicValue,
+} from '../../config/config.ts'
 import { GroupCoordinator } from '../../coordinators/group/coordinator.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
@@ -402,6 +410,7 @@ async function register(
     features: [...release.features, RELEASE_FEATURE, ...featuresOf(archive)],
     internalListener: member.internalListener,
     partitions: verdicts,
+    settings: ownReplicationSettings(config),
   })
   await memory?.registered()
   await registration.serve()

@@ -1,7 +1,8 @@
 // The configuration of this broker as it is now: the values it was started with, overridden by the dynamic ones in the metadata log.
-import { brokerConfig, type Config } from '../../config/config.ts'
-import { configLayers } from '../../metadata/decide/decision.ts'
-import type { ImageChange } from '../../metadata/image/image.ts'
+import { brokerConfig, type Config, type ConfigKey } from '../../config/config.ts'
+import { ownLayers } from '../../metadata/decide/decision.ts'
+import { CHOSEN } from '../../metadata/image/bootstrap.ts'
+import { brokerResource, type ImageChange } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 
 export class DynamicConfig {
@@ -23,13 +24,19 @@ export class DynamicConfig {
     return this.#current
   }
 
+  /** True if the key is set for this broker in particular: at its start, or later. */
+  isOwn(key: ConfigKey): boolean {
+    return this.atStart.properties.has(key) || this.#publisher.image.configs.get(brokerResource(this.#nodeId))?.has(key) === true
+  }
+
   /** Call it with every change, after the image contains it. */
   applied(changes: readonly ImageChange[]): void {
-    if (changes.some(change => change.type === 'configChanged' && change.resource.startsWith('broker/'))) this.#current = this.#read()
+    const isOfBrokers = (resource: string) => resource.startsWith('broker/') || resource === CHOSEN
+    if (changes.some(change => change.type === 'configChanged' && isOfBrokers(change.resource))) this.#current = this.#read()
   }
 
   #read(): Config {
-    const { broker, cluster } = configLayers(this.#publisher.image, this.#nodeId)
+    const { broker, cluster } = ownLayers(this.#publisher.image, { nodeId: this.#nodeId, config: this.atStart })
     return broker === undefined && cluster === undefined ? this.atStart : brokerConfig(this.atStart, { broker, cluster })
   }
 }

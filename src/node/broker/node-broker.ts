@@ -25,6 +25,8 @@ import type { DiskSpace } from '../../limits/disk-space.ts'
 import { ReadMemory } from '../../limits/read-memory.ts'
 import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
 import type { Answer, ControllerOperations } from '../../metadata/controller/controller.ts'
+import { OFFSETS_FACTOR } from '../../metadata/decide/growth.ts'
+import { growsAt } from '../../metadata/image/bootstrap.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
@@ -211,8 +213,24 @@ export class NodeBroker implements Broker {
     return block
   }
 
+  /** The settings of this broker go before those of the controller, which -1 stands for. Facts: KIP-1211. */
+  #settingsOf(topic: NewTopic): Required<NewTopic> {
+    const own = (key: 'num.partitions' | 'default.replication.factor' | typeof OFFSETS_FACTOR) =>
+      this.#config.isOwn(key) ? this.config[key] : -1
+    // While the cluster grows, the controller may know of a broker that this one has not heard of yet.
+    const offsetsFactor = growsAt(this.image) === undefined ? this.config[OFFSETS_FACTOR] : own(OFFSETS_FACTOR)
+    const { name, numPartitions = -1, replicationFactor = -1, configs = [] } = topic
+    return {
+      name,
+      numPartitions: numPartitions === -1 ? own('num.partitions') : numPartitions,
+      replicationFactor: replicationFactor === -1 ? own('default.replication.factor') : replicationFactor,
+      configs,
+      ...ownTopic(name, { ...this.config, [OFFSETS_FACTOR]: offsetsFactor }),
+    }
+  }
+
   async #createTopic(topic: NewTopic): Promise<Created> {
-    const settings = { numPartitions: -1, replicationFactor: -1, configs: [], ...topic, ...ownTopic(topic.name, this.config) }
+    const settings = this.#settingsOf(topic)
     const request = {
       topics: [{ ...settings, configs: [...settings.configs], assignments: [] }],
       timeoutMs: CREATION_TIMEOUT_MS,

@@ -3,7 +3,7 @@
 //   enterCluster: a blank node finds or forms its cluster → member.ts: the metadata log and the controller.
 // A node alone needs only the first of them.
 
-import { type Config, type InternalListener, internalListener, isAlone, quorumVoters } from '../../config/config.ts'
+import { type Config, hasRole, type InternalListener, internalListener, isAlone, quorumVoters } from '../../config/config.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { VERSION } from '../../env/version.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
@@ -93,6 +93,7 @@ export async function openOthers(env: Env, { config, meta, lifetime }: MemberOpt
       formats: formats(),
       release: VERSION,
       recovery: self.recovery,
+      isBroker: hasRole(config, 'broker'),
     }),
     shutOut: by => lifetime.giveUp(shutOut(nodeId, by)),
   })

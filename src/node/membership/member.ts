@@ -202,12 +202,13 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
   const { config, diskSpace, lifetime } = o
   const { identity, incarnationId, publisher, release } = self
   const met = new Map<number, RpcIdentity>()
+  const isBroker = (id: number) => (id === identity.nodeId ? hasRole(config, 'broker') : met.get(id)?.isBroker)
   const local = new Controller(env, {
     quorum,
     publisher,
     config,
     clusterId: identity.clusterId,
-    bootstrap: bootstrapRecords(config, { voters: identity.voters.length, features: release.features }),
+    bootstrap: () => bootstrapRecords(config, { areBrokers: idsOf(identity.voters).map(isBroker), features: release.features }),
     release,
     formatsOf: id => met.get(id)?.formats,
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),

@@ -222,6 +222,7 @@ const EXAMPLES: Examples = {
       internalListener: { host: 'h', port: 10_092 },
       fenced: true,
       partitions: [{ topicId, partition: 0, verdict: 'torn', loose: true, usedEpoch: -1 }],
+      settings: [],
     },
     response: { ...fine, brokerEpoch: 99 },
   },
@@ -252,7 +253,16 @@ test('fields of a later release are skipped by an older one, and may be missing'
   const { response } = EXAMPLES.describeQuorum
   const answer = { offset: 1, response: { ...response, clocksOff: [{ nodeId: 3, offsetMs: -5000 }] } }
   expect(decodeAnswer('describeQuorum', Buffer.concat(encodeAnswer('describeQuorum', answer)))).toEqual(answer)
-  expectForEver('controller-operations-with-tags', new Map([['heartbeat request', bytes]]))
+  const registration = { ...EXAMPLES.registerBroker.request, settings: [{ name: 'min.insync.replicas', value: 3 }] }
+  const registrationBytes = Buffer.concat(encodeOperation('registerBroker', registration))
+  expect(decodeOperation(registrationBytes).request).toEqual(registration)
+  expectForEver(
+    'controller-operations-with-tags',
+    new Map([
+      ['heartbeat request', bytes],
+      ['registerBroker request', registrationBytes],
+    ]),
+  )
 })
 
 test('a registration without an internal listener is valid', () => {
