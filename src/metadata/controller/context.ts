@@ -2,6 +2,7 @@
 import type { QuorumDescription } from '../../raft/core/quorum.ts'
 import type { DecisionContext } from '../decide/decision.ts'
 import type { VoterFormats } from '../decide/features.ts'
+import type { KnownAddresses } from '../decide/voter-changes.ts'
 import type { ClockComparison } from './clocks.ts'
 import type { LimpWatch } from './limp-watch.ts'
 import type { SessionKeeper } from './session-keeper.ts'
@@ -9,7 +10,7 @@ import type { SessionKeeper } from './session-keeper.ts'
 /**
  * The controller has one such object. `sessions`, `clocks` and `limps` are new each time it becomes active, and undefined while it is not.
  */
-export interface ControllerContext extends DecisionContext {
+export interface ControllerContext extends DecisionContext, KnownAddresses {
   readonly wallTimeMs: () => number
   readonly quorum: () => QuorumDescription
   /** The formats that each voter can read. */

@@ -58,6 +58,7 @@ export interface ControllerOptions {
   readonly release?: Release
   /** The formats that another node can read, as it said when it was last connected. */
   readonly formatsOf?: (nodeId: number) => FormatRange | undefined
+  readonly addressOf?: ControllerContext['addressOf']
   /** Returns the defaults of the cluster. They are committed together with its id. */
   readonly bootstrap?: () => readonly MetadataRecord[]
   /** Checks whether the process of a broker still runs, when this controller becomes active and when a connection ends. */
@@ -126,6 +127,7 @@ export class Controller {
       random: env.random,
       wallTimeMs: () => env.clock.wallTime(),
       quorum: () => quorum.describe(),
+      addressOf: id => options.addressOf?.(id),
       formatsOfVoters: () => new Map(quorum.describe().voters.map(({ nodeId }) => [nodeId, formats(nodeId)])),
       sessions: undefined,
       clocks: undefined,
@@ -144,7 +146,7 @@ export class Controller {
     const carryOut = (): Promise<Answer<unknown>> =>
       'decide' in carriedOutBy
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
-        : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never))
+        : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never, this.#context))
     if (name === 'heartbeat')
       return carryOut().then(answer => this.#limitLease(answer as Answer<HeartbeatAnswer>, request as HeartbeatRequest))
     if (name === 'confirmMetadata') return this.#confirmed(carryOut())

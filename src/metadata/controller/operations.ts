@@ -55,7 +55,7 @@ export interface Answer<T> {
 export type Decide<Request, Response> = (image: MetadataImage, request: Request, context: ControllerContext) => Decision<Response>
 
 /** A change of the quorum's voters is no metadata record: the quorum carries it out, one at a time. */
-export type ChooseVoterChange<Request> = (image: MetadataImage, request: Request) => VoterChange | ApiError
+export type ChooseVoterChange<Request> = (image: MetadataImage, request: Request, context: ControllerContext) => VoterChange | ApiError
 
 export interface Operation<Request, Response> {
   /** Names the operation in messages between nodes. It never changes, and is never given to another operation. */

@@ -2,7 +2,8 @@
 // converts the requests to changes of the quorum's voters (src/raft/core/membership.ts), and refusals to error messages.
 // Facts: KIP-853, org.apache.kafka.raft.internals.AddVoterHandler, RemoveVoterHandler.
 // Difference from Kafka: a new voter is reached at the address with which it registered as a broker.
-// The listeners in the request are used only if there is no such address.
+// The listeners in the request are used only if there is no such address. Without them, the address that this node knows is used.
+import type { NodeAddress } from '../../config/config.ts'
 import type { AddRaftVoter } from '../../protocol/api/80-add-raft-voter.ts'
 import type { RemoveRaftVoter } from '../../protocol/api/81-remove-raft-voter.ts'
 import { DUPLICATE_VOTER, INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, REQUEST_TIMED_OUT, VOTER_NOT_FOUND } from '../../protocol/errors.ts'
@@ -14,15 +15,21 @@ import { type ApiError, apiError } from './decision.ts'
 export type AddVoterRequest = RequestOf<typeof AddRaftVoter>
 export type RemoveVoterRequest = RequestOf<typeof RemoveRaftVoter>
 
+export interface KnownAddresses {
+  /** The internal listener of a node, as the configuration or other nodes have told it. */
+  readonly addressOf: (nodeId: number) => NodeAddress | undefined
+}
+
 /** Converts a request to add a voter. The quorum decides later whether the change is possible. */
-export function additionOf(image: MetadataImage, request: AddVoterRequest): VoterChange | ApiError {
+export function additionOf(image: MetadataImage, request: AddVoterRequest, { addressOf }: KnownAddresses): VoterChange | ApiError {
   const { voterId: nodeId, voterDirectoryId: directoryId, listeners } = request
   if (isOther(image, request)) return otherCluster(image)
-  const address = image.brokers.get(nodeId)?.internalListener ?? listeners[0]
+  const address = image.brokers.get(nodeId)?.internalListener ?? listeners[0] ?? addressOf(nodeId)
   if (address === undefined)
     return apiError(
       INVALID_REQUEST,
-      `The address of node ${nodeId} for other nodes is not known: it is not a broker, and the request names no listener.`,
+      `The address of node ${nodeId} for other nodes is not known: it is not a broker, and the request names no listener. ` +
+        'Name it in controller.quorum.voters of the other controllers, and restart them one by one.',
     )
   return { type: 'add', voter: { nodeId, directoryId, address: { host: address.host, port: address.port } } }
 }

@@ -211,6 +211,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     bootstrap: () => bootstrapRecords(config, { areBrokers: idsOf(identity.voters).map(isBroker), features: release.features }),
     release,
     formatsOf: id => met.get(id)?.formats,
+    addressOf: id => others?.book.all().find(({ nodeId }) => nodeId === id),
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),
     diskSpace,
     fail: lifetime.fail,

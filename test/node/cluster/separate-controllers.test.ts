@@ -166,6 +166,21 @@ describe('brokers that join one after the other', () => {
     }))
 })
 
+test('a controller with a new disk gets its vote back', () =>
+  withVoters({ controllers: [7, 8, 9] }, async cluster => {
+    await join(cluster, [1])
+    const admin = cluster.kafka.admin()
+    const entryOf = async (list: 'voters' | 'observers') => (await admin.describeMetadataQuorum())[list].find(({ nodeId }) => nodeId === 9)
+    await admin.removeRaftVoter({ nodeId: 9, directoryId: (await entryOf('voters'))!.directoryId! })
+    cluster.kill(9)
+    const { listeners: _, ...others } = cluster.propertiesOf(9)
+    await cluster.startWith(9, { ...others, 'process.roles': 'controller' }, '/new')
+    await sleep(cluster.clientEnv.clock, 1000)
+    const directoryId = (await entryOf('observers'))!.directoryId!
+    await admin.addRaftVoter({ nodeId: 9, directoryId })
+    expect(await entryOf('voters')).toMatchObject({ directoryId })
+  }))
+
 describe('settings that the user gave', () => {
   const two = { 'default.replication.factor': '2', 'offsets.topic.replication.factor': '2' }
   const one = { 'default.replication.factor': '1', 'offsets.topic.replication.factor': '1', 'min.insync.replicas': '1' }
