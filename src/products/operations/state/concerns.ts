@@ -313,6 +313,28 @@ export const CONCERNS: readonly Row<unknown>[] = [
   }),
 
   row({
+    name: 'few-internal-replicas',
+    kind: 'settings',
+    severity: 'warning',
+    isAdvice: true,
+    when: ({ brokers, topics }) => {
+      const wanted = Math.min(WANTED_REPLICAS, brokers.length)
+      const few = topics.filter(topic => holdsState(topic) && topic.partitions.some(({ replicas }) => replicas.length < wanted))
+      return few.length === 0 ? [] : [{ few, wanted }]
+    },
+    says: ({ few, wanted }, { brokers }) => {
+      const names = few.map(({ name }) => name)
+      const fewest = Math.min(...few.flatMap(({ partitions }) => partitions.map(({ replicas }) => replicas.length)))
+      const up = brokers.filter(({ status }) => status === 'up')
+      const ids = (up.length < wanted ? brokers : up).map(({ nodeId }) => nodeId)
+      const topics = names.map(name => `-t ${shellWord(name)}`).join(' ')
+      return aboutCluster(
+        `Internal topics with only ${counted(fewest, 'replica')}, although there are ${brokers.length} brokers: ${some(names)}`,
+        `To have ${wanted}${up.length < wanted ? ', when the brokers are up' : ''}: ottla partition reassign ${topics} --brokers ${ids.join()} -r ${wanted} --execute`,
+      )
+    },
+  }),
+  row({
     name: 'few-default-replicas',
     kind: 'settings',
     severity: 'warning',
@@ -338,12 +360,20 @@ export const CONCERNS: readonly Row<unknown>[] = [
     severity: 'warning',
     isAdvice: true,
     when: ({ brokers, topics }) => {
-      const single = brokers.length < 2 ? [] : topics.filter(({ partitions }) => partitions.every(({ replicas }) => replicas.length === 1))
+      const single =
+        brokers.length < 2
+          ? []
+          : topics.filter(topic => !holdsState(topic) && topic.partitions.every(({ replicas }) => replicas.length === 1))
       return single.length === 0 ? [] : [single.map(({ name }) => name)]
     },
     says: names => aboutCluster(`Kept on one broker only, and unavailable without it: ${some(names)}`),
   }),
 ]
+
+/** True for the topics of the coordinators, and for that of a schema registry. */
+function holdsState({ name, isInternal }: Cluster['topics'][number]): boolean {
+  return isInternal || name === '_schemas'
+}
 
 function row<Found>(given: Row<Found>): Row<unknown> {
   return given

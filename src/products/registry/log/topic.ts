@@ -13,9 +13,11 @@ const MOST_REPLICAS = 3
  * @throws Error if the topic has several partitions, or would lose old records
  */
 export async function prepareTopic(admin: Admin): Promise<string> {
-  const { clusterId, brokers } = await admin.describeCluster()
-  const replicationFactor = Math.min(MOST_REPLICAS, brokers.length)
+  const { clusterId } = await admin.describeCluster()
   if (!(await exists(admin))) {
+    // A broker that is starting or down gets its replica too.
+    const { brokers } = await admin.describeCluster({ includeFencedBrokers: true })
+    const replicationFactor = Math.min(MOST_REPLICAS, brokers.length)
     const topic = { name: TOPIC, numPartitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } }
     await admin.createTopics([topic]).catch(unless(TOPIC_ALREADY_EXISTS))
   }

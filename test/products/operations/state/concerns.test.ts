@@ -27,7 +27,7 @@ test.each(Object.entries(BROKEN))('the terminal and the console both show %s, on
   expect(concerns).toMatchObject([{ name, sentence: expect.stringContaining(part) }])
   expect(terminal).toContain(`\n${concerns[0]!.sentence}\n`)
   // A topic may have one replica on purpose, and that is the default of Apache Kafka.
-  const isAdvice = name === 'single-replica' || name === 'few-default-replicas'
+  const isAdvice = ['single-replica', 'few-default-replicas', 'few-internal-replicas'].includes(name)
   expect(answer.summary.severity).toBe(isAdvice ? 'ok' : concerns[0]!.severity)
   expect(answer.summary.sentence).not.toMatch(/nothing[^;]* needs attention|^All 3 brokers are up\.$/)
 })
@@ -36,6 +36,11 @@ test.each(Object.entries(WELL))('neither shows a concern for %s', async (_, edit
   const { answer, status, terminal } = await shown(edits)
   expect([answer.concerns, status.warnings, answer.summary.severity]).toEqual([[], [], 'ok'])
   expect(terminal).toContain('\nAll replicas are in sync.\n\nTOPIC')
+})
+
+test('internal topics with too few replicas come with the command that adds replicas', async () => {
+  const { terminal } = await shown(BROKEN['few-internal-replicas']![0])
+  expect(terminal).toContain('To have 3: ottla partition reassign -t __consumer_offsets -t _schemas --brokers 1,2,3 -r 3 --execute')
 })
 
 test('harm that is being done comes before risks, dead letters and advice, whatever its kind', async () => {

@@ -56,6 +56,14 @@ export function broker(nodeId: number, own: object): Edit {
   return facts => Object.assign(facts.brokers.get(nodeId)!, own)
 }
 
+function internalTopic(name: string, replicas: readonly number[]): Edit {
+  return facts => {
+    const orders = facts.topics.get('orders')!
+    const partitions = [{ ...orders.partitions[0]!, topic: name, replicas, isr: replicas }]
+    facts.topics.set(name, { ...orders, name, topicId: name, isInternal: name.startsWith('__'), partitions, minIsr: null })
+  }
+}
+
 export function partition(number: number, own: Partial<PartitionFacts>): Edit {
   return facts => Object.assign(facts.topics.get('orders')!.partitions[number]!, own)
 }
@@ -165,6 +173,10 @@ export const BROKEN: Readonly<Record<string, readonly [readonly Edit[], string]>
   ],
   'cluster-clock': [[quorum({ voters: ALL.map(id => member(id, { agoMs: 120_000 })) })], 'is 2 min behind the clock of this machine'],
   'vote-lost': [[quorum({ observers: [member(2)] })], 'Node 2 came back with another data directory'],
+  'few-internal-replicas': [
+    [internalTopic('__consumer_offsets', [1]), internalTopic('__transaction_state', ALL), internalTopic('_schemas', [1, 2])],
+    'Internal topics with only 1 replica, although there are 3 brokers: __consumer_offsets, _schemas',
+  ],
   'few-default-replicas': [[facts => Object.assign(facts.defaultFactor!, { value: 1 })], 'New topics get 1 replica'],
   'single-replica': [[partition(0, single), partition(1, single)], 'Kept on one broker only, and unavailable without it: orders'],
   'transaction-open': [[transaction(30_000)], 'has been open for 30 s, and keeps 6 records in orders-0'],
@@ -189,6 +201,7 @@ export const WELL: Readonly<Record<string, readonly Edit[]>> = {
   'a valid certificate': [certificate('valid')],
   'clocks that differ by seconds': [quorum({ voters: ALL.map(id => member(id, { agoMs: 20_000 })) })],
   'dead letters of last month': [deadLetters(30 * 86_400_000)],
+  'internal topics with three replicas': [internalTopic('__consumer_offsets', ALL), internalTopic('_schemas', ALL)],
   'an observer': [quorum({ observers: [member(7)] })],
   'a default replication factor that is not known': [facts => Object.assign(facts, { defaultFactor: null })],
   'one broker with one replica': [
