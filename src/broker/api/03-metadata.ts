@@ -6,6 +6,7 @@
 // - controllerId: this broker, because every broker accepts requests for the controller
 // We differ from Kafka:
 // - a name that collides with another one (a_b, a.b) is answered INVALID_TOPIC_EXCEPTION, not UNKNOWN_TOPIC_OR_PARTITION for ever
+// - if all brokers are fenced, as when the last one stops, this broker lists itself. Kafka lists none
 // - this request never creates internal topics
 // - the answer contains the topics that it created (src/broker/maintenance/topic-creation.ts)
 
@@ -57,10 +58,13 @@ export const metadata = handler(Metadata, {
 
 /** Our own client, in all its releases, gives up a silent broker as soon as the others do not list it. So it gets live brokers only. */
 function brokersFor(broker: Broker, { session, connection: { listenerName } }: RequestContext): readonly BrokerEndpoint[] {
-  const live = broker.liveEndpoints(listenerName)
+  const unfenced = broker.liveEndpoints(listenerName)
+  // librdkafka forgets each broker that is not listed. After an empty list, it may never connect again.
+  const live = unfenced.length > 0 ? unfenced : broker.endpointsOf([broker.nodeId], listenerName)
   if (session.software?.name === CLIENT_SOFTWARE.clientSoftwareName || !isQuick(broker.startConfig)) return live
   // They come last, for clients that try the first broker of the list.
-  return [...live, ...broker.endpointsOf(broker.departures.justFenced(), listenerName)]
+  const fenced = broker.endpointsOf(broker.departures.justFenced(), listenerName)
+  return [...live, ...fenced.filter(({ nodeId }) => nodeId !== live[0]?.nodeId)]
 }
 
 /** A topic that is created or deleted meanwhile may be in the answer or not. */

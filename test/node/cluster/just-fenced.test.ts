@@ -1,5 +1,6 @@
 // A broker that was just fenced stays in the metadata of other clients than ours.
 import { expect, test } from 'vitest'
+import { ask } from '../../../src/broker/direct-requests.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
@@ -77,4 +78,19 @@ test('a broker that is back in time is listed once', () =>
       await cluster.until('broker 3 serves', () => cluster.node(1).image.brokers.get(3)?.fenced === false)
       expect(await listed(await connect(cluster))).toEqual([1, 2, 3])
     },
+  ))
+
+test('the last broker to stop lists itself, because librdkafka may never connect again after an empty list', () =>
+  withCluster(
+    async cluster => {
+      const { listeners: _, ...controller } = cluster.propertiesOf(2)
+      await Promise.all([cluster.startWith(2, { ...controller, 'process.roles': 'controller' }), cluster.start(1)])
+      const { broker } = cluster.node(1)
+      await cluster.stop(1)
+      // A client meets this state only in the moment before its connection is closed, so the test asks the handler.
+      expect(broker.image.brokers.get(1)!.fenced).toBe(true)
+      const no = { allowAutoTopicCreation: false, includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false }
+      expect((await ask(broker, Metadata, { topics: [], ...no })).brokers.map(({ nodeId }) => nodeId)).toEqual([1])
+    },
+    { voters: [2], brokers: [1], starts: false, properties: { timing: 'kafka' } },
   ))
