@@ -21,6 +21,9 @@ import { ChildCluster } from '../local/child-cluster.ts'
 import { print, printJson, remark } from '../output.ts'
 import { refuseUnwritable } from './result-file.ts'
 
+/** The exit code of a run that has tested nothing, as with a command. */
+const UNDECIDED = 5
+
 export interface ChaosOptions {
   readonly nodes: string
   readonly seed?: string
@@ -64,6 +67,7 @@ export async function run(options: ChaosOptions): Promise<void> {
     if (options.json) await printJson({ seed, ...record, acks: undefined, leads: undefined, acked: record.acks.length })
     else await print(`${reportLines(record).join('\n')}\n`)
     if (record.anomalies.length > 0) process.exitCode = 1
+    else if (record.undecided !== undefined) process.exitCode = UNDECIDED
     if (options.report !== undefined)
       writeFileSync(options.report, /\.html?$/i.test(options.report) ? recordingPage(recordingOf(record, played!.topic)) : picture(record))
     // Reported even if no client noticed, because the other nodes took over.

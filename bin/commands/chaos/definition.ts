@@ -24,7 +24,8 @@ means not accepted:
 Exit codes with a command: 0 the promise is kept · 1 it is broken · 2 wrong
 usage · 4 the program does not work without faults · 5 undecided
 Without a command, the exit code is 0 only if the check finds no anomaly and no
-node ended by itself.`
+node ended by itself. It is 5 if no fault was caused, or if no write was
+acknowledged after the last one.`
 
 const collect = (value: string, previous: readonly string[] = []) => [...previous, value]
 

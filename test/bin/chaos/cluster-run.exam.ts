@@ -45,6 +45,17 @@ test.each([
   }
 })
 
+test('a run against a cluster that refuses each write is undecided', { timeout: 300_000 }, async () => {
+  const broker = await startBroker(['--port', '0', '--memory', '-X', 'message.max.bytes=1'])
+  try {
+    const running = new Running(['chaos', 'run', '--against', broker.bootstrap, '--duration', '1'])
+    const [code, out] = [await running.exit, running.out]
+    expect({ code, out }).toEqual({ code: 5, out: expect.stringMatching(/^0 of \d+ records acknowledged; undecided: .*MESSAGE_TOO_LARGE/) })
+  } finally {
+    await broker.stop()
+  }
+})
+
 test('a node that ends by itself makes the run fail, even if no client noticed', { timeout: 300_000 }, async () => {
   const before = left()
   const running = new Running(['chaos', 'run', '--duration', '1', '--json'])

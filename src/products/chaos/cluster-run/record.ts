@@ -16,6 +16,8 @@ export interface RunRecord {
   readonly leads: readonly Lead[]
   /** Its `timeMs` also counts from the start of the load. */
   readonly anomalies: readonly Anomaly[]
+  /** Says why a run without anomalies has shown nothing, as a clause. */
+  readonly undecided?: string | undefined
 }
 
 /** A fault that was caused. */
@@ -75,7 +77,8 @@ export const FAULT_STATES: Readonly<Record<Fault, string>> = {
 /** Number of anomalies of each kind that the report describes. */
 const MOST_SHOWN = 3
 
-function verdict({ sent, acks, anomalies }: RunRecord): string {
+function verdict({ sent, acks, anomalies, undecided }: RunRecord): string {
+  if (undecided !== undefined) return `${acks.length} of ${sent} records acknowledged; undecided: ${undecided}`
   const found = anomalies.length === 0 ? 'no anomaly' : anomalies.length === 1 ? '1 anomaly' : `${anomalies.length} anomalies`
   return `${acks.length} of ${sent} records acknowledged; ${found}`
 }

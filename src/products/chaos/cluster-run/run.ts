@@ -7,7 +7,11 @@ import { type LoggedLead, leadsOf, longestGap, type RunRecord, type Struck } fro
 import type { ScheduledFault } from './schedule.ts'
 import type { Traces } from './traces.ts'
 import { TransactionWorkload } from './transactions.ts'
+import { untestedOf } from './untested.ts'
 import { type Clients, Workload } from './workload.ts'
+
+const EXTRA_MS = 20_000
+const POLL_MS = 200
 
 export interface RunPlan extends Pick<RunRecord, 'command' | 'nodes' | 'durationMs'> {
   readonly schedule: readonly ScheduledFault[]
@@ -52,9 +56,24 @@ export class ClusterRun {
     const struck: Omit<Struck, 'stalledMs'>[] = []
     for (const fault of schedule) struck.push(await this.#strike(fault, startedAt))
     await within(clock, Math.max(0, startedAt + durationMs - clock.wallTime()), interrupted)
+    await this.#waitForWrites(struck, startedAt)
     onProgress('reading all records')
     await this.#workload.finish()
     return this.#recordOf(struck, startedAt)
+  }
+
+  /** A short run, or one whose last fault is at its end, may have no acknowledged write yet. The load goes on for a while then. */
+  async #waitForWrites(struck: readonly Pick<Struck, 'fromMs'>[], startedAt: number): Promise<void> {
+    const { clock } = this.#env
+    let isInterrupted = false
+    void this.#plan.interrupted.then(() => (isInterrupted = true))
+    const untilMs = clock.now() + EXTRA_MS
+    while (!isInterrupted && clock.now() < untilMs && this.#untested(struck, startedAt, false) !== undefined) await sleep(clock, POLL_MS)
+  }
+
+  #untested(struck: readonly Pick<Struck, 'fromMs'>[], startedAt: number, needsFault: boolean): string | undefined {
+    const lastFaultAtMs = struck.length === 0 ? undefined : startedAt + struck.at(-1)!.fromMs
+    return untestedOf(this.#workload.recorder.events, { lastFaultAtMs, needsFault, isSteady: !this.#plan.hasTransactions })
   }
 
   async #strike(planned: ScheduledFault, startedAt: number): Promise<Omit<Struck, 'stalledMs'>> {
@@ -76,6 +95,7 @@ export class ClusterRun {
     const acks = events.flatMap(({ type, timeMs }) => (type === 'acked' ? [timeMs! - startedAt] : []))
     const anomalies = checkHistory(events, { readersFinish: true, groupsGoForward: !hasTransactions, hasGaps: () => hasTransactions })
     return {
+      undecided: anomalies.length > 0 ? undefined : this.#untested(struck, startedAt, cluster !== undefined),
       command,
       nodes,
       durationMs,

@@ -24,8 +24,10 @@ export function chaosSchedule(
   const random = new SeededRandom(seed, 'chaos')
   const schedule: ScheduledFault[] = []
   for (let atMs = FIRST_MS; ; ) {
-    const lastsMs = Math.round(random.between(...LASTS_MS))
-    if (atMs + lastsMs > o.durationMs) return schedule
+    const drawnMs = Math.round(random.between(...LASTS_MS))
+    // The first fault is cut to fit, so that a short run has one too.
+    const lastsMs = schedule.length === 0 ? Math.min(drawnMs, o.durationMs - atMs) : drawnMs
+    if (lastsMs <= 0 || atMs + lastsMs > o.durationMs) return schedule
     schedule.push({ fault: random.pick(o.faults), node: 1 + random.integer(o.nodes), atMs, lastsMs })
     atMs += lastsMs + Math.round(random.between(...REST_MS))
   }
