@@ -3,7 +3,7 @@
     pip install confluent-kafka
     ottla chaos run --in orders --out invoices -- python billing.py
 
-With the argument --repaired it commits only the orders whose invoices are stored, and passes.
+With the argument --repaired it follows the advice of that run, and passes.
 """
 
 import json
@@ -11,8 +11,9 @@ import os
 import signal
 import sys
 import threading
+from contextlib import suppress
 
-from confluent_kafka import Consumer, KafkaError, Message, Producer
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
 
 repaired: bool = "--repaired" in sys.argv
 brokers: str = os.environ["KAFKA_BROKERS"]
@@ -21,14 +22,16 @@ consumer = Consumer(
         "bootstrap.servers": brokers,
         "group.id": "billing",
         "auto.offset.reset": "earliest",
-        # The mistake: by default, an order is committed because it was read.
-        "enable.auto.commit": not repaired,
+        # The bug: by default, an order is committed because it was read.
+        # Advice: set enable.auto.offset.store=false.
+        "enable.auto.offset.store": not repaired,
     }
 )
 producer = Producer({"bootstrap.servers": brokers, "enable.idempotence": True})
 
 
 def on_delivery(error: KafkaError | None, _invoice: Message) -> None:
+    # Advice: exit if a delivery has failed,
     if error is not None:
         sys.exit(f"an invoice was not stored: {error}")
 
@@ -40,10 +43,14 @@ while not stopping.is_set():
     orders = [order for order in consumer.consume(50, 0.1) if order.error() is None]
     for order in orders:
         invoice = {"order": json.loads(order.value() or "")["id"]}
-        producer.produce("invoices", json.dumps(invoice), on_delivery=on_delivery)
+        producer.produce("invoices", json.dumps(invoice), order.key(), on_delivery=on_delivery)
     producer.poll(0)
-    if repaired and orders:
+    if repaired:
+        # Advice: After each batch, flush() until no write is left,
         producer.flush()
-        consumer.commit(asynchronous=False)
+        # Advice: and only then store the offsets
+        for order in orders:
+            with suppress(KafkaException):  # the partition has gone to another member
+                consumer.store_offsets(order)
 producer.flush()
 consumer.close()

@@ -1,7 +1,9 @@
 // The result of a chaos run of a program, in words. Pure.
 import { counted, verb } from '../../../src/index/command-line/printing.ts'
 import {
+  CHECKED,
   type ExperimentResult,
+  mainPlaceOf,
   nounOf,
   type Outcome,
   type RunResult,
@@ -47,13 +49,17 @@ export function titleOf({ name, title, round }: ExperimentResult, { repeat }: Ru
 export function findingOf(result: ExperimentResult, settings: RunSettings): string {
   const { outcome, detail, inputs, outputs, missing, twice, aborted, outOfOrder } = result
   const input = settings.in.length === 1 ? nounOf(settings.in[0]!) : { one: 'input', many: 'inputs' }
-  // The first topic has the usual results. Others are dead letters, most often.
-  const output = settings.out.length > 0 && !settings.hasCheck ? nounOf(settings.out[0]!) : { one: 'result', many: 'results' }
+  const main = settings.hasCheck ? CHECKED : mainPlaceOf(settings)
+  const output = main === CHECKED ? { one: 'result', many: 'results' } : nounOf(main)
+  // Other topics have dead letters, most often.
+  const others = Object.entries(result.outputsByTopic).filter(([topic]) => topic !== main)
+  const usual = others.reduce((rest, [, count]) => rest - count, outputs)
+  const elsewhere = others.map(([topic, count]) => `, ${count} in ${topic}`).join('')
   const have = ({ length }: readonly string[], kind = '') =>
     `${counted(length, kind + input.one, kind + input.many)} ${verb(length, 'has', 'have')}`
   const allowed = (option: string) => (result.breaksPromise ? '' : ` (allowed without ${option})`)
   const findings: Readonly<Record<Outcome, string>> = {
-    ok: `${counted(inputs, input.one, input.many)}, ${counted(outputs, output.one, output.many)}`,
+    ok: `${counted(inputs, input.one, input.many)}, ${counted(usual, output.one, output.many)}${elsewhere}`,
     lost: `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'has', 'have')} no ${output.one}`,
     twice: `${have(twice)} two ${output.many}${allowed('--exactly-once')}`,
     aborted: `${have(aborted, 'aborted ')} ${/^[aeiou]/.test(output.one) ? 'an' : 'a'} ${output.one}${allowed('--exactly-once')}`,

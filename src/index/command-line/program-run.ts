@@ -4,6 +4,7 @@ import { realNetworkEnv } from '../../env/real/network-env.ts'
 import { startCluster } from '../../products/testing/cluster.ts'
 import { openRegistry } from '../../products/testing/fixtures/test-registry.ts'
 
+export { CHECKED, mainPlaceOf } from '../../products/chaos/program-run/main-place.ts'
 export * from '../../products/chaos/program-run/result.ts'
 export { runProgram } from '../../products/chaos/program-run/run.ts'
 export type { Ending, OpenSubject, ProgramProcess, RunSettings } from '../../products/chaos/program-run/subject.ts'

@@ -20,7 +20,17 @@ const SETTINGS: RunSettings = {
 const ids = (count: number) => Array.from({ length: count }, (_, i) => String(i))
 const result = (given: Partial<ExperimentResult>): ExperimentResult => ({
   ...{ name: 'stop', title: 'it is asked to stop', round: 1, outcome: 'ok', breaksPromise: false, detail: '', durationMs: 1500 },
-  ...{ inputs: 49, outputs: 49, missing: [], twice: [], aborted: [], outOfOrder: [], output: [], brokersSaw: [] },
+  ...{
+    inputs: 49,
+    outputs: 49,
+    outputsByTopic: { invoices: 49 },
+    missing: [],
+    twice: [],
+    aborted: [],
+    outOfOrder: [],
+    output: [],
+    brokersSaw: [],
+  },
   timeline: timelineOf([]),
   ...given,
 })
@@ -33,6 +43,7 @@ const runOf = (verdict: RunResult['verdict'], ...experiments: ExperimentResult[]
 
 test.each<[Partial<ExperimentResult>, string]>([
   [{}, 'ok     it is asked to stop: 49 orders, 49 invoices'],
+  [{ outputsByTopic: { invoices: 1, trash: 48 } }, 'ok     it is asked to stop: 49 orders, 1 invoice, 48 in trash'],
   [{ outcome: 'lost', breaksPromise: true, missing: ids(36) }, 'LOST   it is asked to stop: 36 of 49 orders have no invoice'],
   [{ outcome: 'twice', twice: ids(11) }, 'twice  it is asked to stop: 11 orders have two invoices (allowed without --exactly-once)'],
   [{ outcome: 'twice', breaksPromise: true, twice: ids(1) }, 'TWICE  it is asked to stop: 1 order has two invoices'],

@@ -84,9 +84,10 @@ export interface Refused {
 }
 
 /** Writes get an error after which clients try again. Kafka has NOT_ENOUGH_REPLICAS only for acks=all. */
-export function holdWrites(stage: Stage, profile: Profile, topic?: string): Refused {
+export function holdWrites(stage: Stage, profile: Profile, part: Pick<Refusal, 'topic' | 'isOfOnePartition'> = {}): Refused {
   const errorFor = (acks: number) => (acks === ALL_REPLICAS ? NOT_ENOUGH_REPLICAS : NOT_LEADER_OR_FOLLOWER)
-  return refuseWrites(stage, profile, { topic, errorFor, text: 'the brokers refuse its writes for a moment' })
+  const who = part.isOfOnePartition ? `one partition of ${part.topic} refuses` : 'the brokers refuse'
+  return refuseWrites(stage, profile, { ...part, errorFor, text: `${who} its writes for a moment` })
 }
 
 export function refuseWrites(

@@ -24,6 +24,7 @@ import {
 } from './aiming.ts'
 import { BROKERS, CONTROLLER } from './cluster.ts'
 import { partitionOf, type Sent } from './ledger.ts'
+import { mainPlaceOf } from './main-place.ts'
 import type { Profile } from './profile.ts'
 import type { ExperimentName } from './result.ts'
 import type { Stage } from './stage.ts'
@@ -53,6 +54,7 @@ export interface Experiment {
 /** Each says why the program lacks it, or returns false. */
 const NEEDS = {
   writes: ({ writes }) => writes.length === 0 && 'it writes nothing to Kafka',
+  partitions: ({ writtenPartitionCount }) => writtenPartitionCount < 2 && 'all its writes go to one partition',
   reads: (_, settings) => settings.in.length === 0 && 'its input does not come from Kafka',
   commits: ({ commitMs }) => commitMs === undefined && 'it commits no offsets',
   group: ({ hasGroup }) => !hasGroup && 'it joins no group',
@@ -69,6 +71,11 @@ export function obstacleOf({ needs }: Experiment, profile: Profile, settings: Ru
 
 export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'kill-while-writing': { title: 'killed while its writes wait', needs: ['writes'], run: killWhileWriting },
+  'one-partition-waits': {
+    title: 'killed while one output partition waits',
+    needs: ['writes', 'partitions'],
+    run: killWhilePartitionWaits,
+  },
   'kill-before-commit': { title: 'killed between write and commit', needs: ['commits'], run: killBeforeCommit },
   'kill-before-first-commit': { title: 'killed before its first commit', needs: ['reads'], begins: 'at once', run: killBeforeFirstCommit },
   // Ottla cannot hold back effects outside Kafka. This is the moment at which they are most likely to be outstanding.
@@ -101,9 +108,26 @@ const MOMENT_MS = 500
 
 // ----------------------------------------------------------------------------------------------------------------------- the program dies
 
-/** A careful program does not commit, or accept more input, while its writes wait. It is killed after the time in which it would have. */
 async function killWhileWriting(stage: Stage, profile: Profile): Promise<undefined> {
-  const held = holdWrites(stage, profile)
+  await killWhileHeld(stage, profile, holdWrites(stage, profile))
+  if (profile.hasStages) await killWhileLastStageWrites(stage, profile)
+}
+
+/** Partitions acknowledge in any order, and a commit covers all earlier offsets. So the commit for a later input can pass one that waits. */
+async function killWhilePartitionWaits(stage: Stage, profile: Profile): Promise<undefined> {
+  const [topic, sinceMs] = [mainTopicOf(stage, profile), stage.nowMs()]
+  const held = holdWrites(stage, profile, { topic, isOfOnePartition: true })
+  // Other inputs lack their output too, for the moment until Ottla has read it. With stages, a commit of the input means nothing.
+  const waiting = () => {
+    const refused = stage.since(sinceMs, 'write').filter(write => write.topic === topic && write.answer !== undefined && !write.isDone)
+    const ids = new Set(refused.flatMap(({ records }) => records.flatMap(record => record.ids)))
+    return profile.hasStages ? [] : held.waiting().filter(({ id }) => ids.has(id))
+  }
+  await killWhileHeld(stage, profile, { ...held, waiting })
+}
+
+/** A careful program does not commit, or accept more input, while its writes wait. It is killed after the time in which it would have. */
+async function killWhileHeld(stage: Stage, profile: Profile, held: Refused): Promise<void> {
   const isAccepted = ({ place, sentMs }: Sent) => place === undefined && stage.nowMs() - sentMs > MOMENT_MS
   const hasMovedOn = () => held.waiting().some(input => stage.isCommitted(input) || isAccepted(input))
   const first = await stage.must('its next write', patienceMs(profile), () => held.senders[0] ?? (hasMovedOn() && lastCommitter(stage)))
@@ -112,14 +136,13 @@ async function killWhileWriting(stage: Stage, profile: Profile): Promise<undefin
   const passed = held.waiting().find(stage.isCommitted)
   stage.supervisor.kill((passed && lastCommitter(stage, partitionOf(passed))) ?? first)
   held.lift()
-  if (profile.hasStages) await killWhileLastStageWrites(stage, profile)
 }
 
 /** While all writes wait, a later stage of the program gets no input. A program that does not get this far is left to the verdict. */
 async function killWhileLastStageWrites(stage: Stage, profile: Profile): Promise<void> {
   const [{ flow, supervisor }, sinceMs] = [stage, stage.nowMs()]
   if (!(await stage.until('its return', patienceMs(profile), () => flow.hasOutputSince(sinceMs)))) return
-  const held = holdWrites(stage, profile, mainTopicOf(stage, profile))
+  const held = holdWrites(stage, profile, { topic: mainTopicOf(stage, profile) })
   const first = await stage.until('its next write', patienceMs(profile), () => held.senders[0])
   if (first !== undefined) await stage.until('its next commit', commitWaitMs(profile), () => isGone(first))
   if (first !== undefined) supervisor.kill(first)
@@ -128,7 +151,7 @@ async function killWhileLastStageWrites(stage: Stage, profile: Profile): Promise
 
 /** The topic of its usual results. */
 function mainTopicOf({ settings }: Stage, { writes }: Profile): string {
-  return writes.find(name => settings.out.includes(name)) ?? writes[0]!
+  return writes.find(name => name === mainPlaceOf(settings)) ?? writes.find(name => settings.out.includes(name)) ?? writes[0]!
 }
 
 function lastCommitter(stage: Stage, partition?: string): Supervised | undefined {
@@ -252,7 +275,7 @@ async function loseAnswers(stage: Stage, profile: Profile): Promise<undefined> {
     })
     return true
   }
-  const best = ({ subject }: Caught) => stage.settings.out.includes(subject)
+  const best = ({ subject }: Caught) => subject === mainTopicOf(stage, profile)
   const isStored = () => stage.since(0, 'write').some(({ isDone, answer }) => isDone && answer === undefined)
   if (profile.writesGetAnswers)
     await strikeAt(stage, profile, { what: 'its next write', step: 'after write', only: isStored, best, strike })
@@ -311,7 +334,7 @@ async function killLeaderWithRecord(stage: Stage, profile: Profile): Promise<und
     void stage.cluster.partition([node], [...BROKERS.filter(other => other !== node), CONTROLLER])
     return false
   }
-  const best = ({ subject }: Caught) => stage.settings.out.includes(subject)
+  const best = ({ subject }: Caught) => subject === mainTopicOf(stage, profile)
   const only = ({ node, subject }: Caught) => leadsWrite(stage, node, subject)
   const caught = await strikeAt(stage, profile, { what: 'its next write', step: 'before write', only, best, strike })
   await stage.wait('more writes to the leader', MOMENT_MS)
@@ -407,12 +430,13 @@ async function pauseBeyondSession(stage: Stage, profile: Profile): Promise<strin
   const before = [...flow.ledger.inputs]
   await stage.must('the end of its session', BROKERS_MS, () => !view.groups().some(group => sessions.isIn(group, sender)))
   stage.log.note({ type: 'fault', kind: 'rebalance', text: sentenceOf('expel', nameOf(stage, sender)), untilMs: stage.nowMs() })
-  if (stage.settings.copies > 1)
-    await stage.until('the other copies', TAKEOVER_MS + 2 * profile.latencyMs, () => before.every(stage.isCommitted))
+  const { copies, exactlyOnce } = stage.settings
+  const limitMs = TAKEOVER_MS + 2 * profile.latencyMs
+  const isTakenOver = copies > 1 && (await stage.until('the other copies', limitMs, () => before.every(stage.isCommitted)))
   await stage.wait('the end of the pause', 2 * MOMENT_MS)
   supervisor.signal(sender, 'resume')
   // Until it learns of its end, it works on with partitions that are no longer its own. A process that never joins again is judged too.
   await stage.until('its return to the group', TAKEOVER_MS + profile.startMs, () => hasJoined(stage, sender.copy))
-  const { copies, exactlyOnce } = stage.settings
-  return copies === 1 && exactlyOnce ? 'no other copy took over meanwhile; --copies 2 tests that too' : undefined
+  if (isTakenOver || !exactlyOnce) return undefined
+  return copies === 1 ? 'no other copy took over meanwhile; --copies 2 tests that too' : 'no other copy committed its records meanwhile'
 }

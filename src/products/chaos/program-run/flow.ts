@@ -3,7 +3,8 @@
 import { type Clock, sleep } from '../../../env/env.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import { PARTITIONS } from './cluster.ts'
-import { type Expectations, kindOf, type Ledger, ledgerOf, partitionOf, type Sent } from './ledger.ts'
+import { type Expectations, hasOutputIn, isDeadLetter, kindOf, type Ledger, ledgerOf, partitionOf, type Sent } from './ledger.ts'
+import { mainPlaceOf } from './main-place.ts'
 import type { Input, RunSettings, Traffic } from './subject.ts'
 
 const INPUT_EVERY_MS = 40
@@ -48,7 +49,7 @@ export class Flow {
   /** The times at which the writes of all inputs began. With `--feed`, only of those that the program has accepted. */
   readonly begun: number[] = []
   window: number | undefined
-  /** True: only lines that are known to give an output are sent. */
+  /** True: only lines that are known to give an output are sent; if some reach the main place, only these. */
   isProbing = false
   /**
    * While it is set, the program always has inputs in its hands. Bursts fill the window, for a program that is quick. Then single inputs
@@ -82,9 +83,10 @@ export class Flow {
     return this.#lanes.some(({ place, pending }) => place !== undefined && pending.some(sinceMs => this.#o.nowMs() - sinceMs > OVERDUE_MS))
   }
 
-  /** True if an input of each partition has come out. */
+  /** True if an input of each partition has come out, and not as a dead letter. */
   get isThrough(): boolean {
-    return this.#lanes.every(({ sent }) => sent.some(({ id }) => this.seen.has(id)))
+    const isOut = (input: Sent) => this.seen.has(input.id) && !isDeadLetter(input, this.ledger, this.#o.expectations)
+    return this.#lanes.every(({ sent }) => sent.some(isOut))
   }
 
   /** True if an input from after this time has come out. */
@@ -114,7 +116,7 @@ export class Flow {
   }
 
   async #send(): Promise<void> {
-    const { clock, nowMs } = this.#o
+    const { clock, nowMs, settings } = this.#o
     for (let turn = 0; !this.#isClosed; turn++) {
       const lane = this.#lanes[turn % this.#lanes.length]!
       if (
@@ -124,7 +126,7 @@ export class Flow {
         if (lane.place === undefined) await this.#write(lane)
         else for (let left = this.rush && !this.#isBehind(lane) ? RUSH : 1; left > 0; left--) this.#watch(this.#write(lane))
       }
-      await sleep(clock, INPUT_EVERY_MS)
+      await sleep(clock, settings.inputEveryMs ?? INPUT_EVERY_MS)
     }
   }
 
@@ -153,20 +155,24 @@ export class Flow {
     }
   }
 
-  /** With a filter, at least each second input gives an output. */
+  /** With a filter, at least each second input gives an output, in the main place if a line does. */
   #nextLine({ place }: Lane): number {
     const { settings, expectations } = this.#o
     // A feed that is refused has not used its line.
     const turn = place === undefined ? this.count : (this.#turns.get(place.topic) ?? 0)
     this.#turns.set(place?.topic, turn + 1)
     const all = Array.from({ length: settings.lineCount }, (_, line) => line)
+    const main = mainPlaceOf(settings)
     if (expectations === undefined) {
-      const proven = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
+      const seen = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
+      const proven = preferring(seen, input => hasOutputIn(main, input, this.ledger))
       return proven[turn % proven.length]?.line ?? turn % all.length
     }
-    const known = all.filter(line => expectations.has(kindOf({ line, place })))
-    const giving = known.filter(line => expectations.get(kindOf({ line, place }))!.total > 0)
-    const lines = this.isProbing || turn % 2 === 0 ? giving : known
+    const expectedOf = (line: number) => expectations.get(kindOf({ line, place }))
+    const known = all.filter(expectedOf)
+    const giving = known.filter(line => expectedOf(line)!.total > 0)
+    const best = preferring(giving, line => expectedOf(line)!.byTopic.has(main))
+    const lines = this.isProbing || turn % 2 === 0 ? best : known
     return lines[Math.floor(turn / 2) % lines.length] ?? 0
   }
 
@@ -194,4 +200,9 @@ export class Flow {
       if (!this.#isClosed) this.failure ??= error
     })
   }
+}
+
+/** The items that are good; all if none is. */
+function preferring<T>(items: readonly T[], isGood: (item: T) => boolean): readonly T[] {
+  return items.some(isGood) ? items.filter(isGood) : items
 }

@@ -1,4 +1,5 @@
 // Counts the outputs of each input, and compares them with those that its line of the sample gave without faults.
+import { CHECKED } from './main-place.ts'
 import type { Findings } from './result.ts'
 import type { Input, Output } from './subject.ts'
 
@@ -61,14 +62,28 @@ export function learnExpectations(inputs: readonly Sent[], { byId }: Ledger): Ex
   return expectations
 }
 
-/** An output in a topic that the line does not usually reach is a dead letter, and counts as handled. */
-export function isHandled(input: Sent, { byId }: Ledger, expectations: Expectations): boolean {
+/** A dead letter counts as handled. */
+export function isHandled(input: Sent, ledger: Ledger, expectations: Expectations): boolean {
+  return hasUsualOutputs(input, ledger, expectations) || isDeadLetter(input, ledger, expectations)
+}
+
+/** True if the input lacks its usual outputs, and has one in a topic that its line does not usually reach. */
+export function isDeadLetter(input: Sent, ledger: Ledger, expectations: Expectations | undefined): boolean {
+  const usual = expectations?.get(kindOf(input))?.byTopic
+  const isUnusual = (output: Output) => usual?.has(placeOf(output)) === false
+  return (ledger.byId.get(input.id) ?? []).some(isUnusual) && !hasUsualOutputs(input, ledger, expectations!)
+}
+
+function hasUsualOutputs(input: Sent, { byId }: Ledger, expectations: Expectations): boolean {
   const expected = expectations.get(kindOf(input))
   if (expected === undefined) return true
-  const outputs = byId.get(input.id) ?? []
-  const counts = countsByTopic(outputs)
-  if ([...counts.keys()].some(topic => !expected.byTopic.has(topic))) return true
-  return outputs.length >= expected.total && [...expected.byTopic].every(([topic, { least }]) => (counts.get(topic) ?? 0) >= least)
+  const counts = countsByTopic(byId.get(input.id) ?? [])
+  const total = [...expected.byTopic.keys()].reduce((sum, topic) => sum + (counts.get(topic) ?? 0), 0)
+  return total >= expected.total && [...expected.byTopic].every(([topic, { least }]) => (counts.get(topic) ?? 0) >= least)
+}
+
+export function hasOutputIn(place: string, { id }: Sent, { byId }: Ledger): boolean {
+  return byId.get(id)?.some(output => placeOf(output) === place) ?? false
 }
 
 /** @param judged  inputs that are not aborted */
@@ -86,6 +101,7 @@ export function findingsOf(
   return {
     inputs: judged.length,
     outputs: judged.reduce((sum, input) => sum + outputsOf(input).length, 0),
+    outputsByTopic: Object.fromEntries(countsByTopic(judged.flatMap(outputsOf))),
     missing: ids(judged.filter(input => !isHandled(input, ledger, o.expectations))),
     twice: ids(judged.filter(isTwice)),
     aborted: ids(ledger.inputs.filter(input => input.isAborted && outputsOf(input).length > 0)),
@@ -94,28 +110,46 @@ export function findingsOf(
 }
 
 /**
- * Finds the inputs whose first output stands behind that of a later input of their partition. Outputs in different partitions have no
- * order, so an input with outputs in several partitions of a topic is left out.
+ * Finds the inputs whose first output stands behind that of a later input of their partition.
  * @returns the id of that later input, by the id of each
  */
-export function overtaken(judged: readonly Sent[], { outputs, byId }: Ledger): Map<string, string> {
-  const ranked = new Map(judged.map((input, rank) => [input.id, { input, rank }]))
-  const newest = new Map<string, { readonly input: Sent; readonly rank: number }>()
+export function overtaken(judged: readonly Sent[], ledger: Ledger): Map<string, string> {
   const found = new Map<string, string>()
-  for (const output of outputs) {
-    const own = ranked.get(output.id)
-    const inTopic = byId.get(output.id)!.filter(({ place }) => place?.topic === output.place?.topic)
-    if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) continue
-    const way = `${partitionOf(own.input)} ${partitionOf(output)}`
-    const before = newest.get(way)
-    if (before !== undefined && before.rank > own.rank) found.set(output.id, before.input.id)
-    else newest.set(way, own)
+  for (const sequence of sequencesOf(judged, ledger)) {
+    let newest = sequence[0]!
+    for (const each of sequence) {
+      if (each.rank < newest.rank) found.set(each.id, newest.id)
+      else newest = each
+    }
   }
   return found
 }
 
-function countsByTopic(outputs: readonly Output[]): Map<string, number> {
-  return new Map([...grouped(outputs, ({ place }) => place?.topic ?? '')].map(([topic, { length }]) => [topic, length]))
+/** False if no two inputs of a partition have outputs whose order could be wrong. */
+export function hasOrder(judged: readonly Sent[], ledger: Ledger): boolean {
+  return sequencesOf(judged, ledger).some(({ length }) => length > 1)
+}
+
+/**
+ * For each pair of an input and an output partition, the inputs in the order of their first outputs, each with its rank in the input.
+ * Outputs in different partitions have no order, so an input with outputs in several partitions of a topic is left out.
+ */
+function sequencesOf(judged: readonly Sent[], { outputs, byId }: Ledger): { readonly id: string; readonly rank: number }[][] {
+  const ranked = new Map(judged.map((input, rank) => [input.id, { input, rank }]))
+  const firsts = outputs.flatMap(output => {
+    const own = ranked.get(output.id)
+    const inTopic = byId.get(output.id)!.filter(({ place }) => place?.topic === output.place?.topic)
+    if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) return []
+    return [{ id: output.id, rank: own.rank, way: `${partitionOf(own.input)} ${partitionOf(output)}` }]
+  })
+  return [...grouped(firsts, ({ way }) => way).values()]
+}
+
+const placeOf = ({ place }: Output): string => place?.topic ?? CHECKED
+
+/** The outputs of `--check` count under `CHECKED`. */
+export function countsByTopic(outputs: readonly Output[]): Map<string, number> {
+  return new Map([...grouped(outputs, placeOf)].map(([topic, { length }]) => [topic, length]))
 }
 
 export function grouped<T>(items: Iterable<T>, keyOf: (item: T) => string): Map<string, T[]> {

@@ -10,6 +10,8 @@ export interface Profile extends Pace {
   readonly window: number | undefined
   /** The topics that it writes, the one with most records first. */
   readonly writes: readonly string[]
+  /** Number of partitions that it writes, in all topics together. */
+  readonly writtenPartitionCount: number
   /** False if all its writes have acks=0. */
   readonly writesGetAnswers: boolean
   readonly hasGroup: boolean
@@ -36,6 +38,7 @@ export function habitsOf(events: readonly LogEvent[]): Omit<Profile, 'expectatio
     commitMs: commitMsOf(events),
     commitSpan: Math.max(0, ...[...grouped(eventsOf(events, 'commit'), place => partitionOf({ place })).values()].map(spanOf)),
     writes: byTopic.map(([topic]) => topic),
+    writtenPartitionCount: grouped(writes, place => partitionOf({ place })).size,
     writesGetAnswers: writes.some(({ acks }) => acks !== 0),
     hasGroup: eventsOf(events, 'member').some(({ change }) => change === 'join'),
     isStreams: writes.some(({ client }) => isOfStreams(client)),

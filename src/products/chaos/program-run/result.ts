@@ -6,6 +6,7 @@ import type { RecordStory } from '../story/story.ts'
 
 export const EXPERIMENT_NAMES = [
   'kill-while-writing',
+  'one-partition-waits',
   'kill-before-commit',
   'kill-before-first-commit',
   'kill-after-commit',
@@ -52,6 +53,8 @@ export interface Findings {
   readonly inputs: number
   /** Number of their outputs. */
   readonly outputs: number
+  /** These outputs by topic; those of `--check` under ''. */
+  readonly outputsByTopic: Readonly<Record<string, number>>
   /** Ids of inputs that lack an output. They are lost only if the outcome says so. */
   readonly missing: readonly string[]
   /** Ids of inputs with more outputs than without faults. */

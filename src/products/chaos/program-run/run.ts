@@ -31,7 +31,7 @@ const OUTPUT_LINES = 20
 const RETRIES = 2
 /** Time from SIGTERM to SIGKILL at the end of an experiment. */
 const GRACE_MS = 10_000
-const NO_FINDINGS: Findings = { inputs: 0, outputs: 0, missing: [], twice: [], aborted: [], outOfOrder: [] }
+const NO_FINDINGS: Findings = { inputs: 0, outputs: 0, outputsByTopic: {}, missing: [], twice: [], aborted: [], outOfOrder: [] }
 /** The outcomes that the program's output and its requests help to explain. */
 const UNEXPLAINED: readonly Outcome[] = ['does-not-work', 'undecided', 'stuck', 'does-not-come-back']
 const HARMS: Partial<Record<Outcome, HarmKind>> = {
@@ -172,5 +172,5 @@ function storyFor({ log, flow: { ledger }, settings }: Stage, { outcome, finding
   const records = ledger.inputs
     .filter(({ id }) => ids.has(id))
     .map(({ id, place, sentMs }) => ({ id, place, writtenAtMs: sentMs, overtakenBy: overtakers?.get(id) }))
-  return storyOf(log.events, { kind, outputs: settings.out, records })
+  return storyOf(log.events, { kind, outputs: settings.out, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })
 }

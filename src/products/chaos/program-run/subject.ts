@@ -20,6 +20,8 @@ export interface RunSettings {
   readonly port?: number | undefined
   /** Configuration keys of the brokers. */
   readonly config?: Readonly<Record<string, string>> | undefined
+  /** Time between two inputs. Only tests of long waits set it, because their cost grows with the number of inputs. */
+  readonly inputEveryMs?: number | undefined
   readonly exactlyOnce: boolean
   readonly ordered: boolean
   /** Undefined: all experiments. The run without faults always comes first. */

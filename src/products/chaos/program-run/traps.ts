@@ -5,8 +5,8 @@ import type { Produce } from '../../../protocol/api/00-produce.ts'
 import type { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import type { RequestOf } from '../../../protocol/schema.ts'
 import { answerWithError, serve } from '../../testing/requests/error-answer.ts'
-import { type Body, topicsOf } from '../../testing/requests/subject.ts'
-import { type RequestListener, watchRequests } from '../aims/requests.ts'
+import type { Body } from '../../testing/requests/subject.ts'
+import { type RequestListener, topicName, watchRequests } from '../aims/requests.ts'
 import type { Step } from '../aims/steps.ts'
 import { copyOf } from './cluster.ts'
 import type { DeadSessions } from './dead-sessions.ts'
@@ -29,6 +29,8 @@ export type Trap = (caught: Caught) => boolean
 export interface Refusal {
   /** Undefined: all topics. */
   readonly topic?: string | undefined
+  /** True: only one partition of `topic`, the first that the program writes to. The others take their writes. */
+  readonly isOfOnePartition?: true
   /** Time by which the error is late. Requests behind it are served meanwhile. */
   readonly lateMs?: number
   /** @returns Kafka's code of the error */
@@ -48,6 +50,8 @@ export class Traps {
   readonly #o: TrapsOptions
   /** A connection belongs to the process that has sent its first request. */
   readonly #senders = new WeakMap<object, Supervised>()
+  /** The partition that a refusal with `isOfOnePartition` has chosen. */
+  readonly #partitions = new WeakMap<Refusal, number>()
 
   constructor(o: TrapsOptions) {
     this.#o = o
@@ -90,11 +94,14 @@ export class Traps {
     const { topic, lateMs } = refusal
     const nameOf = (topicId: string) => broker.image.topicsById.get(topicId)?.name
     const asked = { handler, broker, body: request as Body, context, nameOf, fetched: [] }
-    if (topic !== undefined && !topicsOf(asked.body, nameOf).includes(topic)) return serve(asked)
-    const answer = answerWithError(asked, refusal.errorFor((request as RequestOf<typeof Produce>).acks, sender), {
-      topic,
-      partition: undefined,
-    })
+    const { acks, topicData } = request as RequestOf<typeof Produce>
+    const written = topicData
+      .filter(reference => topic === undefined || topicName(broker, reference) === topic)
+      .flatMap(({ partitionData }) => partitionData.map(({ index }) => index))
+    const partition = refusal.isOfOnePartition && (this.#partitions.get(refusal) ?? written[0])
+    if (!written.some(index => index === (partition ?? index))) return serve(asked)
+    if (partition !== undefined) this.#partitions.set(refusal, partition)
+    const answer = answerWithError(asked, refusal.errorFor(acks, sender), { topic, partition })
     return lateMs === undefined ? answer : sleep(broker.env.clock, lateMs).then(() => answer)
   }
 }

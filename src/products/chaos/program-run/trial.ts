@@ -4,7 +4,8 @@ import { commitWaitMs, patienceMs } from './aiming.ts'
 import { begin, crashLoopOf } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
 import { decide } from './facts.ts'
-import { partitionOf } from './ledger.ts'
+import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './ledger.ts'
+import { CHECKED, countsText, emptyPlacesOf, mainPlaceOf, placeName } from './main-place.ts'
 import { commitMsOf, habitsOf, type Profile } from './profile.ts'
 import { type Stage, Undecided } from './stage.ts'
 import { type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
@@ -28,12 +29,9 @@ export async function tryWithoutFaults(stage: Stage): Promise<{ readonly decisio
   const [startMs, beganMs] = [nowMs() - startedMs, nowMs()]
   // Each line is sent twice, which shows whether its outputs depend on the line alone.
   const count = Math.max(INPUTS, 2 * settings.lineCount * Math.max(1, settings.in.length))
-  const liftedMs = (await stage.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
+  const sampledMs = (await stage.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
+  const liftedMs = Math.max(sampledMs, await firstResults(stage, { startMs, beganMs }))
   flow.isProbing = true
-  await stage.until('its first output', FIRST_COMMIT_MS + startMs, () => flow.seen.size > 0 || crashLoopOf(stage))
-  const where = [...settings.out, ...(settings.hasCheck ? ['the output of --check'] : [])].join(' or ')
-  if (flow.seen.size === 0)
-    throw new DoesNotWork(crashLoopOf(stage) ?? `no id of an input has appeared in ${where} within ${duration(nowMs() - beganMs)}`)
 
   const latencyMs = () => flow.ledger.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
   const question = { liftedMs, expectations: undefined, pace: () => ({ startMs, latencyMs: latencyMs(), commitMs: undefined }) }
@@ -44,8 +42,29 @@ export async function tryWithoutFaults(stage: Stage): Promise<{ readonly decisio
   const hasAll = () => settings.out.every(topic => flow.ledger.outputs.some(({ place }) => place?.topic === topic))
   await stage.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
   const decision = checkWorks(await decide(stage, question))
-  const { expectations } = decision
+  const { expectations, judged } = decision
+  if (settings.ordered && !hasOrder(judged, flow.ledger))
+    throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
   return { decision, profile: { ...habitsOf(log.events), startMs, latencyMs: latencyMs(), expectations, window: flow.window } }
+}
+
+/**
+ * Waits for a result in each place that must have one.
+ * @returns the time at which the input was written that the last of these results belongs to
+ * @throws DoesNotWork
+ */
+async function firstResults(stage: Stage, { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number }): Promise<number> {
+  const { flow, settings, nowMs } = stage
+  const counts = () => countsByTopic(flow.ledger.outputs)
+  const empty = () => emptyPlacesOf(settings, counts())
+  await stage.until('its first result', FIRST_COMMIT_MS + startMs, () => empty().length === 0 || crashLoopOf(stage))
+  const firstMs = (place: string) => flow.ledger.inputs.find(input => hasOutputIn(place, input, flow.ledger))?.sentMs ?? 0
+  if (empty().length === 0) return Math.max(firstMs(mainPlaceOf(settings)), firstMs(CHECKED))
+  const places = flow.seen.size === 0 ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : [])] : empty()
+  const none = `no id of an input has appeared in ${places.map(placeName).join(' or ')} within ${duration(nowMs() - beganMs)}`
+  if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(stage) ?? none)
+  const advice = 'If it takes only its error path, give it input that it accepts with --sample. Name the usual topic first in --out'
+  throw new DoesNotWork(`${none}: there are ${countsText(settings, counts())}. ${advice}`)
 }
 
 function checkWorks(decision: Decision): Decision {

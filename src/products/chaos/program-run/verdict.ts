@@ -2,13 +2,27 @@
 //
 // Input goes on all the time. A *later input* is one that was written after the faults were lifted. The inputs of a partition that stand
 // before its first later input with an output are judged; the others may still be on their way, in a batch for example.
+// A later input that becomes a dead letter has not come out, and some later input must reach the main place (main-place.ts). Otherwise a
+// program would pass that takes its error path for ever.
 // An input is lost only if all this holds:
 // - a later input of each partition has come out
 // - the program has committed past it, if it commits at all. Otherwise its next start would read it again
 // - no judged input has got an output for a quiet time, and an input from after that time has come out. So a busy machine, on which the
 //   program stands still, makes the wait longer
 import { duration, some } from '../../../util/words.ts'
-import { type Expectations, findingsOf, grouped, kindOf, type Ledger, learnExpectations, partitionOf, type Sent } from './ledger.ts'
+import {
+  type Expectations,
+  findingsOf,
+  grouped,
+  hasOutputIn,
+  isDeadLetter,
+  kindOf,
+  type Ledger,
+  learnExpectations,
+  partitionOf,
+  type Sent,
+} from './ledger.ts'
+import { placeName } from './main-place.ts'
 import type { ExperimentResult, Findings, Outcome, Verdict } from './result.ts'
 import type { RunSettings } from './subject.ts'
 
@@ -47,6 +61,8 @@ export interface Facts {
   readonly liftedMs: number
   /** The partitions of the input, as `partitionOf` names them. */
   readonly partitions: readonly string[]
+  /** See `mainPlaceOf`. */
+  readonly mainPlace: string
   readonly ledger: Ledger
   /** Undefined without faults: they are learned from the ledger. */
   readonly expectations: Expectations | undefined
@@ -101,15 +117,25 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   if (open.length > 0) {
     // Later inputs of the other partitions are no progress: they go on for ever.
     const awaited = ledger.inputs.filter(input => input.sentMs <= liftedMs || open.includes(partitionOf(input)))
-    const progressMs = newestMs(awaited, 'firstMs', facts)
+    const dead = new Set(awaited.filter(input => input.sentMs > liftedMs && isDeadLetter(input, ledger, facts.expectations)))
+    const progressMs = newestMs(
+      awaited.filter(input => !dead.has(input)),
+      'firstMs',
+      facts,
+    )
     const where = open[0] === '' ? '' : ` of ${some(open)}`
     if (absence !== undefined) return waiting(`a later input${where}`, progressMs, 'does-not-come-back', absence.text)
-    return waiting(`a later input${where}`, progressMs, 'stuck', `no input${where} has come out for ${duration(nowMs - progressMs)}`)
+    const detail = `no input${where} has come out for ${duration(nowMs - progressMs)}${dead.size > 0 ? ', except as a dead letter' : ''}`
+    return waiting(`a later input${where}`, progressMs, 'stuck', detail)
   }
   if (absence !== undefined) return waiting('all copies', absence.sinceMs, 'does-not-come-back', absence.text)
 
   const missingIds = new Set(findings.missing)
   const missing = judged.filter(({ id }) => missingIds.has(id))
+  if (missing.length === 0 && lacksLaterResult(facts, expectations)) {
+    const [place, sinceMs] = [placeName(facts.mainPlace), Math.max(newestMs(judged, 'firstMs', facts), throughMs(facts))]
+    return waiting(`a later input in ${place}`, sinceMs, 'stuck', `inputs come out, but for ${duration(nowMs - sinceMs)} none in ${place}`)
+  }
   const quietSinceMs = Math.max(newestMs(judged, 'lastMs', facts), throughMs(facts))
   const quietUntilMs = quietSinceMs + quietMs(facts, { missing, judged, expectations })
   if (missing.length === 0) return nowMs < quietUntilMs ? waiting('a quiet time', nowMs, 'undecided') : decided(worstOf(findings, promised))
@@ -133,8 +159,13 @@ function throughMs(facts: Facts): number {
   return Math.max(...[...grouped(later, partitionOf).values()].map(firstMs))
 }
 
-function isLater({ id, sentMs, isAborted }: Sent, { liftedMs, seen }: Facts): boolean {
-  return !isAborted && sentMs > liftedMs && seen.has(id)
+function isLater(input: Sent, { liftedMs, seen, ledger, expectations }: Facts): boolean {
+  return !input.isAborted && input.sentMs > liftedMs && seen.has(input.id) && !isDeadLetter(input, ledger, expectations)
+}
+
+function lacksLaterResult({ ledger, liftedMs, mainPlace }: Facts, expectations: Expectations): boolean {
+  const isExpected = [...expectations.values()].some(({ byTopic }) => byTopic.has(mainPlace))
+  return isExpected && !ledger.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(mainPlace, input, ledger))
 }
 
 /** `open`: the partitions of which no later input has come out. */

@@ -1,4 +1,6 @@
 // The remedy for each cause and hint, in the words of each client. `any` is for all other clients.
+// A text that no program in examples/chaos follows says only what is certain: a rule, or a setting that the client's source has.
+// `any` must hold for a client that lacks a feature, or has another name for a setting.
 
 import type { CauseName } from './causes.ts'
 import type { ClientName } from './clients.ts'
@@ -23,7 +25,7 @@ export function adviceSentence({ client, text }: Advice): string {
 }
 
 export const ALL_ACKS: Remedy = {
-  any: 'set acks=all',
+  any: 'let the producer wait for all in-sync replicas, which most clients call acks=all',
   librdkafka: 'set acks=all',
   Java: 'set acks=all',
   'Spring Kafka': 'set spring.kafka.producer.acks=all',
@@ -36,31 +38,33 @@ export const ALL_ACKS: Remedy = {
   'kafka-go': 'give the Writer RequiredAcks: kafka.RequireAll; its default is RequireNone',
 }
 
+const DROP_DUPLICATES = 'readers must drop duplicates by their id'
+
 export const IDEMPOTENCE: Remedy = {
-  any: "turn the producer's idempotence on",
-  librdkafka: 'set enable.idempotence=true; it is off by default',
+  any: `use an idempotent producer if the client has one. Otherwise ${DROP_DUPLICATES}`,
+  librdkafka: 'set enable.idempotence=true and acks=all; idempotence is off by default',
   Java: 'set enable.idempotence=true and acks=all',
-  'Kafka Streams': 'set producer.enable.idempotence=true',
-  kafkajs: 'use producer({ idempotent: true, maxInFlightRequests: 1 })',
-  aiokafka: 'give the producer enable_idempotence=True',
-  'kafka-python': 'give the producer enable_idempotence=True',
-  'franz-go': 'leave kgo.DisableIdempotentWrite() out',
+  'Kafka Streams': 'set producer.enable.idempotence=true and producer.acks=all',
+  kafkajs: 'use producer({ idempotent: true, maxInFlightRequests: 1 }), and leave acks out of send()',
+  aiokafka: "give the producer enable_idempotence=True and acks='all'",
+  'kafka-python': "give the producer enable_idempotence=True and acks='all', which needs version 2.2 or later",
+  'franz-go': 'leave kgo.DisableIdempotentWrite() and kgo.RequiredAcks out',
   sarama: 'set Producer.Idempotent = true, Producer.RequiredAcks = sarama.WaitForAll and Net.MaxOpenRequests = 1',
-  'kafka-go': 'its Writer has no idempotence, so readers must drop doubles by their id',
+  'kafka-go': `its Writer has no idempotence, so ${DROP_DUPLICATES}`,
 }
 
 export const READ_COMMITTED: Remedy = {
-  any: 'set isolation.level=read_committed',
+  any: 'read only committed records, which most clients call isolation.level=read_committed',
   librdkafka: 'set isolation.level=read_committed',
   Java: 'set isolation.level=read_committed',
   'Spring Kafka': 'set spring.kafka.consumer.isolation-level=read_committed',
   'Kafka Streams': 'set consumer.isolation.level=read_committed, or processing.guarantee=exactly_once_v2',
   kafkajs: 'leave readUncommitted out',
   aiokafka: "give the consumer isolation_level='read_committed'",
-  'kafka-python': "give the consumer isolation_level='read_committed'",
+  'kafka-python': "give the consumer isolation_level='read_committed', which needs version 2.2 or later",
   'franz-go': 'use kgo.FetchIsolationLevel(kgo.ReadCommitted())',
   sarama: 'set Consumer.IsolationLevel = sarama.ReadCommitted',
-  'kafka-go': 'give the Reader IsolationLevel: kafka.ReadCommitted, and test again: it may still return aborted records',
+  'kafka-go': 'its Reader returns aborted records at each IsolationLevel, so read this topic with another client',
 }
 
 export const CLOSE_AT_STOP: Remedy = {
@@ -81,37 +85,58 @@ export const SAME_PARTITIONER: Remedy = {
   'kafka-go': 'give the Writer Balancer: kafka.Murmur2Balancer{} to agree with Java',
 }
 
-const COMMIT_AT_STOP = 'on SIGTERM, finish the records in hand, commit, and close the consumer'
+const COMMIT_AT_STOP = 'on SIGTERM, finish the records in hand and wait for their writes. Only then commit, and close the consumer'
+
+const ON_THIS_THREAD = 'finish the work in the processor, not on another thread'
 
 const JOIN_A_GROUP: Remedy = { any: 'give the consumer a group id, commit its offsets, and let a new group begin at the earliest one' }
 
-const COMMIT_LAST: Remedy = {
-  any: 'turn automatic commits off, and commit a record when its work is done and its writes are acknowledged',
-  librdkafka: 'enable.auto.offset.store=false, and store each offset when its delivery is confirmed',
-  Java: 'enable.auto.commit=false, wait for the result of each send(), and then call commitSync()',
-  'Spring Kafka': 'leave enable-auto-commit off, and wait in the listener for the result of send()',
-  'Kafka Streams': 'finish the work in the processor, not on another thread',
-  kafkajs: 'await the work and each send() in eachMessage, or before resolveOffset()',
-  aiokafka: 'enable_auto_commit=False, await send_and_wait(), and then commit()',
-  'kafka-python': 'enable_auto_commit=False, wait for each send() with get(), and then commit()',
-  'franz-go': 'use kgo.AutoCommitMarks(), and call MarkCommitRecords when ProduceSync has succeeded',
-  sarama: 'call MarkMessage only when the work is done and the producer has reported success',
-  'kafka-go': 'use FetchMessage in place of ReadMessage, a Writer without Async, and then CommitMessages',
+/**
+ * For a commit that comes too early. Each client but Kafka Streams has a program in examples/chaos that follows its text word for
+ * word, and passes a whole chaos run. A test compares the two, so change them together.
+ */
+export const COMMIT_LAST: Remedy = {
+  any: 'commit an offset only when all records up to it are done, and their writes are acknowledged',
+  librdkafka:
+    'set enable.auto.offset.store=false. After each batch, flush() until no write is left, exit if a delivery has failed, ' +
+    'and only then store the offsets',
+  Java: 'set enable.auto.commit=false. After each poll(), call get() on the result of each send(), exit if one fails, and only then commitSync()',
+  'Spring Kafka':
+    'leave enable-auto-commit unset. In the listener, join() the result of send(). ' +
+    'Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten',
+  'Kafka Streams': ON_THIS_THREAD,
+  kafkajs: 'await the work and each send() in eachMessage, and do not catch their errors',
+  aiokafka:
+    "set enable_auto_commit=False and acks='all'. For each batch, await each send_and_wait(), exit if one fails, and only then commit()",
+  'kafka-python':
+    "set enable_auto_commit=False and acks='all'. After each poll(), call get() on the result of each send(), exit if one fails, " +
+    'and only then commit()',
+  'franz-go':
+    'use kgo.AutoCommitMarks(). After each poll, call ProduceSync, exit if FirstErr() is not nil, and only then MarkCommitRecords',
+  sarama:
+    'use NewSyncProducer with Producer.RequiredAcks = sarama.WaitForAll. For one message after the other, call SendMessage, ' +
+    'exit if it fails, and only then MarkMessage',
+  'kafka-go':
+    'use a Writer with RequiredAcks: kafka.RequireAll and without Async. For one message after the other, call FetchMessage, ' +
+    'then WriteMessages, exit if it fails, and only then CommitMessages',
 }
+
+/** An offset covers all earlier ones, so it is not enough that the work on its own record is done. */
+const ALL_DONE = 'only when the work on all records up to that offset is done'
 
 /** For work outside Kafka. */
 export const COMMIT_AFTER_WORK: Remedy = {
-  any: 'commit a record only when its work is done',
-  librdkafka: 'enable.auto.offset.store=false, and store or commit each offset only when its work is done',
-  Java: 'enable.auto.commit=false, and call commitSync() only when the work is done',
-  'Spring Kafka': 'leave enable-auto-commit off, and finish the work before the listener returns',
-  'Kafka Streams': 'finish the work in the processor, not on another thread',
-  kafkajs: 'await the work in eachMessage, or before resolveOffset()',
-  aiokafka: 'enable_auto_commit=False, and call commit() only when the work is done',
-  'kafka-python': 'enable_auto_commit=False, and call commit() only when the work is done',
-  'franz-go': 'use kgo.AutoCommitMarks(), and call MarkCommitRecords only when the work is done',
-  sarama: 'call MarkMessage only when the work is done',
-  'kafka-go': 'use FetchMessage in place of ReadMessage, and call CommitMessages only when the work is done',
+  any: `commit ${ALL_DONE}`,
+  librdkafka: `set enable.auto.offset.store=false, and store an offset ${ALL_DONE}`,
+  Java: `set enable.auto.commit=false, and commit ${ALL_DONE}`,
+  'Spring Kafka': 'leave enable-auto-commit unset, and finish the work before the listener returns',
+  'Kafka Streams': ON_THIS_THREAD,
+  kafkajs: 'await the work in eachMessage, and do not catch its errors',
+  aiokafka: `set enable_auto_commit=False, and call commit() ${ALL_DONE}`,
+  'kafka-python': `set enable_auto_commit=False, and call commit() ${ALL_DONE}`,
+  'franz-go': `use kgo.AutoCommitMarks(), and call MarkCommitRecords ${ALL_DONE}`,
+  sarama: `call MarkMessage ${ALL_DONE}`,
+  'kafka-go': `use FetchMessage in place of ReadMessage, and call CommitMessages ${ALL_DONE}`,
 }
 
 /** For members of a share group, which have no offsets. */
@@ -120,34 +145,40 @@ export const ACKNOWLEDGE_LAST: Remedy = {
 }
 
 const CHECK_WRITES: Remedy = {
-  any: 'check the result of each write. If it has failed, try again, write a dead letter, or end without a commit',
+  any: 'check the result of each write. If it has failed, try again, write a dead letter, or exit without a commit',
   librdkafka: 'check the error of each delivery report, which flush() does not do, and store no offset past a failed one',
   Java: 'check the result of each send(), which flush() does not do, and commit no offset past a failed one',
-  'Spring Kafka':
-    'wait for the result of send(), and give DefaultErrorHandler a DeadLetterPublishingRecoverer or a BackOff without end: ' +
-    'by default it skips a record after ten attempts',
+  'Spring Kafka': COMMIT_LAST['Spring Kafka']!,
   'Kafka Streams': 'let the ProductionExceptionHandler fail in place of going on',
   kafkajs: 'await send(), and let its error leave eachMessage',
-  aiokafka: 'await send_and_wait(), and do not commit after its error',
-  'kafka-python': 'call get() on the result of each send(), and do not commit after its error',
-  'franz-go': 'check ProduceSync(…).FirstErr(), and do not commit after an error',
+  aiokafka: 'await send_and_wait(), and commit no offset past a failed one',
+  'kafka-python': 'call get() on the result of each send(), and commit no offset past a failed one',
+  'franz-go': 'check ProduceSync(…).FirstErr(), and commit no offset past a failed write',
   sarama: 'do not call MarkMessage after an error of the producer, for this message or a later one',
-  'kafka-go': 'use a Writer without Async, and do not commit after an error of WriteMessages',
+  'kafka-go': 'use a Writer without Async, and commit no offset past a failed WriteMessages',
 }
 
+const REPEAT = 'make the work safe to repeat'
+const REPEAT_OR_TRANSACTION = `${REPEAT}, or write and commit in one transaction`
+
 const TRANSACTIONS: Remedy = {
-  any: 'write and commit in one transaction, or make the work safe to repeat',
-  librdkafka: 'set transactional.id and commit with send_offsets_to_transaction, or make the work safe to repeat',
-  Java: 'set transactional.id and commit with sendOffsetsToTransaction, or make the work safe to repeat',
-  'Spring Kafka': 'set spring.kafka.producer.transaction-id-prefix, or make the work safe to repeat',
+  any: `${REPEAT_OR_TRANSACTION} if the client has transactions`,
+  librdkafka: `set transactional.id and commit with send_offsets_to_transaction, or ${REPEAT}`,
+  Java: `set transactional.id and commit with sendOffsetsToTransaction, or ${REPEAT}`,
+  'Spring Kafka': REPEAT_OR_TRANSACTION,
   'Kafka Streams': 'set processing.guarantee=exactly_once_v2',
-  kafkajs: 'write in producer.transaction() and commit with its sendOffsets(), or make the work safe to repeat',
-  aiokafka: 'set transactional_id and commit with send_offsets_to_transaction(), or make the work safe to repeat',
-  'kafka-python': 'set transactional_id and commit with send_offsets_to_transaction(), or make the work safe to repeat',
-  'franz-go': 'use kgo.NewGroupTransactSession, or make the work safe to repeat',
-  sarama: 'set Producer.Transaction.ID and commit with AddMessageToTxn, or make the work safe to repeat',
-  'kafka-go': 'its Writer has no transactions, so make the work safe to repeat',
+  kafkajs: REPEAT_OR_TRANSACTION,
+  aiokafka: REPEAT_OR_TRANSACTION,
+  'kafka-python': REPEAT_OR_TRANSACTION,
+  'franz-go': `use kgo.NewGroupTransactSession, or ${REPEAT}`,
+  sarama: REPEAT_OR_TRANSACTION,
+  'kafka-go': `its Writer has no transactions, so ${REPEAT}`,
 }
+
+/** sarama's AddMessageToTxn names no member, so it would not fence a zombie. */
+const SARAMA_OFFSETS = 'call AddMessageToTxnWithGroupMetadata with the result of NewConsumerGroupMetadataFromSession'
+
+const WITH_OUTBOX = 'If it has an outbox, keep each row until its write is acknowledged'
 
 /** For work outside Kafka, which no transaction of Kafka covers. */
 export const SAFE_TO_REPEAT: Remedy = {
@@ -157,10 +188,11 @@ export const SAFE_TO_REPEAT: Remedy = {
 export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'no-group': JOIN_A_GROUP,
   'starts-at-latest': {
-    any: 'set auto.offset.reset=earliest',
+    any: 'let a group without offsets start at the earliest record',
     librdkafka: 'set auto.offset.reset=earliest',
     Java: 'set auto.offset.reset=earliest',
     'Spring Kafka': 'set spring.kafka.consumer.auto-offset-reset=earliest',
+    'Kafka Streams': 'set auto.offset.reset=earliest',
     kafkajs: 'subscribe with fromBeginning: true',
     aiokafka: "give the consumer auto_offset_reset='earliest'",
     'kafka-python': "give the consumer auto_offset_reset='earliest'",
@@ -174,45 +206,39 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
     any: 'send the offsets to the transaction, and commit none with the consumer',
     librdkafka: 'enable.auto.commit=false, and call send_offsets_to_transaction before commit_transaction',
     Java: 'enable.auto.commit=false, and call sendOffsetsToTransaction(offsets, consumer.groupMetadata()) in place of commitSync()',
-    'Spring Kafka': 'let the listener container begin the transaction, with a KafkaTransactionManager',
+    'Spring Kafka': 'let the listener container begin the transaction',
     kafkajs: 'autoCommit: false, and call transaction.sendOffsets() before its commit()',
     aiokafka: 'enable_auto_commit=False, and call send_offsets_to_transaction() in the transaction',
     'kafka-python': 'enable_auto_commit=False, and call send_offsets_to_transaction() in the transaction',
     'franz-go': 'use kgo.NewGroupTransactSession',
-    sarama: 'call AddMessageToTxn in place of MarkMessage',
+    sarama: `${SARAMA_OFFSETS}, and not MarkMessage`,
   },
   'no-outbox': { any: 'store the record in an outbox table in the same transaction, and send it from there until it is acknowledged' },
+  'answer-or-outbox': { any: `without an outbox, respond only when the write is acknowledged. ${WITH_OUTBOX}` },
   'answer-before-acknowledgement': {
-    any: 'answer when the write is acknowledged, and with an error if it has failed',
-    librdkafka: 'answer only after the delivery report, and with an error if it has one',
-    Java: 'answer only after the acknowledgement: wait for the result of send()',
-    kafkajs: 'answer only after the acknowledgement: await send()',
-    aiokafka: 'answer only after the acknowledgement: await send_and_wait()',
-    'kafka-python': 'answer only after the acknowledgement: call get() on the result of send()',
+    any: `respond when the write is acknowledged, and with an error if it has failed. ${WITH_OUTBOX}`,
+    librdkafka: `respond only after the delivery report, and with an error if it has one. ${WITH_OUTBOX}`,
+    Java: `wait for the result of send() before the response. ${WITH_OUTBOX}`,
+    kafkajs: `await send() before the response. ${WITH_OUTBOX}`,
+    aiokafka: `await send_and_wait() before the response. ${WITH_OUTBOX}`,
+    'kafka-python': `call get() on the result of send() before the response. ${WITH_OUTBOX}`,
   },
   'failed-write-ignored': CHECK_WRITES,
-  'producer-gives-up': {
-    ...CHECK_WRITES,
-    librdkafka: 'raise delivery.timeout.ms and retries, and store no offset past a failed delivery',
-    Java: 'raise delivery.timeout.ms, leave retries at its default, and commit no offset past a failed send()',
-    'Spring Kafka': CHECK_WRITES['Spring Kafka']!,
-    kafkajs: 'let the error of send() leave eachMessage, and raise retry.retries, which is 5 by default',
-    sarama: 'raise Producer.Retry.Max, which gives up after 3 × 100 ms, and do not call MarkMessage after an error',
-    'kafka-go': "raise the Writer's MaxAttempts, and do not commit after an error of WriteMessages",
-  },
+  // More retries only make it rarer.
+  'producer-gives-up': CHECK_WRITES,
   'write-given-up': { any: 'keep each record until its write is acknowledged, and send it again after an error' },
   'unfinished-at-stop': {
-    any: 'on SIGTERM, finish the records in hand and flush the producer. Only then commit, and close the consumer',
+    any: COMMIT_AT_STOP,
     kafkajs: 'set eachBatchAutoResolve: false if eachBatch may return early, and await each send() before resolveOffset()',
   },
   'commit-before-acknowledgement': COMMIT_LAST,
   'lost-in-rebalance': {
-    any: 'when partitions are revoked, finish their records before the commit, or commit only the offsets of finished records',
+    any: `also in a rebalance, commit ${ALL_DONE}`,
     kafkajs: 'set eachBatchAutoResolve: false if eachBatch may return early, and call resolveOffset() only for finished records',
   },
   'commit-before-work': COMMIT_LAST,
   'retry-without-idempotence': IDEMPOTENCE,
-  'sent-again': { any: 'leave retries to the producer. After an error that leaves the outcome open, only a transaction prevents a double' },
+  'sent-again': { any: 'leave retries to the producer. After an error that leaves the outcome open, a new write can be a duplicate' },
   'call-repeated': SAFE_TO_REPEAT,
   'check-then-insert': { any: 'give the table a unique key, and use INSERT … ON CONFLICT DO NOTHING' },
   'zombie-not-fenced': {
@@ -221,31 +247,45 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
     Java: 'give sendOffsetsToTransaction consumer.groupMetadata(), not the id of the group alone',
     kafkajs: 'use one transactionalId for each input partition, because sendOffsets() names no member',
     aiokafka: 'use one transactional_id for each input partition, because send_offsets_to_transaction() names no member',
-    sarama: 'use AddMessageToTxnWithGroupMetadata, or one Producer.Transaction.ID for each input partition',
+    sarama: `${SARAMA_OFFSETS}, or use one Producer.Transaction.ID for each input partition`,
   },
-  zombie: TRANSACTIONS,
+  // A transaction fences a zombie only if its offsets name the member, which not all clients do.
+  zombie: { any: REPEAT, 'Kafka Streams': TRANSACTIONS['Kafka Streams']!, 'franz-go': TRANSACTIONS['franz-go']! },
   'never-commits': JOIN_A_GROUP,
-  'no-commit-at-stop': { ...CLOSE_AT_STOP, any: COMMIT_AT_STOP, librdkafka: COMMIT_AT_STOP, 'kafka-python': COMMIT_AT_STOP },
+  'no-commit-at-stop': {
+    any: COMMIT_AT_STOP,
+    'Spring Kafka': CLOSE_AT_STOP['Spring Kafka']!,
+    'Kafka Streams': CLOSE_AT_STOP['Kafka Streams']!,
+    kafkajs: CLOSE_AT_STOP.kafkajs!,
+  },
   'repeated-in-rebalance': {
-    any: 'commit the finished records when partitions are revoked. Only a transaction excludes doubles',
+    any: TRANSACTIONS.any,
     'Kafka Streams': TRANSACTIONS['Kafka Streams']!,
   },
   'work-repeated': TRANSACTIONS,
   'reads-aborted': READ_COMMITTED,
   'reordered-by-partition': { any: 'give outputs that must stay in order the same key' },
-  'reordered-by-retry': { ...IDEMPOTENCE, 'kafka-go': 'wait for each WriteMessages before the next' },
+  'reordered-by-retry': {
+    ...IDEMPOTENCE,
+    any: 'use an idempotent producer if the client has one. Otherwise wait for each write before the next',
+    'kafka-go': 'wait for each WriteMessages before the next',
+  },
   'reordered-by-program': { any: 'work on the records of one key one after the other' },
   'stuck-on-record': { any: 'after some attempts, send such a record to a topic of dead letters' },
   'does-not-start': { any: 'look in its output for what a start needs, such as a lock or a file that the last process has left' },
   'exits-for-good': { any: 'end with a code other than 0 after an error' },
   'transaction-left-open': { any: 'keep the transactional id across restarts, so that the successor aborts the transaction at once' },
   'hangs-in-transaction': {
-    any: 'give each call of the transaction a time limit, and end the process when it has passed',
-    librdkafka: 'set metadata.recovery.strategy=none for the producer. Without it, it can hang for ever after all brokers were down',
+    any: 'let a timer end the process when a transaction takes too long',
+    // librdkafka keeps asking a coordinator that it has dropped: https://github.com/confluentinc/librdkafka/issues/5511
+    // examples/chaos/python/offsets_outside.py follows this text.
+    librdkafka:
+      'set metadata.recovery.strategy=none for the producer. Let a timer end the process when a transaction takes 30 s, ' +
+      'because send_offsets_to_transaction can hang in spite of its timeout',
   },
   'stops-consuming': {
     any: 'start the consumer again after an error, or end the process',
-    'Kafka Streams': 'set a StreamsUncaughtExceptionHandler that replaces the thread, or end the process in the state ERROR',
+    'Kafka Streams': 'end the process when the state becomes ERROR',
     kafkajs: 'end the process on the event consumer.events.CRASH if its payload has restart: false',
     sarama: 'call Consume in a loop: it returns at each rebalance, and after errors',
   },

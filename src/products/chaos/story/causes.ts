@@ -68,11 +68,17 @@ const TABLE = {
       return isAlone && life.outputs.length > 0 && isUnwritten(life)
     },
   },
+  'answer-or-outbox': {
+    harms: ['lost'],
+    text: 'So either its outbox gives a record up before the write is acknowledged, or it has none and responds too early.',
+    side: 'producer',
+    holds: life => isAcceptedUnwritten(life) && (life.hasHiddenStore === true || handsInputsOn(life)),
+  },
   'answer-before-acknowledgement': {
     harms: ['lost'],
-    text: 'So it accepts a request before its write is acknowledged.',
+    text: 'So it accepts a request before its write is acknowledged, and no outbox keeps the record until then.',
     side: 'producer',
-    holds: life => life.accepted !== undefined && life.outputs.length > 0 && isUnwritten(life) && !life.effects.some(isInOutbox),
+    holds: life => isAcceptedUnwritten(life),
   },
   'failed-write-ignored': {
     harms: ['lost'],
@@ -322,6 +328,19 @@ function openWrites({ facts, writes }: Life): Write[] {
 function isUnwritten({ facts, writes }: Life): boolean {
   const lasts = new Map(writes.map(write => [write.topic, write]))
   return lasts.size === 0 || [...lasts.values()].some(write => !isAcknowledged(write) || facts.validFromMs(write) === undefined)
+}
+
+function isAcceptedUnwritten(life: Life): boolean {
+  return life.accepted !== undefined && life.outputs.length > 0 && isUnwritten(life) && !life.effects.some(isInOutbox)
+}
+
+/** True if a process has written an input that was accepted before its start. Only a store can have kept that input. */
+function handsInputsOn({ facts }: Life): boolean {
+  const firstEndMs = facts.of('end')[0]?.atMs ?? Number.POSITIVE_INFINITY
+  const earlier = new Set(facts.of('accepted').flatMap(({ id, atMs }) => (atMs < firstEndMs ? [id] : [])))
+  const successor = facts.of('start').find(({ process, atMs }) => process === facts.of('end')[0]?.process && atMs >= firstEndMs)
+  const isOfSuccessor = ({ process, atMs }: Write) => process === successor?.process && atMs > successor.atMs
+  return facts.of('write').some(write => isOfSuccessor(write) && write.records.some(({ ids }) => ids.some(id => earlier.has(id))))
 }
 
 const isInOutbox = (effect: Effect): boolean => effect.type === 'statement' && /outbox/i.test(effect.sql)

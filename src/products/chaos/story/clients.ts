@@ -1,5 +1,6 @@
 // Knows a client library by what it says of itself.
 
+import { CLIENT_SOFTWARE } from '../../../net/kafka/api-versions.ts'
 import type { Client } from './events.ts'
 import type { Facts } from './life.ts'
 
@@ -30,10 +31,14 @@ const SIGNS: readonly (readonly [ClientName, software: RegExp | undefined, clien
 /** Undefined if the library is not known. */
 export function clientNameOf({ software, clientId }: Client, facts: Facts): ClientName | undefined {
   const joins = facts.of('member').flatMap(({ as }) => as ?? [])
-  if (software === undefined) {
-    const byId = SIGNS.find(([, , sign]) => sign?.test(clientId))?.[0]
+  // `ottla/kafkajs` has the settings of kafkajs, and the name of Ottla's client.
+  if (software === undefined || software === CLIENT_SOFTWARE.clientSoftwareName) {
+    const byId = (id: string) => SIGNS.find(([, , sign]) => sign?.test(id))?.[0]
+    // The Writer of kafka-go sends no client id, but the Reader beside it does.
+    if (clientId === '' && facts.of('requests').some(({ client }) => byId(client.clientId) === 'kafka-go')) return 'kafka-go'
     // kafkajs sends no name, but nobody else calls its assignor so.
-    return byId ?? (joins.some(({ protocol, client }) => protocol === 'RoundRobinAssigner' && !client.software) ? 'kafkajs' : undefined)
+    const isOfKafkajs = joins.some(({ protocol, client }) => protocol === 'RoundRobinAssigner' && client.software === software)
+    return byId(clientId) ?? (isOfKafkajs ? 'kafkajs' : undefined)
   }
   const name = SIGNS.find(([, sign]) => sign?.test(software))?.[0]
   if (name !== 'Java') return name

@@ -122,6 +122,8 @@ export interface Life {
   readonly requests: readonly EventOf<'call'>[]
   /** For an input that did not come through Kafka. */
   readonly accepted: EventOf<'accepted' | 'call'> | undefined
+  /** True if the program keeps something outside Kafka that the log does not show, such as an outbox. */
+  readonly hasHiddenStore?: boolean
 }
 
 export function lifeOf(facts: Facts, record: HarmedRecord, outputs: readonly string[]): Life {

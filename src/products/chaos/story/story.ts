@@ -24,6 +24,8 @@ export interface Harm {
   readonly outputs: readonly string[]
   /** In the order of the input. */
   readonly records: readonly HarmedRecord[]
+  /** See `Life.hasHiddenStore`. */
+  readonly hasHiddenStore?: boolean
 }
 
 /** Plain JSON. Its texts may hold any character, so escape them for a terminal or a page. */
@@ -47,12 +49,13 @@ export interface RecordStory {
  * Tells of the first record that shows the cause best.
  * @param naming  default: the names of the processes, or "the program" if the log has only one copy
  */
-export function storyOf(log: readonly LogEvent[] | Facts, { kind, outputs, records }: Harm, naming?: Naming): RecordStory {
+export function storyOf(log: readonly LogEvent[] | Facts, harm: Harm, naming?: Naming): RecordStory {
+  const { kind, outputs, records, hasHiddenStore = false } = harm
   const facts = log instanceof Facts ? log : new Facts(log)
   const name = naming ?? namingOf(facts.all)
   const isUnnamed = records.length === 0
   const lives = (isUnnamed ? [{ id: '' }] : records.slice(0, MAX_CANDIDATES)).flatMap(record => {
-    const stages = stagesOf(facts, record, outputs)
+    const stages = stagesOf(facts, record, outputs).map(life => ({ ...life, hasHiddenStore }))
     // A record that is missing has left all its stages but the last in good order.
     return MISSING.includes(kind) ? stages.slice(-1) : stages
   })
@@ -98,14 +101,17 @@ function explained(lives: readonly Life[], kind: HarmKind): { life: Life; cause?
 
 function adviceFor({ facts, writes, deliveries, outputs }: Life, cause: CauseName): Advice {
   const producer = (writes.at(-1) ?? facts.of('write').at(-1))?.client
-  const consumer = (deliveries.at(-1) ?? facts.of('delivery').at(-1))?.client
+  // A consumer that starts at the end may never have got a record.
+  const consumer = (deliveries.at(-1) ?? facts.of('delivery').at(-1) ?? facts.of('member').findLast(({ as }) => as)?.as)?.client
   const client = CAUSES[cause].side === 'producer' ? (producer ?? consumer) : (consumer ?? producer)
   const isElsewhere = outputs.length === 0
   if (isElsewhere && (cause === 'work-repeated' || cause === 'zombie')) return adviceOf(SAFE_TO_REPEAT, undefined)
   const name = client && clientNameOf(client, facts)
   if (!cause.startsWith('commit-before')) return adviceOf(REMEDIES[cause], name)
   if (facts.of('commit').some(({ share }) => share !== undefined)) return adviceOf(ACKNOWLEDGE_LAST, name)
-  return adviceOf(isElsewhere ? COMMIT_AFTER_WORK : REMEDIES[cause], name)
+  // The promise API of this wrapper of librdkafka stores offsets itself, and refuses enable.auto.offset.store.
+  const storesItself = client?.software === 'confluent-kafka-javascript'
+  return adviceOf(isElsewhere ? COMMIT_AFTER_WORK : REMEDIES[cause], storesItself ? undefined : name)
 }
 
 function paragraphOf(subject: string, clauses: readonly Clause[]): string {

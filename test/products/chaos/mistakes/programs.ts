@@ -1,6 +1,8 @@
 // The programs of examples/chaos: how each is built and run, which experiment finds its mistake, and which cause the story names.
+// Others have no mistake: they follow the advice for a commit that comes too early.
 import { join } from 'node:path'
 import type { ExperimentName } from '../../../../src/products/chaos/program-run/result.ts'
+import type { ClientName } from '../../../../src/products/chaos/story/clients.ts'
 import { cacheDirectory, goPrograms, pythonPackages } from '../../../system/compat/install.ts'
 import { run } from '../../../system/compat/process.ts'
 import { ROOT } from '../../../system/compat/root.ts'
@@ -17,13 +19,15 @@ export interface Program {
   readonly cause: string
 }
 
-const TOPICS = ['--in', 'orders', '--out', 'invoices']
+export const TOPICS = ['--in', 'orders', '--out', 'invoices']
 const ONCE = [...TOPICS, '--exactly-once']
 const FEED = ['--feed', 'curl --fail --data @- "127.0.0.1:$CHECKOUT_PORT"', '--out', 'orders', '--exactly-once']
 
 const ROWS: readonly (readonly [Language, name: string, options: readonly string[], ExperimentName, cause: string])[] = [
   ['python', 'auto_commit.py', TOPICS, 'kill-while-writing', 'commit-before-acknowledgement'],
+  ['python', 'store_on_delivery.py', TOPICS, 'one-partition-waits', 'commit-before-acknowledgement'],
   ['java', 'OffsetsOutside', ONCE, 'kill-before-commit', 'offsets-outside-transaction'],
+  ['python', 'offsets_outside.py', ONCE, 'kill-before-commit', 'offsets-outside-transaction'],
   ['node', 'starts-at-the-end.mjs', TOPICS, 'kill-before-first-commit', 'starts-at-latest'],
   ['python', 'no_idempotence.py', FEED, 'lost-answer', 'retry-without-idempotence'],
   ['python', 'leader_only.py', TOPICS, 'leader-dies', 'weak-acks'],
@@ -44,6 +48,29 @@ export const PROGRAMS: readonly Program[] = ROWS.map(([language, name, options, 
   experiment,
   cause,
 }))
+
+export interface AdvisedProgram extends Pick<Program, 'language' | 'name'> {
+  readonly client: ClientName
+  readonly args?: readonly string[]
+}
+
+/** The comments that begin with "Advice:" in each of them give the advice for its client, word for word. */
+export const ADVISED: readonly AdvisedProgram[] = [
+  { client: 'librdkafka', language: 'python', name: '../billing.py', args: ['--repaired'] },
+  { client: 'kafkajs', language: 'node', name: 'advice.mjs' },
+  { client: 'kafka-python', language: 'python', name: 'advice_kafka_python.py' },
+  { client: 'aiokafka', language: 'python', name: 'advice_aiokafka.py' },
+  { client: 'sarama', language: 'go', name: 'advice-sarama' },
+  { client: 'kafka-go', language: 'go', name: 'advice-kafka-go' },
+  { client: 'franz-go', language: 'go', name: 'advice-franz-go' },
+  { client: 'Java', language: 'java', name: 'advice.PlainBilling' },
+  { client: 'Spring Kafka', language: 'java', name: 'advice.SpringBilling' },
+]
+
+export function sourceOf({ language, name }: AdvisedProgram): string {
+  const files = { python: name, node: name, go: `${name}/main.go`, java: `src/main/java/shop/${name.replaceAll('.', '/')}.java` }
+  return join(ROOT, 'examples/chaos', language, files[language])
+}
 
 /** Gives the command that runs a program. */
 export type CommandOf = (name: string) => string[]

@@ -1,14 +1,16 @@
 // npm run mistakes:chaos: `ottla chaos run` must find each mistake of examples/chaos with its cause, and pass its repaired twin.
+// With --advice, each program that follows the advice for a commit that comes too early must pass all experiments.
 import { parseArgs } from 'node:util'
 import type { ExperimentResult, RunResult } from '../../../../src/products/chaos/program-run/result.ts'
 import { tell } from '../../../../src/products/chaos/story/story.ts'
 import { freePorts } from '../../../system/compat/kafka-local.ts'
 import { run } from '../../../system/compat/process.ts'
 import { built } from '../../../system/compat/root.ts'
-import { build, type CommandOf, type Language, PROGRAMS, type Program } from './programs.ts'
+import { ADVISED, type AdvisedProgram, build, type CommandOf, type Language, PROGRAMS, type Program, TOPICS } from './programs.ts'
 
 const HELP = `npm run mistakes:chaos [-- options]
   --only WORDS   the programs whose language or name contains one of these, such as go,auto_commit
+  --advice       in place of the mistakes, runs the programs that follow the advice; --only then takes clients, such as Java,sarama
   --find N       runs of each mistake in its experiment (default 1)
   --pass N       runs of each repaired program through all experiments (default 1)
   --quick        a repaired program runs only the experiment of its mistake
@@ -20,6 +22,7 @@ const MAX_JVM_RUNS = 2
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
+    advice: { type: 'boolean', default: false },
     find: { type: 'string', default: '1' },
     pass: { type: 'string', default: '1' },
     quick: { type: 'boolean', default: false },
@@ -30,18 +33,22 @@ const { values } = parseArgs({
 })
 
 interface Attempt {
-  readonly program: Program
+  readonly program: Program | AdvisedProgram
   readonly isRepaired: boolean
   /** Undefined until it has run. */
   isRight?: boolean
 }
 
 const print = (line: string) => process.stdout.write(`${line}\n`)
+const titleOf = (program: Attempt['program']) => ('client' in program ? `the advice for ${program.client}` : program.name)
 
 async function main(): Promise<void> {
-  const programs = PROGRAMS.filter(({ language, name }) => values.only.split(',').some(word => `${language}/${name}`.includes(word)))
-  const [find, pass, jobs] = [values.find, values.pass, values.jobs].map(Number) as [number, number, number]
-  if (values.help || programs.length === 0 || !(find >= 0 && pass >= 0 && jobs >= 1)) {
+  const words = values.only.split(',')
+  const programs = values.advice
+    ? ADVISED.filter(({ client }) => values.only === '' || words.includes(client))
+    : PROGRAMS.filter(({ language, name }) => words.some(word => `${language}/${name}`.includes(word)))
+  const [find, pass, jobs] = [values.advice ? 0 : values.find, values.pass, values.jobs].map(Number) as [number, number, number]
+  if (values.help || programs.length === 0 || !(find >= 0 && pass >= 0 && find + pass > 0 && jobs >= 1)) {
     process.stdout.write(HELP)
     process.exit(values.help ? 0 : 2)
   }
@@ -52,13 +59,16 @@ async function main(): Promise<void> {
     Array.from({ length: count }, () => programs.map((program): Attempt => ({ program, isRepaired }))).flat()
   const attempts = [...rounds(find, false), ...rounds(pass, true)]
   await inParallel(attempts, jobs, async attempt => {
-    attempt.isRight = await judge(attempt, commands.get(attempt.program.language)!)
+    const { program, isRepaired } = attempt
+    const command = commands.get(program.language)!(program.name)
+    attempt.isRight = await ('client' in program ? judgeAdvice(program, command) : judgeMistake(program, isRepaired, command))
   })
 
   print('')
   for (const program of programs) {
     const right = (isRepaired: boolean) => attempts.filter(a => a.program === program && a.isRepaired === isRepaired && a.isRight).length
-    print(`${program.name}: found in ${right(false)} of ${find} runs; repaired, it passes ${right(true)} of ${pass}`)
+    const found = values.advice ? '' : `found in ${right(false)} of ${find} runs; repaired, `
+    print(`${titleOf(program)}: ${found}it passes ${right(true)} of ${pass}`)
   }
   if (attempts.some(({ isRight }) => !isRight)) process.exitCode = 1
 }
@@ -75,20 +85,39 @@ async function inParallel(attempts: readonly Attempt[], jobs: number, work: (att
   await Promise.all(Array.from({ length: jobs }, worker))
 }
 
+function judgeMistake({ name, options, experiment, cause }: Program, isRepaired: boolean, command: string[]): Promise<boolean> {
+  const only = isRepaired && !values.quick ? [] : ['--only', experiment]
+  return judge(`${name}${isRepaired ? ', repaired' : ''}`, [...options, ...only, '--', ...command], isRepaired, experiments => {
+    const own = experiments.find(each => each.name === experiment)
+    return isRepaired ? own?.outcome !== 'cannot-aim' : own?.story?.cause?.name === cause
+  })
+}
+
+/** Every fault must hit. The stories of its duplicates show whether Ottla knows the client, and so would give it this advice. */
+function judgeAdvice(program: AdvisedProgram, command: string[]): Promise<boolean> {
+  return judge(titleOf(program), [...TOPICS, '--', ...command, ...(program.args ?? [])], true, experiments => {
+    const named = new Set(experiments.flatMap(({ story }) => story?.advice?.client ?? []))
+    if ([...named].join() !== program.client) print(`the stories name ${[...named].join() || 'no client'}, and not ${program.client}`)
+    return [...named].join() === program.client && experiments.every(({ outcome }) => outcome !== 'cannot-aim')
+  })
+}
+
 /** Runs `ottla chaos run` once, and prints a line. A result that is not the expected one is printed with its stories. */
-async function judge({ program, isRepaired }: Attempt, commandOf: CommandOf): Promise<boolean> {
-  const only = isRepaired && !values.quick ? [] : ['--only', program.experiment]
-  const args = [built('bin/ottla.js'), 'chaos', 'run', ...program.options, ...only, '--json', '--', ...commandOf(program.name)]
+async function judge(
+  subject: string,
+  args: readonly string[],
+  isRepaired: boolean,
+  isExpected: (experiments: readonly ExperimentResult[]) => boolean,
+): Promise<boolean> {
   const env = { REPAIRED: isRepaired ? '1' : '0', CHECKOUT_PORT: String((await freePorts(1))[0]) }
-  const { code, stdout, stderr } = await run(process.execPath, args, { env, timeoutMs: 3_600_000, expect: 'any' })
-  const subject = `${program.name}${isRepaired ? ', repaired' : ''}`
+  const words = [built('bin/ottla.js'), 'chaos', 'run', '--json', ...args]
+  const { code, stdout, stderr } = await run(process.execPath, words, { env, timeoutMs: 3_600_000, expect: 'any' })
   if (stdout.length === 0) {
     print(`WRONG ${subject}: exit code ${code} without a result\n${stderr}`)
     return false
   }
   const { verdict, experiments, durationMs } = JSON.parse(stdout.toString()) as RunResult
-  const own = experiments.find(({ name }) => name === program.experiment)
-  const isRight = isRepaired ? code === 0 && own?.outcome !== 'cannot-aim' : code === 1 && own?.story?.cause?.name === program.cause
+  const isRight = isExpected(experiments) && code === (isRepaired ? 0 : 1)
   const notable = experiments.filter(({ outcome }) => outcome !== 'ok')
   const outcomes = notable.map(({ name, outcome }) => `${name}: ${outcome}`).join(', ')
   print(`${isRight ? 'right' : 'WRONG'} ${subject}: ${verdict} (${outcomes || 'all ok'}); ${Math.round(durationMs / 1000)} s`)

@@ -1,8 +1,8 @@
 // Each experiment on virtual time, with a mistake that it must find. Whole runs of correct programs are in whole-runs.exam.ts.
 import { expect, test, vi } from 'vitest'
 import type { ExperimentName, Outcome } from '../../../../src/products/chaos/program-run/result.ts'
-import { careful, hasty, sink, transactional } from './programs.ts'
-import { type Options, outcomesOf, type Program, runVirtually } from './virtual-run.ts'
+import { careful, hasty, invoiceOf, orderOf, sink, storingAtDelivery, transactional } from './programs.ts'
+import { type Options, outcomesOf, type Program, runVirtually, SPARSE } from './virtual-run.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
@@ -29,6 +29,48 @@ test('the careful twin keeps the promise when it is killed, and the result is pl
   expect(outcomesOf(result)).toEqual({ 'without-faults': 'ok', 'kill-while-writing': 'ok', 'kill-before-commit': 'twice' })
   expect(result).toMatchObject({ verdict: 'kept', experiments: [{ inputs: 50, outputs: 50 }, {}, { breaksPromise: false }] })
   expect(JSON.parse(JSON.stringify(result))).toEqual(result)
+})
+
+test.each([
+  [false, 'lost', 'commit-before-acknowledgement'],
+  [true, 'twice', 'work-repeated'],
+])(
+  'a program that stores offsets at each acknowledgement (up to the oldest open write: %s) is %s if one partition waits',
+  async (...row) => {
+    const [waitsForEarlier, outcome, cause] = row
+    const { experiments } = await runVirtually(storingAtDelivery({ waitsForEarlier }), { only: ['one-partition-waits'] })
+    expect(experiments[1]).toMatchObject({ outcome, story: { cause: { name: cause } } })
+  },
+)
+
+test('one partition cannot wait alone if the program writes to no other', async () => {
+  const program = careful({ outputs: order => [{ ...invoiceOf(order), key: Buffer.from('all') }] })
+  const { experiments } = await runVirtually(program, { only: ['one-partition-waits'] })
+  expect(experiments[1]).toMatchObject({ outcome: 'cannot-aim', detail: 'all its writes go to one partition' })
+})
+
+test('a program that sends each input to its dead letters does not work', async () => {
+  const result = await runVirtually(careful({ outputs: order => [invoiceOf(order, 'trash')] }), { ...SPARSE, out: ['invoices', 'trash'] })
+  const detail = expect.stringMatching(
+    /^no id of an input has appeared in invoices .* 0 outputs in invoices, [\d,]+ outputs in trash.*--sample/,
+  )
+  expect(result).toMatchObject({ verdict: 'does-not-work', experiments: [{ detail }] })
+})
+
+test('a refusal hits the usual results, also if most lines of the sample become dead letters', async () => {
+  const sample = [0, 0, 0, 5].map(total => JSON.stringify({ id: 1, total })).join('\n')
+  const program = careful({
+    outputs: order => [invoiceOf(order, orderOf(order).total > 0 ? 'invoices' : 'trash')],
+    onError: order => orderOf(order).total > 0 || Promise.reject(new Error('a dead letter is refused')),
+  })
+  const { experiments } = await runVirtually(program, { ...SPARSE, sample, out: ['invoices', 'trash'], only: ['write-refused'] })
+  expect(experiments).toMatchObject([{ outcome: 'ok', outputsByTopic: { invoices: 12 } }, { outcome: 'lost' }])
+})
+
+test('--ordered is undecided if no two outputs have an order', async () => {
+  const program = careful({ outputs: order => [0, 1].map(partition => ({ ...invoiceOf(order), partition })) })
+  const result = await runVirtually(program, { ordered: true })
+  expect(result).toMatchObject({ verdict: 'undecided', experiments: [{ detail: expect.stringContaining('nothing to compare') }] })
 })
 
 test('a run in which no experiment could aim is undecided', async () => {

@@ -55,6 +55,26 @@ export const hasty =
     for (;;) for (const order of await consumer.poll(POLL)) producer.send(invoiceOf(order)).catch(() => {})
   }
 
+/** Commits each second. It counts an order as done when its invoice is acknowledged, or when all invoices up to it are. */
+export const storingAtDelivery =
+  ({ waitsForEarlier }: { readonly waitsForEarlier: boolean }): Program =>
+  async process => {
+    const [consumer, producer] = [subscribed(process), process.kafka.producer()]
+    const stored = new Map<number, { topic: string; partition: number; offset: number }>()
+    const earlier = new Map<number, Promise<unknown>>()
+    for (let dueMs = 0; ; ) {
+      for (const order of await consumer.poll({ maxWaitMs: 100 })) {
+        const { topic, partition, offset } = order
+        const done = Promise.all([producer.send(invoiceOf(order)), waitsForEarlier && earlier.get(partition)])
+        earlier.set(partition, done)
+        void done.then(() => stored.set(partition, { topic, partition, offset: offset + 1 }))
+      }
+      if (process.now() < dueMs || stored.size === 0) continue
+      dueMs = process.now() + 1000
+      await consumer.commit([...stored.values()])
+    }
+  }
+
 export const transactional =
   (o: { readonly hasRandomId?: boolean; readonly commits?: 'inside' | 'outside' | 'without generation' } = {}): Program =>
   async process => {
@@ -123,7 +143,7 @@ export const service =
   ({ kafka, serve }) => {
     const producer = kafka.producer(o.producer)
     serve(async value => {
-      const sent = producer.send({ topic: 'invoices', value })
+      const sent = producer.send({ topic: 'invoices', key: value, value })
       await (o.answersFirst ? void sent.catch(() => {}) : sent)
     })
     return forever()

@@ -36,6 +36,9 @@ export interface Options extends Partial<RunSettings> {
   readonly listener?: RunListener
 }
 
+/** For a test in which most time passes in one long wait. The steady input of that time would be most of its cost. */
+export const SPARSE = { inputEveryMs: 400 }
+
 export function runVirtually(
   program: Program,
   { sample: text, seed = 1, listener, isTaken, clientId, ...given }: Options = {},

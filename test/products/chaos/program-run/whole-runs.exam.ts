@@ -16,13 +16,13 @@ import {
   transactional,
   twoStages,
 } from './programs.ts'
-import { type Options, outcomesOf, type Program, runVirtually } from './virtual-run.ts'
+import { type Options, outcomesOf, type Program, runVirtually, SPARSE } from './virtual-run.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
 const CHECKED = { out: [], hasCheck: true }
 const FED = { in: [] }
-const KILLS: ExperimentName[] = ['kill-while-writing', 'kill-before-commit', 'kill-before-first-commit']
+const KILLS: ExperimentName[] = ['kill-while-writing', 'one-partition-waits', 'kill-before-commit', 'kill-before-first-commit']
 const SAMPLE = ['paid', 'draft', 'draft', 'split'].map(state => JSON.stringify({ id: 1, state })).join('\n')
 const byState = careful({
   outputs: order =>
@@ -38,15 +38,20 @@ describe('no false alarm', () => {
   test.each<[string, Program, Options, number]>([
     ['commits after its writes', careful(), { ordered: true }, 0],
     ['has transactions with a new id in each process', transactional({ hasRandomId: true }), { copies: 2, exactlyOnce: true }, 0],
-    ['flushes to a database each 10 s', sink({ flushMs: 10_000 }), CHECKED, 3],
+    ['flushes to a database each 10 s', sink({ flushMs: 10_000 }), { ...CHECKED, ...SPARSE }, 4],
     ['takes its input by HTTP', service(), { ...FED, exactlyOnce: true }, 5],
-    ['keeps its offsets with its results', assigned, { ...CHECKED, exactlyOnce: true }, 8],
+    ['keeps its offsets with its results', assigned, { ...CHECKED, exactlyOnce: true }, 9],
     ['is a member of a share group', sharing, {}, 0],
     ['filters and fans out', byState, { sample: SAMPLE, out: ['invoices', 'audit'], only: [...KILLS, 'write-refused'] }, 0],
     ['passes its work on through a topic', twoStages({ isHasty: false }), { only: [...KILLS, 'write-refused', 'member-joins'] }, 0],
     ['reads two topics', careful({ topics: ['orders', 'returns'] }), { in: ['orders', 'returns'], only: KILLS }, 0],
     ['takes 25 s to start, and 300 ms for a record', careful({ startMs: 25_000, workMs: 300 }), { only: ['kill-while-writing'] }, 0],
-    ['commits each minute', careful({ consumer: { autoCommit: true, autoCommitIntervalMs: 60_000 } }), { only: ['kill-before-commit'] }, 0],
+    [
+      'commits each minute',
+      careful({ consumer: { autoCommit: true, autoCommitIntervalMs: 60_000 } }),
+      { ...SPARSE, only: ['kill-before-commit'] },
+      0,
+    ],
   ])('for a program that %s', async (_, program, options, unaimedCount) => {
     const result = await runVirtually(program, options)
     expect(alarms(result)).toEqual([])
@@ -85,18 +90,29 @@ describe('mistakes', () => {
     closesClients: false,
   })
 
+  const breaking: Program = process => {
+    let isBroken = false
+    const bury = (order: Parameters<typeof invoiceOf>[0]) => [invoiceOf(order, isBroken ? 'dead' : 'invoices')]
+    const onError = (order: Parameters<typeof invoiceOf>[0]) => {
+      isBroken = true
+      return process.kafka.producer().sendBatch(bury(order))
+    }
+    return careful({ outputs: bury, onError })(process)
+  }
+
   test.each<[ExperimentName, Outcome, string, Program, Options]>([
-    ['kill-while-writing', 'lost', 'commits each 30 s', hasty(30_000), {}],
-    ['kill-while-writing', 'lost', 'answers before the acknowledgement', service({ answersFirst: true }), FED],
-    ['kill-while-writing', 'lost', 'is hasty in its second stage', twoStages({ isHasty: true }), {}],
+    ['kill-while-writing', 'lost', 'commits each 30 s', hasty(30_000), SPARSE],
+    ['kill-while-writing', 'lost', 'answers before the acknowledgement', service({ answersFirst: true }), { ...FED, ...SPARSE }],
+    ['kill-while-writing', 'lost', 'is hasty in its second stage', twoStages({ isHasty: true }), SPARSE],
     ['kill-before-commit', 'does-not-come-back', 'leaves a lock', locking, {}],
     ['kill-after-commit', 'lost', 'has just flushed at its first automatic commit', sinkWithAutoCommit(300), CHECKED],
-    ['leader-dies', 'lost', 'has acks=1', careful({ producer: { acks: 1, idempotent: false } }), {}],
-    ['no-leader', 'lost', 'gives a write up after 3 s', impatient, {}],
+    ['leader-dies', 'lost', 'has acks=1', careful({ producer: { acks: 1, idempotent: false } }), SPARSE],
+    ['no-leader', 'lost', 'gives a write up after 3 s', impatient, SPARSE],
     ['no-leader', 'out-of-order', 'sends a failed write again later', unordered, { ordered: true }],
-    ['write-refused', 'lost', 'skips a failed write', careful({ onError: () => {} }), {}],
+    ['write-refused', 'lost', 'skips a failed write', careful({ onError: () => {} }), SPARSE],
     ['write-refused', 'stuck', 'keeps its partitions after its work has ended', dying, {}],
     ['write-refused', 'stuck', 'closes its clients and lives on', survivingItsWork(careful(), { closesClients: true }), {}],
+    ['write-refused', 'stuck', 'writes only dead letters after its first error', breaking, { ...SPARSE, out: ['invoices', 'dead'] }],
     ['member-joins', 'lost', 'drops its batch at a rebalance', sink({ flushMs: 4000, dropsAtRebalance: true }), CHECKED],
     [
       'pause',
@@ -159,7 +175,7 @@ describe('without a verdict', () => {
       /offset 17 of the empty partition orders-1.*--reset/,
     ],
   ])('a program that %s', async (_, program, outcome, detail) => {
-    const { experiments } = await runVirtually(program)
+    const { experiments } = await runVirtually(program, SPARSE)
     expect(experiments).toMatchObject([{ outcome, detail: expect.stringMatching(detail) }])
     expect(experiments[0]!.brokersSaw).not.toEqual([])
   })
@@ -167,7 +183,7 @@ describe('without a verdict', () => {
   test('a fault that finds no step to hit', async () => {
     let starts = 0
     const program: Program = process => careful({ consumer: { autoCommit: ++starts > 1, autoCommitIntervalMs: 3_600_000 } })(process)
-    const result = await runVirtually(program, { only: ['kill-before-commit'] })
+    const result = await runVirtually(program, { ...SPARSE, only: ['kill-before-commit'] })
     expect(result).toMatchObject({
       verdict: 'undecided',
       experiments: [{}, { detail: expect.stringMatching(/in vain for its next commit$/) }],

@@ -57,7 +57,14 @@ export function logOf(script: string, client: { clientId?: string; software?: st
     const event = VERBS[verb!]?.(word, fields) ?? { type: verb }
     const atMs = Number(time) * 1000
     const hasProcess = !['fault', 'healed', 'accepted', 'gap'].includes(verb!)
-    return { ...event, ...fields, ...(hasProcess && { process }), atMs, endMs: atMs + 1 } as unknown as LogEvent
+    return {
+      ...event,
+      ...fields,
+      ...(verb === 'accepted' && { id: String(given.id ?? 7) }),
+      ...(hasProcess && { process }),
+      atMs,
+      endMs: atMs + 1,
+    } as unknown as LogEvent
   })
 }
 
@@ -66,11 +73,13 @@ export interface Variant {
   readonly isHidden?: boolean
   /** The input came from --feed. */
   readonly isFed?: boolean
+  /** The run has --reset or --check. */
+  readonly hasHiddenStore?: boolean
   readonly client?: Parameters<typeof logOf>[1]
 }
 
-export function storyIn(kind: HarmKind, script: string, { isHidden, isFed, client }: Variant = {}) {
+export function storyIn(kind: HarmKind, script: string, { isHidden, isFed, hasHiddenStore = false, client }: Variant = {}) {
   const record = { id: '7', writtenAtMs: 500, ...(!isFed && { place: { ...PLACE, offset: 5 } }) }
   const records = [kind === 'reordered' ? { ...record, overtakenBy: '8' } : record]
-  return storyOf(logOf(script, client), { kind, outputs: isHidden ? [] : ['invoices'], records })
+  return storyOf(logOf(script, client), { kind, outputs: isHidden ? [] : ['invoices'], records, hasHiddenStore })
 }

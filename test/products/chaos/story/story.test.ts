@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { COMMIT_LAST } from '../../../../src/products/chaos/story/advice.ts'
 import { nounOf } from '../../../../src/products/chaos/story/nouns.ts'
 import { seenOf } from '../../../../src/products/chaos/story/seen.ts'
 import { tell } from '../../../../src/products/chaos/story/story.ts'
@@ -12,7 +13,7 @@ test('a short story is a paragraph with its cause, and the advice for its client
   expect(told('lost', KILLED, { client: { software: 'confluent-kafka-python' } })).toEqual([
     'Order 7 was delivered at 5.0 s. At 5.1 s its invoice was refused 2 times (NOT_ENOUGH_REPLICAS). ' +
       'At 7.9 s the program committed past it. At 8.0 s the program was killed. So it commits before its writes are acknowledged.',
-    'With librdkafka: enable.auto.offset.store=false, and store each offset when its delivery is confirmed.',
+    `With librdkafka: ${COMMIT_LAST.librdkafka}.`,
   ])
 })
 

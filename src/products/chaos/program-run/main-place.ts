@@ -1,0 +1,34 @@
+// Tells the usual results of a program from its dead letters. A program that takes only its error path must not pass.
+// A *place* is a topic of `--out`, or '' for the output of `--check`.
+import { counted } from '../../../util/words.ts'
+import type { RunSettings } from './subject.ts'
+
+type Places = Pick<RunSettings, 'out' | 'hasCheck'>
+
+export const CHECKED = ''
+
+/** The last word of a topic for errors. */
+const FOR_ERRORS = /(^|[._-])(dlt|dlq|dead([._-]?letters?)?|errors?|failed|failures|rejected)$/i
+
+/** The first topic whose name does not say that it is for errors. */
+export function mainPlaceOf({ out, hasCheck }: Places): string {
+  return out.find(topic => !FOR_ERRORS.test(topic)) ?? (hasCheck ? CHECKED : out[0]!)
+}
+
+/**
+ * The places in which a run without faults must show a result, and has none yet. Beside `--check`, all topics may stay empty.
+ * @param counts  the numbers of outputs by place; only places that have some
+ */
+export function emptyPlacesOf(places: Places, counts: ReadonlyMap<string, number>): string[] {
+  const isCheckedOnly = places.hasCheck && [...counts.keys()].every(place => place === CHECKED)
+  const needed = new Set([...(isCheckedOnly ? [] : [mainPlaceOf(places)]), ...(places.hasCheck ? [CHECKED] : [])])
+  return [...needed].filter(place => !counts.has(place))
+}
+
+export const placeName = (place: string): string => (place === CHECKED ? 'the output of --check' : place)
+
+/** Such as "0 outputs in invoices, 50 outputs in orders-dlt". */
+export function countsText({ out, hasCheck }: Places, counts: ReadonlyMap<string, number>): string {
+  const places = [...out, ...(hasCheck ? [CHECKED] : [])]
+  return places.map(place => `${counted(counts.get(place) ?? 0, 'output')} in ${placeName(place)}`).join(', ')
+}

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { emptyPlacesOf } from '../../../../src/products/chaos/program-run/main-place.ts'
+
+/** `check` stands for the output of --check. */
+test.each([
+  ['invoices', '', 'invoices'],
+  ['invoices', 'invoices', ''],
+  ['invoices trash', 'invoices', ''],
+  ['invoices trash', 'invoices trash', ''],
+  ['invoices trash', 'trash', 'invoices'],
+  ['orders.DLT invoices', 'invoices', ''],
+  ['orders-dead-letters invoices', 'orders-dead-letters', 'invoices'],
+  ['failed-payments audit', 'failed-payments', ''],
+  ['errors', 'errors', ''],
+  ['check', '', 'check'],
+  ['trash check', 'check', ''],
+  ['trash check', 'trash', 'check'],
+  ['orders-dlq check', 'orders-dlq check', ''],
+  ['orders-dlq check', 'orders-dlq', 'check'],
+  ['invoices orders-dlq check', 'orders-dlq check', 'invoices'],
+])('of the places "%s", with outputs in "%s", a result is lacking in "%s"', (given, filled, lacking) => {
+  const placesOf = (text: string) => (text.match(/\S+/g) ?? []).map(word => (word === 'check' ? '' : word))
+  const places = { out: placesOf(given).filter(Boolean), hasCheck: placesOf(given).includes('') }
+  expect(emptyPlacesOf(places, new Map(placesOf(filled).map(place => [place, 1])))).toEqual(placesOf(lacking))
+})
