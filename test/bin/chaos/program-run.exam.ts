@@ -1,20 +1,28 @@
-// `ottla chaos run -- COMMAND` as a user runs it.
-import { spawn, spawnSync } from 'node:child_process'
+// `ottla chaos run -- COMMAND` as a user runs it. A run mostly waits, so several run at the same time.
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { CLI } from '../../system/compat/broker.ts'
 import { family, marked, sleepers } from './survivors.ts'
 
 const PROGRAM = [process.execPath, fileURLToPath(new URL('program.mjs', import.meta.url))]
 const EXAMPLE = fileURLToPath(new URL('../../../examples/chaos/billing.py', import.meta.url))
 const TOPICS = ['--in', 'orders', '--out', 'invoices']
-const SLOW = { timeout: 300_000 }
+const SLOW = { timeout: 300_000, concurrent: true }
 const has = (...command: string[]) => spawnSync(command[0]!, command.slice(1)).status === 0
+
+const started: { readonly child: ChildProcess; readonly cwd: string }[] = []
+afterAll(() => {
+  for (const { child, cwd } of started) {
+    child.kill('SIGKILL')
+    rmSync(cwd, { recursive: true })
+  }
+})
 
 /** Starts a run in a folder of its own. */
 function start(args: readonly string[], o: { files?: Record<string, string | Buffer>; env?: object; before?: readonly string[] } = {}) {
@@ -22,10 +30,7 @@ function start(args: readonly string[], o: { files?: Record<string, string | Buf
   for (const [name, content] of Object.entries(o.files ?? {})) writeFileSync(join(cwd, name), content)
   const env = { ...process.env, ...o.env }
   const child = spawn(process.execPath, [CLI, ...(o.before ?? []), 'chaos', 'run', ...args], { cwd, env })
-  onTestFinished(() => {
-    child.kill('SIGKILL')
-    rmSync(cwd, { recursive: true })
-  })
+  started.push({ child, cwd })
   const printed = { out: '', err: '' }
   child.stdout.on('data', chunk => (printed.out += chunk))
   child.stderr.on('data', chunk => (printed.err += chunk))
@@ -61,7 +66,7 @@ describe('wrong usage is refused before anything runs', () => {
     expect(existsSync(join(cwd, 'ran'))).toBe(false)
   })
 
-  test('a port that is in use', async () => {
+  test('a port that is in use', async ({ onTestFinished }) => {
     const server = createServer().listen(0, '127.0.0.1')
     onTestFinished(() => void server.close())
     await once(server, 'listening')
@@ -71,7 +76,7 @@ describe('wrong usage is refused before anything runs', () => {
   })
 })
 
-describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, where python3 has confluent-kafka', () => {
+describe.skipIf(!has('python3', '-c', 'import confluent_kafka')).concurrent('the example, where python3 has confluent-kafka', () => {
   const args = [...TOPICS, '--only', 'kill-while-writing']
 
   test('loses orders, and the run says why: as text, in XML and on a page', SLOW, async () => {
@@ -98,7 +103,8 @@ test('a sample from Windows reaches a program that filters and has dead letters,
   const before = ['run', '--', process.execPath, CLI]
   const { code, out, err } = await run([...args, '--only', 'kill-before-commit', '--', ...PROGRAM, 'filter'], { files, before })
   expect({ code, err }, out).toEqual({ code: 0, err: '' })
-  const { inputs, outputs } = JSON.parse(out).experiments[0]
+  const { inputs, outputs, outputsByTopic } = JSON.parse(out).experiments[0]
+  expect(Object.keys(outputsByTopic).sort()).toEqual(['failures', 'invoices'])
   expect(outputs / inputs).toBeCloseTo(2 / 3, 1)
 })
 
@@ -127,39 +133,43 @@ test('a failure of --reset is named, and gives no verdict', SLOW, async () => {
   expect(code).toBe(5)
 })
 
-describe.skipIf(process.platform !== 'linux')('on Linux, no process is left', () => {
-  const WAYS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGKILL'] as const
+describe.skipIf(process.platform !== 'linux').concurrent('on Linux, no process is left', () => {
+  const PATIENT = { timeout: 120_000, interval: 200 }
 
-  test.each(WAYS.flatMap(signal => ['the program', '--reset'].map(whose => [whose, signal] as const)))(
-    'of %s after %s, sent twice',
-    SLOW,
-    async (whose, signal) => {
-      const { word, survivors } = marked()
-      const rest = whose === '--reset' ? ['--reset', family(word), '--', 'true'] : ['--', 'sh', '-c', family(word)]
-      const { child, ended } = start([...TOPICS, ...rest], { env: { WORD: word } })
-      await expect.poll(() => sleepers(survivors()).length, { timeout: 120_000 }).toBe(4)
-      child.kill(signal)
-      child.kill(signal)
-      expect((await ended).code).toBe(signal)
-      if (signal === 'SIGKILL') await expect.poll(survivors, { timeout: 120_000 }).toEqual([])
-      expect(survivors()).toEqual([])
-    },
-  )
+  // The three signals that Ottla can catch share one handler, so --reset needs only one of them.
+  test.for([
+    ['the program', 'SIGINT'],
+    ['the program', 'SIGTERM'],
+    ['the program', 'SIGHUP'],
+    ['the program', 'SIGKILL'],
+    ['--reset', 'SIGTERM'],
+    ['--reset', 'SIGKILL'],
+  ] as const)('of %s after %s, sent twice', SLOW, async ([whose, signal], { onTestFinished }) => {
+    const { word, survivors } = marked(onTestFinished)
+    const rest = whose === '--reset' ? ['--reset', family(word), '--', 'true'] : ['--', 'sh', '-c', family(word)]
+    const { child, ended } = start([...TOPICS, ...rest], { env: { WORD: word } })
+    await vi.waitFor(() => expect(sleepers(survivors())).toHaveLength(4), PATIENT)
+    child.kill(signal)
+    child.kill(signal)
+    expect((await ended).code).toBe(signal)
+    if (signal === 'SIGKILL') await vi.waitFor(() => expect(survivors()).toEqual([]), PATIENT)
+    expect(survivors()).toEqual([])
+  })
 
-  test('when Ottla is killed while the program is paused', SLOW, async () => {
-    const { word, survivors } = marked()
+  test('when Ottla is killed while the program is paused', SLOW, async ({ onTestFinished }) => {
+    const { word, survivors } = marked(onTestFinished)
     const script = `setsid sleep 600 & "$@"`
     const { child } = start([...TOPICS, '--only', 'pause', '--', 'sh', '-c', script, 'sh', ...PROGRAM, 'plain'], { env: { WORD: word } })
     // A kill stops the processes for a moment too.
     let pausedCount = 0
     const countPaused = () => (pausedCount = sleepers(survivors()).some(({ isPaused }) => isPaused) ? pausedCount + 1 : 0)
-    await expect.poll(countPaused, { timeout: 240_000, interval: 20 }).toBeGreaterThan(4)
+    await vi.waitFor(() => expect(countPaused()).toBeGreaterThan(4), { timeout: 240_000, interval: 20 })
     child.kill('SIGKILL')
-    await expect.poll(survivors, { timeout: 50_000 }).toEqual([])
+    await vi.waitFor(() => expect(survivors()).toEqual([]), PATIENT)
   })
 
-  test('when the reader of the output has gone', SLOW, async () => {
-    const { word, survivors } = marked()
+  test('when the reader of the output has gone', SLOW, async ({ onTestFinished }) => {
+    const { word, survivors } = marked(onTestFinished)
     const { child, ended } = start([...TOPICS, '--', ...PROGRAM, 'plain'], { env: { WORD: word } })
     child.stdout.destroy()
     expect((await ended).code).toBe('SIGPIPE')

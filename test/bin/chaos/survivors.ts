@@ -9,11 +9,14 @@ export interface Survivor {
   readonly isPaused: boolean
 }
 
-/** Returns a word that no other test has, and a function that lists the processes that have it. The end of the test kills them. */
-export function marked(): { readonly word: string; readonly survivors: () => Survivor[] } {
+/**
+ * Returns a word that no other test has, and a function that lists the processes that have it. The end of the test kills them.
+ * @param atEnd  a concurrent test must give the `onTestFinished` of its context
+ */
+export function marked(atEnd = onTestFinished): { readonly word: string; readonly survivors: () => Survivor[] } {
   const word = randomUUID()
   const survivors = () => readdirSync('/proc').flatMap(pid => (/^\d+$/.test(pid) ? described(pid, word) : []))
-  onTestFinished(() => {
+  atEnd(() => {
     for (const { pid } of survivors()) process.kill(pid, 'SIGKILL')
   })
   return { word, survivors }
