@@ -60,13 +60,14 @@ async function consumeAs(format: Format, topics: ReturnType<typeof parseTopics>,
       process.once('SIGINT', stop)
       process.once('SIGTERM', stop)
       try {
-        const ends = await consumer.endOffsets(partitions)
+        // A cluster without a controller serves its records, but names no ends.
+        const ends = position.type === 'earliest' && !options.exit ? [] : await consumer.endOffsets(partitions)
         if (position.type === 'offset') refuseBeyond(position.offset, ends)
         const starts = position.type === 'beforeEnd' ? await startOffsets(admin, partitions) : []
         consumer.assign(
           partitions.map((target, i) => ({
             ...target,
-            position: clientPosition(position, { start: starts[i] ?? 0, end: ends[i]!.offset }),
+            position: clientPosition(position, { start: starts[i] ?? 0, end: ends[i]?.offset ?? 0 }),
           })),
         )
         await printRecords(consumer, { count, idleMs, ends: options.exit ? ends : undefined, format, stopped: () => stopped })
