@@ -106,10 +106,12 @@ class Peer {
   }
 
   #flood(socket: Socket, bytes: Buffer): void {
+    // If the broker keeps up, the socket is never full. The timer that ends the attack must still get its turn.
     const fill = () => {
-      while (!socket.destroyed && this.#send(bytes));
+      for (let sentBytes = 0; sentBytes < MIB; sentBytes += bytes.length) if (socket.destroyed || !this.#send(bytes)) return
+      setImmediate(fill)
     }
-    socket.on('drain', fill)
+    socket.on('drain', () => setImmediate(fill))
     socket.on('connect', fill)
   }
 

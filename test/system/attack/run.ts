@@ -21,7 +21,7 @@ import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { Kafka } from '../../../src/index.ts'
 import { type Broker, startBroker } from '../compat/broker.ts'
 import { ATTACKS, type Got, sleep, TOPIC } from './kinds.ts'
-import { MAX_RSS_MIB } from './plan.ts'
+import { MAX_RSS_MIB, type Plan } from './plan.ts'
 
 const MAX_RATIO = 2
 const FLOOR_MS = 20
@@ -70,9 +70,9 @@ async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-function attack(name: string, { at }: Target, forMs: number): Promise<Got> {
+function attack(name: string, address: string, forMs: number): Promise<Got> {
   return new Promise((resolve, reject) => {
-    const child = fork(attacker, [name, at[ATTACKS[name]?.().at ?? 'plain'], String(forMs)], { stdio: 'inherit' })
+    const child = fork(attacker, [name, address, String(forMs)], { stdio: 'inherit' })
     setPriority(child.pid!, NICE)
     child.on('message', got => resolve(got as Got))
     child.on('exit', code => reject(new Error(`the attacker ended with code ${code}`)))
@@ -178,7 +178,7 @@ const print = (name: string, ...columns: (string | number)[]) =>
 
 async function besideHarmless(neighbour: string, broker: Target, bystander: Bystander): Promise<number[]> {
   bystander.latencies()
-  await attack(neighbour, broker, HARMLESS_MS)
+  await attack(neighbour, broker.at.plain, HARMLESS_MS)
   return bystander.latencies()
 }
 
@@ -199,10 +199,10 @@ function isDecided(rounds: readonly Round[]): boolean {
   return failedCount === MOST_FAILED_ROUNDS || failedCount < rounds.length / 2
 }
 
-async function measure(name: string, broker: Target, bystander: Bystander): Promise<Round> {
-  const neighbour = ATTACKS[name]!().writes ? 'a busy writer' : 'a busy client'
+async function measure(name: string, plan: Plan, broker: Target, bystander: Bystander): Promise<Round> {
+  const neighbour = plan.writes ? 'a busy writer' : 'a busy client'
   const before = await besideHarmless(neighbour, broker, bystander)
-  const got = await attack(name, broker, ATTACK_MS)
+  const got = await attack(name, broker.at[plan.at ?? 'plain'], ATTACK_MS)
   const latencies = bystander.latencies()
   await sleep(AFTER_MS)
   const after = await besideHarmless(neighbour, broker, bystander)
@@ -211,7 +211,9 @@ async function measure(name: string, broker: Target, bystander: Bystander): Prom
 }
 
 async function judge(name: string, broker: Target): Promise<void> {
-  const bystander = new Bystander(broker, ATTACKS[name]!().at ?? 'plain')
+  // Making a plan can take a second, which the client in this process would measure as the node's.
+  const plan = ATTACKS[name]!()
+  const bystander = new Bystander(broker, plan.at ?? 'plain')
   const stop = await bystander.start()
   for (const neighbour of ['a busy client', 'a busy writer']) await besideHarmless(neighbour, broker, bystander)
   await sleep(QUIET_MS)
@@ -219,15 +221,15 @@ async function judge(name: string, broker: Target): Promise<void> {
   const memory = new Memory(broker.pid)
   const before = memory.rss
   memory.forget()
-  const rounds = [await measure(name, broker, bystander)]
-  while (!isDecided(rounds)) rounds.push(await measure(name, broker, bystander))
+  const rounds = [await measure(name, plan, broker, bystander)]
+  while (!isDecided(rounds)) rounds.push(await measure(name, plan, broker, bystander))
   const more = memory.peak - before
   const left = memory.rss - before
   await stop()
   const { got, latencies, besideMs, ratio, longestMs } = [...rounds].sort((a, b) => excessOf(a) - excessOf(b))[
     Math.floor(rounds.length / 2)
   ]!
-  const { mayTakeMib = MAX_RSS_MIB } = ATTACKS[name]!()
+  const { mayTakeMib = MAX_RSS_MIB } = plan
   const times = [p99(quiet), besideMs, p99(latencies), longestMs].map(ms => ms.toFixed(1))
   const sent = `${Math.round(got.sentBytes / 2 ** 20)} MiB`
   const columns = [got.answers, got.closed, sent, before, `+${more}`, `+${left}`, ...times, ratio.toFixed(2), rounds.length]
