@@ -65,7 +65,7 @@ export function unpackBlock(block: Buffer, out: Buffer, at: number, end: number)
 
 /**
  * Computes the uncompressed size of a block without decompressing it, in a fiftieth of the time and without memory.
- * Of a damaged block, only the bytes before the damage count.
+ * The count of a damaged block ends at the damage.
  */
 export function unpackedBytes(block: Buffer): number {
   const n = block.length
