@@ -20,10 +20,11 @@ const LENGTH_ORDER = [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14,
  */
 export function gzipOutputBytes(bytes: Uint8Array, maxBytes: number): number {
   const input = new Bits(bytes)
+  const kept: KeptCodes = {}
   let total = 0
   do {
     skipHeader(input)
-    const memberBytes = countMember(input, maxBytes - total)
+    const memberBytes = countMember(input, kept, maxBytes - total)
     total += memberBytes
     if (total > maxBytes) return total
     input.skipBytes(4) // the checksum
@@ -44,7 +45,7 @@ function skipHeader(input: Bits): void {
   if (flags & HAS_CRC) input.skipBytes(2)
 }
 
-function countMember(input: Bits, maxBytes: number): number {
+function countMember(input: Bits, kept: KeptCodes, maxBytes: number): number {
   let total = 0
   for (let isLast = false; !isLast && total <= maxBytes; ) {
     isLast = input.take(1) === 1
@@ -54,8 +55,8 @@ function countMember(input: Bits, maxBytes: number): number {
       const length = input.take(16)
       input.skipBytes(2 + length)
       total += length
-    } else if (type === FIXED_CODES) total = countBlock(input, (fixedCodes ??= newFixedCodes()), { total, maxBytes })
-    else if (type === DYNAMIC_CODES) total = countBlock(input, readCodes(input), { total, maxBytes })
+    } else if (type === FIXED_CODES) total = countBlock(input, (kept.fixed ??= newFixedCodes()), { total, maxBytes })
+    else if (type === DYNAMIC_CODES) total = countBlock(input, readCodes(input, kept), { total, maxBytes })
     else throw damaged('a block of an unknown type')
   }
   return total
@@ -95,18 +96,21 @@ interface Codes {
   readonly distances: Code
 }
 
-let fixedCodes: Codes | undefined
-/** Filled anew for each block. */
-let dynamicCodes: (Codes & { readonly lengths: Uint8Array }) | undefined
+/** Made at the first use in a stream, which may have a hundred thousand blocks. */
+interface KeptCodes {
+  fixed?: Codes
+  /** Filled anew for each block. */
+  dynamic?: Codes & { readonly lengths: Uint8Array }
+}
 
 function newFixedCodes(): Codes {
   const lengths = new Uint8Array(288).fill(8).fill(9, 144, 256).fill(7, 256, 280)
   return { literals: new Code().assign(lengths), distances: new Code().assign(new Uint8Array(32).fill(5)) }
 }
 
-function readCodes(input: Bits): Codes {
-  dynamicCodes ??= { literals: new Code(), distances: new Code(), lengths: new Uint8Array(288 + 32) }
-  const { literals, distances, lengths } = dynamicCodes
+function readCodes(input: Bits, kept: KeptCodes): Codes {
+  kept.dynamic ??= { literals: new Code(), distances: new Code(), lengths: new Uint8Array(288 + 32) }
+  const { literals, distances, lengths } = kept.dynamic
   const literalCount = 257 + input.take(5)
   const count = literalCount + 1 + input.take(5)
   const namedCount = 4 + input.take(4)
@@ -121,7 +125,7 @@ function readCodes(input: Bits): Codes {
   }
   literals.assign(lengths.subarray(0, literalCount))
   distances.assign(lengths.subarray(literalCount, count))
-  return dynamicCodes
+  return kept.dynamic
 }
 
 /** A canonical Huffman code: shorter codes come first, and codes of one length are in the order of their symbols. */

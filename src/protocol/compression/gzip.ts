@@ -23,17 +23,17 @@ export function gzipPack(bytes: Uint8Array, level?: number): Buffer {
 export function gzipUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
   const declared = declaredBytes(bytes)
   const isUsual = declared <= Math.min(maxOutputBytes, GUESSED_BYTES, Math.max(SMALL_BYTES, bytes.length * USUAL_RATIO))
-  const guessed = isUsual ? inflate(bytes, declared) : undefined
+  const guessed = isUsual ? unpackAtMost(bytes, declared) : undefined
   if (guessed !== undefined) return guessed
   const outputBytes = gzipOutputBytes(bytes, maxOutputBytes)
   if (outputBytes > maxOutputBytes) throw overCap('gzip', maxOutputBytes)
-  const plain = inflate(bytes, outputBytes)
+  const plain = unpackAtMost(bytes, outputBytes)
   if (plain === undefined) throw new ProtocolError(`gzip: more than the ${outputBytes} bytes that its blocks hold`)
   return plain
 }
 
 /** Decompresses into one allocation. @returns undefined if the output is larger than `sizeBytes` */
-function inflate(bytes: Uint8Array, sizeBytes: number): Buffer | undefined {
+function unpackAtMost(bytes: Uint8Array, sizeBytes: number): Buffer | undefined {
   try {
     const plain = gunzipSync(bytes, { maxOutputLength: Math.max(1, sizeBytes), chunkSize: Math.max(MIN_CHUNK_BYTES, sizeBytes + 1) })
     return plain.length > sizeBytes ? undefined : plain
