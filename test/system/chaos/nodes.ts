@@ -11,8 +11,10 @@ const INTERNAL_PORT = 44_001
 const CONTROLLER_PORT = 44_002
 
 export interface NodesOptions {
-  /** Number of nodes that form the cluster and are its voters. */
+  /** Number of brokers that form the cluster. Without separate controllers they are its voters. */
   readonly count: number
+  /** Ids of further nodes that are only controllers. Only for Ottla. */
+  readonly controllers: readonly number[]
   readonly network: Network
   /** Directory for data, configuration and logs. */
   readonly folder: string
@@ -25,7 +27,7 @@ export interface NodesOptions {
 export class Nodes {
   /** Ids of the nodes that are currently part of the cluster. */
   ids: readonly number[]
-  /** Addresses of the nodes that formed the cluster. */
+  /** Addresses of the brokers that formed the cluster. */
   readonly bootstrap: string
   readonly #o: NodesOptions
   readonly #founders: readonly number[]
@@ -34,13 +36,19 @@ export class Nodes {
 
   constructor(o: NodesOptions) {
     this.#o = o
-    this.ids = Array.from({ length: o.count }, (_, i) => i + 1)
-    this.#founders = this.ids
-    this.bootstrap = this.ids.map(id => this.address(id)).join(',')
+    const brokers = Array.from({ length: o.count }, (_, i) => i + 1)
+    this.ids = [...brokers, ...o.controllers]
+    this.#founders = o.controllers.length > 0 ? o.controllers : brokers
+    this.bootstrap = brokers.map(id => this.address(id)).join(',')
     this.#clusterId =
       o.kafka === undefined
         ? ''
         : execFileSync('java', [...java(o.kafka), 'kafka.tools.StorageTool', 'random-uuid'], { encoding: 'utf8' }).trim()
+  }
+
+  /** Ids of the nodes that serve clients. */
+  get brokerIds(): number[] {
+    return this.ids.filter(id => !this.#o.controllers.includes(id))
   }
 
   address(id: number): string {
@@ -122,7 +130,7 @@ export class Nodes {
     const inside = (node: number) => `${network.address(node, 'internal')}:${network.port(node, INTERNAL_PORT)}`
     const all = [
       `node.id=${id}`,
-      `listeners=PLAINTEXT://${this.address(id)}`,
+      this.#o.controllers.includes(id) ? 'process.roles=controller' : `listeners=PLAINTEXT://${this.address(id)}`,
       `internal.host=${network.address(id, 'internal')}`,
       `internal.port=${network.port(id, INTERNAL_PORT)}`,
       'cluster.secret=of the chaos run',

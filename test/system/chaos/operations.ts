@@ -40,7 +40,7 @@ const STEPS: readonly (readonly [step: string, take: (operator: Operator) => Pro
 ]
 
 export function runOperations({ writers, onStep, ...o }: OperationsOptions): Promise<ChaosReport> {
-  return underLoad({ ...o, kafka: undefined, nodes: NODES, spareNodes: 1, load: share(writers) }, async trial => {
+  return underLoad({ ...o, kafka: undefined, nodes: NODES, controllers: 0, spareNodes: 1, load: share(writers) }, async trial => {
     const operator = new Operator(trial)
     await operator.seesOrder()
     for (const [step, take] of STEPS) {

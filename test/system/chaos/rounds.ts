@@ -10,6 +10,8 @@ export interface ChaosOptions {
   /** Kinds of faults, in this order. */
   readonly rounds: readonly Kind[]
   readonly nodes: number
+  /** Number of further nodes that are only controllers. 0: the brokers vote. */
+  readonly controllers: number
   readonly writers: readonly WriterName[]
   /** Additional settings for all nodes. */
   readonly settings: readonly string[]

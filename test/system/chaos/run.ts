@@ -14,7 +14,9 @@ import { WRITERS, type WriterName } from './writers/start-writer.ts'
 const HELP = `npm run chaos [-- options]
   --rounds a=N,b   ${KINDS.join(', ')}, each N times, mixed
                    (default: kill-leader=4,kill-leader-controller=2,kill-controller=2,pause=2,cut=2,cut-internal=1,roll=1)
-  --nodes N        (default 3)
+  --nodes N        number of brokers (default 3)
+  --controllers N  number of separate controllers; 0: the brokers vote
+                   (default: 3 in a third of the runs and of the storms, else 0; always 0 with --kafka and --operations)
   --operations     no trouble, but what an operator does (operations.ts): 5 nodes, 100 partitions
   --storm A..B     for each of these seeds: kills and pauses without a break (storm.ts), 5 nodes, librdkafka
   --seconds N      of each storm (default 120)
@@ -33,6 +35,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: DEFAULT_ROUNDS },
     nodes: { type: 'string', default: '3' },
+    controllers: { type: 'string' },
     operations: { type: 'boolean', default: false },
     storm: { type: 'string' },
     seconds: { type: 'string', default: '120' },
@@ -55,6 +58,10 @@ if (values.table) {
   process.exit(0)
 }
 
+if (values.controllers !== undefined && !/^\d$/.test(values.controllers)) throw new Error('--controllers takes a number from 0 to 9')
+if (Number(values.controllers) > 0 && (values.kafka !== undefined || values.operations))
+  throw new Error('--kafka and --operations run combined nodes: leave --controllers out')
+
 const packages = join(cacheDirectory(), 'npm')
 const hasBinding = existsSync(join(packages, 'node_modules/@confluentinc/kafka-javascript/build/Release/confluent-kafka-javascript.node'))
 if (values.storm !== undefined) process.exit(await storms(values.storm))
@@ -73,6 +80,8 @@ for (const word of wanted) {
 
 if (values.operations) process.exit(await operate())
 
+const controllers = values.kafka === undefined ? controllersOf(Date.now()) : 0
+process.stdout.write(`${values.nodes} brokers, --controllers ${controllers}\n`)
 const rounds: RoundReport[] = []
 let verdicts: ReadonlyMap<WriterName, TrialResult> = new Map()
 const failures: string[] = []
@@ -80,6 +89,7 @@ try {
   const report = await runChaos({
     rounds: mix(values.rounds),
     nodes: Number(values.nodes),
+    controllers,
     writers,
     settings: values.set,
     kafka: values.kafka,
@@ -140,7 +150,9 @@ async function storms(range: string): Promise<number> {
   const all: TrialResult[] = []
   const failed: number[] = []
   for (let seed = Number(first); seed <= Number(last); seed++) {
-    const report = await runStorm({ seed, seconds, port, settings: values.set, packages }).catch((error: Error) => error)
+    const report = await runStorm({ seed, controllers: controllersOf(seed), seconds, port, settings: values.set, packages }).catch(
+      (error: Error) => error,
+    )
     const failures = report instanceof Error ? [report.message] : report.failures
     if (failures.length > 0) failed.push(seed)
     for (const failure of failures) process.stdout.write(`seed ${seed}: ${failure}\n`)
@@ -151,6 +163,11 @@ async function storms(range: string): Promise<number> {
   }
   process.stdout.write(`${countsText(all)}; ${failed.length === 0 ? 'no seed failed' : `failed: ${failed.join(', ')}`}\n`)
   return failed.length === 0 ? 0 : 1
+}
+
+/** Every third seed has three separate controllers. */
+function controllersOf(seed: number): number {
+  return Number(values.controllers ?? (seed % 3 === 0 ? 3 : 0))
 }
 
 function countsText(verdicts: readonly TrialResult[]): string {

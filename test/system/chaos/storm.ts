@@ -8,6 +8,8 @@ import { poll, preferLeaders, producerEpochs, type View } from './view.ts'
 export interface StormOptions {
   readonly seed: number
   readonly seconds: number
+  /** Number of further nodes that are only controllers. 0: the brokers vote. */
+  readonly controllers: number
   /** The nodes listen on the 20 ports after this one. */
   readonly port: number
   /** Additional settings for all nodes. */
@@ -69,7 +71,7 @@ export async function runStorm({ seed, seconds, port, ...o }: StormOptions): Pro
       faults.set(kind, (faults.get(kind) ?? 0) + 1)
       await strike({ trial, random, view })
       await pause(random.integerBetween(1000, 4000))
-      const address = trial.nodes.address(random.pick(trial.nodes.ids))
+      const address = trial.nodes.address(random.pick(trial.nodes.brokerIds))
       // Partitions come back to a node with which the producers are still connected.
       if (random.chance(0.5)) await preferLeaders(address)
       view = await newerView(trial, address, view)

@@ -19,8 +19,10 @@ export interface Part {
 }
 
 export interface TrialOptions {
-  /** Number of nodes that form the cluster. */
+  /** Number of brokers that form the cluster. */
   readonly nodes: number
+  /** Number of further nodes that are only controllers. 0: the brokers vote. */
+  readonly controllers: number
   /** Number of nodes that can join later. */
   readonly spareNodes: number
   readonly load: readonly Part[]
@@ -48,9 +50,10 @@ const ACK_MS = 120_000
 /** Starts everything, runs `play`, stops everything, and checks the records. */
 export async function underLoad(o: TrialOptions, play: (trial: Trial) => Promise<void>): Promise<ChaosReport> {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-chaos-'))
-  const ids = Array.from({ length: o.nodes + o.spareNodes }, (_, i) => i + 1)
+  const ids = Array.from({ length: o.nodes + o.spareNodes + o.controllers }, (_, i) => i + 1)
+  const controllers = ids.slice(o.nodes + o.spareNodes)
   const network = o.loopbackPort === undefined ? openNetwork(ids, BASE_PORT) : new Loopback(o.loopbackPort)
-  const nodes = new Nodes({ count: o.nodes, network, folder, settings: o.settings, kafka: o.kafka })
+  const nodes = new Nodes({ count: o.nodes, controllers, network, folder, settings: o.settings, kafka: o.kafka })
   const trial = new Trial(o, { folder, network, nodes })
   let clean = false
   // Network namespaces outlive the process that created them, so they are removed here.
@@ -136,11 +139,16 @@ export class Trial {
     for (const writer of this.#writers) writer.kill()
   }
 
-  /** Resolves when all replicas are in sync. */
+  /** Resolves when all replicas are in sync, and all separate controllers follow the metadata log. */
   whole(): Promise<View> {
     const count = this.#places.reduce((sum, { partitions }) => sum + partitions, 0)
-    const isWhole = ({ controller, partitions }: View) =>
-      controller > 0 && partitions.length === count && partitions.every(p => p.leader > 0 && p.isr.length === p.replicas.length)
+    const separate = this.nodes.ids.filter(id => !this.nodes.brokerIds.includes(id))
+    const sinceMs = Date.now()
+    const isWhole = ({ controller, partitions, fetchedAtMs }: View) =>
+      controller > 0 &&
+      separate.every(id => id === controller || (fetchedAtMs.get(id) ?? 0) > sinceMs) &&
+      partitions.length === count &&
+      partitions.every(p => p.leader > 0 && p.isr.length === p.replicas.length)
     return pollUntil(this.addresses(), this.topics, { holds: isWhole, timeoutMs: WHOLE_MS, what: 'every replica in sync' }).catch(error => {
       throw new Error(`${(error as Error).message}; ${this.lastWords()}`)
     })
@@ -165,9 +173,9 @@ export class Trial {
     return new Map(this.#writers.map(writer => [writer.name, writer.longestGap(time, Date.now())]))
   }
 
-  /** Addresses of the running nodes. */
+  /** Addresses of the running brokers. */
   addresses(): string[] {
-    return this.nodes.ids.filter(id => this.nodes.running(id)).map(id => this.nodes.address(id))
+    return this.nodes.brokerIds.filter(id => this.nodes.running(id)).map(id => this.nodes.address(id))
   }
 
   lastWords(): string {

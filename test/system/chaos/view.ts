@@ -19,6 +19,8 @@ export interface PartitionView {
 
 export interface View {
   readonly controller: number
+  /** The wall-clock time at which each voter last fetched the metadata log. */
+  readonly fetchedAtMs: ReadonlyMap<number, number>
   readonly partitions: readonly PartitionView[]
 }
 
@@ -31,6 +33,7 @@ export async function poll(address: string, topics: readonly string[]): Promise<
     const quorum = await connection.request(DescribeQuorum, question, { timeoutMs: TIMEOUT_MS })
     return {
       controller: quorum.topics[0]?.partitions[0]?.leaderId ?? -1,
+      fetchedAtMs: new Map(quorum.topics[0]?.partitions[0]?.currentVoters.map(voter => [voter.replicaId, voter.lastFetchTimestamp])),
       partitions: metadata.topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
           topic: name!,
