@@ -38,6 +38,8 @@ export class SimulatedNode implements Witness {
   pausedUntil = 0
   /** Time until which its disk is slow. */
   slowUntil = 0
+  /** Time that each write takes longer. */
+  writeDelayMs = 0
   #leads = false
   #snapshot: StoredSnapshot | undefined
   #committedOffset: number
@@ -80,7 +82,7 @@ export class SimulatedNode implements Witness {
     for (const effect of step(this.state, event, now, this.#random)) this.#perform(effect)
     if (this.state.log.endOffset !== this.log.endOffset)
       throw new Error(`the core's log ends at ${this.state.log.endOffset}, not ${this.log.endOffset}`)
-    if (this.onDisk.maybeStart()) this.#around.later(this, this.#flushTime(), () => this.#finishFlush())
+    if (this.onDisk.maybeStart()) this.#around.later(this, this.#flushTime() + this.writeDelayMs, () => this.#finishFlush())
     this.#askToBeWoken()
   }
 

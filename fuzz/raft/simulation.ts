@@ -1,6 +1,6 @@
 // Simulates the quorum for one seed: three to five voters and some observers on virtual time.
 // The network delays, loses, duplicates, reorders and cuts messages; disks are slow and lose data; processes crash and pause.
-// At the end everything works again, and the quorum must make progress within a limited time.
+// Then everything works again, and the quorum must make progress within a limited time. At last come faults that stay (liveness.ts).
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { Trace } from '../../src/env/virtual/trace.ts'
 import { refusalOf, type VoterChange, votersAfter } from '../../src/raft/core/membership.ts'
@@ -10,6 +10,7 @@ import { isCounted } from '../../src/raft/voters.ts'
 import { Broken, Checks, type Witness } from './checks.ts'
 import { SimulatedDisk } from './disk.ts'
 import { EventQueue } from './event-queue.ts'
+import { outlastFaults } from './liveness.ts'
 import { messageText } from './message-text.ts'
 import { SimulatedNode, type Surroundings } from './node.ts'
 import { type Fault, type Plan, planOf } from './plan.ts'
@@ -65,6 +66,8 @@ class World implements Surroundings {
   /** Number of times that each node's disk was replaced. */
   readonly #wiped = new Map<number, number>()
   #proposals = 0
+  /** Time that each message takes longer in the last phase, which has no proposals; undefined before it. */
+  #lastingDelayMs: number | undefined
 
   constructor(plan: Plan, sink: ((line: string) => void) | undefined) {
     this.plan = plan
@@ -90,6 +93,17 @@ class World implements Surroundings {
     this.#runUntil(() => this.now >= plan.faultyMs)
     this.#heal()
     this.#recover()
+    outlastFaults({
+      plan,
+      random: new SeededRandom(plan.seed, 'liveness'),
+      nodes: [...this.#nodes.values()],
+      now: () => this.now,
+      crash: id => this.#crash(id),
+      cut: (from, to) => void this.#cut.add(from * 100 + to),
+      delay: delayMs => void (this.#lastingDelayMs = delayMs),
+      runUntil: isDone => this.#runUntil(isDone),
+      tell: what => this.#tell(what),
+    })
   }
 
   // ------------------------------------------------------------------------------------------------------- what nodes ask for
@@ -120,7 +134,7 @@ class World implements Surroundings {
   #deliver(message: RaftMessage): void {
     const { plan } = this
     const late = !this.isHealed && this.#net.chance(plan.lateChance) ? this.#net.between(0, plan.lateMs) : 0
-    const delay = this.#net.between(0.5, 1.5) * plan.delayMs + late
+    const delay = this.#net.between(0.5, 1.5) * plan.delayMs + late + (this.#lastingDelayMs ?? 0)
     this.#queue.add(this.now + delay, () => {
       const node = this.#nodes.get(message.to)
       if (node === undefined || this.#cut.has(message.from * 100 + message.to)) return
@@ -324,6 +338,7 @@ class World implements Surroundings {
   }
 
   #propose(): void {
+    if (this.#lastingDelayMs !== undefined) return
     const leader = this.#leader()
     if (leader !== undefined && leader.pausedUntil <= this.now) {
       const count = 1 + this.#random.integer(2)
