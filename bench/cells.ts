@@ -29,6 +29,7 @@ import { benchClusterInProcess, benchStartInProcess } from './start/start-in-pro
 import { benchDistance } from './waits/distance.ts'
 import { benchLimping } from './waits/limping.ts'
 import { benchMembers } from './waits/members.ts'
+import { benchSlowMajority } from './waits/slow-majority.ts'
 
 /** The id of a row begins with the name of its cell and a dot. */
 export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
@@ -37,6 +38,7 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   idle: benchIdle,
   failover: benchFailover,
   limping: benchLimping,
+  'slow-majority': benchSlowMajority,
   'clean-tests': benchCleanTests,
   python: benchPython,
   java: benchJava,

@@ -1,5 +1,6 @@
 // A library for LD_PRELOAD that makes a disk slow, in the same way for any broker. While the file SLOW_DISK_FLAG exists, each write and
 // each flush of a file below the folder SLOW_DISK takes 200 ms longer. Reads and mapped files are not delayed.
+// If the flag file holds a number, only flushes are delayed, by that many milliseconds.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -11,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define DELAY_NS 200000000
+#define DELAY_MS 200
 
 static const char *folder, *flag;
 
@@ -27,11 +28,20 @@ static int is_slow(int file) {
   return readlink(link, path, sizeof path - 1) > 0 && strncmp(path, folder, strlen(folder)) == 0;
 }
 
-static void delay(int file) {
+static long delay_ms(int is_flush) {
+  FILE *stream = fopen(flag, "r");
+  if (stream == NULL) return 0;
+  long flush_ms;
+  int has_number = fscanf(stream, "%ld", &flush_ms) == 1;
+  fclose(stream);
+  return !has_number ? DELAY_MS : is_flush ? flush_ms : 0;
+}
+
+static void delay(int file, int is_flush) {
   int error = errno;
-  struct timespec left = {.tv_nsec = DELAY_NS};
-  if (is_slow(file))
-    while (nanosleep(&left, &left) != 0) continue;
+  long ms = is_slow(file) ? delay_ms(is_flush) : 0;
+  struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+  while (ms > 0 && nanosleep(&left, &left) != 0) continue;
   errno = error;
 }
 
@@ -39,7 +49,7 @@ static void delay(int file) {
   type name parameters {                               \
     static type(*real) parameters;                     \
     if (real == NULL) real = dlsym(RTLD_NEXT, #name);  \
-    delay(file);                                       \
+    delay(file, strstr(#name, "sync") != NULL);        \
     return real(__VA_ARGS__);                          \
   }
 

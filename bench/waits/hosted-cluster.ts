@@ -76,8 +76,9 @@ export class HostedCluster {
     this.#processes.get(id)!.kill(signal)
   }
 
-  setSlow(id: number, isSlow: boolean): void {
-    if (isSlow) writeFileSync(this.#path(`slow-${id}`), '')
+  /** @param o.flushMs  the delay of flushes. Default: writes and flushes take 200 ms longer */
+  setSlow(id: number, isSlow: boolean, o: { readonly flushMs?: number } = {}): void {
+    if (isSlow) writeFileSync(this.#path(`slow-${id}`), String(o.flushMs ?? ''))
     else rmSync(this.#path(`slow-${id}`))
   }
 
