@@ -9,6 +9,7 @@
 // - A follower reads up to the written offset, whether flushed or not.
 // - The follower's next request makes the leader answer the one that waits.
 // - A partition that is not led here *yet* is left out of the answers until it is.
+// - While a follower catches up, partitions that lack little do not wait for their turn behind those that lack much.
 // - An error comes with the log start offset, which the follower of an OFFSET_OUT_OF_RANGE needs.
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
 import {
@@ -107,6 +108,8 @@ export interface PendingAnswer {
   /** The partitions that had something to tell when the answer was begun, and how many of them are done. */
   readonly candidates: readonly FetchedPartition[]
   doneCount: number
+  /** Bytes that the first candidate must leave for the others. */
+  readonly reservedBytes: number
   /** The records that are being read count against the throttle. */
   isThrottled: boolean
   readonly partitions: Map<FetchedPartition, PartitionAnswer>
@@ -474,17 +477,26 @@ function availableBytes({ logCheck, copy, sentHighWatermark, isAtEnd, writtenByt
 // --------------------------------------------------------------------------------------------------------------------------------- answers
 
 function beginAnswer(at: Step, maxBytes: number): void {
-  const { requestCount: request, ready } = at.session
+  const { requestCount: request, ready, followerId } = at.session
   const candidates = [...ready]
+  const answerBytes = Math.min(maxBytes, Math.max(ANSWER_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0))
+  // The partition whose turn it is stays first, so that none starves. Writes may be waiting until the others are in sync.
+  const isCatchingUp = candidates.length > 1 && candidates.some(({ copy }) => copy?.leader?.isr.includes(followerId) === false)
   fill(at, {
     request,
-    maxBytes: Math.min(maxBytes, Math.max(ANSWER_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0)),
+    maxBytes: answerBytes,
+    reservedBytes: isCatchingUp ? Math.floor(answerBytes / 4) : 0,
     totalBytes: 0,
-    candidates,
+    candidates: isCatchingUp ? [candidates[0]!, ...candidates.slice(1).sort((a, b) => lagOf(a) - lagOf(b))] : candidates,
     doneCount: 0,
     isThrottled: false,
     partitions: new Map(),
   })
+}
+
+/** The number of offsets that the follower lacks. */
+function lagOf({ position, copy }: FetchedPartition): number {
+  return (copy?.log.writtenOffset ?? 0) - position.fetchOffset
 }
 
 /** Goes on until records must be read, or the answer is complete. */
@@ -505,7 +517,8 @@ function fill(at: Step, answer: PendingAnswer): void {
       continue
     }
     const allowedBytes = answer.isThrottled ? throttle.maxBytes : answer.maxBytes
-    const maxBytes = Math.min(partition.position.partitionMaxBytes, answer.maxBytes - answer.totalBytes, allowedBytes)
+    const leftBytes = answer.maxBytes - (answer.doneCount === 1 ? answer.reservedBytes : answer.totalBytes)
+    const maxBytes = Math.min(partition.position.partitionMaxBytes, leftBytes, allowedBytes)
     effects.push({ type: 'read', answer, partition, maxBytes, minOneBatch: answer.isThrottled || answer.totalBytes === 0 })
     return
   }
