@@ -16,6 +16,7 @@ import {
   NONE,
   NOT_COORDINATOR,
   NOT_ENOUGH_REPLICAS,
+  NOT_LEADER_OR_FOLLOWER,
   PRODUCER_FENCED,
   REQUEST_TIMED_OUT,
   TRANSACTION_ABORTABLE,
@@ -96,7 +97,9 @@ export async function verifyAll(
       )
       for (const { replica, verification } of theirs) {
         const errorCode = errorFor(version, errors.get(`${replica.topic}:${replica.partition}`) ?? NONE)
-        verified.set(replica, { errorCode, verification })
+        // A broker that is cut off reaches no coordinator either. Only NOT_LEADER_OR_FOLLOWER makes clients look for another leader.
+        const isCutOff = errorCode === NOT_ENOUGH_REPLICAS && replica.isLeaseOver
+        verified.set(replica, { errorCode: isCutOff ? NOT_LEADER_OR_FOLLOWER : errorCode, verification })
       }
     }),
   )
