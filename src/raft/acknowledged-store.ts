@@ -13,6 +13,8 @@ const VERSION = 1
  * (`Kv.batch`). If each change of the metadata log were followed by one, all changes would wait for the disk twice.
  */
 const REST_MS = 500
+/** After a synced write that took longer than `afterMs`, the rest lasts this many times as long: the next one of a failover comes soon. */
+const SLOW_DISK_REST = { afterMs: 100, times: 4 }
 
 export interface Remembered {
   readonly acknowledged: readonly Acknowledged[]
@@ -36,7 +38,7 @@ export class AcknowledgedStore {
     this.#latest = read
     this.meta = {
       get: key => meta.get(key),
-      batch: (operations, o) => meta.batch(o.sync && !this.#isWritten ? [...operations, this.#take()] : operations, o),
+      batch: (operations, o) => (o.sync ? this.#writeSynced(operations) : meta.batch(operations, o)),
       entries: range => meta.entries(range),
       clear: range => meta.clear(range),
       close: () => meta.close(),
@@ -71,6 +73,14 @@ export class AcknowledgedStore {
 
   async close(): Promise<void> {
     await this.#writing
+  }
+
+  async #writeSynced(operations: readonly KvOperation[]): Promise<void> {
+    const startedAt = this.#clock.now()
+    await this.#meta.batch(this.#isWritten ? operations : [...operations, this.#take()], { sync: true })
+    const now = this.#clock.now()
+    const tookMs = now - startedAt
+    if (tookMs > SLOW_DISK_REST.afterMs) this.#restsUntil = Math.max(this.#restsUntil, now + SLOW_DISK_REST.times * tookMs)
   }
 
   #take(): KvOperation {

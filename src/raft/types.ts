@@ -163,7 +163,7 @@ export interface ReplicaProgress {
   /** Time at which it was last known to follow us: that of the election, or of our last answer after which it fetched again. */
   followedAt: number
   lastCaughtUpAt: number
-  /** How late its fetch requests came. */
+  /** How long after our answers its next fetch requests came. */
   readonly lateness: Lateness
   /** End offset of our log when it fetched last. */
   endOffsetAtLastFetch: number

@@ -310,7 +310,9 @@ export class Controller {
     })
     if (!config['auto.leader.rebalance.enable']) return
     const balance = () =>
-      this.#decide((pending, { limps }) => decideBalance(pending, MAX_ELECTIONS_AT_ONCE, id => limps?.hasLimped(id) === true)).then(
+      this.#decide((pending, { limps }) =>
+        decideBalance(pending, MAX_ELECTIONS_AT_ONCE, id => limps?.hasLimped(pending, id) === true),
+      ).then(
         ({ response }) => response,
         () => false,
       )

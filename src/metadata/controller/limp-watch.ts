@@ -4,7 +4,7 @@ import type { DecisionContext } from '../decide/decision.ts'
 import { demotesBrokers } from '../decide/demotions.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { findLimps, hasLimped, type Limps, newLimps, noteReport, review, type Wait } from './limping.ts'
+import { findLimps, hasLimped, type Limps, newLimps, noteReport, reportsSlowness, review, type Wait } from './limping.ts'
 
 export interface LimpWatchOptions {
   readonly nodeId: number
@@ -28,8 +28,10 @@ export class LimpWatch {
     noteReport(this.#limps, brokerId, waits, this.#env.clock.now())
   }
 
-  hasLimped(brokerId: number): boolean {
-    return hasLimped(this.#limps, brokerId, this.#env.clock.now())
+  /** A broker whose demotion has lapsed may have too few peers left to be compared with. Then its own report counts. */
+  hasLimped(image: MetadataImage, brokerId: number): boolean {
+    const isStillSlow = image.brokers.get(brokerId)?.demotion !== undefined && reportsSlowness(this.#limps, brokerId)
+    return isStillSlow || hasLimped(this.#limps, brokerId, this.#env.clock.now())
   }
 
   /** If this node limps, it resigns and decides nothing: its successor gets the same reports, and commits sooner. */

@@ -62,6 +62,10 @@ export function hasLimped({ limpedMs }: Limps, brokerId: number, now: number): b
   return now - (limpedMs.get(brokerId) ?? Number.NEGATIVE_INFINITY) < HEALED_MS
 }
 
+export function reportsSlowness({ reports }: Limps, brokerId: number): boolean {
+  return reports.get(brokerId)?.waits.some(isSlow) === true
+}
+
 /** Returns the records of at most one demotion, or of the end of one. */
 export function review(
   limps: Limps,

@@ -165,11 +165,14 @@ function holdMs({ fetchTimeoutMs }: RaftState): number {
   return fetchTimeoutMs / 3
 }
 
-/** Time at which the leader must resign if the silent voters stay silent. */
+/**
+ * Time at which the leader must resign if the silent voters stay silent. A voter whose round trips are long again and again gets the
+ * longest limit: a link that loses packets stalls for ten times its usual delay now and then, and no lease depends on this time.
+ */
 export function silenceEndsAt(state: RaftState): number {
   const ownDelayMs = delayOf(state)
   return timeOfMajority(state, ({ lastFetchAt, lateness }) => {
-    const delayMs = Math.max(ownDelayMs, repeatedDelayMs(lateness, state.lastStepAt))
+    const delayMs = repeatedDelayMs(lateness, state.lastStepAt) > 0 ? Number.POSITIVE_INFINITY : ownDelayMs
     return Math.max(lastFetchAt, state.silenceCountsFrom) + stretched(longestSilenceMs(state), { delayMs })
   })
 }
@@ -276,8 +279,7 @@ function senderOf(state: RaftState, { from, directoryId }: { readonly from: numb
 function noteFetch({ state, now }: Step, replica: ReplicaProgress, fetchOffset: number): void {
   if (fetchOffset >= state.log.endOffset) replica.lastCaughtUpAt = now
   else if (fetchOffset >= replica.endOffsetAtLastFetch) replica.lastCaughtUpAt = replica.lastFetchAt
-  const limitMs = state.fetchTimeoutMs
-  noteLate(replica.lateness, { lateMs: now - replica.lastFetchAt - limitMs / 2, limitMs }, now)
+  noteLate(replica.lateness, { lateMs: now - replica.releasedAt, limitMs: state.fetchTimeoutMs }, now)
   replica.lastFetchAt = now
   replica.endOffset = fetchOffset
   replica.endOffsetAtLastFetch = state.log.endOffset

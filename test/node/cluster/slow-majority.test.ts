@@ -43,7 +43,7 @@ test.each([
   }, DEMOTES),
 )
 
-test('a demoted node with flushes of 400 ms stands in for a killed controller within 7 s', () =>
+test('a demoted node with flushes of 400 ms stands in for a killed controller within 5 s', () =>
   withCluster(async cluster => {
     const write = await writer(cluster)
     const slow = afterController(cluster, 1)
@@ -51,7 +51,7 @@ test('a demoted node with flushes of 400 ms stands in for a killed controller wi
     while (!isDemoted(cluster.node(slow).image.brokers.get(slow))) await write()
     await write()
     cluster.kill(cluster.controllerId!)
-    expect(await write()).toBeLessThan(7000)
+    expect(await write()).toBeLessThan(5000)
   }, DEMOTES))
 
 test('when all flushes take 2 s, no replica leaves the in-sync set, and changes of the metadata end no lease', () =>
@@ -96,6 +96,31 @@ test('a client whose only connection leads to a cut-off broker finds the new lea
     },
     { brokers: [1] },
   ))
+
+test('a transaction whose first record goes to a cut-off leader is sent to the new one', () =>
+  withCluster(async cluster => {
+    await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[1, 2, 3]] }])
+    const producer = cluster.kafka.producer({ transactionalId: 'billing' })
+    const write = () => producer.transaction(transaction => transaction.send({ topic: 'orders', value: 'a' }))
+    await write()
+    await sleep(cluster.clientEnv.clock, 1000)
+    cluster.isolate(1)
+    await sleep(cluster.clientEnv.clock, 6000)
+    await expect(write()).resolves.toMatchObject({ offset: 2 })
+    cluster.heal()
+  }))
+
+test('a bare majority whose link loses 10 % of its packets keeps its controller', () =>
+  withCluster(async cluster => {
+    const [leader, follower, other] = [0, 1, 2].map(steps => afterController(cluster, steps)) as [number, number, number]
+    const { epoch } = cluster.node(leader).quorum
+    cluster.kill(other)
+    cluster.world.network.lose(hostOf(leader), hostOf(follower), 0.1)
+    cluster.world.network.lose(hostOf(follower), hostOf(leader), 0.1)
+    await sleep(cluster.clientEnv.clock, 300_000)
+    expect(cluster.node(leader).quorum).toMatchObject({ epoch, isLeader: true })
+    cluster.heal()
+  }))
 
 test.each([
   ['runs and cannot elect', false, 'No active controller answers although 2 of 3 voters are up', 'although a majority of the voters runs'],
