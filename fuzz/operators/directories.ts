@@ -7,13 +7,20 @@ import { recoverQuorum } from '../../src/node/recovery/recover.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import type { Operator } from './operator.ts'
 
+/** Time until every voter has stored which metadata the others have (src/raft/acknowledged-store.ts). */
+const SPREAD_MS = 1500
+
 /** The other replicas have all records, so none may be lost. */
 export async function bringBackOneDirectory(operator: Operator): Promise<void> {
   const node = operator.random.pick([operator.nodes[0]!, operator.random.pick(operator.nodes)])
   const copy = await copyDirectory(operator, node)
   await operator.linger()
   await operator.until('the cluster becomes whole', () => operator.place.cluster.whatIsMissing())
-  await replaceDirectory(operator, node, copy)
+  if (operator.random.chance(0.4)) return replaceDirectory(operator, node, copy)
+  // Other clients write all the time, and tolerate no loss. So all voters must have seen a change since the copy.
+  await operator.withClient(kafka => operator.receipts.touch(kafka))
+  await operator.pause(SPREAD_MS)
+  await replaceWhileAllAreDown(operator, node, copy)
 }
 
 /** The records after the copy are given up. Those before it must be readable, also before a hand-over. */
@@ -70,9 +77,34 @@ async function copyDirectory(operator: Operator, node: ClusterNode): Promise<Fol
   return copy
 }
 
+/** The nodes stop in one order and start in another. */
+async function replaceWhileAllAreDown(operator: Operator, node: ClusterNode, copy: FolderCopy): Promise<void> {
+  const { nodes, random } = operator
+  const pauseMs = random.pick([0, 200, 1500])
+  for (const each of shuffled(operator)) {
+    await operator.stop([each])
+    await operator.pause(pauseMs * random.fraction())
+  }
+  putBack(node, copy)
+  for (const each of shuffled(operator)) {
+    each.start()
+    await operator.pause(pauseMs)
+  }
+  await operator.untilServing(nodes)
+}
+
+function shuffled({ nodes, random }: Operator): ClusterNode[] {
+  const left = [...nodes]
+  return nodes.flatMap(() => left.splice(random.integer(left.length), 1))
+}
+
+function putBack({ host, directory }: ClusterNode, copy: FolderCopy): void {
+  host.storage.tree.remove(directory)
+  host.storage.putFolder(directory, copy)
+}
+
 async function replaceDirectory(operator: Operator, node: ClusterNode, copy: FolderCopy): Promise<void> {
   await operator.stop([node])
-  node.host.storage.tree.remove(node.directory)
-  node.host.storage.putFolder(node.directory, copy)
+  putBack(node, copy)
   await operator.start([node])
 }

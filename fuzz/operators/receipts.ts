@@ -54,6 +54,12 @@ export class Receipts {
     await kafka.admin().incrementalAlterConfigs([{ type: 'topic', name: this.topic, operations }])
   }
 
+  /** Changes the metadata, without any effect on the records. */
+  async touch(kafka: Kafka): Promise<void> {
+    const operations = [{ operation: 'set' as const, name: 'max.message.bytes', value: String(1_000_000 + this.#sentCount) }]
+    await kafka.admin().incrementalAlterConfigs([{ type: 'topic', name: this.topic, operations }])
+  }
+
   /** @throws Error if an offset is acknowledged twice */
   async write(kafka: Kafka, { clock }: Env, isRunning: () => boolean): Promise<void> {
     const producer = kafka.producer({ deliveryTimeoutMs: 600_000, batchBytes: 1024 })
