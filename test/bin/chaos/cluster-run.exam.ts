@@ -46,11 +46,15 @@ test.each([
 })
 
 test('a run against a cluster that refuses each write is undecided', { timeout: 300_000 }, async () => {
-  const broker = await startBroker(['--port', '0', '--memory', '-X', 'message.max.bytes=1'])
+  // A compacted topic refuses records without a key.
+  const broker = await startBroker(['--port', '0', '--memory', '-X', 'log.cleanup.policy=compact'])
   try {
     const running = new Running(['chaos', 'run', '--against', broker.bootstrap, '--duration', '1'])
     const [code, out] = [await running.exit, running.out]
-    expect({ code, out }).toEqual({ code: 5, out: expect.stringMatching(/^0 of \d+ records acknowledged; undecided: .*MESSAGE_TOO_LARGE/) })
+    expect({ code, out }, running.err).toEqual({
+      code: 5,
+      out: expect.stringMatching(/^0 of \d+ records acknowledged; undecided: .*INVALID_RECORD/),
+    })
   } finally {
     await broker.stop()
   }

@@ -14,6 +14,8 @@ const PROGRAM = [process.execPath, fileURLToPath(new URL('program.mjs', import.m
 const EXAMPLE = fileURLToPath(new URL('../../../examples/chaos/billing.py', import.meta.url))
 const TOPICS = ['--in', 'orders', '--out', 'invoices']
 const SLOW = { timeout: 300_000, concurrent: true }
+/** For a run that a lack of CPU time can make fail. */
+const ALONE = { ...SLOW, concurrent: false }
 const has = (...command: string[]) => spawnSync(command[0]!, command.slice(1)).status === 0
 
 const started: { readonly child: ChildProcess; readonly cwd: string }[] = []
@@ -76,10 +78,10 @@ describe('wrong usage is refused before anything runs', () => {
   })
 })
 
-describe.skipIf(!has('python3', '-c', 'import confluent_kafka')).concurrent('the example, where python3 has confluent-kafka', () => {
+describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, where python3 has confluent-kafka', () => {
   const args = [...TOPICS, '--only', 'kill-while-writing']
 
-  test('loses orders, and the run says why: as text, in XML and on a page', SLOW, async () => {
+  test('loses orders, and the run says why: as text, in XML and on a page', ALONE, async () => {
     const files = ['--junit', 'run.xml', '--report', 'run.html']
     const { code, out, cwd } = await run([...args, ...files, '--', 'python3', EXAMPLE])
     expect(out).toMatch(/^ {2}ok {5}without faults: (\d+) orders, \1 invoices\n {2}LOST {3}killed while its writes wait: \d+ of \d+ orders/)
@@ -108,10 +110,12 @@ test('a sample from Windows reaches a program that filters and has dead letters,
   expect(outputs / inputs).toBeCloseTo(2 / 3, 1)
 })
 
-test('--schema writes Avro, whose schema the program finds in the registry', SLOW, async () => {
+test('--schema writes Avro, whose schema the program finds in the registry', ALONE, async () => {
   const files = { 'order.avsc': '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}' }
-  const { code, out } = await run([...TOPICS, '--schema', 'order.avsc', '--only', 'without-faults', '--', ...PROGRAM, 'avro'], { files })
-  expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/without faults: (\d+) orders, \1 invoices/) })
+  const { code, out, err } = await run([...TOPICS, '--schema', 'order.avsc', '--only', 'without-faults', '--', ...PROGRAM, 'avro'], {
+    files,
+  })
+  expect({ code, out }, err).toEqual({ code: 0, out: expect.stringMatching(/without faults: (\d+) orders, \1 invoices/) })
 })
 
 test.skipIf(!has('curl', '--version'))('a service is fed by curl, where that is installed, and checked by its file', SLOW, async () => {
