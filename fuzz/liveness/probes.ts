@@ -77,6 +77,7 @@ export class Probes {
     await this.#repeat({ kind: 'commits', name: `a commit of group ${groupId}`, needs }, async () => {
       do await consumer.poll({ maxWaitMs: POLL_MS })
       while (consumer.assignment.length === 0)
+      consumer.pause(consumer.assignment)
       await consumer.commit([{ topic: WRITTEN.name, partition: 0, offset: offset++ % 2 }])
     })
     await kafka.close()

@@ -16,7 +16,7 @@ import { onAbort } from '../../signal.ts'
 import { Alarm } from './alarm.ts'
 import { askMetadata } from './ask-metadata.ts'
 import { withCollisions } from './colliding-topics.ts'
-import { Connections, closedError, type Doubt, type Lane, SILENCE_MS } from './connections.ts'
+import { Connections, closedError, type Lane, SILENCE_MS } from './connections.ts'
 import {
   emptyMetadata,
   type LeaderName,
@@ -67,6 +67,8 @@ const METADATA_MAX_IDLE_MS = 5 * 60_000
 /** Short, because the leader that replaces a dead broker is known within milliseconds. */
 const METADATA_BACKOFF: Backoff = { initialMs: 10, maxMs: 1000 }
 const REACH_ATTEMPTS = 3
+/** After this many Metadata answers that did not help, another broker is asked. With their backoff they take longer than a failover. */
+const MOST_FRUITLESS = 7
 
 interface Answered {
   readonly answer: MetadataAnswer
@@ -248,10 +250,11 @@ export class Cluster {
 
   /**
    * Returns a connection to any broker: preferably an open one, else one to a known broker or to a bootstrap server.
+   * @param doubted  a broker that is taken only if no other one works
    * @throws the error of the last broker tried
    */
-  anyConnection(doubt?: Doubt): Promise<Connection> {
-    return this.#connections.any(doubt)
+  anyConnection(doubted?: Address): Promise<Connection> {
+    return this.#connections.any(doubted)
   }
 
   /** Stops waiting for brokers that are down. Called when the client begins to close. */
@@ -421,7 +424,7 @@ export class Cluster {
   async #askOne(topics: readonly string[], asked: Set<string>): Promise<Answered> {
     const timeoutMs = Math.min(METADATA_TIMEOUT_MS, this.options.requestTimeoutMs)
     let failure: Error | undefined
-    for (const address of this.#connections.candidates()) {
+    for (const address of this.#connections.candidates(this.metadata.fruitless < MOST_FRUITLESS ? undefined : this.#answeredBy)) {
       const key = formatAddress(address)
       if (asked.has(key)) continue
       asked.add(key)

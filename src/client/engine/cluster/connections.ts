@@ -46,14 +46,6 @@ interface Slot {
   otherClusterId: string | undefined
 }
 
-/** With the backoff between them, this many requests take longer than a failover. */
-const MOST_FRUITLESS = 7
-
-export interface Doubt {
-  /** Number of answers in a row that did not help the caller. Default: those to Metadata. */
-  readonly fruitless?: number
-}
-
 export interface ConnectionListener {
   /** A broker may be gone, which newer metadata would show. */
   onDoubt(): void
@@ -104,13 +96,13 @@ export class Connections {
   }
 
   /**
-   * @param o  as for `candidates`
+   * @param doubted  as for `candidates`
    * @throws the error of the last address tried
    */
-  async any(o: Doubt = {}): Promise<Connection> {
+  async any(doubted?: Address): Promise<Connection> {
     let failure: Error | undefined
     let allRefuse = true
-    for (const address of this.candidates(o)) {
+    for (const address of this.candidates(doubted)) {
       try {
         return await this.connect(address, 'main')
       } catch (error) {
@@ -120,7 +112,7 @@ export class Connections {
       }
     }
     this.#allRefuse = allRefuse
-    if (this.moveToOtherCluster()) return this.any(o)
+    if (this.moveToOtherCluster()) return this.any(doubted)
     throw failure ?? closedError()
   }
 
@@ -161,11 +153,11 @@ export class Connections {
   }
 
   /**
-   * All known addresses, the one most likely to answer first. A broker that is cut off from its cluster answers too, with old metadata.
-   * So after many answers that did not help, open connections are no longer preferred.
+   * All known addresses, the one most likely to answer first.
+   * @param doubted  a broker whose answers have not helped, and which comes after the others that may work. It may be cut off from its
+   *   cluster, and would then answer with old metadata for ever
    */
-  candidates({ fruitless = this.#metadata.fruitless }: Doubt = {}): Address[] {
-    const openRank = fruitless < MOST_FRUITLESS ? 0 : 1
+  candidates(doubted?: Address): Address[] {
     // An idle connection to a dead host looks healthy, but another lane to the same address may have failed already.
     const hasFailed = (address: Address) =>
       LANES.some(lane => {
@@ -173,9 +165,11 @@ export class Connections {
         return slot !== undefined && slot.connection === undefined && slot.failures > 0
       })
     const rank = (address: Address) => {
-      if (hasFailed(address)) return 2
+      if (hasFailed(address)) return 3
       const connection = this.find(address, 'main')
-      return connection === undefined ? 1 : connection.silentMs < SILENCE_MS ? openRank : 2
+      if (connection !== undefined && connection.silentMs >= SILENCE_MS) return 3
+      if (address.host === doubted?.host && address.port === doubted.port) return 2
+      return connection === undefined ? 1 : 0
     }
     const known = this.#shuffled([...this.#metadata.brokers.values()])
     const all = [...known, ...this.#shuffled([...this.#bootstrap])]

@@ -22,6 +22,8 @@ const FIRST_VERSION_WITH_LIST = 4
 const FIND_TIMEOUT_MS = 5000
 /** Interval of checks during a join. A waiting JoinGroup does not show whether its coordinator is alive. */
 const CHECK_EVERY_MS = 2000
+/** After this many searches with the same result, another broker is asked. */
+const MOST_EQUAL_FINDS = 4
 
 export class GroupCoordinator {
   readonly groupId: string
@@ -31,8 +33,8 @@ export class GroupCoordinator {
   #address: Promise<Address & { readonly nodeId: number }> | undefined
   #groupConnection: Connection | undefined
   #changes = 0
-  /** The result of the last search, and the number of searches in a row that had it. */
-  #found = { nodeId: -1, count: 0 }
+  /** The result of the last search, the broker that gave it, and the number of searches in a row that had it. */
+  #found: { readonly nodeId: number; readonly namedBy?: Address; readonly count: number } = { nodeId: -1, count: 0 }
 
   /** @param kind  the kind of `groupId` */
   constructor(cluster: Cluster, groupId: string, kind: keyof typeof KEY_TYPES = 'group') {
@@ -165,14 +167,18 @@ export class GroupCoordinator {
   }
 
   async #find(): Promise<Address & { readonly nodeId: number }> {
-    const connection = await this.cluster.anyConnection({ fruitless: this.#found.count })
+    const connection = await this.cluster.anyConnection(this.#found.count < MOST_EQUAL_FINDS ? undefined : this.#found.namedBy)
     const isList = (connection.versionOf(FindCoordinator) ?? 0) >= FIRST_VERSION_WITH_LIST
     const request = { key: this.groupId, keyType: KEY_TYPES[this.#kind], coordinatorKeys: [this.groupId] }
     const timeoutMs = Math.min(FIND_TIMEOUT_MS, this.cluster.options.requestTimeoutMs)
     const answer = await connection.request(FindCoordinator, request, { timeoutMs })
     const found = isList ? answer.coordinators[0] : answer
     const nodeId = found?.nodeId ?? -1
-    this.#found = { nodeId, count: nodeId === this.#found.nodeId ? this.#found.count + 1 : 1 }
+    this.#found = {
+      nodeId,
+      namedBy: { host: connection.host, port: connection.port },
+      count: nodeId === this.#found.nodeId ? this.#found.count + 1 : 1,
+    }
     if (found === undefined)
       throw new KafkaError(COORDINATOR_NOT_AVAILABLE, `the broker named no coordinator for ${this.#kind} '${this.groupId}'`)
     if (found.errorCode !== NONE)

@@ -17,10 +17,10 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
     caughtBy: 'liveness seeds',
   },
   {
-    name: 'liveness: a client asks a cut-off broker for ever',
+    name: 'liveness: a client goes on asking a broker that is cut off',
     file: 'src/client/engine/cluster/connections.ts',
-    text: 'fruitless < MOST_FRUITLESS ? 0 : 1',
-    replacement: 'fruitless < MOST_FRUITLESS ? 0 : 0',
+    text: 'address.port === doubted.port) return 2',
+    replacement: 'address.port === doubted.port) return -1',
     caughtBy: 'liveness seeds',
   },
 ]
