@@ -56,6 +56,24 @@ describe('a filter', () => {
   })
 
   test.each([
+    ['Jürgen', String.raw`{"name":"J\u00fcrgen"}`, true],
+    ['özil', String.raw`{"name":"\u00D6zil"}`, true],
+    ['😀', String.raw`["\ud83d\ude00"]`, true],
+    ['Salt & Pepper', String.raw`{"firm":"Salt \u0026 Pepper"}`, true],
+    ['shop/cart', String.raw`{"page":"shop\/cart"}`, true],
+    ['say "hi"', String.raw`{"text":"say \"hi\""}`, true],
+    ['"name": "Jürgen"', String.raw`{"name":"J\u00fcrgen"}`, true],
+    ['Jürgen', String.raw`{"payload":"{\"name\":\"J\\u00fcrgen\"}"}`, true],
+    ['value.payload contains Jürgen', String.raw`{"payload":"{\"name\":\"J\\u00fcrgen\"}"}`, true],
+    [String.raw`J\u00fcrgen`, String.raw`{"name":"J\u00fcrgen"}`, true],
+    [String.raw`C:\new`, String.raw`{"path":"C:\\new"}`, true],
+    [String.raw`C:\new`, String.raw`C:\new \u12 \x`, true],
+    ['Jörgen', String.raw`{"name":"J\u00fcrgen"}`, false],
+  ])('%s in %s gives %s', (text, value, fits) => {
+    expect(parseFilter(text)!(decoded(value))).toBe(fits)
+  })
+
+  test.each([
     ['value.total >', 'a value at its end'],
     ['value.total > 1 key', 'and, or, or the end in place of key'],
     ['(key = a', 'a closing bracket'],

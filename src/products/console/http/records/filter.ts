@@ -20,6 +20,9 @@ export type Filter = (record: Filtered) => boolean
 type Literal = { readonly text: string; readonly isNumber: boolean } | null
 
 const MOST_DEPTH = 20
+/** JSON is searched to this depth of JSON within strings. */
+const MOST_ESCAPES = 3
+const ESCAPES = /(?:\\(?:u[\da-fA-F]{4}|["\\/bfnrt])){1,256}/g
 const NUMBER = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i
 const WHOLE = /^-?\d{1,100}$/
 /** Compared with a number, such a time counts as its milliseconds since 1970. */
@@ -57,7 +60,16 @@ function search(wanted: string): Filter {
   const isIn = (text: string) =>
     text.includes(wanted) || (packed !== undefined && /^\s*[[{]/.test(text) && withoutLayout(text).includes(packed))
   return record =>
-    record.texts().some(each => isIn(each.toLowerCase())) || (bytes !== undefined && record.bytes().some(each => each?.includes(bytes)))
+    record.texts().some(each => readingsOf(each).some(isIn)) || (bytes !== undefined && record.bytes().some(each => each?.includes(bytes)))
+}
+
+/**
+ * Returns the text in lower case, as it is and with the escapes of JSON resolved. Python escapes all that is not ASCII, Go escapes & < >,
+ * and PHP the slash. JSON within a string of JSON is escaped once more.
+ */
+function readingsOf(text: string, depth = MOST_ESCAPES): string[] {
+  const resolved = depth > 0 && text.includes('\\') ? text.replace(ESCAPES, escapes => JSON.parse(`"${escapes}"`)) : text
+  return [text.toLowerCase(), ...(resolved === text ? [] : readingsOf(resolved, depth - 1))]
 }
 
 function withoutLayout(json: string): string {
@@ -97,12 +109,7 @@ function comparison(tokens: string[]): Filter {
   const literal = literalOf(word(tokens, 'a value'), field)
   const holds = (value: unknown): boolean => {
     if (operator === 'contains')
-      return (
-        value !== null &&
-        textOf(value)
-          .toLowerCase()
-          .includes((literal?.text ?? 'null').toLowerCase())
-      )
+      return value !== null && readingsOf(textOf(value)).some(text => text.includes((literal?.text ?? 'null').toLowerCase()))
     const order = compare(value, literal)
     return ORDERS.get(operator)?.(order) ?? order === 0
   }
