@@ -27,6 +27,8 @@ export interface WorldOptions {
   readonly timerLateMs: number
   /** Calls back when all that the last callback has started is done. Code behind `env` can only start microtasks. */
   readonly whenQuiet: (callback: () => void) => void
+  /** Gets each event that a process logs. */
+  readonly onLog?: (event: string, fields: Readonly<Record<string, unknown>> | undefined) => void
 }
 
 export const DEFAULT_WORLD: WorldOptions = {

@@ -35,7 +35,7 @@ export async function explore(test: SimulatedTest): Promise<void> {
   const onlySeed = wholeVariable('OTTLA_SEED')
   const calm = await runTwice(test, CALM, { seeksEarlyFunctions: true })
   if (calm.failure !== undefined) throw await explained(test, calm)
-  for (const warning of calm.warnings) warn(test, `without drawn faults, ${warning}`)
+  for (const warning of [...calm.causes, ...calm.warnings]) warn(test, `without drawn faults, ${warning}`)
   const seeds = seedsAfter(test, calm)
   const kept = test.settings.keepFailures ? keptRuns(test.file, test.key) : []
   if (onlySeed === 0) return replay(test, CALM)

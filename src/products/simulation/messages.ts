@@ -10,6 +10,7 @@ import { firstDifference } from './run/acts.ts'
 import type { RunResult } from './run/run.ts'
 import { type StoryLine, seconds } from './run/story.ts'
 import type { SharedState } from './sandbox/shared-state/shared-state.ts'
+import { shortPath } from './sandbox/test-file.ts'
 
 const MAX_NAMES = 8
 const STORY_LINES = 20
@@ -25,6 +26,7 @@ export function failureMessage(result: RunResult, harm: DrawnStory | undefined, 
   const more = story.length > STORY_LINES ? [`           … and ${counted(story.length - STORY_LINES, 'more event')}`] : []
   return [
     headline(result),
+    ...result.causes.slice(0, ERROR_LINES).map(visible),
     '',
     heading,
     ...story.slice(0, STORY_LINES).map(timed),
@@ -82,9 +84,13 @@ export function differenceMessage(one: RunResult, other: RunResult, state: Share
     ...(failed === undefined ? [] : [`One of them failed: ${visibleLines(messageOf(failed.failure?.error))}`]),
     ...listed('Variables that outlive a run, and where it changes them', state.changedOwn),
     ...listed('Packages that keep state, of which Ottla may not see all', [...new Set([...state.changedPackages, ...state.loadedLate])]),
-    'Something reaches the program from outside the simulation: a variable of a module or a database that the run before has changed, a',
-    "client that was made outside of run(), or a promise of real work. Set such state up in the test's body, or let each process load its",
-    "modules anew: run(name, './program.ts').",
+    ...listed(
+      'Files that a run changes, and that the next run finds',
+      [...new Set([...one.changedFiles, ...other.changedFiles])].map(shortPath),
+    ),
+    'Something reaches the program from outside the simulation: a file, a variable of a module or a database that the run before has',
+    "changed, a client that was made outside of run(), or a promise of real work. Set such state up in the test's body.",
+    ...(one.sharesModules ? ["Or let each process load its modules anew: run(name, './program.ts')."] : []),
   ].join('\n')
 }
 

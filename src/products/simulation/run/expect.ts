@@ -2,7 +2,7 @@
 
 import { AssertionError } from 'node:assert'
 import { inspect, isDeepStrictEqual as isEqual } from 'node:util'
-import type { Clock } from '../../../env/env.ts'
+import type { SimWorld } from '../../../env/virtual/world.ts'
 import {
   type Expectation,
   failureOf,
@@ -16,7 +16,9 @@ import type { KafkaMatchers } from '../../testing/fixtures/matchers.ts'
 import type { TestKafka } from '../../testing/fixtures/test-kafka.ts'
 import type { SimulatedKafka } from '../context.ts'
 import type { Injector } from './injector.ts'
-import { isAtRest } from './rest.ts'
+import { forCaller } from './kafka.ts'
+import { type Absence, absencesAt, isAtRest, LONGEST_ABSENCE_MS, quietMs } from './rest.ts'
+import { exactDuration } from './story.ts'
 import type { UnsentCommits } from './unsent-commits.ts'
 
 /** The matchers for values. They mean what they mean in Vitest and Jest. */
@@ -43,6 +45,8 @@ export interface Expect {
 }
 
 const FINGERPRINT_DEPTH = 3
+/** Longer than all drawn faults of a run together. */
+const PATIENCE_MS = 300_000
 
 /** Returns whether the expectation holds, and the words after "to". */
 type Rule = (actual: never, expected: never) => readonly [pass: boolean, wanted: string]
@@ -66,11 +70,13 @@ const RULES: Readonly<Record<keyof ValueMatchers, Rule>> = {
 }
 
 export interface ExpectOptions {
-  readonly faults: Pick<Injector, 'isCalm' | 'sinceFaultMs'>
+  readonly faults: Pick<Injector, 'isCalm' | 'disturbances'>
   readonly unsent: UnsentCommits
-  readonly clock: Clock
-  /** Called before a failed expectation about a value is thrown, because a client would take it for a reason to try again. */
+  readonly world: Pick<SimWorld, 'now'>
+  /** Called before a failed expectation is thrown, because a client would take it for a reason to try again. */
   readonly onFailure: (error: Error) => void
+  /** Gets the virtual time that has passed in a wait for programs to come to rest. */
+  readonly onRest: (ms: number) => void
   /** Has an entry for each expectation about `kafka` that still waits. */
   readonly waiting: Set<object>
 }
@@ -103,7 +109,8 @@ function valueMatchers(
   return Object.fromEntries(matchers)
 }
 
-function kafkaMatchers(kafka: TestKafka, { faults, unsent, clock, waiting }: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
+function kafkaMatchers(kafka: TestKafka, o: ExpectOptions, isNot: boolean): KafkaMatchers<Promise<void>> {
+  const { faults, unsent, waiting, onFailure } = o
   const comes = (expectation: Expectation, group?: string): Promise<string | undefined> => {
     const poll = async () => {
       const obstacle = faults.isCalm ? whyUnsteady(kafka, group) : 'a fault is in force, or a program is down'
@@ -115,30 +122,82 @@ function kafkaMatchers(kafka: TestKafka, { faults, unsent, clock, waiting }: Exp
   const stays = async (expectation: Expectation): Promise<string | undefined> => {
     const failure = await comes(expectation)
     if (isNot || failure !== undefined) return failure
-    const since = clock.now()
-    const quiet = () => ({ waitedMs: clock.now() - since, sinceFaultMs: faults.sinceFaultMs })
-    await kafka.wait({}, async () => (faults.isCalm && (await isAtRest(kafka.view, quiet()))) || undefined)
+    await waitForRest(kafka, o)
+    const away = absencesAt(faults.disturbances, o.world.now).find(({ lastsMs }) => lastsMs > LONGEST_ABSENCE_MS)
+    if (away !== undefined) return `Expected ${expectation.wanted}, but that cannot be checked: ${tooLong(away)}`
     return comes({ ...expectation, poll: async () => ({ ...(await expectation.poll()), isFinal: true }) })
   }
-  const lagOf = (group: string, lag: number): Expectation => {
-    const expectation = hasLag(kafka, group, lag)
+  // A test takes a group without lag for one that has done all its work. A lag above 0, and `not`, are about a moment.
+  const finishes = async (expectation: Expectation, group: string): Promise<string | undefined> => {
+    const failure = await comes(expectation, group)
+    return failure ?? (!isNot && (await waitForAbsent(kafka, o)) ? comes(expectation, group) : undefined)
+  }
+  const noLag = (group: string): Expectation => {
+    const expectation = hasLag(kafka, group, 0)
     const poll = async () => {
-      const seen = await expectation.poll()
-      return !seen.holds && lag === 0 && !isNot && (await unsent.explainLag(kafka.view, group)) ? { ...seen, holds: true } : seen
+      const finding = await expectation.poll()
+      const verdict = finding.holds === false && !isNot ? await unsent.explainLag(kafka.view, group) : undefined
+      if (verdict === undefined) return finding
+      return verdict === true
+        ? { ...finding, holds: true }
+        : { ...finding, seen: `${finding.seen}. It fetches from the end, and ${verdict}` }
     }
     return { ...expectation, poll }
   }
-  const holds = async (failure: Promise<string | undefined>): Promise<void> => {
+  const commits = async (expectation: Expectation, group: string): Promise<string | undefined> => {
+    const failure = await comes(expectation)
+    if (failure === undefined && !isNot && (await hasLag(kafka, group, 0).poll()).holds) await waitForAbsent(kafka, o)
+    return failure
+  }
+  const judge = async (failure: Promise<string | undefined>): Promise<void> => {
     waiting.add(failure)
     const message = await failure.finally(() => waiting.delete(failure))
-    if (message !== undefined) throw new AssertionError({ message, stackStartFn: holds })
+    if (message === undefined) return
+    const error = new AssertionError({ message, stackStartFn: judge })
+    onFailure(error)
+    throw error
   }
+  const holds = forCaller(judge)
   return {
     toHaveRecords: (topic, values) => holds(stays(hasRecords(kafka, topic, values, isEqual))),
-    toHaveCommitted: (group, topic, offset) => holds(comes(hasCommitted(kafka, group, topic, offset))),
-    toHaveLag: (group, lag) => holds(comes(lagOf(group, lag), group)),
+    toHaveCommitted: (group, topic, offset) => holds(commits(hasCommitted(kafka, group, topic, offset), group)),
+    toHaveLag: (group, lag) => holds(lag === 0 ? finishes(noLag(group), group) : comes(hasLag(kafka, group, lag), group)),
     toHaveEachOnce: (topic, values, by = value => value) => holds(stays(hasEachOnce(kafka, topic, values, { by, equals: isEqual }))),
   }
+}
+
+/** Waits until no more records are to be expected. If faults come without end, it waits for `PATIENCE_MS`. */
+async function waitForRest(kafka: TestKafka, o: ExpectOptions): Promise<void> {
+  const { faults, world } = o
+  const sinceFaultMs = () => quietMs(faults.disturbances, { now: world.now, timeoutMs: kafka.timeoutMs })
+  const limitMs = Math.max(0, -sinceFaultMs()) + Math.max(kafka.timeoutMs, PATIENCE_MS)
+  await rest(kafka, o, limitMs, async waitedMs => faults.isCalm && (await isAtRest(kafka.view, { waitedMs, sinceFaultMs: sinceFaultMs() })))
+  await waitForAbsent(kafka, o)
+}
+
+/** Waits until the processes that are paused or cut off have come back, and have had time to act. @returns false if there are none */
+async function waitForAbsent(kafka: TestKafka, o: ExpectOptions): Promise<boolean> {
+  const absent = () => absencesAt(o.faults.disturbances, o.world.now).filter(({ lastsMs }) => lastsMs <= LONGEST_ABSENCE_MS)
+  const restMs = Math.max(...absent().map(each => each.restMs))
+  if (restMs > 0) await rest(kafka, o, restMs + PATIENCE_MS, async () => absent().length === 0)
+  return restMs > 0
+}
+
+/** The test has not asked for this wait, so its time limits do not apply. */
+async function rest(kafka: TestKafka, o: ExpectOptions, timeoutMs: number, isOver: (waitedMs: number) => Promise<boolean>): Promise<void> {
+  const { world, onRest } = o
+  const since = world.now
+  let polledAt = since
+  await kafka.wait({ timeoutMs }, async () => {
+    onRest(world.now - polledAt)
+    polledAt = world.now
+    return (await isOver(world.now - since)) || undefined
+  })
+}
+
+function tooLong({ type, target, lastsMs }: Absence): string {
+  const fact = `${target} may write when its ${type} of ${exactDuration(lastsMs)} is over, and a matcher waits for an hour at most`
+  return `${fact}. Shorten the ${type}, or give \`ms: Infinity\` for a process that never comes back`
 }
 
 /** During an election or a rebalance, programs are about to do more work. */

@@ -18,8 +18,6 @@ import type { SimulatedCluster } from '../cluster/cluster.ts'
 import { storedBatches } from '../cluster/stored-batches.ts'
 
 export class WireHistory {
-  /** Partitions that a client has fetched from, as `topic-partition`. */
-  readonly fetched = new Set<string>()
   readonly #history = new History()
   readonly #sent = new Set<string>()
   /** The highest leader epoch in which a client got an answer, by `topicId-partition`. */
@@ -28,10 +26,7 @@ export class WireHistory {
   /** @returns a function for the answer */
   note({ api, broker, sender, request }: Exchange): ((response: never) => void) | undefined {
     if (api === (Produce as Api)) return this.#produce(broker, sender, request as RequestOf<typeof Produce>)
-    if (api !== (Fetch as Api)) return undefined
-    for (const topic of (request as RequestOf<typeof Fetch>).topics)
-      for (const { partition } of topic.partitions) this.fetched.add(`${topicName(broker, topic)}-${partition}`)
-    return response => this.#read(broker, sender, response)
+    return api === (Fetch as Api) ? response => this.#read(broker, sender, response) : undefined
   }
 
   /** Compares the history with the logs of the leaders. Partitions without a leader are judged by the history alone. */

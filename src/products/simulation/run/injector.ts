@@ -9,6 +9,7 @@ import { type Fault, type FaultType, type PlannedFault, RECEIVER, SENDER } from 
 import { viewOf } from './kafka.ts'
 import type { Network } from './network.ts'
 import type { ProgramCopy, Stage } from './programs.ts'
+import { type Disturbance, STATE_AFTER_MS } from './rest.ts'
 import { StepsTaken } from './steps-taken.ts'
 import { faultSentence } from './story.ts'
 
@@ -16,8 +17,6 @@ const SLOW_LINK = { delayMs: 100, jitterMs: 300 }
 const SLOW_DISK_FACTOR = 50
 /** After a cut, TCP resends within this time. */
 const RESEND_MS = 200
-/** A fault that lasts longer counts as a state of the cluster from then on, and no expectation waits for its end. */
-const LONGEST_MS = 60_000
 const MOMENTARY: readonly Fault['type'][] = ['clockJump', 'lostRequest', 'lostAnswer']
 
 /** The host on which the body of the test runs. */
@@ -40,6 +39,8 @@ export class Injector {
   readonly copies: Map<string, ProgramCopy>
   /** The type of each of the plan's faults that has happened. */
   readonly happened: FaultType[] = []
+  /** All faults that have begun, also those that the test has asked for. */
+  readonly disturbances: Disturbance[] = []
   readonly steps: StepsTaken
   readonly #stage: Stage
   readonly #cluster: SimulatedCluster
@@ -51,8 +52,6 @@ export class Injector {
   readonly #losses: Cause[] = []
   /** Virtual time at which the last planned fault that has begun is over. */
   #plannedUntil = 0
-  /** The same for all faults. */
-  #disturbedUntil = Number.NEGATIVE_INFINITY
 
   constructor(stage: Stage, { cluster, network, copies }: Targets) {
     this.copies = copies
@@ -68,9 +67,9 @@ export class Injector {
     return this.#stage.world.now >= this.#plannedUntil && ![...this.copies.values()].some(({ isRestarting }) => isRestarting)
   }
 
-  /** Virtual time since the last fault was over; negative while one is in force, and Infinity before the first. */
+  /** Virtual time since the last fault was over, or became a state; negative before that, and Infinity before the first fault. */
   get sinceFaultMs(): number {
-    return this.#stage.world.now - this.#disturbedUntil
+    return this.#stage.world.now - Math.max(...this.disturbances.map(({ since, lastsMs }) => since + Math.min(lastsMs, STATE_AFTER_MS)))
   }
 
   /** The lost requests and answers that still wait for a write or a commit. */
@@ -186,8 +185,10 @@ export class Injector {
     const lastsMs = MOMENTARY.includes(fault.type) ? 0 : fault.ms
     const text = faultSentence(fault, at)
     story.tell(text, { isFault: true })
-    story.noteFault(fault, { text, lastsMs, isProgram: this.copies.has(fault.target) })
-    this.#disturbedUntil = Math.max(this.#disturbedUntil, world.now + Math.min(lastsMs, LONGEST_MS))
+    const { type, target } = fault
+    const isProgram = this.copies.has(target)
+    story.noteFault(fault, { text, lastsMs, isProgram })
+    this.disturbances.push({ type, target, isOfProgram: isProgram, process: world.host(target).process, since: world.now, lastsMs })
     if (!isPlanned) return
     this.#plannedUntil = Math.max(this.#plannedUntil, world.now + lastsMs)
     this.happened.push(fault.type)

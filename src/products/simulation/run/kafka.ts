@@ -13,23 +13,25 @@ import { TestKafka } from '../../testing/fixtures/test-kafka.ts'
 import type { GroupReaders } from '../../testing/requests/group-readers.ts'
 import type { SimulatedCluster } from '../cluster/cluster.ts'
 import { storedBatches } from '../cluster/stored-batches.ts'
+import { currentProgram, type SandboxedProcess } from '../sandbox/process.ts'
+import type { Fetchers } from './fetchers.ts'
 
 /** A wait polls again after a tenth of the time that it has taken so far, within these limits. */
 const POLL_MS = { least: 2, most: 250 }
+const CALLS = ['send', 'next', 'nextRecord', 'settled', 'until', 'createTopic'] as const
 const MAX_UNPACKED_BYTES = 256 * 1024 * 1024
 
 export interface KafkaParts {
   /** The environment of the test's body. */
   readonly env: SimEnv
   readonly cluster: SimulatedCluster
-  /** Partitions that clients have fetched from, as `topic-partition`. */
-  readonly fetched: ReadonlySet<string>
+  readonly fetchers: Fetchers
   readonly readers: GroupReaders
   readonly timeoutMs: number
   readonly schemaRegistry: string | undefined
 }
 
-export function simulatedKafka({ env, cluster, fetched, readers, timeoutMs, schemaRegistry }: KafkaParts): TestKafka {
+export function simulatedKafka({ env, cluster, fetchers, readers, timeoutMs, schemaRegistry }: KafkaParts): TestKafka {
   const client = new Kafka(env, { bootstrapServers: cluster.brokers.join(), clientId: 'test' })
   const admin = client.admin({ timeoutMs })
   const missing = (name: string) => () => {
@@ -44,14 +46,14 @@ export function simulatedKafka({ env, cluster, fetched, readers, timeoutMs, sche
     })
   }
   let topicCount = 0
-  return new TestKafka({
+  const kafka = new TestKafka({
     brokers: cluster.brokers,
     tls: undefined,
     schemaRegistry,
     cluster: missing('cluster'),
     reset: missing('reset()'),
     view,
-    consumers: { isFetched: (topic, partition) => fetched.has(`${topic}-${partition}`), created: () => undefined },
+    consumers: { isFetched: (topic, partition) => fetchers.isFetched(topic, partition), created: () => undefined },
     producer: client.producer({ deliveryTimeoutMs: Math.max(timeoutMs, 120_000) }),
     waitFor: (limitMs, poll) => waitFor(env.clock, limitMs, poll),
     createTopic,
@@ -60,16 +62,37 @@ export function simulatedKafka({ env, cluster, fetched, readers, timeoutMs, sche
     testName: 'topic',
     number: () => ++topicCount,
   })
+  for (const name of CALLS) Object.assign(kafka, { [name]: forCaller<never, unknown>(kafka[name].bind(kafka)) })
+  return kafka
+}
+
+/** A program that is a function can call the tools of the test. It gets no result while it is paused, and none after its end. */
+export function forCaller<Args extends unknown[], T>(tool: (...args: Args) => Promise<T>): (...args: Args) => Promise<T> {
+  return (...args) => currentProgram()?.receive(tool(...args)) ?? tool(...args)
 }
 
 async function waitFor<T>(clock: Clock, timeoutMs: number, poll: () => Promise<T | undefined>): Promise<T | undefined> {
-  const startedAt = clock.now()
+  const [startedAt, program] = [clock.now(), currentProgram()]
   for (;;) {
     const waitedMs = clock.now() - startedAt
     const found = await poll()
     if (found !== undefined || waitedMs >= timeoutMs) return found
-    await sleep(clock, Math.min(Math.max(waitedMs / 10, POLL_MS.least), POLL_MS.most))
+    const delayMs = Math.min(Math.max(waitedMs / 10, POLL_MS.least), POLL_MS.most)
+    await (program === undefined ? sleep(clock, delayMs) : sleepUnlessKilled(program, delayMs))
   }
+}
+
+/** The rejection ends the wait, so that it takes no record from later waits. */
+function sleepUnlessKilled(program: SandboxedProcess, ms: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const end = () => reject(new Error('The process has ended.'))
+    if (!program.isAlive) return end()
+    program.onRelease.add(end)
+    void program.sleep(ms).then(() => {
+      program.onRelease.delete(end)
+      resolve()
+    })
+  })
 }
 
 /** Leaves out brokers that stand still: they may take themselves for leaders that they no longer are. */

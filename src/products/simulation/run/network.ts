@@ -131,6 +131,7 @@ export class Network implements Router {
 
   route(from: SandboxedProcess, given: Address, greeting?: Buffer): Route {
     const to = { host: isLoopback(given.host) || given.host === '0.0.0.0' ? 'localhost' : given.host.toLowerCase(), port: given.port }
+    if (Number.isNaN(to.port) && this.#cluster.nodes.some(({ name }) => name === to.host)) this.#warnOfList(from, to.host)
     const isLocal = to.host === 'localhost'
     if (isLocal && from.ports.get(to.port) === 'open') return to
     const server = this.#servers.find(({ has }) => has(to))
@@ -151,6 +152,15 @@ export class Network implements Router {
     if (neighbours.some(copy => isStarting(copy, to.port))) return 'starting'
     // A fault may have kept one of them from listening.
     return neighbours.length > 0 && this.#story.hasFaults ? 'closed' : 'unknown'
+  }
+
+  /** kafkajs splits `node-1:9092,node-2:9092` at its colons. */
+  #warnOfList({ env }: SandboxedProcess, host: string): void {
+    const { brokers } = this.#cluster
+    const fact = `${env.process.host.name} connects to ${host} on the port NaN`
+    const cause = `KAFKA_BROKERS is a list, ${brokers.join()}, and the program seems to take it for one address`
+    const advice = `Split it at its commas, or give run() the option \`env: { KAFKA_BROKERS: '${brokers[0]}' }\``
+    this.#story.warnings.add(`${fact}. ${cause}. ${advice}.`)
   }
 
   #copiesNamed(host: string): ProgramCopy[] {

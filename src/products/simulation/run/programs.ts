@@ -1,6 +1,7 @@
 // The copies of the user's programs. Each has a host of its own, on which it is started again after each end, as by a supervisor.
 
 import type { SimWorld } from '../../../env/virtual/world.ts'
+import { isAssertion } from '../sandbox/assertions.ts'
 import type { Launch } from '../sandbox/identity.ts'
 import type { ProcessEnd, SandboxedProcess } from '../sandbox/process.ts'
 import type { Sandbox } from '../sandbox/sandbox.ts'
@@ -150,9 +151,4 @@ export class ProgramCopy {
 
 function firstLine(error: unknown): string {
   return String(error).split('\n', 1)[0]!
-}
-
-/** Jest's errors have no name of their own. */
-export function isAssertion(error: unknown): boolean {
-  return typeof error === 'object' && error !== null && (Reflect.get(error, 'name') === 'AssertionError' || 'matcherResult' in error)
 }

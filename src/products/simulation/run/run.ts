@@ -4,6 +4,7 @@ import type { RequestContext } from '../../../broker/handler.ts'
 import { sleep } from '../../../env/env.ts'
 import { rememberVariables, setVariable } from '../../../env/real/process-wide.ts'
 import { SimWorld } from '../../../env/virtual/world.ts'
+import { HOPELESS_CLIENT, type HopelessClient } from '../../../net/kafka/client-warnings.ts'
 import { watchRequests } from '../../chaos/aims/requests.ts'
 import { GroupReaders } from '../../testing/requests/group-readers.ts'
 import { SimulatedCluster } from '../cluster/cluster.ts'
@@ -17,15 +18,16 @@ import { watchEarlyFunctions } from '../sandbox/early-functions.ts'
 import { ProcessModules } from '../sandbox/modules/process-modules.ts'
 import { modulesOf } from '../sandbox/modules/test-modules.ts'
 import { printTransportsOfTest } from '../sandbox/output.ts'
-import { currentProcess } from '../sandbox/process.ts'
+import { currentProcess, currentProgram } from '../sandbox/process.ts'
 import { Sandbox } from '../sandbox/sandbox.ts'
 import { sharedStateOf } from '../sandbox/shared-state/shared-state.ts'
 import { pathOf } from '../sandbox/test-file.ts'
 import { type Act, requestAct } from './acts.ts'
 import { expectOf } from './expect.ts'
+import { Fetchers } from './fetchers.ts'
 import { WireHistory } from './history.ts'
 import { Injector, TEST_HOST } from './injector.ts'
-import { simulatedKafka, viewOf } from './kafka.ts'
+import { forCaller, simulatedKafka, viewOf } from './kafka.ts'
 import { Network } from './network.ts'
 import { ProgramCopy, type Stage } from './programs.ts'
 import { type RunLog, runLogOf } from './run-log.ts'
@@ -78,6 +80,12 @@ export interface RunResult {
   readonly output: readonly StoryLine[]
   /** Reasons to doubt a run that has passed. */
   readonly warnings: readonly string[]
+  /** Things that can never work, such as a client that is too old. They may explain a failure. */
+  readonly causes: readonly string[]
+  /** Absolute paths. */
+  readonly changedFiles: readonly string[]
+  /** False if all programs are given as paths. */
+  readonly sharesModules: boolean
 }
 
 export interface Failure {
@@ -113,8 +121,12 @@ class Run {
   readonly #network: Network
   readonly #services: Services
   readonly #unsent: UnsentCommits
+  readonly #fetchers: Fetchers
   readonly #history = new WireHistory()
   readonly #acts: Act[] = []
+  /** Virtual time that the body has spent in waits for programs to come to rest. It does not count for the limit of the run. */
+  #restedMs = 0
+  #hasFunction = false
   #end!: (failure: Failure | undefined) => void
   /** Only the first outcome counts. */
   readonly #ended = new Promise<Failure | undefined>(resolve => {
@@ -127,7 +139,11 @@ class Run {
     this.#scenario = scenario
     this.#plan = plan
     this.#watching = watching
-    const world = new SimWorld(plan.seed, { whenQuiet: callback => sandbox.whenQuiet(callback) })
+    const world = new SimWorld(plan.seed, {
+      whenQuiet: callback => sandbox.whenQuiet(callback),
+      onLog: (...event) => this.#logged(...event),
+    })
+    this.#fetchers = new Fetchers(world)
     const story = new Story(world, { isLogging: watching.isLogging === true })
     const fail = (error: unknown) => this.#end({ error, isRefusal: false })
     const senderOf = ({ connection }: RequestContext) => connection.clientHost
@@ -137,11 +153,10 @@ class Run {
       onRequest: exchange => {
         if (watching.notesActs) this.#acts.push({ atMs: story.nowMs, text: requestAct(exchange) })
         this.#injector.steps.note(exchange)
-        this.#unsent.note(exchange)
+        this.#fetchers.note(exchange)
         return this.#history.note(exchange)
       },
     })
-    const intercept = this.#readers.before(story.log?.around(watch, senderOf) ?? watch)
     const { nodes } = scenario.settings
     const properties = propertiesOf(scenario.settings)
     this.#cluster = new SimulatedCluster(world, { nodes, properties, intercept: () => intercept, fail: reason => fail(new Error(reason)) })
@@ -156,16 +171,21 @@ class Run {
       onRefusal: error => this.#refuse(error),
       onPrint: (host, text) => story.print(host, text),
       onTimer,
+      testFile: scenario.file,
+      onWarning: text => story.warnings.add(text),
+      onAssertion: fail,
+      onFailedCommit: commit => this.#unsent.noteFailed(commit),
     })
     this.#stage = { world, sandbox, story, fail }
     this.#injector = new Injector(this.#stage, { cluster: this.#cluster, network: this.#network, copies })
-    this.#unsent = new UnsentCommits({ story, joins: this.#injector.steps.joins, test: scenario, isCalm: plan.seed === 0 })
+    this.#unsent = new UnsentCommits({ story, joins: this.#injector.steps.joins, testFile: scenario.file })
+    const intercept = this.#readers.before(this.#unsent.around(story.log?.around(watch, senderOf) ?? watch))
     this.#services = new Services(this.#stage, this.#network)
     scenario.signal.addEventListener('abort', this.#abort)
   }
 
   async play(): Promise<RunResult> {
-    const { world, story, fail } = this.#stage
+    const { world, sandbox, story, fail } = this.#stage
     const outcome = await world.run(() => {
       this.#setUp().then(() => this.#begin(), fail)
       return this.#ended
@@ -176,7 +196,9 @@ class Run {
     const acts = this.#watching.notesActs ? this.#acts : undefined
     const log = story.isLogging ? await runLogOf(story.events, viewOf(this.#cluster)) : undefined
     const told = { story: story.lines, output: story.output, warnings: this.#network.answers.warnings }
-    return { plan: this.#plan, failure, hash: world.trace.hash, happened, profile, acts, log, ...told }
+    const sharesModules = this.#hasFunction || this.#injector.copies.size === 0
+    const clues = { causes: [...story.warnings], changedFiles: [...sandbox.changedFiles], sharesModules }
+    return { plan: this.#plan, failure, hash: world.trace.hash, happened, profile, acts, log, ...told, ...clues }
   }
 
   close(): void {
@@ -193,15 +215,12 @@ class Run {
 
   #begin(): void {
     const { world, sandbox, story, fail } = this.#stage
-    const limitMs = WAITS_PER_RUN * this.#scenario.settings.timeoutMs
     setVariable('KAFKA_BROKERS', this.#cluster.brokers.join())
     for (const name of NO_PROXY) setVariable(name, '*')
     story.begin()
     this.#watching.onBegin?.(this.#cluster, story)
     this.#injector.begin(this.#plan.faults)
-    world.schedule(limitMs, 'limit', () =>
-      fail(new Error(`The body of the test has not ended after ${exactDuration(limitMs)} of virtual time.`)),
-    )
+    this.#limit(WAITS_PER_RUN * this.#scenario.settings.timeoutMs)
     const test = sandbox.adopt(world.env(TEST_HOST), end => fail(end.type === 'crashed' ? end.error : new Error('The test has exited.')))
     test.begin('test', async () => {
       const waiting = new Set<object>()
@@ -218,6 +237,22 @@ class Run {
     })
   }
 
+  #limit(limitMs: number, delayMs = limitMs): void {
+    const { world, story, fail } = this.#stage
+    world.schedule(delayMs, 'limit', () => {
+      const restMs = limitMs + this.#restedMs - story.nowMs
+      if (restMs >= 1) this.#limit(limitMs, restMs)
+      else fail(new Error(`The body of the test has not ended after ${exactDuration(limitMs)} of virtual time.`))
+    })
+  }
+
+  /** Nobody reads the logs of simulated brokers. */
+  #logged(event: string, fields: object | undefined): void {
+    if (event !== HOPELESS_CLIENT) return
+    const { client, reason, advice } = fields as HopelessClient
+    this.#stage.story.warnings.add(`A broker has refused ${client.replace(/:\d+$/, '')}: ${reason}. Advice: ${advice}.`)
+  }
+
   #context(waiting: Set<object>): Simulation {
     const { world, sandbox, fail } = this.#stage
     const env = world.env(TEST_HOST)
@@ -226,7 +261,7 @@ class Run {
     const kafka = simulatedKafka({
       env,
       cluster: this.#cluster,
-      fetched: this.#history.fetched,
+      fetchers: this.#fetchers,
       readers: this.#readers,
       timeoutMs,
       schemaRegistry,
@@ -236,15 +271,16 @@ class Run {
       const caller = currentProcess()
       if (caller?.isAlive && caller.env.process.host.name !== TEST_HOST) fail(error)
     }
+    const onRest = (ms: number) => void (this.#restedMs += ms)
     return {
       kafka,
       seed: this.#plan.seed,
-      expect: expectOf(kafka, { faults: this.#injector, unsent: this.#unsent, clock: env.clock, onFailure, waiting }),
+      expect: expectOf(kafka, { faults: this.#injector, unsent: this.#unsent, world, onFailure, onRest, waiting }),
       run: (name, program, options = {}) => this.#run(name, program, options),
       serve: (host, handler) => this.#services.serve(host, handler),
-      fault: fault => this.#fault(fault),
+      fault: forCaller(fault => this.#fault(fault)),
       postgres: postgresOf({ stage: this.#stage, network: this.#network, injector: this.#injector, timeoutMs }, this.#scenario.file),
-      sleep: ms => sleep(env.clock, ms),
+      sleep: ms => currentProgram()?.sleep(ms) ?? sleep(env.clock, ms),
       outside: work => sandbox.outside(work),
     }
   }
@@ -254,6 +290,7 @@ class Run {
     const script = typeof source === 'function' ? program : modulesOf(this.#scenario).sources.entry(pathOf(source), this.#scenario.file)
     const start = typeof source === 'function' ? source : this.#programIn(script, argument)
     const launch = { script, variables, hasOwnModules: typeof source !== 'function' }
+    this.#hasFunction ||= !launch.hasOwnModules
     for (let number = 1; number <= copies; number++) {
       const name = `${program}-${number}`
       const taken = [name, program].find(

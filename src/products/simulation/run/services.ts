@@ -5,10 +5,11 @@ import type { SimEnv } from '../../../env/virtual/host.ts'
 import { isLoopback } from '../../../util/address.ts'
 import { loadRegistry } from '../../testing/fixtures/test-registry.ts'
 import type { ServeHandler } from '../context.ts'
+import { isAssertion } from '../sandbox/assertions.ts'
 import { listenFor, type Service } from '../sandbox/network/played.ts'
 import type { SandboxedProcess } from '../sandbox/process.ts'
 import type { Network } from './network.ts'
-import { isAssertion, type Stage } from './programs.ts'
+import type { Stage } from './programs.ts'
 
 const REGISTRY = { host: 'schema-registry', port: 8081 }
 export const REGISTRY_URL = `http://${REGISTRY.host}:${REGISTRY.port}`

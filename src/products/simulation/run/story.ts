@@ -20,6 +20,8 @@ export class Story {
   readonly lines: StoryLine[] = []
   /** The texts that the programs and the test have printed, without colours. */
   readonly output: StoryLine[] = []
+  /** Sentences about things that can never work, such as a client that is too old. They may be the cause of a failure. */
+  readonly warnings = new Set<string>()
   /** Only a run that is played again to be explained has one. */
   readonly log: RequestLog | undefined
   readonly #world: SimWorld

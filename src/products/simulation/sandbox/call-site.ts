@@ -46,6 +46,12 @@ export function callSite(error: Error = captureStack()): CallSite {
   }
 }
 
+/** The files of the functions that run, the innermost first. Node's own are left out, and so are functions that only await a result. */
+export function runningFiles({ stack = '' }: Error): string[] {
+  const files = framesOf({ stack: stack.replace(/^ +at async .*$/gm, '') }).map(({ file }) => file)
+  return files.filter(file => !file.startsWith('node:') && !file.includes('<anonymous>'))
+}
+
 /** True for a script of the package, or a file of this project's `src`. */
 export function isOfOttla(file: string): boolean {
   ownFolder ??= dirname(framesOf(captureStack())[0]?.file ?? '.')
@@ -63,7 +69,9 @@ export function isInNode(error: Error): boolean {
   return framesOf(error)[0]?.file.startsWith('node:') ?? true
 }
 
-function framesOf({ stack = '' }: Error): { readonly name: string | undefined; readonly file: string; readonly line: string }[] {
+function framesOf({
+  stack = '',
+}: Pick<Error, 'stack'>): { readonly name: string | undefined; readonly file: string; readonly line: string }[] {
   return [...stack.matchAll(FRAME)].map(({ groups }) => {
     const { name, file = '', line = '' } = groups!
     return { name, line, file: file.startsWith('file:') ? fileURLToPath(file) : file }

@@ -4,10 +4,13 @@
 import { statSync } from 'node:fs'
 import os from 'node:os'
 import { resolve } from 'node:path'
+import { currentProcess } from './process.ts'
 import { realProcess, replaceValue, type Simulated, type StandIns } from './replace.ts'
 
 /** Above the pids of Linux and macOS, so that a signal to a simulated pid reaches no real process. */
 const FIRST_PID = 5_000_001
+/** Node reads these only when the real process starts. */
+const READ_AT_START = ['NODE_OPTIONS', 'LANG', 'LC_ALL']
 
 /** The way in which a program is started. */
 export interface Launch {
@@ -33,11 +36,12 @@ export interface Identity {
 }
 
 /** @param index  counts the processes of a run */
-export function newIdentity(hostname: string, index: number, { script, hasOwnModules, variables }: Launch): Identity {
+export function newIdentity(hostname: string, index: number, launch: Launch, warn: (text: string) => void): Identity {
+  const { script, hasOwnModules, variables } = launch
+  for (const name of READ_AT_START.filter(each => variables[each] !== undefined && variables[each] !== process.env[each]))
+    warn(`Node ignores ${name} in the option env of run(), because it reads it only at its start. Set ${name} for the whole test command.`)
   const given = Object.entries({ ...process.env, HOSTNAME: hostname, ...variables }).filter(([, value]) => value !== undefined)
-  // As in Node, each value becomes a text.
-  const env = new Proxy<NodeJS.ProcessEnv>({}, { set: (all, name, value) => Reflect.set(all, name, String(value)) })
-  Object.assign(env, Object.fromEntries(given))
+  const env = new Proxy(Object.fromEntries(given.map(([name, value]) => [name, String(value)])), { set: setVariable })
   return {
     hasOwnModules,
     hostname,
@@ -49,6 +53,14 @@ export function newIdentity(hostname: string, index: number, { script, hasOwnMod
     title: 'node',
     cwd: undefined,
   }
+}
+
+/** As in Node, each value becomes a text, and a new time zone counts at once. */
+function setVariable(all: NodeJS.ProcessEnv, name: string, value: unknown): boolean {
+  all[name] = String(value)
+  const caller = name === 'TZ' ? currentProcess() : undefined
+  caller?.sandbox.timeZone.use(caller.identity)
+  return true
 }
 
 /** @returns functions that put the real values back */
@@ -68,7 +80,15 @@ export function ofIdentity(): StandIns {
     return undefined
   }
   const hostname: Simulated = ({ identity }, _, { original }) => identity?.hostname ?? original()
-  return [...processObjects().map(owner => [owner, { cwd, chdir }] as const), [os, { hostname }]]
+  // Node reads the real variables for these.
+  const tmpdir: Simulated = ({ identity }, _, { original }) => {
+    if (identity === undefined || process.platform === 'win32') return original()
+    const { TMPDIR, TMP, TEMP } = identity.env
+    return (TMPDIR || TMP || TEMP || '/tmp').replace(/(?<=.)\/$/, '')
+  }
+  const homedir: Simulated = ({ identity }, _, { original }) =>
+    identity?.env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] ?? original()
+  return [...processObjects().map(owner => [owner, { cwd, chdir }] as const), [os, { hostname, tmpdir, homedir }]]
 }
 
 function processObjects(): object[] {

@@ -1,8 +1,10 @@
 // One process of a program in the sandbox: everything that Node would keep for it, and that ends with it.
 
 import { EventEmitter } from 'node:events'
+import { sleep } from '../../../env/env.ts'
 import { SIMULATION } from '../../../env/real/process-wide.ts'
 import type { SimEnv } from '../../../env/virtual/host.ts'
+import { isAssertion } from './assertions.ts'
 import type { Identity } from './identity.ts'
 import type { Sandbox } from './sandbox.ts'
 import { ProcessTimers } from './timers.ts'
@@ -13,6 +15,12 @@ export type ProcessEnd = { readonly type: 'crashed'; readonly error: unknown } |
 /** Returns the process to which the running code belongs; undefined outside of a simulation. */
 export function currentProcess(): SandboxedProcess | undefined {
   return SIMULATION.current?.() as SandboxedProcess | undefined
+}
+
+/** Returns the process of the running code, if it is one of a program. Faults hit only those. */
+export function currentProgram(): SandboxedProcess | undefined {
+  const process = currentProcess()
+  return process?.identity === undefined ? undefined : process
 }
 
 export class SandboxedProcess {
@@ -35,6 +43,8 @@ export class SandboxedProcess {
   readonly timeOrigin: number
   readonly #startedAt: number
   readonly #onEnd: (end: ProcessEnd) => void
+  /** Number of calls of `sleep` that still wait. */
+  #sleepCount = 0
 
   constructor(sandbox: Sandbox, env: SimEnv, onEnd: (end: ProcessEnd) => void, identity: Identity | undefined) {
     this.identity = identity
@@ -52,7 +62,7 @@ export class SandboxedProcess {
 
   /** True if Node would end the process, because no timer and no socket keeps it alive. */
   get isIdle(): boolean {
-    return this.sockets.size === 0 && !this.timers.keepAlive
+    return this.sockets.size === 0 && this.#sleepCount === 0 && !this.timers.keepAlive
   }
 
   get uptimeMs(): number {
@@ -64,6 +74,24 @@ export class SandboxedProcess {
     this.env.process.later(0, kind, () => void Promise.resolve(work()).catch(error => this.uncaught(error, 'uncaughtException')))
   }
 
+  /** As a timer of Node, it keeps the process alive, waits for the end of a pause, and ends with the process. */
+  async sleep(ms: number): Promise<void> {
+    this.#sleepCount++
+    await sleep(this.env.clock, ms)
+    this.#sleepCount--
+  }
+
+  /** Hands the outcome of the test's work to this process: after its pause, and not at all after its end. */
+  receive<T>(work: Promise<T>): Promise<T> {
+    const { process } = this.env
+    return new Promise((resolve, reject) => {
+      work.then(
+        value => process.later(0, 'result', () => resolve(value)),
+        error => process.later(0, 'result', () => reject(error)),
+      )
+    })
+  }
+
   guard(callback: () => void): void {
     try {
       callback()
@@ -72,12 +100,12 @@ export class SandboxedProcess {
     }
   }
 
-  /** As in Node, the process ends unless the program listens for such errors. */
+  /** As in Node, the process ends unless the program listens for such errors. No listener hides a failed assertion. */
   uncaught(error: unknown, event: 'uncaughtException' | 'unhandledRejection'): void {
     if (!this.isAlive) return
     const heard = [event, 'uncaughtException'].find(name => this.events.listenerCount(name) > 0)
     try {
-      if (heard === undefined) throw error
+      if (heard === undefined || isAssertion(error)) throw error
       this.events.emit(heard, error)
     } catch (fatal) {
       this.end({ type: 'crashed', error: fatal })

@@ -11,11 +11,15 @@ import { isPromise } from 'node:util/types'
 import { nextTick } from '../../../env/real/time.ts'
 import type { SandboxedProcess } from './process.ts'
 import { type Simulated, type StandIns, standIn } from './replace.ts'
+import { pathOf } from './test-file.ts'
 
 type Callback = (...args: unknown[]) => void
 
 /** Functions of `node:fs` whose second argument is a path too. */
 const WITH_TWO_PATHS = /^(?:copyFile|cp|link|rename)(?:Sync)?$/
+
+/** Functions of `node:fs` that change the file of their last path. */
+const CHANGING = /^(?:appendFile|copyFile|cp|createWriteStream|link|mkdir|rename|rm|rmdir|truncate|unlink|writeFile)(?:Sync)?$/
 
 /** Ends the wait for the newest request of `node:fs`. */
 let cancelNewest: (() => void) | undefined
@@ -121,9 +125,13 @@ function ownFileHandle({ sandbox, openFiles }: SandboxedProcess, handle: FileHan
 /** A relative path begins at the directory of the process, and a file that it opens is closed at its end. */
 function fileFunction(name: string): Simulated {
   const pathCount = WITH_TWO_PATHS.test(name) ? 2 : name.startsWith('symlink') ? 0 : 1
-  return ({ identity, openFiles }, args, { original }) => {
+  const isChanging = CHANGING.test(name)
+  return ({ identity, openFiles, sandbox }, args, { original }) => {
     for (const [index, path] of identity?.cwd === undefined ? [] : args.slice(0, pathCount).entries())
       if (typeof path === 'string' && !isAbsolute(path)) args[index] = resolve(path)
+    const path = args[pathCount - 1]
+    const opensToWrite = /^open(?:Sync)?$/.test(name) && typeof args[1] === 'string' && /[wa+]/.test(args[1])
+    if ((isChanging || opensToWrite) && (typeof path === 'string' || path instanceof URL)) sandbox.changedFiles.add(resolve(pathOf(path)))
     if (name === 'close' || name === 'closeSync') openFiles.delete(args[0])
     // A function may open a file for a module that it shares with the test.
     const own = (fd: unknown) => typeof fd === 'number' && identity?.hasOwnModules && openFiles.set(fd, closerOf(fd))

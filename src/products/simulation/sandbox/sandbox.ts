@@ -10,20 +10,30 @@ import { afterMicrotasks } from '../../../env/real/clock.ts'
 import { SIMULATION } from '../../../env/real/process-wide.ts'
 import { setImmediate } from '../../../env/real/time.ts'
 import type { SimEnv } from '../../../env/virtual/host.ts'
+import { watchAssertions } from './assertions.ts'
 import { type Launch, newIdentity } from './identity.ts'
+import type { TriedCommit } from './kafkajs-commits.ts'
 import { type Router, SandboxNetwork } from './network/network.ts'
-import { type ProcessEnd, SandboxedProcess } from './process.ts'
+import { currentProgram, type ProcessEnd, SandboxedProcess } from './process.ts'
 import { takeOver } from './resources.ts'
 import { standInDuringRun } from './stand-ins.ts'
+import { TimeZone } from './time-zone.ts'
 
 export interface SandboxEvents {
   readonly router: Router
+  /** Absolute path of the test file. */
+  readonly testFile: string
   /** A process did something that cannot be simulated. The run cannot go on. */
   readonly onRefusal: (error: Error) => void
   /** Called for each timer that a process sets, within the call. */
   readonly onTimer: (host: string, delayMs: number) => void
   /** Gets all that a process writes to the console, to standard output and to standard error. */
   readonly onPrint: (host: string, text: string) => void
+  /** Gets a sentence about a setting that has no effect. */
+  readonly onWarning: (text: string) => void
+  /** A library has caught a failed assertion of a program. */
+  readonly onAssertion: (error: Error) => void
+  readonly onFailedCommit: (commit: TriedCommit) => void
 }
 
 export class Sandbox {
@@ -32,6 +42,9 @@ export class Sandbox {
   /** Counts promises, timers and everything else that begins. If it has not changed, the code in between has begun nothing. */
   resourceCount = 0
   isClosed = false
+  readonly timeZone: TimeZone
+  /** Absolute paths of the files that processes have changed. */
+  readonly changedFiles = new Set<string>()
   readonly #storage = new AsyncLocalStorage<SandboxedProcess | undefined>()
   readonly #processes: SandboxedProcess[] = []
   readonly #undo: (() => void)[]
@@ -50,7 +63,10 @@ export class Sandbox {
     this.events = events
     this.network = new SandboxNetwork(events.router)
     const hook = createHook({ init: (_id, type, _trigger, resource) => this.#begun(type, resource) }).enable()
-    this.#undo = [...standInDuringRun(), () => hook.disable()]
+    this.timeZone = new TimeZone(events.onWarning)
+    const isInProgram = () => currentProgram()?.isAlive === true
+    const endWatch = watchAssertions({ testFile: events.testFile, isInProgram, onSwallowed: events.onAssertion })
+    this.#undo = [...standInDuringRun(), endWatch, () => this.timeZone.use(undefined), () => hook.disable()]
     SIMULATION.current = () => this.#storage.getStore()
   }
 
@@ -59,11 +75,14 @@ export class Sandbox {
    * @param launch  for a process of a program
    */
   adopt(env: SimEnv, onEnd: (end: ProcessEnd) => void, launch?: Launch): SandboxedProcess {
-    const identity = launch && this.leave(() => newIdentity(env.process.host.name, this.#processes.length, launch))
+    // The new process inherits the variables of the test.
+    this.timeZone.use(undefined)
+    const identity = launch && this.leave(() => newIdentity(env.process.host.name, this.#processes.length, launch, this.events.onWarning))
     const process = new SandboxedProcess(this, env, onEnd, identity)
     this.#processes.push(process)
     env.process.scope = callback => {
       this.#hasRun = true
+      this.timeZone.use(identity)
       this.#storage.run(process, () => process.guard(callback))
     }
     return process
