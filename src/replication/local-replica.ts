@@ -36,8 +36,8 @@ import {
   type ReplicaEffect,
   type ReplicaEvent,
   step,
-  type Witnesses,
 } from './leader/leader.ts'
+import { COMPARISON_MS, type Witnesses, witnessesOf } from './leader/witnesses.ts'
 import { CommittedSource, type FetchSource, FetchWaits, OffsetWaits } from './purgatory.ts'
 
 /** The part of a topic's configuration that its replicas need. */
@@ -108,9 +108,6 @@ export interface Following {
   readonly leaderId: number
   readonly leaderEpoch: number
 }
-
-/** The longest wait of a leader on a restarted broker for another replica that counted to compare its log (leader/leader.ts, Witnesses). */
-const COMPARISON_MS = 10_000
 
 export class LocalReplica implements FetchSource {
   readonly topic: string
@@ -311,15 +308,17 @@ export class LocalReplica implements FetchSource {
     this.#world.roleChanged(this)
   }
 
-  /** True while no witness has confirmed this log, if the follower is one. */
+  /** True while no witness has confirmed this log, if the follower is one or a stand-in. */
   mayYieldTo(followerId: number): boolean {
-    return this.#leader?.witnesses?.brokerIds.includes(followerId) === true && this.#successors.get(followerId) !== 'refused'
+    const { brokerIds = [], standIns } = this.#leader?.witnesses ?? {}
+    return [...brokerIds, ...(standIns?.brokerIds ?? [])].includes(followerId) && this.#successors.get(followerId) !== 'refused'
   }
 
   /** Hands the leadership to a witness with a longer log, as soon as its broker serves. That loses nothing, whichever log is complete. */
   yieldTo(brokerId: number): void {
     const leader = this.#leader
     if (leader === undefined || (this.#successors.get(brokerId) ?? 'fenced') !== 'fenced') return
+    this.#step({ type: 'followerIsAhead' })
     const isLive = leader.followers.get(brokerId)?.isLive === true
     this.#successors.set(brokerId, isLive ? 'asked' : 'fenced')
     if (!isLive) return
@@ -609,17 +608,4 @@ export class LocalReplica implements FetchSource {
     if (this.#leader.witnesses === undefined) this.#compared()
     return isAccepted
   }
-}
-
-/**
- * Returns the replicas that can tell whether the log of a leader with a new process is an old copy. A demoted one can too: it was out of
- * sync, but went on copying.
- */
-function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number) => boolean, now: number): Witnesses | undefined {
-  const { leader, leaderEpoch, replicas, isr, elr } = state
-  const counted = [...isr, ...elr].filter(id => id !== leader)
-  // The first leader of a partition began its log.
-  if (leaderEpoch === 0 || counted.length === 0) return undefined
-  const brokerIds = replicas.filter(id => counted.includes(id) || (id !== leader && wasDemoted(id)))
-  return { brokerIds, awaitedUntilMs: now + COMPARISON_MS }
 }

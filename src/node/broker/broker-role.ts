@@ -318,6 +318,7 @@ function openBroker(
   publisher.subscribe({ applied: changes => broker.applied(changes) })
   watched?.onHungUp(id => broker.departures.hungUp(id))
   watched?.onLost((id, why) => why === 'refused' && broker.departures.ended(id))
+  watched?.onLost(() => registration.peerLost())
   watched?.onConnected(id => broker.departures.back(id))
   diskSpace.serve({ floorBytes: () => broker.config['log.dir.free.bytes.min'], spaceFreed: () => replicas.resume() })
   return { ...replication, broker, unsent }

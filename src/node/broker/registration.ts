@@ -75,13 +75,24 @@ export class Registration {
         if (changes.some(change => change.type === 'brokerChanged')) this.#check()
       },
       leaderChanged: ({ leaderId, isLeader }) => {
-        // The next controller may shorten the session of its predecessor's broker by half (`countSilence`).
-        if (this.#isOnController && !options.alone)
-          this.#leaseUntil = Math.min(this.#leaseUntil, env.clock.now() + options.sessionTimeoutMs / 2)
+        this.#allowForSuccessor()
         this.#isOnController = isLeader
         if (leaderId !== -1 && this.#timer !== undefined) void this.#beat()
       },
     })
+  }
+
+  /** Call it when the process of another node has ended. If it was a voter, its next process may help to elect another controller. */
+  peerLost(): void {
+    if (!this.#isOnController || this.#timer === undefined) return
+    this.#allowForSuccessor()
+    void this.#beat()
+  }
+
+  /** The next controller may shorten the session of its predecessor's broker by half (`countSilence`). */
+  #allowForSuccessor(): void {
+    if (this.#isOnController && !this.#o.alone)
+      this.#leaseUntil = Math.min(this.#leaseUntil, this.#env.clock.now() + this.#o.sessionTimeoutMs / 2)
   }
 
   /** The one listener is called when the lease has been extended. `wasOver` is true if it had ended before. */

@@ -19,6 +19,7 @@ import { STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
 import { assert } from '../../util/assert.ts'
 import type { IsrMember } from '../replication-world.ts'
 import { type Slowness, withoutLagging } from './lag.ts'
+import { isConfirmedByStandIn, type Witnesses } from './witnesses.ts'
 
 export interface LeaderReplica {
   readonly brokerId: number
@@ -58,17 +59,6 @@ export interface LeaderReplica {
   /** Appended batches, the oldest first. Those before `firstUnseen` are below the high watermark, and are removed from time to time. */
   readonly unseen: { readonly endOffset: number; readonly sizeBytes: number }[]
   firstUnseen: number
-}
-
-/**
- * The other replicas that counted (ISR and ELR) when this broker's process first led. One of them must compare its log before any replica
- * that did not count joins the in-sync set: that one has only copied this log. Otherwise an old copy and its new follower would be enough
- * replicas to drop the complete ones.
- */
-export interface Witnesses {
-  readonly brokerIds: readonly number[]
-  /** After this time they count as lost, and the partition goes on without them. */
-  readonly awaitedUntilMs: number
 }
 
 /** The leader's knowledge of another replica. All progress is that of one registration, in this leader epoch. */
@@ -112,6 +102,8 @@ export type ReplicaEvent =
   /** The fetch is validated: it has this leader epoch, lies within the log, and the logs do not diverge. */
   | { readonly type: 'followerFetched'; readonly follower: IsrMember; readonly fetchOffset: number; readonly logStartOffset: number }
   | { readonly type: 'followerPromised'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
+  /** A witness or a stand-in has a longer log. */
+  | { readonly type: 'followerIsAhead' }
   | { readonly type: 'brokerChanged'; readonly broker: BrokerState }
   | {
       readonly type: 'isrCommitted'
@@ -232,7 +224,12 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
     case 'leased':
       replica.leaseUntilMs = event.untilMs
       return advance(replica, now)
+    case 'followerIsAhead':
+      // This speaks for an old copy, so only a witness will do.
+      if (replica.witnesses !== undefined) replica.witnesses = { ...replica.witnesses, standIns: undefined }
+      return NOTHING
     case 'tick':
+      if (replica.witnesses !== undefined && isConfirmedByStandIn(replica.witnesses, replica.followers, now)) replica.witnesses = undefined
       return both(shrink(replica, event, now), expand(replica, now))
   }
 }

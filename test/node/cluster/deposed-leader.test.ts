@@ -142,3 +142,20 @@ describe.each([0, 130, 260, 390])('a controller is cut off after %d ms', afterMs
     }),
   )
 })
+
+test('the lease of the controller ends in time if its last follower restarts and elects the voter that was cut off', () =>
+  withCluster(async cluster => {
+    const { nodeId, broker } = cluster.node(cluster.controllerId!)
+    const [cutOff, restarted] = cluster.voters.filter(id => id !== nodeId) as [number, number]
+    await cluster.kafka.admin().createTopics([{ name: 't', assignments: [[nodeId, cutOff, restarted]] }])
+    cluster.isolate(nodeId, [cutOff])
+    await sleep(cluster.clientEnv.clock, 1200)
+    cluster.kill(restarted)
+    await sleep(cluster.clientEnv.clock, 10)
+    cluster.isolate(nodeId, [restarted])
+    const starting = cluster.start(restarted)
+    await cluster.until('it has been replaced', () => cluster.partition('t', 0, cutOff)!.leader !== nodeId)
+    expect(broker.replicas.all().map(({ isLeaseOver }) => isLeaseOver)).toEqual([true])
+    cluster.heal()
+    await starting
+  }))

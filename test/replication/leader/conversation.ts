@@ -31,6 +31,7 @@ export class Conversation {
         const replicas = members(named['replicas'] ?? named['isr']!)
         for (const { brokerId, brokerEpoch } of replicas) this.#epochs.set(brokerId, { brokerEpoch, isLive: true })
         const logEndOffset = number('end', 0)
+        const standIns = { brokerIds: members(named['standIns'] ?? '').map(({ brokerId }) => brokerId), fromMs: number('from', 0) }
         this.#replica = becomeLeader(
           {
             brokerId: Number(plain[0]),
@@ -49,7 +50,7 @@ export class Conversation {
             witnesses:
               named['witnesses'] === undefined
                 ? undefined
-                : { brokerIds: members(named['witnesses']).map(({ brokerId }) => brokerId), awaitedUntilMs: number('until') },
+                : { brokerIds: members(named['witnesses']).map(({ brokerId }) => brokerId), awaitedUntilMs: number('until'), standIns },
           },
           this.#now,
         )
@@ -97,6 +98,8 @@ export class Conversation {
         })
       case 'refused':
         return this.#step({ type: 'isrRefused', partitionEpoch: number('partitionEpoch') })
+      case 'ahead':
+        return this.#step({ type: 'followerIsAhead' })
       case 'minIsr':
         return this.#step({ type: 'minIsrChanged', effectiveMinIsr: Number(plain[0]) })
       case 'lease':
