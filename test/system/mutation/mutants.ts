@@ -423,8 +423,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a late answer is applied to a log that has changed',
     file: 'src/raft/core/following.ts',
-    text: 'answer.fetchOffset !== log.endOffset || answer.lastEpoch !== lastEpochOf(log)',
-    replacement: 'answer.fetchOffset !== log.endOffset',
+    text: 'answer.fetchOffset === log.endOffset && answer.lastEpoch === lastEpochOf(log)',
+    replacement: 'answer.fetchOffset === log.endOffset',
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },
   {
