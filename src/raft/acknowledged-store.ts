@@ -87,7 +87,7 @@ export class AcknowledgedStore {
     const { acknowledged, committed } = this.#latest
     this.#isWritten = true
     const voters = acknowledged.map(({ nodeId, directoryId, offset }) => [nodeId, directoryId, offset])
-    const own = committed === undefined ? [] : [[committed.committedOffset, committed.epoch, committed.usedOffset]]
+    const own = committed === undefined ? [] : [[committed.committedOffset, committed.epoch, committed.usedOffset, committed.yieldedEpoch]]
     return { type: 'put', key: KEY, value: pack(ACKNOWLEDGED, VERSION, [voters, ...own]) }
   }
 }
@@ -96,6 +96,7 @@ function isSame(a: Remembered, b: Remembered): boolean {
   return (
     a.committed?.committedOffset === b.committed?.committedOffset &&
     a.committed?.usedOffset === b.committed?.usedOffset &&
+    a.committed?.yieldedEpoch === b.committed?.yieldedEpoch &&
     a.acknowledged.length === b.acknowledged.length &&
     a.acknowledged.every((each, index) => each === b.acknowledged[index])
   )
@@ -110,9 +111,10 @@ function decode(bytes: Buffer | undefined): Remembered {
     if (typeof nodeId !== 'number' || typeof directoryId !== 'string' || typeof offset !== 'number') return []
     return [{ nodeId, directoryId, offset }]
   })
-  const [committedOffset, epoch, usedOffset] = listOf(own)
+  const [committedOffset, epoch, usedOffset, yielded] = listOf(own)
+  const yieldedEpoch = typeof yielded === 'number' ? yielded : 0
   const isWhole = typeof committedOffset === 'number' && typeof epoch === 'number' && typeof usedOffset === 'number'
-  return { acknowledged, committed: isWhole ? { committedOffset, epoch, usedOffset } : undefined }
+  return { acknowledged, committed: isWhole ? { committedOffset, epoch, usedOffset, yieldedEpoch } : undefined }
 }
 
 function listOf(value: Unpacked | undefined): readonly Unpacked[] {

@@ -1,6 +1,7 @@
 // Answers questions about the voters in force: the newest set in the log, committed or not (thesis §4.1, KIP-853). A set is an entry of
 // the log, alone in its batch, and is in force until the next one. Before the first, the set with which the quorum was formed is in force.
 // Truncating the log also removes its sets, and a snapshot begins with the set that was in force at its end (voter-entry.ts).
+import { lastEpochOf } from './core/log-index.ts'
 import type { RaftState } from './core/state.ts'
 import type { Voter } from './types.ts'
 
@@ -31,7 +32,15 @@ export function isCounted(state: RaftState): boolean {
 }
 
 export function isOnlyVoter(state: RaftState): boolean {
-  return state.voters.length === 1 && isCounted(state)
+  return state.voters.length === 1 && isCounted(state) && !isRefilling(state)
+}
+
+/**
+ * True if this node has given up its history (core/history.ts), and its log has not reached the epoch of the leader that it yielded to.
+ * Its voters may then be a set that it has itself replaced long ago, such as the founder alone. So it must not be a candidate.
+ */
+export function isRefilling({ log, history }: RaftState): boolean {
+  return lastEpochOf(log) < history.yieldedEpoch
 }
 
 /** All voters except this node. */

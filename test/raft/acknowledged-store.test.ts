@@ -42,7 +42,9 @@ test('offsets that wait for their write travel with the next synced one', async 
   const [meta, clock] = [await memoryEnv().kv.open('meta'), { now: () => 0 }]
   const { memory } = await AcknowledgedStore.open(meta, clock)
   for (const committedOffset of [1, 2])
-    memory.save({ acknowledged: [], committed: { committedOffset, epoch: 3, usedOffset: 1 } }, error => expect.unreachable(error.message))
+    memory.save({ acknowledged: [], committed: { committedOffset, epoch: 3, usedOffset: 1, yieldedEpoch: 2 } }, error =>
+      expect.unreachable(error.message),
+    )
   await memory.meta.batch([], { sync: true })
-  expect((await AcknowledgedStore.open(meta, clock)).committed).toEqual({ committedOffset: 2, epoch: 3, usedOffset: 1 })
+  expect((await AcknowledgedStore.open(meta, clock)).committed).toEqual({ committedOffset: 2, epoch: 3, usedOffset: 1, yieldedEpoch: 2 })
 })

@@ -5,7 +5,7 @@
 // nor supports another election. And a vote counts whenever it arrives within its epoch.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
-import { isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
+import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged.ts'
 import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
@@ -21,7 +21,7 @@ export function startPreVote(step: Step): void {
   const { state, now } = step
   if (isOnlyVoter(state)) return void becomeCandidate(step)
   loseLeader(state)
-  if (hasLostEntries(state)) return void (state.electionAt = now + electionWait(step))
+  if (hasLostEntries(state) || isRefilling(state)) return void (state.electionAt = now + electionWait(step))
   state.role = 'prospective'
   state.granted.add(state.nodeId)
   state.electionAt = now + electionWait(step)
@@ -141,7 +141,7 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
   state.lastLeaderId = from
   const place = successors.indexOf(state.nodeId)
   leaderIsGone(step, place < 0 ? successors.length : place)
-  if (place === 0 && state.isVoter) becomeCandidate(step)
+  if (place === 0 && state.isVoter && !isRefilling(state)) becomeCandidate(step)
 }
 
 /** Asks all voters that have not answered in this round. */

@@ -96,7 +96,7 @@ export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   if (isLeadersHistory(state) !== false) return
   state.acknowledged.clear()
   state.lostOffset = 0
-  Object.assign(state.history, { storedOffset: 0, usedOffset: 0, compared: undefined })
+  Object.assign(state.history, { storedOffset: 0, usedOffset: 0, yieldedEpoch: state.epoch, compared: undefined })
   install(step, { snapshot: { endOffset: 0, epoch: 0 }, chunks: [encodeVoters(voters)] })
   state.askAt = step.now
 }

@@ -39,6 +39,8 @@ export interface History {
 export interface Committed extends Pick<History, 'committedOffset' | 'usedOffset'> {
   /** Epoch of the entry before `committedOffset`. It shows whether an older release has changed the log since. */
   readonly epoch: number
+  /** As in HistoryState. */
+  readonly yieldedEpoch: number
 }
 
 export interface HistoryState {
@@ -50,6 +52,8 @@ export interface HistoryState {
   storedOffset: number
   /** As in History, for the observers. */
   usedOffset: number
+  /** The epoch of the leader for which this node last gave up its history; 0 if it never did. */
+  yieldedEpoch: number
   /** The result of the last comparison with a leader. */
   compared: { readonly epoch: number; readonly leaderId: number; readonly isSame: boolean } | undefined
 }
@@ -66,10 +70,10 @@ export function newHistory({ durable, mark = 0, isBroker = false }: RaftOptions)
   const epochs = withBatches(durable.epochs ?? epochsOfSnapshot(durable.snapshot, undefined), durable.batches)
   const last = durable.batches.at(-1)
   const endOffset = last === undefined ? durable.startOffset : last.baseOffset + last.payloads.length
-  const { committedOffset = 0, usedOffset = 0, epoch } = durable.committed ?? {}
+  const { committedOffset = 0, usedOffset = 0, yieldedEpoch = 0, epoch } = durable.committed ?? {}
   const isValid = committedOffset <= endOffset && entryAt(epochs, committedOffset - 1)?.epoch === epoch
   const storedOffset = isValid ? committedOffset : 0
-  return { mark, isBroker, epochs, storedOffset, usedOffset, compared: undefined }
+  return { mark, isBroker, epochs, storedOffset, usedOffset, yieldedEpoch, compared: undefined }
 }
 
 export function historyOf(state: RaftState): History {
@@ -83,7 +87,8 @@ export function historyOf(state: RaftState): History {
 export function committedOf(state: RaftState): Committed {
   const { epochs, usedOffset, committedOffset: known } = historyOf(state)
   const committedOffset = Math.min(known, state.log.flushedOffset)
-  return { committedOffset, usedOffset, epoch: entryAt(epochs, committedOffset - 1)?.epoch ?? 0 }
+  const { yieldedEpoch } = state.history
+  return { committedOffset, usedOffset, yieldedEpoch, epoch: entryAt(epochs, committedOffset - 1)?.epoch ?? 0 }
 }
 
 /** The description that this node sends to other nodes. With `acceptsOldCopy` it claims nothing that would keep it from yielding. */

@@ -158,9 +158,12 @@ export class Shop {
   }
 }
 
-/** Runs the body with a whole cluster whose topic has some records. */
+/**
+ * Runs the body with a whole cluster whose topic has some records.
+ * @param o.founder  the only voter at first. The other nodes are then added to the voters
+ */
 export function withShop(
-  o: Pick<Play, 'seed' | 'layout' | 'properties'> & { readonly nodes: number },
+  o: Pick<Play, 'seed' | 'layout' | 'properties'> & { readonly nodes: number; readonly founder?: number },
   body: (shop: Shop) => Promise<void>,
 ): Promise<void> {
   const ids = Array.from({ length: o.nodes }, (_, index) => index + 1)
@@ -171,12 +174,22 @@ export function withShop(
       const shop = new Shop(cluster, brokers)
       for (const id of ids) shop.start(id)
       await shop.started()
+      if (o.founder !== undefined) await addVoters(cluster, o.founder)
       await shop.create(TOPIC, brokers.length)
       await shop.write()
       await body(shop)
     },
-    { seed: o.seed ?? 1, voters, brokers, properties, starts: false },
+    { seed: o.seed ?? 1, voters: o.founder === undefined ? voters : [o.founder], brokers, properties, starts: false },
   )
+}
+
+async function addVoters(cluster: TestCluster, founder: number): Promise<void> {
+  const { quorum, broker } = cluster.node(founder)
+  for (const { nodeId: voterId, directoryId: voterDirectoryId } of quorum.describe().observers) {
+    const voter = { clusterId: null, voterId, voterDirectoryId, listeners: [] }
+    const { response } = await broker.controller.addVoter({ ...voter, timeoutMs: 5000, ackWhenCommitted: true })
+    expect(response.errorMessage).toBeNull()
+  }
 }
 
 /**

@@ -151,6 +151,33 @@ test('two voters with different histories elect nobody and say why, until one is
     expect(await shop.missing()).toEqual([])
   }))
 
+test('a founder that has emptied its metadata log does not elect itself, neither without its leader nor after a restart', () =>
+  withShop({ nodes: 3, founder: 3 }, async shop => {
+    const { cluster } = shop
+    await split(shop)
+    const linesWith = (text: string) => cluster.world.host(hostOf(3)).lines.filter(line => line.includes(text))
+    const elections = linesWith('became metadata leader')
+    void cluster.start(3)
+    await cluster.until('node 3 yields', () => linesWith(GAVE_UP).length > 0)
+    cluster.isolate(3, [1, 2])
+    await shop.pause(5000)
+    expect(linesWith('changed metadata voters').at(-1)).toMatch(/voters\W+3\W*$/)
+    cluster.kill(3, { power: true })
+    shop.start(3)
+    await shop.pause(5000)
+    expect(linesWith('became metadata leader')).toEqual(elections)
+    cluster.heal()
+    await shop.started()
+    expect(await shop.missing()).toEqual([])
+    await shop.expectOneHistory()
+    // Only node 3 has the newest entries, so only it can be elected.
+    await shop.end(1, 'kill')
+    await shop.create('newest', 2)
+    await shop.end(2, 'kill')
+    await start(shop, 1)
+    expect(cluster.controllerId).toBe(3)
+  }))
+
 /** The brokers 4, 5 and 6 run on, and the controllers 1 and 2 have a history without the topic `late`. */
 async function splitControllers(shop: Shop): Promise<void> {
   await split(shop, () => shop.create('late', 3).then(() => shop.write('late')))
