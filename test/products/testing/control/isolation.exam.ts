@@ -9,11 +9,11 @@ const PROGRAM = fileURLToPath(new URL('./isolation.py', import.meta.url))
 const hasClient = spawnSync('python3', ['-c', 'import confluent_kafka']).status === 0
 
 test.skipIf(!hasClient)(
-  `100 tests in random order, 40 of which leave a mess${hasClient ? '' : ' (needs python3 with the package confluent_kafka)'}`,
+  `200 tests in random order, a fifth of which leave a mess${hasClient ? '' : ' (needs python3 with the package confluent_kafka)'}`,
   async () => {
     const command = [CLI, 'run', '-n', '3', '--topic', 'shared', '--', 'python3', PROGRAM, '1']
     const { stdout } = await run(process.execPath, command, { timeoutMs: 880_000 })
-    expect(JSON.parse(stdout.toString())).toMatchObject({ tests: 100 })
+    expect(JSON.parse(stdout.toString())).toMatchObject({ tests: 200 })
   },
   900_000,
 )

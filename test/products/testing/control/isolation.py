@@ -1,6 +1,6 @@
-"""Plays 100 tests in random order through the control API, with confluent-kafka as their client.
+"""Plays 200 tests in random order through the control API, with confluent-kafka as their client.
 
-Forty of them kill nodes, or leave consumers, settings and transactions behind. Each test first checks that it
+A fifth of them kill nodes, or leave consumers, settings and transactions behind. Each test first checks that it
 sees nothing of the others. Arguments: a seed. It runs inside `ottla run -n 3 --topic shared`.
 """
 
@@ -105,7 +105,7 @@ def leaders():
     return {topic["name"]: [each["leader"] for each in topic["partitions"]] for topic in call("/topics", "GET")}
 
 
-calm = [only_sends] * 30 + [consumes] * 15 + [reads_committed] * 15
+calm = [only_sends] * 110 + [consumes] * 30 + [reads_committed] * 20
 tests = calm + [kills] * 16 + [leaves_a_consumer] * 10 + [leaves_a_transaction] * 8 + [changes_settings] * 6
 chance.shuffle(tests)
 at_first = leaders()
