@@ -60,7 +60,7 @@ async function consumeAs(format: Format, topics: ReturnType<typeof parseTopics>,
       process.once('SIGINT', stop)
       process.once('SIGTERM', stop)
       try {
-        // A cluster without a controller serves its records, but names no ends.
+        // A cluster without a controller takes seconds to name its ends.
         const ends = position.type === 'earliest' && !options.exit ? [] : await consumer.endOffsets(partitions)
         if (position.type === 'offset') refuseBeyond(position.offset, ends)
         const starts = position.type === 'beforeEnd' ? await startOffsets(admin, partitions) : []

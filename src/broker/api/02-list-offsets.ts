@@ -46,6 +46,7 @@ interface Asked {
   /** For all searches among remote records together; 0: the broker's limit applies. */
   readonly timeoutMs: number
   readonly proof: LeadershipProof
+  readonly acceptsOldEnd: boolean
   /** The end of that time, by the monotonic clock. The first such search sets it. */
   dueMs?: number
 }
@@ -78,9 +79,9 @@ export const listOffsets = handler(ListOffsets, {
     if (request.replicaId >= 0) return new CloseConnection('a replica lists offsets on a client listener')
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
-    const { timeoutMs, replicaId } = request
+    const { timeoutMs, replicaId, acceptsOldEnd } = request
     const isOfCopy = replicaId === DEBUGGING_REPLICA_ID
-    const asked: Asked = { version: context.version, isCommitted, isOfCopy, timeoutMs, proof: new LeadershipProof(broker) }
+    const asked: Asked = { version: context.version, isCommitted, isOfCopy, timeoutMs, acceptsOldEnd, proof: new LeadershipProof(broker) }
     const { slices } = context
     await broker.departures.newLeaders(() =>
       request.topics.some(({ name, partitions }) =>
@@ -151,13 +152,13 @@ function at(log: PartitionLog, offset: number): Found {
 function answerTo(
   replica: LocalReplica,
   timestamp: number,
-  { version, isCommitted, proof }: Asked,
+  { version, isCommitted, proof, acceptsOldEnd }: Asked,
 ): Found | number | Promise<Found | number> {
   const { log } = replica
   const { leaderEpoch } = replica.leader!
   const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
   const unavailable = version < 5 ? LEADER_NOT_AVAILABLE : OFFSET_NOT_AVAILABLE
-  if ((timestamp === LATEST || timestamp === MAX_TIMESTAMP) && mayBeReplaced(replica)) return NOT_LEADER_OR_FOLLOWER
+  if ((timestamp === LATEST || timestamp === MAX_TIMESTAMP) && !acceptsOldEnd && mayBeReplaced(replica)) return NOT_LEADER_OR_FOLLOWER
   switch (timestamp) {
     case LATEST:
       return knowsLatest(replica.leader!) ? { offset: endOffset, timestamp: -1, leaderEpoch } : unavailable

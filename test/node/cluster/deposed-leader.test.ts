@@ -159,3 +159,14 @@ test('the lease of the controller ends in time if its last follower restarts and
     cluster.heal()
     await starting
   }))
+
+test("without a controller, Ottla's client still learns the end of a partition from its leader", () =>
+  withCluster(async cluster => {
+    const admin = cluster.kafka.admin()
+    await admin.createTopics([{ name: 't', assignments: [[1, 2, 3]] }])
+    await cluster.kafka.producer().send({ topic: 't', value: 'a' })
+    for (const id of [2, 3]) cluster.kill(id)
+    await sleep(cluster.clientEnv.clock, 5000)
+    expect(await nameOf(listOffset(await connect(cluster, 1), -1))).toBe(NOT_LEADER)
+    expect(await admin.listOffsets([{ topic: 't', partition: 0, spec: 'latest' }])).toMatchObject([{ offset: 1 }])
+  }))

@@ -12,6 +12,9 @@ import type { PartitionMetadata } from '../cluster/metadata.ts'
 import { asFailure, type Deadline, mayWorkLater, refusal } from '../cluster/operation.ts'
 import { asksForMetadata, backoffMs, UNKNOWN_GRACE_MS } from '../cluster/retry.ts'
 
+/** A leader without a controller names no end. If the client has found no successor after this time, that leader's end is the best one. */
+const SUCCESSOR_FOUND_MS = 3000
+
 export type IsolationLevel = 'read_uncommitted' | 'read_committed'
 
 /** `latest`: the offset the next record will get. A timestamp: the first record at or after it, in milliseconds since 1970. */
@@ -167,6 +170,7 @@ async function askLeader(
         isolationLevel: options.isolationLevel === 'read_committed' ? 1 : 0,
         topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
         timeoutMs,
+        acceptsOldEnd: options.deadline.elapsedMs >= SUCCESSOR_FOUND_MS,
       },
       { timeoutMs },
     )

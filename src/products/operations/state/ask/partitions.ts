@@ -76,7 +76,11 @@ function listOffsets(partitions: readonly PartitionFacts[], question: Question):
       name,
       partitions: own.map(({ partition }) => ({ partitionIndex: partition, currentLeaderEpoch: -1, timestamp })),
     }))
-    const answer = await connection.request(ListOffsets, { replicaId, isolationLevel, topics, timeoutMs: options.timeoutMs }, options)
+    const answer = await connection.request(
+      ListOffsets,
+      { replicaId, isolationLevel, acceptsOldEnd: true, topics, timeoutMs: options.timeoutMs },
+      options,
+    )
     const offsets = new Map<PartitionFacts, number>()
     for (const { name, partitions: answers } of answer.topics) {
       const own = asked.get(name) ?? []
