@@ -1,6 +1,7 @@
 // A whole cluster is restored from an archive, and started (src/archive/restore).
 import { describe, expect, test } from 'vitest'
 import { manifestName, removalName } from '../../../src/archive/format/names.ts'
+import { CHOSEN } from '../../../src/metadata/image/bootstrap.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/api/68-consumer-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../src/protocol/api/88-streams-group-heartbeat.ts'
@@ -73,6 +74,8 @@ describe('records and metadata', () => {
       await lab.write('gone', 'a')
       const { timeMs } = await lab.manifest()
       const { acls, scramCredentials, clientQuotas, configs } = structuredClone(lab.cluster.node(1).image)
+      // The notes on its own growth stay with the old cluster.
+      configs.delete(CHOSEN)
       await admin.deleteTopics(['gone'])
       await admin.removeUser('alice')
       await lab.manifest()

@@ -52,7 +52,13 @@ orders           2         3  6/6      1:1 2:1
   })
 
   test('shows the brokers, the reason and the way out if the quorum does not answer', () => {
-    expect(text(...BROKEN['no-quorum']![0])).toMatch(/Quorum: not known\. No answer came in time\.\n\nNODE.*ottla quorum recover/s)
+    const edits = [...BROKEN['no-quorum']![0], broker(2, { isSilent: true }), broker(3, { isSilent: true })]
+    expect(text(...edits)).toMatch(/Quorum: not known\. No answer came in time\.\n\nNODE.*ottla quorum recover/s)
+  })
+
+  test('suggests no recovery of the quorum while a majority of the voters is up', () => {
+    expect(text(...BROKEN['no-quorum']![0])).toMatch(/although 3 of 3 voters are up.*An election waits for the disks/s)
+    expect(text(...BROKEN['no-quorum']![0])).not.toContain('quorum recover')
   })
 
   test('reports a node that came back with an empty disk and follows without a vote', () => {
