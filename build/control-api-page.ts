@@ -59,7 +59,8 @@ Each is \`null\`, or an object with one field. All forms keep every byte.
 | \`{"base64": "AP8="}\` | for all else |
 
 Headers are a list: \`[{"name": "trace", "value": {"text": "7"}}]\`. Matchers compare JSON by its content, and whole numbers
-of any size exactly. \`next\` and the matchers also see the records of open and aborted transactions.
+of any size exactly. \`next\` and the matchers also see the records of open and aborted transactions. But \`expect/each-once\`
+holds only when all records are committed, and \`expect/records\` when at least one is.
 `
 
 const END = `## Starting it from a test runner

@@ -74,7 +74,8 @@ test('a consumer gets an error when records that it has read were replaced by ot
     await lab.until(() => lab.replica(1, 1).highWatermark === 5)
     const [first, second] = await answered
     expect(first).toMatchObject({ errorCode: 0 })
-    expect(second).toMatchObject({ errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 1 }, records: [] })
+    // Only the leader says where the logs diverge.
+    expect(second).toMatchObject({ errorCode: NOT_LEADER_OR_FOLLOWER, records: [] })
   }))
 
 test('a broker that follows compares the leader epoch of a client before it sends the client to the leader', () =>
