@@ -35,7 +35,7 @@ import { MEMORY, memoryFor, TIME } from '../../limits/budgets.ts'
 import { ClientQuotas } from '../../limits/client-quotas.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { LogStore } from '../../log/log-store.ts'
-import type { ClosedLeader, RegisteredPartition, RuinedReplica } from '../../metadata/decide/brokers.ts'
+import type { ClosedLeader, RuinedReplica } from '../../metadata/decide/brokers.ts'
 import { configLayers } from '../../metadata/decide/decision.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
@@ -59,7 +59,7 @@ import { openLogins } from './client-logins.ts'
 import { DynamicConfig } from './dynamic-config.ts'
 import type { ListenerKeys } from './listener-keys.ts'
 import type { ClientTraffic } from './load-meter.ts'
-import { judgeLogs } from './log-verdicts.ts'
+import { type JudgedLogs, judgeLogs } from './log-verdicts.ts'
 import { NodeBroker } from './node-broker.ts'
 import { Registration, untilAnswered } from './registration.ts'
 import { followerSettings, replicationWorld } from './replication-links.ts'
@@ -120,11 +120,9 @@ interface Serving extends Replication {
   readonly unsent: UnsentBytes
 }
 
-interface Recovered {
+interface Recovered extends JudgedLogs {
   /** Undefined on a node alone. */
   readonly memory: DirectoryMemory | undefined
-  /** The result of opening each log. */
-  readonly verdicts: readonly RegisteredPartition[]
 }
 
 interface Listening {
@@ -328,10 +326,10 @@ async function recover(env: Env, o: BrokerRoleOptions, { replicas }: Serving): P
   const { incarnationId, publisher, others } = o.member
   const memory = others === undefined ? undefined : await DirectoryMemory.open(o.meta, incarnationId)
   const found = await replicas.openAll(publisher.image)
-  const verdicts = memory === undefined ? found : await judgeLogs(env, { ...o, replicas, memory }, found)
+  const judged = memory === undefined ? { verdicts: found } : await judgeLogs(env, { ...o, replicas, memory }, found)
   others?.network.onRequest(RPC_FETCH, (payload, from) => replicas.answerFollower(payload, from))
   others?.network.onNotice(RPC_PROMISE, (payload, from) => replicas.promised(payload, from))
-  return { memory, verdicts }
+  return { memory, ...judged }
 }
 
 async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise<Listening> {
@@ -384,7 +382,7 @@ function keepBudget(settings: BudgetSettings, { broker, store, grants }: Serving
 async function register(
   { config, lifetime, member, listeners }: BrokerRoleOptions,
   { registration, broker, replicas, archive }: Serving,
-  { memory, verdicts }: Recovered,
+  { memory, verdicts, registered }: Recovered,
   { server }: Listening,
 ): Promise<number> {
   const { identity, incarnationId, release, quorum } = member
@@ -414,6 +412,7 @@ async function register(
     settings: ownReplicationSettings(config),
   })
   await memory?.registered()
+  if (registered !== undefined) await registered()
   await registration.serve()
   await replicas.allSettled()
   return brokerEpoch

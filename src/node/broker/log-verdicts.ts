@@ -1,6 +1,6 @@
 // A broker of a cluster registers its logs with the verdicts of their recovery, unless the data directory as a whole is an old copy
 // (../directory/directory-memory.ts) or comes from another history of the metadata (../recovery/split-logs.ts).
-import type { Env, Kv } from '../../env/env.ts'
+import type { Env } from '../../env/env.ts'
 import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
 import { type DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
 import { forgetSplit, readSplit, type SplitNote } from '../recovery/other-history.ts'
@@ -8,18 +8,24 @@ import { type OpenedLogs, reconcileLogs } from '../recovery/split-logs.ts'
 
 interface Directory extends OpenedLogs {
   readonly directory: string
-  readonly meta: Kv
   readonly memory: DirectoryMemory
 }
 
+export interface JudgedLogs {
+  /** The logs, as the broker must register them. */
+  readonly verdicts: readonly RegisteredPartition[]
+  /** Call it when the registration is committed, and before the broker serves. Until then, the next start gets the same verdicts. */
+  readonly registered?: () => Promise<void>
+}
+
 /** @param opened  the result of opening each log */
-export async function judgeLogs(env: Env, o: Directory, opened: readonly RegisteredPartition[]): Promise<readonly RegisteredPartition[]> {
+export async function judgeLogs(env: Env, o: Directory, opened: readonly RegisteredPartition[]): Promise<JudgedLogs> {
   const split = await readSplit(o.meta)
   const isOld = isOldDirectory(env, o, split)
   const found = await reconcileLogs(env, o, { split, found: opened })
-  if (split !== undefined) await forgetSplit(o.meta)
   // The controller then relies on none of the copies until they have caught up.
-  return isOld ? found.map(log => ({ ...log, verdict: 'corrupt' })) : found
+  const verdicts = isOld ? found.map(log => ({ ...log, verdict: 'corrupt' as const })) : found
+  return { verdicts, ...(split !== undefined && { registered: () => forgetSplit(o.meta) }) }
 }
 
 function isOldDirectory(env: Env, { directory, member, memory: { seen } }: Directory, split: SplitNote | undefined): boolean {

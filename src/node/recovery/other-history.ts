@@ -19,7 +19,7 @@ const SPLIT = 6
 const VERSION = 1
 const CAUSE = 'a voter was started on an old copy of its data directory, and formed a majority with voters that had been down'
 
-/** The note of a node that has given up its history. It is deleted when the broker's logs have nothing of that history any more. */
+/** The note of a node that has given up its history. It is deleted when the broker has registered its reconciled logs. */
 export interface SplitNote {
   /** Both histories are equal before this offset; 0 if that is unknown. */
   readonly commonOffset: number
@@ -29,7 +29,18 @@ export interface SplitNote {
   readonly leaderEpochs: ReadonlyMap<string, number>
   /** False if the controller may be of a release that cannot raise leader epochs. */
   readonly canRaiseEpochs: boolean
+  /** By `topicId/partition`: the logs that a start has begun to cut. They no longer show what the registration must report. */
+  readonly cuts: ReadonlyMap<string, Cut>
 }
+
+export interface Cut {
+  /** The latest leader epoch of the log before it was cut. */
+  readonly usedEpoch: number
+  /** True if the log loses records. */
+  readonly isShortened: boolean
+}
+
+type StoredNote = readonly [number, number, [string, number][], boolean, [string, number, boolean][]?]
 
 type StoredLog = Pick<LoadedLog, 'snapshot' | 'batches'>
 
@@ -120,10 +131,15 @@ export class HistoryKeeper {
     // The broker has not run since the earlier note, so that one describes its logs, unless this split lies before it.
     if (earlier !== undefined && earlier.commonOffset <= commonOffset) return
     const leaderEpochs = [...(common?.topicsById.values() ?? [])].flatMap(({ topicId, partitions }) =>
-      partitions.map(({ partition, leaderEpoch }) => [`${topicId}/${partition}`, leaderEpoch]),
+      partitions.map(({ partition, leaderEpoch }) => [`${topicId}/${partition}`, leaderEpoch] as const),
     )
-    const value = pack(SPLIT, VERSION, [commonOffset, earlier?.endOffset ?? endOffset, leaderEpochs, foundBy === 'leader'])
-    await meta.batch([{ type: 'put', key: KEY, value }], { sync: true })
+    await writeSplit(meta, {
+      commonOffset,
+      endOffset: earlier?.endOffset ?? endOffset,
+      leaderEpochs: new Map(leaderEpochs),
+      canRaiseEpochs: foundBy === 'leader',
+      cuts: earlier?.cuts ?? new Map(),
+    })
   }
 }
 
@@ -133,8 +149,15 @@ export async function readSplit(meta: Kv): Promise<SplitNote | undefined> {
   if (bytes === undefined) return undefined
   const unpacked = unpack(bytes, 'note of a split history')
   if (unpacked.type !== SPLIT || unpacked.version !== VERSION) throw newerError('note of a split history', unpacked)
-  const [commonOffset, endOffset, epochs, canRaiseEpochs] = unpacked.fields as readonly [number, number, [string, number][], boolean]
-  return { commonOffset, endOffset, leaderEpochs: new Map(epochs), canRaiseEpochs }
+  const [commonOffset, endOffset, epochs, canRaiseEpochs, cutLogs = []] = unpacked.fields as StoredNote
+  const cuts = new Map(cutLogs.map(([key, usedEpoch, isShortened]) => [key, { usedEpoch, isShortened }]))
+  return { commonOffset, endOffset, leaderEpochs: new Map(epochs), canRaiseEpochs, cuts }
+}
+
+export function writeSplit(meta: Kv, { commonOffset, endOffset, leaderEpochs, canRaiseEpochs, cuts }: SplitNote): Promise<void> {
+  const cutLogs = [...cuts].map(([key, { usedEpoch, isShortened }]) => [key, usedEpoch, isShortened])
+  const value = pack(SPLIT, VERSION, [commonOffset, endOffset, [...leaderEpochs], canRaiseEpochs, cutLogs])
+  return meta.batch([{ type: 'put', key: KEY, value }], { sync: true })
 }
 
 export function forgetSplit(meta: Kv): Promise<void> {

@@ -6,7 +6,7 @@
 // - All others go to `logs/set-aside`.
 import { askOther } from '../../broker/between-brokers/messenger.ts'
 import type { Offer, OfferAnswer } from '../../broker/between-brokers/offered-records.ts'
-import { type Env, sleep } from '../../env/env.ts'
+import { type Env, type Kv, sleep } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
@@ -15,7 +15,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
-import type { SplitNote } from './other-history.ts'
+import { type Cut, type SplitNote, writeSplit } from './other-history.ts'
 
 /** The longest wait for leaders that can take records. Their brokers may be starting too. */
 const LEADERS_MS = 10_000
@@ -27,6 +27,7 @@ export interface OpenedLogs {
   readonly member: Member
   readonly lifetime: Lifetime
   readonly replicas: Replicas
+  readonly meta: Kv
 }
 
 /** The end of one log, which the cluster may lack. */
@@ -43,7 +44,7 @@ interface Outcome extends Pick<OfferAnswer, 'sameOffset' | 'isTaken' | 'logEndOf
 }
 
 /**
- * Without a note it changes no log. It still reports leader epochs, because an earlier process may have ended before it registered.
+ * Without a note it changes no log. The note must stay until the result is registered: after an interrupted start, this runs again.
  * @returns `found`, as the broker must register it
  */
 export async function reconcileLogs(
@@ -52,36 +53,44 @@ export async function reconcileLogs(
   { split, found }: { readonly split: SplitNote | undefined; readonly found: readonly RegisteredPartition[] },
 ): Promise<readonly RegisteredPartition[]> {
   const { member, replicas } = o
-  const latestEpochs = new Map(replicas.all().map(replica => [replica, replica.log.epochs.latestEpoch]))
-  const shortened = split === undefined ? [] : await reconcile(env, o, split)
+  const cuts = split === undefined ? undefined : await reconcile(env, o, split)
   return found.map(each => {
     const replica = replicas.replicaOf(each.topicId, each.partition)
     if (replica === undefined) return each
-    const usedEpoch = latestEpochs.get(replica) ?? -1
+    const { usedEpoch, isShortened } = cutOf(replica, cuts)
     const isAhead = usedEpoch > (stateOf(member, replica)?.leaderEpoch ?? usedEpoch)
     // The controller must not count on a log that may have lost records which the cluster has acknowledged since.
-    return { ...each, ...(isAhead && { usedEpoch }), ...(shortened.includes(replica) && { verdict: 'corrupt' as const }) }
+    return { ...each, ...(isAhead && { usedEpoch }), ...(isShortened && { verdict: 'corrupt' as const }) }
   })
 }
 
-/** @returns the replicas whose logs were cut */
-async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<readonly LocalReplica[]> {
-  const { member, replicas, lifetime } = o
-  const tails = replicas
-    .all()
-    .map(replica => ({ replica, commonEpoch: split.leaderEpochs.get(`${replica.topicId}/${replica.partition}`) ?? -1 }))
+/** @returns the cuts of this start and of earlier ones */
+async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<SplitNote['cuts']> {
+  const { member, replicas, lifetime, meta } = o
+  const tails = replicas.all().map(replica => ({ replica, commonEpoch: split.leaderEpochs.get(keyOf(replica)) ?? -1 }))
   const taken = await offerToLeaders(env, o, tails)
-  const shortened: LocalReplica[] = []
+  const planned = new Map<LocalReplica, Pick<Outcome, 'startOffset' | 'sameOffset'>>()
+  const cuts = new Map(split.cuts)
   for (const tail of tails) {
     const { replica, commonEpoch } = tail
     const outcome = taken.get(tail)
     if (outcome === undefined && (await mayStay(member, split, tail))) continue
-    if (lifetime.closing) throw new Error('the node is closing')
     const startOffset = outcome?.startOffset ?? endOfEpoch(replica.log, commonEpoch)
-    if (startOffset < replica.log.logEndOffset) shortened.push(replica)
-    await cut(env, replica, outcome ?? { startOffset, sameOffset: startOffset })
+    const { usedEpoch, isShortened } = cutOf(replica, cuts)
+    cuts.set(keyOf(replica), { usedEpoch, isShortened: isShortened || startOffset < replica.log.logEndOffset })
+    planned.set(replica, outcome ?? { startOffset, sameOffset: startOffset })
   }
-  return shortened
+  if (!lifetime.closing) await writeSplit(meta, { ...split, cuts })
+  for (const [replica, offsets] of planned) {
+    if (lifetime.closing) throw new Error('the node is closing')
+    await cut(env, replica, offsets)
+  }
+  return cuts
+}
+
+function cutOf(replica: LocalReplica, cuts: SplitNote['cuts'] | undefined): Cut {
+  const { usedEpoch = -1, isShortened = false } = cuts?.get(keyOf(replica)) ?? {}
+  return { usedEpoch: Math.max(usedEpoch, replica.log.epochs.latestEpoch), isShortened }
 }
 
 /** @returns the tails on which a leader has decided */
@@ -166,6 +175,10 @@ async function cut(
     logger.log('info', 'left records of another history to the leader', { topic, partition, startOffset, endOffset: sameOffset })
   await log.truncateTo(startOffset)
   replica.truncated()
+}
+
+function keyOf({ topicId, partition }: LocalReplica): string {
+  return `${topicId}/${partition}`
 }
 
 function stateOf({ publisher }: Member, { topicId, partition }: LocalReplica): PartitionImage | undefined {

@@ -2,7 +2,8 @@
 // old-copy.exam.ts plays every order.
 import { expect, test } from 'vitest'
 import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-reader.ts'
-import { hostOf } from '../cluster/test-cluster.ts'
+import { readSplit } from '../../../src/node/recovery/other-history.ts'
+import { hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
 import { play, type Shop, TOPIC, withShop } from './old-copy.ts'
 
 const YIELDS = { 'controller.quorum.accept.old.copy': 'true' }
@@ -116,6 +117,59 @@ test('the only replica of a partition keeps its records, and leads above the epo
     await start(shop, 3)
     await shop.write('single', [partition])
     expect(await shop.missing()).toEqual([])
+  }))
+
+/** Node 2 leads the topic `pair` below min.insync.replicas. Node 3 is down, eligible, and has other records of the same epoch. */
+async function splitPair(shop: Shop): Promise<void> {
+  const { cluster } = shop
+  await shop.withClient(kafka => kafka.admin().createTopics([{ name: 'pair', assignments: [[2, 3]] }]))
+  await shop.write('pair', [0])
+  await shop.end(1, 'kill')
+  await shop.write()
+  const copy = shop.copy(2)
+  for (const id of [2, 3]) {
+    await shop.end(id, 'kill')
+    await start(shop, id)
+    await cluster.until('both are in sync', () => cluster.partition('pair')?.isr.length === 2)
+  }
+  await shop.write('pair', [0])
+  const usedEpoch = cluster.partition('pair')!.leaderEpoch
+  for (const id of [2, 3]) await shop.end(id, 'kill')
+  shop.restore(2, copy)
+  await start(shop, 1, 2)
+  await cluster.until('node 2 leads alone', () => cluster.partition('pair')?.isr.join() === '2')
+  expect(cluster.partition('pair')).toMatchObject({ elr: [3], leaderEpoch: usedEpoch })
+}
+
+function writeWithAcksOne(shop: Shop, values: readonly string[]): Promise<void> {
+  return shop.withClient(async kafka => {
+    const producer = kafka.producer({ acks: 1 })
+    for (const value of values) await producer.send({ topic: 'pair', value })
+    await producer.close()
+  })
+}
+
+/** Settles when node 2 has applied the next registration of node 3. */
+function nextRegistration({ cluster }: Shop): Promise<void> {
+  const epochNow = () => cluster.node(2).image.brokers.get(3)!.brokerEpoch
+  const before = epochNow()
+  return cluster.until('node 3 registers', () => epochNow() > before)
+}
+
+test('a log that was cut is not eligible, although the start that cut it failed', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    await splitPair(shop)
+    await writeWithAcksOne(shop, ['other'])
+    await expect(cluster.start(3, { listeners: `PLAINTEXT://${hostOf(3)}:${INTERNAL_PORT}` })).rejects.toThrow(/in use/)
+    expect(await setAsideOn(shop, 3)).toHaveLength(2)
+    cluster.kill(3)
+    shop.start(3)
+    await nextRegistration(shop)
+    expect(cluster.partition('pair', 0, 2)).toMatchObject({ isr: [2], elr: [] })
+    await shop.started()
+    expect(await readSplit(cluster.node(3).quorum.meta)).toBeUndefined()
+    await shop.expectOneHistory()
   }))
 
 test('a running broker with the lost history stops, says what to do, and loses no record', () =>
