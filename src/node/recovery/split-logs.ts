@@ -140,18 +140,25 @@ async function offer(member: Member, { replica, commonEpoch }: Tail, brokerId: n
   }
 }
 
-/** True if the cluster counts on this replica, and no other one has got different records since the histories split. */
+/**
+ * True if the cluster counts on this replica, and no other one has got different records since the histories split, or can get them
+ * unnoticed.
+ */
 async function mayStay(member: Member, { commonOffset, canRaiseEpochs }: SplitNote, tail: Tail): Promise<boolean> {
   const { nodeId } = member.identity
+  const { log } = tail.replica
   const state = stateOf(member, tail.replica)
   if (state === undefined) return true
-  if (tail.replica.log.epochs.latestEpoch > state.leaderEpoch && !canRaiseEpochs) return false
+  if (log.epochs.latestEpoch > state.leaderEpoch && !canRaiseEpochs) return false
   if (![...state.isr, ...state.elr, ...state.lastKnownElr].includes(nodeId)) return false
   for (const id of state.replicas) {
     const broker = member.publisher.image.brokers.get(id)
     if (id === nodeId || broker === undefined || (broker.fenced && broker.brokerEpoch < commonOffset)) continue
     const outcome = await offer(member, tail, id)
     if (outcome === undefined || outcome.logEndOffset > outcome.sameOffset) return false
+    // A leader that refuses the offer still takes records with acks=1. Replication would take those for ours of the same epoch.
+    const { leader, leaderEpoch } = stateOf(member, tail.replica) ?? state
+    if (id === leader && epochUpTo(log, leaderEpoch) === leaderEpoch && endOfEpoch(log, leaderEpoch) > outcome.sameOffset) return false
   }
   return true
 }

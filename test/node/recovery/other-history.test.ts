@@ -172,6 +172,20 @@ test('a log that was cut is not eligible, although the start that cut it failed'
     await shop.expectOneHistory()
   }))
 
+test('a replica keeps no records of the epoch in which its leader may write other ones', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    await splitPair(shop)
+    shop.start(3)
+    await nextRegistration(shop)
+    cluster.isolate(3)
+    await writeWithAcksOne(shop, ['other 1', 'other 2', 'other 3'])
+    cluster.heal()
+    await shop.started()
+    await shop.expectOneHistory()
+    expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
+  }))
+
 test('a running broker with the lost history stops, says what to do, and loses no record', () =>
   withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
