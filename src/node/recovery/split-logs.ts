@@ -74,7 +74,11 @@ async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<Spl
   for (const tail of tails) {
     const { replica, commonEpoch } = tail
     const outcome = taken.get(tail)
-    if (outcome === undefined && (await mayStay(member, split, tail))) continue
+    if (outcome === undefined && (await mayStay(member, split, tail))) {
+      reportOpenTransactions(env, replica, replica.log.logEndOffset)
+      continue
+    }
+    if (outcome !== undefined && outcome.sameOffset > outcome.startOffset) reportOpenTransactions(env, replica, outcome.sameOffset)
     const startOffset = outcome?.startOffset ?? endOfEpoch(replica.log, commonEpoch)
     const { usedEpoch, isShortened } = cutOf(replica, cuts)
     cuts.set(keyOf(replica), { usedEpoch, isShortened: isShortened || startOffset < replica.log.logEndOffset })
@@ -161,6 +165,23 @@ async function mayStay(member: Member, { commonOffset, canRaiseEpochs }: SplitNo
     if (id === leader && epochUpTo(log, leaderEpoch) === leaderEpoch && endOfEpoch(log, leaderEpoch) > outcome.sameOffset) return false
   }
   return true
+}
+
+/**
+ * The cluster gets the records before `endOffset`, but perhaps not those of their coordinator. That is unknown here, and a coordinator that
+ * has its records may still commit. So these transactions are neither aborted nor set aside.
+ */
+function reportOpenTransactions({ logger }: Env, { topic, partition, log }: LocalReplica, endOffset: number): void {
+  for (const { producerId, firstOffset } of log.producers.openTransactions.values()) {
+    if (firstOffset >= endOffset) continue
+    logger.log('warn', 'kept an open transaction of another history', {
+      topic,
+      partition,
+      producerId,
+      effect: 'if its coordinator has lost it, consumers with read_committed stop at its first record',
+      advice: `if it is still open after its timeout: ottla transaction abort --topic ${topic}:${partition} --start-offset ${firstOffset}`,
+    })
+  }
 }
 
 /** @throws EnvError of a full disk */

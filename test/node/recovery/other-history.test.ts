@@ -1,9 +1,10 @@
 // Node 1 is down while node 2 is copied. Later both start without node 3, node 2 on the copy, and nothing can tell them that it is old.
 // old-copy.exam.ts plays every order.
 import { expect, test } from 'vitest'
+import { Kafka } from '../../../src/client/kafka.ts'
 import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-reader.ts'
 import { readSplit } from '../../../src/node/recovery/other-history.ts'
-import { hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
+import { CLIENT_PORT, hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
 import { play, type Shop, TOPIC, withShop } from './old-copy.ts'
 
 const YIELDS = { 'controller.quorum.accept.old.copy': 'true' }
@@ -184,6 +185,36 @@ test('a replica keeps no records of the epoch in which its leader may write othe
     await shop.started()
     await shop.expectOneHistory()
     expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
+  }))
+
+test('a transaction that the lost history left open is logged with the command that ends it, and a finished one is not', () =>
+  withShop({ nodes: 3, properties: { 'transaction.state.log.num.partitions': '1' } }, async shop => {
+    const { cluster } = shop
+    const kafka = new Kafka(cluster.world.env('biller'), { bootstrapServers: `${hostOf(3)}:${CLIENT_PORT}` }, () => () => {})
+    const producer = kafka.producer({ transactionalId: 'billing' })
+    const bill = (partition: number) => producer.transaction(transaction => transaction.send({ topic: TOPIC, partition, value: 'bill' }))
+    await bill(0)
+    let startOffset = -1
+    await split(shop, async () => {
+      await bill(1)
+      void producer.transaction(async transaction => {
+        startOffset = (await transaction.send({ topic: TOPIC, partition: 2, value: 'open' })).offset
+        await new Promise(() => {})
+      })
+      await cluster.until('the transaction is open', () => startOffset !== -1)
+      cluster.world.crash('biller', { power: false })
+    })
+    // The log of the coordinator goes on, so it cannot take the records of the lost history.
+    await shop.withClient(other =>
+      other.producer({ transactionalId: 'shipping' }).transaction(t => t.send({ topic: TOPIC, partition: 0, value: 'x' })),
+    )
+    await start(shop, 3)
+    await shop.whole()
+    const { replicas } = cluster.node(cluster.partition(TOPIC, 2)!.leader).broker
+    expect(replicas.all().find(({ topic, partition }) => topic === TOPIC && partition === 2)!.lastStableOffset).toBe(startOffset)
+    expect(cluster.world.host(hostOf(3)).lines.filter(line => line.includes('open transaction'))).toEqual([
+      expect.stringContaining(`ottla transaction abort --topic ${TOPIC}:2 --start-offset ${startOffset}`),
+    ])
   }))
 
 test('a running broker with the lost history stops, says what to do, and loses no record', () =>
