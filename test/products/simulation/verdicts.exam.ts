@@ -121,29 +121,38 @@ describe('the verdicts', () => {
 describe('a lag of kafkajs after a fault', () => {
   /** The fault comes while the handler is at work on the last order. */
   const lagAfter =
-    (fault: Fault, program: Billing | string): SimulationBody =>
+    (fault: Fault, program: Billing | string, workMs = 200): SimulationBody =>
     async simulation => {
       const { run, kafka, expect, sleep } = simulation
       await createTopics(simulation)
-      run('billing', typeof program === 'string' ? program : billing(simulation, { ...program, handle: () => sleep(200) }))
+      run('billing', typeof program === 'string' ? program : billing(simulation, { ...program, handle: () => sleep(workMs) }))
       await kafka.settled('billing')
       await kafka.send('orders', 'a')
-      await sleep(100)
+      await sleep(workMs - 100)
       await simulation.fault(fault)
       if (fault.target === 'billing-1') await kafka.send('orders', 'while it is down')
       await expect(kafka).toHaveLag('billing', 0)
     }
   const BROKER_DIES: Fault = { type: 'kill', target: 'node-1', ms: 300 }
-  const inFile = () =>
+  /** After this much work, kafkajs sends a heartbeat before it commits. */
+  const SLOW_MS = 3500
+  const inFile = (workMs = 200) =>
     project({
       'billing.cjs': `const consumer = new (require(${JSON.stringify(KAFKAJS)}).Kafka)({ brokers: ['node-1:9092'] }).consumer(${JSON.stringify(GROUP)})
-        const eachMessage = () => new Promise(resolve => setTimeout(resolve, 200))
+        const eachMessage = () => new Promise(resolve => setTimeout(resolve, ${workMs}))
         consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))`,
     })
 
   test.each<[string, () => SimulationBody, RegExp]>([
     ['does not count if the last commit found no broker', () => lagAfter(BROKER_DIES, {}), PASSES],
     ['does not count then for a program in a file either', () => lagAfter(BROKER_DIES, inFile()), PASSES],
+    ['does not count if the heartbeat before the last commit found no broker', () => lagAfter(BROKER_DIES, {}, SLOW_MS), PASSES],
+    ['does not count after such a heartbeat of a program in a file', () => lagAfter(BROKER_DIES, inFile(SLOW_MS), SLOW_MS), PASSES],
+    [
+      'counts after such a heartbeat if the program never commits',
+      () => lagAfter(BROKER_DIES, { autoCommit: false }, SLOW_MS),
+      /it has 1.*not seen to commit/,
+    ],
     ['counts if the program never commits', () => lagAfter(BROKER_DIES, { autoCommit: false }), /it has 1.*not seen to commit/],
     [
       'counts if the program starts again at the end of the topic',
