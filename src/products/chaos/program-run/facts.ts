@@ -2,7 +2,7 @@
 import { endsOf } from './beginning.ts'
 import { isWhole } from './cluster.ts'
 import type { Expectations, Sent } from './ledger.ts'
-import { mainPlaceOf } from './main-place.ts'
+import { resultPlacesOf } from './main-place.ts'
 import { type Stage, withLimit } from './stage.ts'
 import { isGone } from './supervisor.ts'
 import { type Decision, type Facts, judge, type Pace } from './verdict.ts'
@@ -34,7 +34,7 @@ function factsOf(stage: Stage, { liftedMs, expectations, ...question }: Question
     nowMs,
     liftedMs,
     partitions,
-    mainPlace: mainPlaceOf(stage.settings),
+    resultPlaces: resultPlacesOf(stage.settings),
     ledger,
     expectations,
     pace,

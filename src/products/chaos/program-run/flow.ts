@@ -4,7 +4,7 @@ import { type Clock, sleep } from '../../../env/env.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import { PARTITIONS } from './cluster.ts'
 import { type Expectations, hasOutputIn, isDeadLetter, kindOf, type Ledger, ledgerOf, partitionOf, type Sent } from './ledger.ts'
-import { mainPlaceOf } from './main-place.ts'
+import { resultPlacesOf } from './main-place.ts'
 import type { Input, RunSettings, Traffic } from './subject.ts'
 
 const INPUT_EVERY_MS = 40
@@ -49,7 +49,7 @@ export class Flow {
   /** The times at which the writes of all inputs began. With `--feed`, only of those that the program has accepted. */
   readonly begun: number[] = []
   window: number | undefined
-  /** True: only lines that are known to give an output are sent; if some reach the main place, only these. */
+  /** True: only lines that are known to give an output are sent; if some reach a place of `resultPlacesOf`, only these. */
   isProbing = false
   /**
    * While it is set, the program always has inputs in its hands. Bursts fill the window, for a program that is quick. Then single inputs
@@ -155,25 +155,27 @@ export class Flow {
     }
   }
 
-  /** With a filter, at least each second input gives an output, in the main place if a line does. */
+  /** With a filter, at least each second input gives an output, in a place of `resultPlacesOf` if a line does. */
   #nextLine({ place }: Lane): number {
     const { settings, expectations } = this.#o
     // A feed that is refused has not used its line.
     const turn = place === undefined ? this.count : (this.#turns.get(place.topic) ?? 0)
     this.#turns.set(place?.topic, turn + 1)
     const all = Array.from({ length: settings.lineCount }, (_, line) => line)
-    const main = mainPlaceOf(settings)
+    // The places take turns, so that a single good line among many bad ones is sent soon.
+    const [goals, pair] = [resultPlacesOf(settings), Math.floor(turn / 2)]
+    const goal = goals[pair % goals.length]!
     if (expectations === undefined) {
       const seen = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
-      const proven = preferring(seen, input => hasOutputIn(main, input, this.ledger))
+      const proven = preferring(seen, input => hasOutputIn(goal, input, this.ledger))
       return proven[turn % proven.length]?.line ?? turn % all.length
     }
     const expectedOf = (line: number) => expectations.get(kindOf({ line, place }))
     const known = all.filter(expectedOf)
     const giving = known.filter(line => expectedOf(line)!.total > 0)
-    const best = preferring(giving, line => expectedOf(line)!.byTopic.has(main))
-    const lines = this.isProbing || turn % 2 === 0 ? best : known
-    return lines[Math.floor(turn / 2) % lines.length] ?? 0
+    const best = preferring(giving, line => expectedOf(line)!.byTopic.has(goal))
+    const isAimed = this.isProbing || turn % 2 === 0
+    return (isAimed ? best[Math.floor(pair / goals.length) % best.length] : known[pair % known.length]) ?? 0
   }
 
   async #read(): Promise<void> {

@@ -7,12 +7,17 @@ type Places = Pick<RunSettings, 'out' | 'hasCheck'>
 
 export const CHECKED = ''
 
-/** The last word of a topic for errors. */
-const FOR_ERRORS = /(^|[._-])(dlt|dlq|dead([._-]?letters?)?|errors?|failed|failures|rejected)$/i
+/** Only names that leave no doubt: `payment.failed` and `dead-links` may well hold the usual results. */
+const FOR_DEAD_LETTERS = /(^|[._-])((dlt|dlq|dead[._-]?letters?)($|[._-])|dead$)/i
 
-/** The first topic whose name does not say that it is for errors. */
+/** The first topic whose name does not say that it is for dead letters. */
 export function mainPlaceOf({ out, hasCheck }: Places): string {
-  return out.find(topic => !FOR_ERRORS.test(topic)) ?? (hasCheck ? CHECKED : out[0]!)
+  return out.find(topic => !FOR_DEAD_LETTERS.test(topic)) ?? (hasCheck ? CHECKED : out[0]!)
+}
+
+/** The places that later inputs must reach. The output of `--check` is always one, because the main place may be a topic for bad lines. */
+export function resultPlacesOf(places: Places): string[] {
+  return [...new Set([mainPlaceOf(places), ...(places.hasCheck ? [CHECKED] : [])])]
 }
 
 /**

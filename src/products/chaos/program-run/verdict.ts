@@ -2,8 +2,8 @@
 //
 // Input goes on all the time. A *later input* is one that was written after the faults were lifted. The inputs of a partition that stand
 // before its first later input with an output are judged; the others may still be on their way, in a batch for example.
-// A later input that becomes a dead letter has not come out, and some later input must reach the main place (main-place.ts). Otherwise a
-// program would pass that takes its error path for ever.
+// A later input that becomes a dead letter has not come out, and some later input must reach each place for results (main-place.ts).
+// Otherwise a program would pass that takes its error path for ever.
 // An input is lost only if all this holds:
 // - a later input of each partition has come out
 // - the program has committed past it, if it commits at all. Otherwise its next start would read it again
@@ -61,8 +61,8 @@ export interface Facts {
   readonly liftedMs: number
   /** The partitions of the input, as `partitionOf` names them. */
   readonly partitions: readonly string[]
-  /** See `mainPlaceOf`. */
-  readonly mainPlace: string
+  /** See `resultPlacesOf`. */
+  readonly resultPlaces: readonly string[]
   readonly ledger: Ledger
   /** Undefined without faults: they are learned from the ledger. */
   readonly expectations: Expectations | undefined
@@ -132,8 +132,9 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
 
   const missingIds = new Set(findings.missing)
   const missing = judged.filter(({ id }) => missingIds.has(id))
-  if (missing.length === 0 && lacksLaterResult(facts, expectations)) {
-    const [place, sinceMs] = [placeName(facts.mainPlace), Math.max(newestMs(judged, 'firstMs', facts), throughMs(facts))]
+  const unreached = facts.resultPlaces.find(place => lacksLaterResult(place, facts, expectations))
+  if (missing.length === 0 && unreached !== undefined) {
+    const [place, sinceMs] = [placeName(unreached), Math.max(newestMs(judged, 'firstMs', facts), throughMs(facts))]
     return waiting(`a later input in ${place}`, sinceMs, 'stuck', `inputs come out, but for ${duration(nowMs - sinceMs)} none in ${place}`)
   }
   const quietSinceMs = Math.max(newestMs(judged, 'lastMs', facts), throughMs(facts))
@@ -163,9 +164,9 @@ function isLater(input: Sent, { liftedMs, seen, ledger, expectations }: Facts): 
   return !input.isAborted && input.sentMs > liftedMs && seen.has(input.id) && !isDeadLetter(input, ledger, expectations)
 }
 
-function lacksLaterResult({ ledger, liftedMs, mainPlace }: Facts, expectations: Expectations): boolean {
-  const isExpected = [...expectations.values()].some(({ byTopic }) => byTopic.has(mainPlace))
-  return isExpected && !ledger.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(mainPlace, input, ledger))
+function lacksLaterResult(place: string, { ledger, liftedMs }: Facts, expectations: Expectations): boolean {
+  const isExpected = [...expectations.values()].some(({ byTopic }) => byTopic.has(place))
+  return isExpected && !ledger.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(place, input, ledger))
 }
 
 /** `open`: the partitions of which no later input has come out. */

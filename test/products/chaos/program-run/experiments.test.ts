@@ -1,7 +1,7 @@
 // Each experiment on virtual time, with a mistake that it must find. Whole runs of correct programs are in whole-runs.exam.ts.
 import { expect, test, vi } from 'vitest'
 import type { ExperimentName, Outcome } from '../../../../src/products/chaos/program-run/result.ts'
-import { careful, hasty, invoiceOf, orderOf, sink, storingAtDelivery, transactional } from './programs.ts'
+import { careful, hasty, invoiceOf, orderOf, sink, storingAtDelivery, subscribed, transactional } from './programs.ts'
 import { type Options, outcomesOf, type Program, runVirtually, SPARSE } from './virtual-run.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
@@ -65,6 +65,26 @@ test('a refusal hits the usual results, also if most lines of the sample become 
   })
   const { experiments } = await runVirtually(program, { ...SPARSE, sample, out: ['invoices', 'trash'], only: ['write-refused'] })
   expect(experiments).toMatchObject([{ outcome: 'ok', outputsByTopic: { invoices: 12 } }, { outcome: 'lost' }])
+})
+
+test.each([
+  ['works again', false, { outcome: expect.stringMatching(/^(ok|twice)$/) }],
+  ['takes only its error path', true, { outcome: 'stuck', detail: expect.stringContaining('none in the output of --check') }],
+])('a program with --check and a topic for bad lines is judged by its table if it %s after a restart', async (_, breaks, expected) => {
+  const sample = [5, 5, 0].map(total => JSON.stringify({ id: 1, total })).join('\n')
+  const program: Program = async process => {
+    const [consumer, producer] = [subscribed(process), process.kafka.producer()]
+    for (;;) {
+      const orders = await consumer.poll({ maxWaitMs: 500 })
+      for (const order of orders) {
+        if (orderOf(order).total > 0 && !(breaks && process.number > 1)) process.table.push(String(order.value))
+        else await producer.send(invoiceOf(order, 'parking-lot'))
+      }
+      if (orders.length > 0) await consumer.commit()
+    }
+  }
+  const { experiments } = await runVirtually(program, { ...SPARSE, sample, out: ['parking-lot'], hasCheck: true, only: ['stop'] })
+  expect(experiments).toMatchObject([{ outcome: 'ok' }, expected])
 })
 
 test('--ordered is undecided if no two outputs have an order', async () => {

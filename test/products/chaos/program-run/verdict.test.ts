@@ -44,7 +44,17 @@ function begin(given: string): Conversation {
     const [isCommitted, mayBeHeld] = [({ id }: Sent) => committed.has(id), ({ id }: Sent) => !forgotten.has(id)]
     const ledger = ledgerOf(inputs, outputs)
     const answer = judge(
-      { ...state, partitions: ['orders-0', 'orders-1'], mainPlace: 'invoices', ledger, expectations, pace, seen, isCommitted, mayBeHeld },
+      {
+        ...state,
+        partitions: ['orders-0', 'orders-1'],
+        resultPlaces: ['invoices'],
+        ledger,
+        expectations,
+        pace,
+        seen,
+        isCommitted,
+        mayBeHeld,
+      },
       promised,
     )
     if ('waitsFor' in answer) return `waits for ${answer.waitsFor}`
