@@ -63,7 +63,7 @@ export class ClusterRun {
   }
 
   /** A short run, or one whose last fault is at its end, may have no acknowledged write yet. The load goes on for a while then. */
-  async #waitForWrites(struck: readonly Pick<Struck, 'fromMs'>[], startedAt: number): Promise<void> {
+  async #waitForWrites(struck: readonly Pick<Struck, 'overMs'>[], startedAt: number): Promise<void> {
     const { clock } = this.#env
     let isInterrupted = false
     void this.#plan.interrupted.then(() => (isInterrupted = true))
@@ -71,8 +71,8 @@ export class ClusterRun {
     while (!isInterrupted && clock.now() < untilMs && this.#untested(struck, startedAt, false) !== undefined) await sleep(clock, POLL_MS)
   }
 
-  #untested(struck: readonly Pick<Struck, 'fromMs'>[], startedAt: number, needsFault: boolean): string | undefined {
-    const lastFaultAtMs = struck.length === 0 ? undefined : startedAt + struck.at(-1)!.fromMs
+  #untested(struck: readonly Pick<Struck, 'overMs'>[], startedAt: number, needsFault: boolean): string | undefined {
+    const lastFaultAtMs = struck.length === 0 ? undefined : startedAt + struck.at(-1)!.overMs
     return untestedOf(this.#workload.recorder.events, { lastFaultAtMs, needsFault, isSteady: !this.#plan.hasTransactions })
   }
 

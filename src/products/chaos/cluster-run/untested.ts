@@ -3,7 +3,7 @@ import { some } from '../../../util/words.ts'
 import type { HistoryEvent } from '../judge/history.ts'
 
 export interface Tested {
-  /** Wall time at which the last fault began. Undefined if there was none. */
+  /** Wall time at which the last fault ended. Undefined if there was none. */
   readonly lastFaultAtMs: number | undefined
   /** False for a cluster that the run cannot break. */
   readonly needsFault: boolean
@@ -15,7 +15,7 @@ export interface Tested {
 export function untestedOf(events: readonly HistoryEvent[], { lastFaultAtMs, needsFault, isSteady }: Tested): string | undefined {
   const acked = new Set(events.flatMap(event => (event.type === 'acked' && event.timeMs! >= (lastFaultAtMs ?? 0) ? [event.id] : [])))
   const sent = events.filter(event => event.type === 'sent')
-  const since = lastFaultAtMs === undefined ? '' : ' since the last fault began'
+  const since = lastFaultAtMs === undefined ? '' : ' since the last fault ended'
   const reasonOf = (ids: ReadonlySet<string>) => {
     const refused = events.findLast(event => event.type === 'refused' && ids.has(event.id))
     return refused?.type === 'refused' ? ` (${refused.reason})` : ''

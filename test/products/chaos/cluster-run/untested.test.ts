@@ -27,8 +27,8 @@ test.each<[string, Tested, string | undefined]>([
   ['', OTHER, 'no record was acknowledged'],
   ['0:refused 1:refused', OTHER, 'no record was acknowledged (INVALID_RECORD)'],
   ['0:1 1:refused', OTHER, 'no record of partition 1 was acknowledged (INVALID_RECORD)'],
-  ['0:1 1:2 0:refused', OWN, 'no record was acknowledged since the last fault began (INVALID_RECORD)'],
-  ['0:11 1:2', OWN, 'no record of partition 1 was acknowledged since the last fault began'],
+  ['0:1 1:2 0:refused', OWN, 'no record was acknowledged since the last fault ended (INVALID_RECORD)'],
+  ['0:11 1:2', OWN, 'no record of partition 1 was acknowledged since the last fault ended'],
   ['0:1 1:2', { ...OWN, lastFaultAtMs: undefined }, 'the run was too short for a fault; give it a --duration of 2 s or more'],
 ])('a run with the records "%s" and %j has left untested: %s', (script, tested, untested) => {
   expect(untestedOf(historyOf(script), tested)).toBe(untested)
