@@ -26,6 +26,8 @@ export interface LivenessWorld {
 export function outlastFaults(world: LivenessWorld): void {
   const { plan, random } = world
   const majority = chooseMajority(world)
+  // A quorum of one has no timers, and no other voter to lose.
+  if (majority.length === 1) return
   const flushMs = random.pick([0, 100, 400, 2000])
   const roundTripMs = plan.fetchTimeoutMs * random.pick([0, 0.03, 0.15, 0.3])
   const slow = random.chance(0.5) ? majority : [random.pick(majority)]

@@ -63,6 +63,8 @@ class World implements Surroundings {
   readonly #nodes = new Map<number, SimulatedNode>()
   /** Connections that are cut, each in one direction. */
   readonly #cut = new Set<number>()
+  /** The same in the last phase. The end of an earlier cut must not heal them. */
+  readonly #lastingCuts = new Set<number>()
   /** Number of times that each node's disk was replaced. */
   readonly #wiped = new Map<number, number>()
   #proposals = 0
@@ -99,7 +101,7 @@ class World implements Surroundings {
       nodes: [...this.#nodes.values()],
       now: () => this.now,
       crash: id => this.#crash(id),
-      cut: (from, to) => void this.#cut.add(from * 100 + to),
+      cut: (from, to) => void this.#lastingCuts.add(from * 100 + to),
       delay: delayMs => void (this.#lastingDelayMs = delayMs),
       runUntil: isDone => this.#runUntil(isDone),
       tell: what => this.#tell(what),
@@ -137,7 +139,8 @@ class World implements Surroundings {
     const delay = this.#net.between(0.5, 1.5) * plan.delayMs + late + (this.#lastingDelayMs ?? 0)
     this.#queue.add(this.now + delay, () => {
       const node = this.#nodes.get(message.to)
-      if (node === undefined || this.#cut.has(message.from * 100 + message.to)) return
+      const link = message.from * 100 + message.to
+      if (node === undefined || this.#cut.has(link) || this.#lastingCuts.has(link)) return
       this.#whenAwake(node, () => {
         if (this.trace.sink !== undefined) this.#tell(messageText(message))
         node.run({ type: 'received', message })

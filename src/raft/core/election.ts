@@ -73,25 +73,27 @@ export function onPreVote(step: Step, request: PreVote): void {
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isSavingVote(state)
   const granted = isEligible && isFit
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
-  if (granted && state.role === 'prospective' && from < state.nodeId && !state.hasGivenWay) giveWay(step)
+  if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
   if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
 }
 
 /**
  * If messages take longer than the voters' turns, two voters ask for pre-votes at the same time. Both would get them, and then split the
- * vote. So the one with the higher id ends its round. It does so once, because the other one may be unable to win.
+ * vote. So the one with the higher id ends its round. It does so again only if the other one answers, because a voter that
+ * hears nobody asks all the time, and cannot win.
  */
-function giveWay(step: Step): void {
+function giveWay(step: Step, to: number): void {
   const { state, now } = step
   loseLeader(state)
-  state.hasGivenWay = true
+  state.gaveWayTo.add(to)
   state.electionAt = now + electionWait(step)
 }
 
 export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: PreVoteAnswer): void {
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
+  state.gaveWayTo.delete(from)
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return

@@ -71,7 +71,7 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   state.heldAnswers = []
   state.votes.clear()
   state.epochsWithoutLeader++
-  state.hasGivenWay = false
+  state.gaveWayTo.clear()
   loseLeader(state)
   saveVote(step)
   if (hadLeader && state.isVoter) state.electionAt = now + electionWait(step)
@@ -102,7 +102,7 @@ export function becomeFollower(step: Step, leaderId: number): void {
   loseLeader(state)
   state.role = state.isVoter ? 'follower' : 'observer'
   state.leaderId = state.lastLeaderId = leaderId
-  state.hasGivenWay = false
+  state.gaveWayTo.clear()
   state.namedLeaderId = -1
   endElections(state)
   awaitLeader(step)

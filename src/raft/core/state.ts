@@ -49,8 +49,8 @@ export interface RaftState {
   electionAt: number
   /** True if the leader is known to be gone, not just silent. Then elections are repeated quickly. Ends when a leader is followed. */
   isHasty: boolean
-  /** True if this voter has ended a round of pre-votes for another voter's sake. Ends with the epoch, or when a leader is followed. */
-  hasGivenWay: boolean
+  /** The voters for whose sake this one has ended a round of pre-votes, and that have not answered it since. Ends with the epoch. */
+  readonly gaveWayTo: Set<number>
   /** Time at which voters that did not answer in this round are asked again. */
   resendAt: number
   /** Voters that granted their vote in this round. */
@@ -168,7 +168,7 @@ export function createRaft(o: RaftOptions): RaftState {
     lateness: newLateness(),
     electionAt: Number.POSITIVE_INFINITY,
     isHasty: false,
-    hasGivenWay: false,
+    gaveWayTo: new Set(),
     resendAt: Number.POSITIVE_INFINITY,
     granted: new Set(),
     refused: new Set(),
