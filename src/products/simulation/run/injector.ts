@@ -136,7 +136,7 @@ export class Injector {
         break
       case 'pause':
         // It must not shorten a pause that is in force: later timers would overtake those that wait for the end of that one.
-        this.#cluster.apply({ type, host, ms: Math.max(ms, world.host(host).pausedUntil - world.now) })
+        if (world.now + ms > world.host(host).pausedUntil) this.#cluster.apply({ type, host, ms })
         break
       case 'cut':
         this.#cluster.apply({ type, host, peers, ms, inward: true, outward: true, refusing: false, resendMs: RESEND_MS })
