@@ -11,14 +11,18 @@ import type { PartitionLog } from '../../log/partition-log.ts'
 import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 import { NONE } from '../../protocol/errors.ts'
+import { COMPARISON_MS } from '../../replication/leader/witnesses.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import { type Cut, type SplitNote, writeSplit } from './other-history.ts'
 
-/** The longest wait for leaders that can take records. Their brokers may be starting too. */
-const LEADERS_MS = 10_000
+/**
+ * The longest wait for leaders that can take records. Their brokers may be starting too, and a leader that has restarted may wait for this
+ * very replica before it lets another one into the in-sync set. So this wait is the longer one.
+ */
+const LEADERS_MS = COMPARISON_MS + 5000
 const POLL_MS = 100
 const OFFER_BYTES = 1024 * 1024
 
