@@ -58,6 +58,8 @@ export class SimNetwork {
   readonly #delays = new Map<string, LinkDelay>()
   /** Share of the segments that a link loses. */
   readonly #losses = new Map<string, number>()
+  /** The time at which the last fault of a kind ends on a link, by "kind from→to". */
+  readonly #faultEnds = new Map<string, number>()
   /** Data that waits at a cut link, by connection. After the cut, the sender's kernel resends it. */
   readonly #held = new Map<string, Map<object, (() => void)[]>>()
   /** Connections whose kernels have not resent yet, after a cut or a loss. Data sent meanwhile waits behind the resent data. */
@@ -90,6 +92,7 @@ export class SimNetwork {
   heal(from: string, to: string, { resendMs = 0 } = {}): void {
     const link = linkOf(from, to)
     this.#cuts.delete(link)
+    this.#faultEnds.delete(`cut ${link}`)
     const held = this.#held.get(link)
     this.#held.delete(link)
     for (const [connection, arrivals] of held ?? []) {
@@ -110,6 +113,22 @@ export class SimNetwork {
     }
     this.#delays.clear()
     this.#losses.clear()
+    this.#faultEnds.clear()
+  }
+
+  /** Schedules the end of a fault. `end` is not called for a link that is healed by then, or has a longer fault of this kind. */
+  endAfter(
+    { type, ms }: { readonly type: 'cut' | 'slowLink' | 'lossyLink'; readonly ms: number },
+    links: readonly (readonly [from: string, to: string])[],
+    end: (from: string, to: string) => void,
+  ): void {
+    const endMs = this.world.now + ms
+    const keys = links.map(link => `${type} ${linkOf(...link)}`)
+    for (const key of keys) this.#faultEnds.set(key, Math.max(endMs, this.#faultEnds.get(key) ?? 0))
+    if (!Number.isFinite(ms)) return
+    this.world.schedule(ms, 'heal', () => {
+      for (const [i, link] of links.entries()) if (this.#faultEnds.get(keys[i]!) === endMs) end(...link)
+    })
   }
 
   isCut(from: string, to: string): boolean {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { EnvError, Socket } from '../../../src/env/env.ts'
+import { type EnvError, type Socket, sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/virtual/world.ts'
 
 interface Seen {
@@ -233,4 +233,20 @@ test('the kernel of a paused process accepts connections and bytes, which the pr
   expect(accepted('b')).toEqual([])
   await world.runFor(2000)
   expect(accepted('b')[0]!.text).toBe('waiting')
+})
+
+test('the end of a short cut does not end a longer one on the same link', async () => {
+  const world = new SimWorld(1)
+  const { network } = world
+  const { clock } = world.env('a')
+  for (const ms of [300, 100]) {
+    network.cut('a', 'b')
+    network.endAfter({ type: 'cut', ms }, [['a', 'b']], (from, to) => network.heal(from, to))
+  }
+  await world.run(async () => {
+    await sleep(clock, 200)
+    expect(network.isCut('a', 'b')).toBe(true)
+    await sleep(clock, 200)
+    expect(network.isCut('a', 'b')).toBe(false)
+  })
 })

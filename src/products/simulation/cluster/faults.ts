@@ -94,9 +94,7 @@ export function applyHostFault(world: SimWorld, fault: HostFault): void {
     case 'cut': {
       const links = linksOf(fault, fault)
       for (const [from, to] of links) network.cut(from, to, fault.refusing ? 'refusing' : 'silent')
-      healAfter(world, fault.ms, () => {
-        for (const [from, to] of links) network.heal(from, to, { resendMs: fault.resendMs })
-      })
+      network.endAfter(fault, links, (from, to) => network.heal(from, to, { resendMs: fault.resendMs }))
       break
     }
     case 'disconnect':
@@ -108,17 +106,13 @@ export function applyHostFault(world: SimWorld, fault: HostFault): void {
     case 'slowLink': {
       const links = linksOf(fault, { inward: true, outward: true })
       for (const [from, to] of links) network.slow(from, to, fault)
-      healAfter(world, fault.ms, () => {
-        for (const [from, to] of links) network.slow(from, to, undefined)
-      })
+      network.endAfter(fault, links, (from, to) => network.slow(from, to, undefined))
       break
     }
     case 'lossyLink': {
       const links = linksOf(fault, fault)
       for (const [from, to] of links) network.lose(from, to, fault.share)
-      healAfter(world, fault.ms, () => {
-        for (const [from, to] of links) network.lose(from, to, 0)
-      })
+      network.endAfter(fault, links, (from, to) => network.lose(from, to, 0))
       break
     }
     case 'slowDisk':
