@@ -250,7 +250,7 @@ export class Cluster {
 
   /**
    * Returns a connection to any broker: preferably an open one, else one to a known broker or to a bootstrap server.
-   * @param doubted  a broker that is taken only if no other one works
+   * @param doubted  a broker whose answers have not helped, so that it is the turn of another one
    * @throws the error of the last broker tried
    */
   anyConnection(doubted?: Address): Promise<Connection> {

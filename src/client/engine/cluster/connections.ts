@@ -25,6 +25,8 @@ export type Lane = (typeof LANES)[number]
 /** After this time without an answer, another broker is asked as well. */
 export const SILENCE_MS = 300
 const RECONNECT_BACKOFF: Backoff = { initialMs: 50, maxMs: 1000 }
+/** After this time, a broker that has failed is worth more than one whose answers do not help. */
+const FAILED_MS = 2000
 /** Time for the known cluster to return, if only some bootstrap servers lead to another one. It may just be restarting. */
 const RETURN_MS = 10_000
 
@@ -70,6 +72,8 @@ export class Connections {
   readonly #metadata: MetadataState
   readonly #listener: ConnectionListener
   readonly #slots = new Map<string, Slot>()
+  /** By address: the time at which it last failed, or gave answers that did not help. */
+  readonly #uselessAtMs = new Map<string, number>()
   #bootstrap: readonly Address[]
   #isFindingServers = false
   #allRefuse = false
@@ -154,8 +158,8 @@ export class Connections {
 
   /**
    * All known addresses, the one most likely to answer first.
-   * @param doubted  a broker whose answers have not helped, and which comes after the others that may work. It may be cut off from its
-   *   cluster, and would then answer with old metadata for ever
+   * @param doubted  a broker whose answers have not helped. It may be cut off from its cluster, and would then answer with old metadata
+   *   for ever. So may others, and one that has failed may be back: all listed brokers take turns
    */
   candidates(doubted?: Address): Address[] {
     // An idle connection to a dead host looks healthy, but another lane to the same address may have failed already.
@@ -164,17 +168,20 @@ export class Connections {
         const slot = this.#slots.get(slotKey(address, lane))
         return slot !== undefined && slot.connection === undefined && slot.failures > 0
       })
-    const rank = (address: Address) => {
-      if (hasFailed(address)) return 3
-      const connection = this.find(address, 'main')
-      if (connection !== undefined && connection.silentMs >= SILENCE_MS) return 3
-      if (address.host === doubted?.host && address.port === doubted.port) return 2
-      return connection === undefined ? 1 : 0
-    }
     const known = this.#shuffled([...this.#metadata.brokers.values()])
+    const now = this.#env.clock.now()
+    if (doubted !== undefined) this.#uselessAtMs.set(formatAddress(doubted), now)
+    const turn = (address: Address) => (doubted === undefined ? now : (this.#uselessAtMs.get(formatAddress(address)) ?? -Number.MAX_VALUE))
+    const mayBeBack = new Set(known.filter(address => turn(address) < now - FAILED_MS).map(formatAddress))
+    const rank = (address: Address) => {
+      const connection = this.find(address, 'main')
+      if (connection !== undefined && connection.silentMs >= SILENCE_MS) return 2
+      if (hasFailed(address) && !mayBeBack.has(formatAddress(address))) return 2
+      return connection === undefined && doubted === undefined ? 1 : 0
+    }
     const all = [...known, ...this.#shuffled([...this.#bootstrap])]
     const each = new Map(all.map(address => [formatAddress(address), address]))
-    return [...each.values()].sort((a, b) => rank(a) - rank(b))
+    return [...each.values()].sort((a, b) => rank(a) - rank(b) || turn(a) - turn(b))
   }
 
   /** Returns the connection, and opens it if necessary. */
@@ -336,6 +343,7 @@ export class Connections {
     }
     slot.otherClusterId = otherClusterId
     slot.failures++
+    this.#uselessAtMs.set(formatAddress(slot.address), this.#env.clock.now())
     slot.notBeforeMs = this.#env.clock.now() + backoffMs(RECONNECT_BACKOFF, slot.failures, this.#env.random.fraction())
   }
 
