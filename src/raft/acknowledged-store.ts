@@ -1,5 +1,5 @@
 // Stores the offsets of core/acknowledged.ts and core/history.ts across restarts, under "raft/acknowledged" in `meta`. Nothing waits for
-// them: they travel with the next synced write of the metadata log or of a partition, or else are written without sync.
+// them: they travel with the next synced write of the metadata log or of a partition, or else are written alone.
 import { type Clock, isFullDisk, type Kv, type KvOperation } from '../env/env.ts'
 import { pack, type Unpacked, unpack } from '../util/pack.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
@@ -31,6 +31,8 @@ export class AcknowledgedStore {
   #isWritten = true
   #writing: Promise<void> | undefined
   #restsUntil = Number.NEGATIVE_INFINITY
+  /** On a slow disk the offsets are synced at once, so that the next vote or entry need not wait for that flush. */
+  #isDiskSlow = false
 
   private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: Remembered) {
     this.#meta = meta
@@ -60,7 +62,7 @@ export class AcknowledgedStore {
     this.#latest = latest
     if (this.#isWritten || this.#writing !== undefined || this.#clock.now() < this.#restsUntil) return
     this.#restsUntil = this.#clock.now() + REST_MS
-    this.#writing = this.#meta.batch([this.#take()], { sync: false }).then(
+    this.#writing = (this.#isDiskSlow ? this.#writeSynced([]) : this.#meta.batch([this.#take()], { sync: false })).then(
       () => {
         this.#writing = undefined
       },
@@ -80,7 +82,8 @@ export class AcknowledgedStore {
     await this.#meta.batch(this.#isWritten ? operations : [...operations, this.#take()], { sync: true })
     const now = this.#clock.now()
     const tookMs = now - startedAt
-    if (tookMs > SLOW_DISK_REST.afterMs) this.#restsUntil = Math.max(this.#restsUntil, now + SLOW_DISK_REST.times * tookMs)
+    this.#isDiskSlow = tookMs > SLOW_DISK_REST.afterMs
+    if (this.#isDiskSlow) this.#restsUntil = Math.max(this.#restsUntil, now + SLOW_DISK_REST.times * tookMs)
   }
 
   #take(): KvOperation {

@@ -6,7 +6,7 @@ import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
-import { majorityFollowedAt } from './core/leading.ts'
+import { isMajoritySilent, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
 import {
@@ -187,6 +187,9 @@ export class RaftDriver implements Quorum {
   /** The time for which no majority of the voters has shown that it follows this node; Infinity if this node does not lead. */
   get unconfirmedMs(): number {
     return Math.max(0, this.#env.clock.now() - majorityFollowedAt(this.#state))
+  }
+  get isMajoritySilent(): boolean {
+    return isMajoritySilent(this.#state, this.#env.clock.now())
   }
   /** The delay with which this node's timers and its leader's answers have come repeatedly, in milliseconds (src/env/lateness.ts). */
   get delayMs(): number {

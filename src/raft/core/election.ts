@@ -1,8 +1,10 @@
 // Elections: pre-votes, votes, and the answers of voters. Raft §5.2, §5.4.1; KIP-996. Two rules make them safe. A voter grants one vote per
 // epoch, and the vote is on disk before it is sent. And it grants no vote to a candidate whose log is older than its own.
 //
-// Two more rules let slow disks elect, however short the election timeout is. A node whose vote is on its way to the disk neither starts
-// nor supports another election. And a vote counts whenever it arrives within its epoch.
+// More rules let slow disks elect, however short the election timeout is:
+// - A node whose epoch or vote is on its way to the disk neither starts nor supports another election.
+// - After that write, it allows for the time that the other voters need for theirs.
+// - A vote counts whenever it arrives within its epoch.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
 import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
@@ -15,6 +17,8 @@ import type { RaftState, Step } from './state.ts'
 
 /** Wait in milliseconds after a round that was refused or split, if the leader is known to be gone. */
 const RETRY_MS = { least: 20, most: 60 }
+/** Another voter may need this many times as long for its vote as this node did: its disk may have to finish other writes first. */
+const SLOWER_VOTE = { times: 1.5, mostMs: 10_000 }
 
 /** A voter without a leader asks the others whether they would elect it. This changes no epoch. */
 export function startPreVote(step: Step): void {
@@ -43,7 +47,10 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
   if (!voteIsSaved(state)) return
   for (const message of state.heldAnswers.splice(0)) effects.push({ type: 'send', message })
   // The round has waited for the disk so far.
-  if (state.votedFor !== -1) state.electionAt = Math.max(state.electionAt, now + state.electionTimeoutMs)
+  const othersMs = Math.min(SLOWER_VOTE.times * (now - state.savingSince), SLOWER_VOTE.mostMs)
+  const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
+  if (!state.gone.has(state.votedFor)) state.electionAt = Math.max(state.electionAt, now + waitMs)
+  state.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
   if (state.role !== 'candidate' || state.granted.size > 0) return
   state.granted.add(state.nodeId)
   state.votes.add(state.nodeId)
@@ -55,7 +62,7 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
 export function onElectionTick(step: Step): void {
   const { state, now } = step
   if (now >= state.electionAt) {
-    if (isSavingVote(state)) state.electionAt = now + electionWait(step)
+    if (!voteIsSaved(state)) state.electionAt = now + electionWait(step)
     else startPreVote(step)
   } else if (now >= state.resendAt) askVoters(step)
 }
@@ -70,12 +77,23 @@ export function onPreVote(step: Step, request: PreVote): void {
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
-  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isSavingVote(state)
-  const granted = isEligible && isFit
+  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && voteIsSaved(state)
+  const granted = isEligible && isFit && !prefersOthers(step, from)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
   if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
+}
+
+/**
+ * A node that fails again and again would win every election, because a former leader has the longest log. So the other voters have one
+ * fetch timeout to elect one of themselves, unless they are known to be too few.
+ */
+function prefersOthers({ state, now }: Step, candidateId: number): boolean {
+  const { voters, gone } = state
+  const formerLeaderIds = state.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
+  const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId))
+  return now < state.prefersOthersUntil && formerLeaderIds.includes(candidateId) && others.length >= majorityOf(voters)
 }
 
 /**
@@ -163,10 +181,6 @@ function voteIsSaved({ epoch, votedFor, savedEpoch, savedVotedFor }: RaftState):
   return epoch === savedEpoch && votedFor === savedVotedFor
 }
 
-function isSavingVote(state: RaftState): boolean {
-  return state.votedFor !== -1 && !voteIsSaved(state)
-}
-
 function sendWhenVoteIsSaved(step: Step, to: number): void {
   const { state } = step
   const { nodeId: from, directoryId, epoch } = state
@@ -185,10 +199,12 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
   return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
 }
 
-/** If too many voters refused, plans the next round: soon if the leader is known to be gone, otherwise after an election timeout. */
+/** If too many voters refused or are gone, plans the next round: soon if the leader is known to be gone, else after an election timeout. */
 function backOffWhenLost(step: Step): void {
   const { state, now, random } = step
-  if (state.voters.length - state.refused.size >= majorityOf(state.voters)) return
+  const { voters, granted, refused, gone } = state
+  const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || gone.has(nodeId)))
+  if (possible.length >= majorityOf(voters)) return
   const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
   state.electionAt = now + (state.isHasty ? soon : electionWait(step))
   state.resendAt = Number.POSITIVE_INFINITY

@@ -40,14 +40,16 @@ export function becomeLeader(step: Step): void {
 /**
  * Gives up the leadership and names the successors. This node then waits longer than any of them. Thesis §3.10, §6.2;
  * KIP-595 (EndQuorumEpoch).
- * @param firstId  the first successor. Default: the voter with the longest log
+ * @param firstId  the first successor. Default: the voter with the longest log, and of several one that has not lost a leadership
  */
 export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
   if (state.role !== 'leader' || isOnlyVoter(state)) return
+  const hasLed = ({ nodeId }: ReplicaProgress) => Number(state.formerLeaderIds.includes(nodeId))
   const successors = [...state.replicas.values()]
     .filter(({ isVoter }) => isVoter)
-    .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId) || b.flushedOffset - a.flushedOffset || a.nodeId - b.nodeId)
+    .sort((a, b) => b.flushedOffset - a.flushedOffset || hasLed(a) - hasLed(b) || a.nodeId - b.nodeId)
+    .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId))
     .map(({ nodeId }) => nodeId)
   for (const to of successors) send(step, to, { type: 'endQuorumEpoch', successors })
   state.lastLeaderId = state.nodeId
@@ -183,6 +185,11 @@ export function silenceEndsAt(state: RaftState): number {
  */
 export function majorityFollowedAt(state: RaftState): number {
   return state.role === 'leader' ? timeOfMajority(state, ({ followedAt }) => followedAt) : Number.NEGATIVE_INFINITY
+}
+
+/** True if this node leads, and the fetch requests of a majority are overdue. */
+export function isMajoritySilent(state: RaftState, now: number): boolean {
+  return state.role === 'leader' && now - timeOfMajority(state, ({ lastFetchAt }) => lastFetchAt) > state.fetchTimeoutMs / 2
 }
 
 /** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */

@@ -4,7 +4,7 @@
 //
 // Differences from Kafka:
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
-// - Of two voters that ask each other for pre-votes, one gives way.
+// - Of two voters that ask each other for pre-votes, one gives way. A former leader lets the others go first.
 // - Only steps that depend on a write to the disk wait for it, and no election times out meanwhile.
 // - A process that was paused restarts its timers.
 // - Time limits grow while ticks and messages come late (src/env/lateness.ts).
@@ -282,5 +282,6 @@ function startTimersAnew(at: Step): void {
     state.askAt = now
   }
   if (state.role === 'leader') state.silenceCountsFrom = now
+  state.savingSince = now
   if (Number.isFinite(state.electionAt)) state.electionAt = now + electionWait(at)
 }

@@ -36,6 +36,8 @@ export function resultWait(step: Step): number {
 
 /** The epoch has a leader: this node or another one. */
 export function endElections(state: RaftState): void {
+  const { voters, leaderId, formerLeaderIds } = state
+  state.formerLeaderIds = [...new Set([leaderId, ...formerLeaderIds])].slice(0, voters.length)
   state.isHasty = false
   state.electionAt = NEVER
   state.epochsWithoutLeader = 0
@@ -79,6 +81,7 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
 
 /** The node no longer leads or follows, but stays in the same epoch. */
 export function loseLeader(state: RaftState): void {
+  if (state.leaderId !== -1) state.prefersOthersUntil = state.lastStepAt + state.fetchTimeoutMs
   state.role = state.isVoter ? 'unattached' : 'observer'
   state.leaderId = -1
   state.hasAsked = false
@@ -157,7 +160,8 @@ export function leaderIsSilent(step: Step, place = placeAfter(step.state, step.s
 }
 
 /** If one step saves several votes, only the last one matters. */
-export function saveVote({ state, effects }: Step): void {
+export function saveVote({ state, now, effects }: Step): void {
+  state.savingSince = now
   if (effects.at(-1)?.type === 'saveVote') effects.pop()
   effects.push({ type: 'saveVote', epoch: state.epoch, votedFor: state.votedFor })
 }

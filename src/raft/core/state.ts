@@ -34,6 +34,8 @@ export interface RaftState {
   savedEpoch: number
   /** The node that got the vote that is on disk; -1 if none did. */
   savedVotedFor: number
+  /** Time at which the last epoch or vote was given to the disk. */
+  savingSince: number
   /** Leader of `epoch`; -1 if it is unknown or lost. */
   leaderId: number
   readonly log: LogIndex
@@ -68,6 +70,10 @@ export interface RaftState {
   heldAnswers: RaftMessage[]
   /** The last leader followed in this epoch, even if it is lost now; -1 if there was none. */
   lastLeaderId: number
+  /** The leaders that this process has known, the latest first. */
+  formerLeaderIds: readonly number[]
+  /** Until this time the latest of them get no pre-vote. */
+  prefersOthersUntil: number
   /** Nodes whose address refused a connection and that have sent nothing since. */
   readonly gone: Set<number>
 
@@ -160,6 +166,7 @@ export function createRaft(o: RaftOptions): RaftState {
     votedFor: durable.votedFor,
     savedEpoch: durable.epoch,
     savedVotedFor: durable.votedFor,
+    savingSince: 0,
     leaderId: -1,
     log,
     snapshot: durable.snapshot,
@@ -176,6 +183,8 @@ export function createRaft(o: RaftOptions): RaftState {
     epochsWithoutLeader: 0,
     heldAnswers: [],
     lastLeaderId: -1,
+    formerLeaderIds: [],
+    prefersOthersUntil: Number.NEGATIVE_INFINITY,
     gone: new Set(),
     fetchDeadline: Number.POSITIVE_INFINITY,
     hasAsked: false,

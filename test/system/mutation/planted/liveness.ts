@@ -5,8 +5,8 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'liveness: an election times out while a vote is written',
     file: 'src/raft/core/election.ts',
-    text: 'return state.votedFor !== -1 && !voteIsSaved(state)',
-    replacement: "return state.role === 'candidate' && state.votedFor === -1",
+    text: 'if (!voteIsSaved(state)) state.electionAt = now + electionWait(step)',
+    replacement: 'if (!voteIsSaved(state)) becomeCandidate(step)',
     caughtBy: 'liveness seeds',
   },
   {
@@ -19,8 +19,8 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'liveness: a client goes on asking a broker that is cut off',
     file: 'src/client/engine/cluster/connections.ts',
-    text: 'address.port === doubted.port) return 2',
-    replacement: 'address.port === doubted.port) return -1',
+    text: 'turn(a) - turn(b)',
+    replacement: 'turn(b) - turn(a)',
     caughtBy: 'liveness seeds',
   },
 ]
