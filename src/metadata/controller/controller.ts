@@ -12,6 +12,7 @@ import { type Leadership, MAX_PROPOSAL_BYTES, type Quorum, type QuorumDescriptio
 import { assert } from '../../util/assert.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ApiError, type Decision, SUCCESS } from '../decide/decision.ts'
+import { demotesBrokers } from '../decide/demotions.ts'
 import { decideBalance } from '../decide/elections.ts'
 import { refusalOfChange } from '../decide/voter-changes.ts'
 import { applyRecord, copyImage, type MetadataImage } from '../image/image.ts'
@@ -32,6 +33,7 @@ import {
   type OperationName,
   operationsBy,
 } from './operations.ts'
+import { flappingIds, noteOutages, type Outages } from './outages.ts'
 import { type Prober, SessionKeeper } from './session-keeper.ts'
 import { longestLeaseMs } from './sessions.ts'
 
@@ -48,6 +50,8 @@ export interface ControllerOptions {
     readonly unconfirmedMs?: number
     /** Missing: 0. */
     readonly delayMs?: number
+    /** Missing: false. */
+    readonly isMajoritySilent?: boolean
   }
   readonly publisher: MetadataPublisher
   /** The configuration that this node was started with. */
@@ -99,6 +103,7 @@ export class Controller {
   readonly #env: Env
   readonly #options: ControllerOptions
   readonly #context: ControllerContext
+  readonly #outages: Outages = new Map()
   /** The image with all decisions, committed or not. Undefined while this node may not decide. */
   #pending: MetadataImage | undefined
   /** Epoch of the metadata log in which this controller became active; -1 before the first time. */
@@ -260,6 +265,7 @@ export class Controller {
   readonly #fromPublisher: ImageListener = {
     applied: (changes, image) => {
       const { quorum } = this.#options
+      noteOutages(this.#outages, changes, this.#env.clock.now())
       // Entries of another leader stand at offsets that answers wait for. Our own entries there are lost, or the answers are already given.
       if (this.#pending !== undefined && image.epoch !== this.#epoch) this.#resign()
       if (quorum.isLeader && this.#pending === undefined && image.epoch === quorum.epoch && !this.#closed) this.#activate(image)
@@ -294,12 +300,12 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
-    this.#context.limps = new LimpWatch(this.#env, { nodeId: quorum.nodeId, resign: () => this.#makeWay() })
+    this.#context.limps = new LimpWatch(this.#env, { nodeId: quorum.nodeId, outages: this.#outages, resign: () => this.#makeWay() })
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],
       heartbeatIntervalMs: config['broker.heartbeat.interval.ms'],
-      delayMs: () => quorum.delayMs ?? 0,
+      quorum,
       prober: isQuick(config) ? prober : undefined,
       incarnationId,
       image,
@@ -310,14 +316,20 @@ export class Controller {
     })
     if (!config['auto.leader.rebalance.enable']) return
     const balance = () =>
-      this.#decide((pending, { limps }) =>
-        decideBalance(pending, MAX_ELECTIONS_AT_ONCE, id => limps?.hasLimped(pending, id) === true),
-      ).then(
+      this.#decide((pending, context) => this.#decideBalance(pending, context)).then(
         ({ response }) => response,
         () => false,
       )
     const intervalMs = config['leader.imbalance.check.interval.seconds'] * 1000
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
+  }
+
+  /** @returns true if it is to be repeated soon, which it is as long as a broker flaps */
+  #decideBalance(image: MetadataImage, context: ControllerContext): Decision<boolean> {
+    const flapping = demotesBrokers(image, context) ? flappingIds(this.#outages, this.#env.clock.now()) : []
+    const isUnfit = (id: number) => flapping.includes(id) || context.limps?.hasLimped(image, id) === true
+    const { records, response } = decideBalance(image, MAX_ELECTIONS_AT_ONCE, isUnfit)
+    return { records, response: response || flapping.length > 0 }
   }
 
   /**

@@ -4,10 +4,12 @@ import type { DecisionContext } from '../decide/decision.ts'
 import { demotesBrokers } from '../decide/demotions.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
-import { findLimps, hasLimped, type Limps, newLimps, noteReport, reportsSlowness, review, type Wait } from './limping.ts'
+import { findLimps, hasLimped, type Limps, newLimps, noteReport, reportsSlowness, review, stalls, type Wait } from './limping.ts'
+import { flappingIds, type Outages } from './outages.ts'
 
 export interface LimpWatchOptions {
   readonly nodeId: number
+  readonly outages: Outages
   /** Lets another voter lead the quorum. @returns false if this node stays the controller */
   readonly resign: () => boolean
 }
@@ -38,7 +40,10 @@ export class LimpWatch {
   review(image: MetadataImage, context: DecisionContext): readonly MetadataRecord[] {
     const { clock, logger } = this.#env
     const now = clock.now()
-    const found = findLimps(this.#limps, now)
+    // A broker that is only slow serves better than one that flaps.
+    const found = findLimps(this.#limps, now).filter(
+      limp => stalls(limp) || flappingIds(this.#o.outages, now).every(id => id === limp.brokerId),
+    )
     const own = found.find(({ brokerId }) => brokerId === this.#o.nodeId)
     if (own === undefined || !demotesBrokers(image, context) || !this.#o.resign())
       return review(this.#limps, image, { found, context, now, wallTimeMs: clock.wallTime() })

@@ -2,12 +2,20 @@
 // (src/node/health/waits.ts). A broker limps if it is slow again and again, and far slower than the healthy ones, which must be more.
 // So nothing happens when all are slow, or when only the link between two brokers is: it is unknown which of the two is to blame.
 import type { DecisionContext } from '../decide/decision.ts'
-import { demote, demotesBrokers, isMinorityWith, isNeeded, type Limp, restore, termMsOf } from '../decide/demotions.ts'
+import { demote, demotesBrokers, isMinorityWith, isNeeded, type Limp, relieve, restore, termMsOf } from '../decide/demotions.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 
-/** A limping broker is at least this many times slower than the others. */
-const FAR_SLOWER = 5
+/** A broker limps if its long waits are above `aboveMs`, and if it is `times` slower than the others by `msOf`. */
+interface Measure {
+  readonly aboveMs: number
+  readonly times: number
+  readonly msOf: (wait: Wait) => number
+}
+
+const FAR_SLOWER: Measure = { aboveMs: 0, times: 5, msOf: ({ meanMs }) => meanMs }
+/** Links *stall* if they fail for a moment again and again. No distance explains such waits, so they count also beside slow links. */
+const STALLING: Measure = { aboveMs: 500, times: 2, msOf: ({ meanMs, slowMs }) => Math.max(meanMs, slowMs) }
 /** An older report is ignored. Heartbeats to a limping controller can take seconds. */
 const REPORT_MS = 4000
 /** A demotion ends only after the broker has not limped for this long. */
@@ -51,10 +59,20 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   }
   if (!isAnySlow) return []
   // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip.
-  const network = limpingLinks(limps)
+  const stalling = limpingLinks(limps, STALLING)
+  // A link keeps no partition waiting while most disks are slower still.
+  const diskMs = disksOf(limps)
+    .map(({ slowMs }) => slowMs)
+    .sort((a, b) => a - b)
+  const usualDiskMs = diskMs[(diskMs.length - 1) >> 1] ?? 0
+  const network = stalling.length > 0 ? stalling : limpingLinks(limps, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs)
   const found = [...network, ...limpingDisks(limps).filter(disk => !network.some(({ brokerId }) => brokerId === disk.brokerId))]
   for (const { brokerId } of found) limps.limpedMs.set(brokerId, now)
   return found
+}
+
+export function stalls({ reason, waitMs }: Limp): boolean {
+  return reason === 'network' && waitMs > STALLING.aboveMs
 }
 
 /** True if the broker has limped of late, whether it is demoted or not. */
@@ -66,7 +84,7 @@ export function reportsSlowness({ reports }: Limps, brokerId: number): boolean {
   return reports.get(brokerId)?.waits.some(isSlow) === true
 }
 
-/** Returns the records of at most one demotion, or of the end of one. */
+/** Returns the records of at most one demotion, or of the end of one. A broker that stalls and cannot be demoted only stops leading. */
 export function review(
   limps: Limps,
   image: MetadataImage,
@@ -90,7 +108,11 @@ export function review(
   // A broker that has healed makes room for one that limps. Only from its first demotion, or two could take turns without end.
   const isWaiting = found.some(({ brokerId }) => !isDemoted(image.brokers.get(brokerId)) && !isMinorityWith(image, brokerId))
   const healthy = demoted.find(({ brokerId, demotion }) => demotion?.count === 1 && !found.some(limp => limp.brokerId === brokerId))
-  return isWaiting && healthy !== undefined ? [restore(healthy, atMs)] : []
+  if (isWaiting && healthy !== undefined) return [restore(healthy, atMs)]
+  return relieve(
+    image,
+    found.filter(stalls).map(({ brokerId }) => brokerId),
+  )
 }
 
 /** The term also ends by this controller's own time, because the wall clock of its predecessor may have been wrong. */
@@ -103,15 +125,19 @@ function isSlow({ slowMs }: Wait): boolean {
   return slowMs > 0
 }
 
-function limpingDisks({ reports }: Limps): Limp[] {
-  const disks = [...reports].flatMap(([brokerId, { waits }]) => waits.filter(({ nodeId }) => nodeId === brokerId))
+function disksOf({ reports }: Limps): Wait[] {
+  return [...reports].flatMap(([brokerId, { waits }]) => waits.filter(({ nodeId }) => nodeId === brokerId))
+}
+
+function limpingDisks(limps: Limps): Limp[] {
+  const disks = disksOf(limps)
   const slow = disks.filter(isSlow)
   const healthy = disks.filter(disk => !isSlow(disk))
   if (healthy.length <= slow.length) return []
-  return slow.flatMap(disk => ifFarSlower({ brokerId: disk.nodeId, reason: 'disk', own: [disk], peers: healthy }))
+  return slow.flatMap(disk => ifFarSlower({ brokerId: disk.nodeId, reason: 'disk', own: [disk], peers: healthy }, FAR_SLOWER))
 }
 
-function limpingLinks({ reports }: Limps): Limp[] {
+function limpingLinks({ reports }: Limps, measure: Measure): Limp[] {
   const ids = [...new Set([...reports].flatMap(([brokerId, { waits }]) => [brokerId, ...waits.map(({ nodeId }) => nodeId)]))]
   /** The worse direction counts. */
   const linksOf = (id: number, others: readonly number[]): Wait[] =>
@@ -121,19 +147,24 @@ function limpingLinks({ reports }: Limps): Limp[] {
       return both.length === 0 ? [] : [{ nodeId, meanMs: worse('meanMs'), slowMs: worse('slowMs') }]
     })
   const waitFrom = (from: number, to: number) => reports.get(from)?.waits.filter(({ nodeId }) => nodeId === to) ?? []
-  const slow = ids.filter(id => 2 * linksOf(id, ids).filter(isSlow).length > ids.length - 1)
+  // The links to a broker that is down say nothing.
+  const peersOf = (id: number) => [...reports.keys()].filter(other => other !== id)
+  const slow = ids.filter(id => 2 * linksOf(id, peersOf(id)).filter(({ slowMs }) => slowMs > measure.aboveMs).length > peersOf(id).length)
   const healthy = ids.filter(id => !slow.includes(id) && reports.has(id))
   const peers = healthy.flatMap(id => linksOf(id, healthy))
   if (healthy.length <= slow.length || peers.length === 0) return []
-  return slow.flatMap(brokerId => ifFarSlower({ brokerId, reason: 'network', own: linksOf(brokerId, healthy), peers }))
+  return slow.flatMap(brokerId => ifFarSlower({ brokerId, reason: 'network', own: linksOf(brokerId, healthy), peers }, measure))
 }
 
 /** Compares medians. If two values are in the middle, the one that speaks for the broker counts. */
-function ifFarSlower(o: Pick<Limp, 'brokerId' | 'reason'> & { readonly own: readonly Wait[]; readonly peers: readonly Wait[] }): Limp[] {
-  const sorted = (waits: readonly Wait[]) => waits.map(({ meanMs }) => meanMs).sort((a, b) => a - b)
+function ifFarSlower(
+  o: Pick<Limp, 'brokerId' | 'reason'> & { readonly own: readonly Wait[]; readonly peers: readonly Wait[] },
+  measure: Measure,
+): Limp[] {
+  const sorted = (waits: readonly Wait[]) => waits.map(measure.msOf).sort((a, b) => a - b)
   const ownMs = sorted(o.own)[(o.own.length - 1) >> 1] ?? 0
   const peersWaitMs = sorted(o.peers)[o.peers.length >> 1]!
-  if (!(ownMs > FAR_SLOWER * peersWaitMs)) return []
+  if (!(ownMs > measure.times * peersWaitMs)) return []
   // The mean would tell an operator little: it includes the waits from before the trouble.
   const waitMs = Math.max(...o.own.map(({ slowMs }) => slowMs))
   return [{ brokerId: o.brokerId, reason: o.reason, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs) }]

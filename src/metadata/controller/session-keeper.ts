@@ -12,6 +12,7 @@ import {
   countSilence,
   expired,
   follow,
+  type Hearing,
   isCheckDue,
   lowestOffset,
   newSessions,
@@ -30,8 +31,7 @@ export interface SessionKeeperOptions {
   readonly incarnationId: Uuid | undefined
   readonly timeoutMs: number
   readonly heartbeatIntervalMs: number
-  /** The delay with which the timers of this node have come repeatedly. */
-  readonly delayMs: () => number
+  readonly quorum: Hearing
   /** Undefined: the controller connects to no broker, and only silence counts. */
   readonly prober?: Prober | undefined
   /** The image with the pending decisions. It is the same object as long as the controller is active. */
@@ -134,7 +134,8 @@ export class SessionKeeper {
   /** Runs with heartbeats, or by a timer if there are none. */
   #check(): void {
     this.#timer?.cancel()
-    const at = { now: this.#env.clock.now(), exempt: this.#ownBroker(), delayMs: this.#o.delayMs() }
+    const { delayMs = 0, isMajoritySilent = false } = this.#o.quorum
+    const at = { now: this.#env.clock.now(), exempt: this.#ownBroker(), delayMs, isMajoritySilent }
     for (const broker of expired(this.#sessions, this.#o.image, at)) this.#fence(broker, 'silent')
     this.#timer =
       this.#others().length === 0

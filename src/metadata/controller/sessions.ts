@@ -87,19 +87,29 @@ export function longestLeaseMs(o: {
   return leaseMs < o.timeoutMs / 8 ? undefined : leaseMs
 }
 
+/** How well the controller hears other nodes. */
+export interface Hearing {
+  /** The delay that repeats on this node. Missing: 0. */
+  readonly delayMs?: number
+  /** True while most voters are silent too. Missing: false. */
+  readonly isMajoritySilent?: boolean
+}
+
 /**
- * The serving brokers that were silent for too long, except `exempt`.
- * @param o.delayMs  the delay that repeats on this node
+ * The serving brokers that were silent for too long, except `exempt`. Time does not count while most voters are silent. A controller that
+ * can send but not receive would otherwise give all partitions to its own broker, and its successor would commit that.
  */
 export function expired(
   sessions: Sessions,
   image: MetadataImage,
-  o: { readonly now: number; readonly exempt: number; readonly delayMs?: number },
+  o: Hearing & { readonly now: number; readonly exempt: number },
 ): BrokerIncarnation[] {
   const { byBroker, timeoutMs } = sessions
-  const paused = o.now - sessions.checkedMs > timeoutMs / 2
+  const passedMs = o.now - sessions.checkedMs
+  const paused = passedMs > timeoutMs / 2
   sessions.checkedMs = o.now
   if (paused) for (const session of byBroker.values()) session.heardMs = o.now
+  if (o.isMajoritySilent === true) for (const session of byBroker.values()) session.heardMs = Math.min(o.now, session.heardMs + passedMs)
   return [...byBroker]
     .filter(([id, { brokerEpoch, heardMs, lateness }]) => {
       const limitMs = stretched(timeoutMs, { delayMs: Math.max(o.delayMs ?? 0, repeatedDelayMs(lateness, o.now)) })

@@ -11,7 +11,7 @@ import { DEMOTION_LEVEL, type Demotion, type MetadataRecord } from '../image/rec
 import { formatLevel } from '../image/release.ts'
 import { configLayers, type DecisionContext } from './decision.ts'
 import { changedPartitions } from './hosted-partitions.ts'
-import { presence } from './partitions.ts'
+import { isPreferable, ledBy, presence } from './partitions.ts'
 
 /** The shortest time of the first, the second and all later demotions in a row. An hour has room for at most eight. */
 const TERMS_MS = [60_000, 240_000, 570_000]
@@ -61,6 +61,18 @@ export function demote(image: MetadataImage, limp: Limp, context: DecisionContex
     marked(broker, { reason, waitMs, peersWaitMs, count, atMs }),
     ...changedPartitions(image, context, { brokerId, presence: after }, () => ({})),
   ]
+}
+
+/** Gives the leaderships of these brokers to other in-sync replicas, where there are any. The brokers stay in sync. */
+export function relieve(image: MetadataImage, brokerIds: readonly number[]): MetadataRecord[] {
+  if (brokerIds.length === 0) return []
+  const mayLead = isPreferable(image)
+  return [...image.topics.values()].flatMap(({ topicId, partitions }) =>
+    partitions.flatMap((before): MetadataRecord[] => {
+      const leader = brokerIds.includes(before.leader) ? before.isr.find(id => mayLead(id) && !brokerIds.includes(id)) : undefined
+      return leader === undefined ? [] : [{ type: 'partitionChanged', topicId, state: ledBy(before, leader) }]
+    }),
+  )
 }
 
 /** Ends a demotion. No partition changes: the leaders take the broker in again when it has caught up. */

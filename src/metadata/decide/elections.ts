@@ -15,7 +15,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { type MetadataImage, type PartitionImage, partitionOf } from '../image/image.ts'
 import type { MetadataRecord, PartitionState } from '../image/records.ts'
 import { type ApiError, apiError, type Decision, type DecisionContext, minInsyncReplicas, SUCCESS } from './decision.ts'
-import { changePartition, isPreferable, presence } from './partitions.ts'
+import { changePartition, isPreferable, ledBy, presence } from './partitions.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -60,7 +60,7 @@ export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isPrefer
  * Returns leaderships to preferred replicas that are in sync again.
  * Facts: ReplicationControlManager.maybeBalancePartitionLeaders; leader.imbalance.per.broker.percentage is ignored, as in KRaft.
  * @param maxElections  largest number of elections in this decision
- * @param limps  names brokers that still limp although their demotion has lapsed
+ * @param limps  names brokers that flap, or still limp although their demotion has lapsed
  * @returns true if more elections are needed
  */
 export function decideBalance(image: MetadataImage, maxElections: number, limps: (brokerId: number) => boolean): Decision<boolean> {
@@ -71,14 +71,10 @@ export function decideBalance(image: MetadataImage, maxElections: number, limps:
     for (const before of partitions) {
       if (!isUnbalanced(before, preferable)) continue
       if (records.length === maxElections) return { records, response: true }
-      records.push({ type: 'partitionChanged', topicId, state: ledByPreferred(before) })
+      records.push({ type: 'partitionChanged', topicId, state: ledBy(before, before.replicas[0]!) })
     }
   }
   return { records, response: false }
-}
-
-function ledByPreferred(before: PartitionImage): PartitionState {
-  return { ...before, leader: before.replicas[0]!, leaderEpoch: before.leaderEpoch + 1, partitionEpoch: before.partitionEpoch + 1 }
 }
 
 function unknownType({ electionType, topicPartitions }: RequestOf<typeof ElectLeaders>): ResponseOf<typeof ElectLeaders> {
@@ -98,7 +94,7 @@ function electPreferred(image: MetadataImage, before: PartitionImage): Partition
   const preferred = before.replicas[0]!
   if (before.leader === preferred) return apiError(ELECTION_NOT_NEEDED)
   if (!before.isr.includes(preferred) || !isPreferable(image)(preferred)) return apiError(PREFERRED_LEADER_NOT_AVAILABLE)
-  return ledByPreferred(before)
+  return ledBy(before, preferred)
 }
 
 function electUnclean(

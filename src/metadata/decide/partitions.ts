@@ -145,6 +145,11 @@ function elect(
   return any === undefined ? undefined : { leader: any, unclean: true }
 }
 
+/** @param leader  a member of the ISR */
+export function ledBy(before: PartitionImage, leader: number): PartitionState {
+  return { ...before, leader, leaderEpoch: before.leaderEpoch + 1, partitionEpoch: before.partitionEpoch + 1 }
+}
+
 /** Returns the state of a new partition: all available replicas are in sync, and the first of them leads. Demoted ones come last. */
 export function newPartition(partition: number, replicas: readonly number[], rules: TopicRules): PartitionState {
   const isr = withoutDemoted(replicas.filter(rules.isAvailable), { replicas, addingReplicas: [], removingReplicas: [] }, rules)

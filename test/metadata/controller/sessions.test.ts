@@ -123,3 +123,11 @@ test('the offset that all others have applied is the lowest one in their last he
   expect(lowestOffset(sessions, image, [1, 3])).toBe(55)
   expect(lowestOffset(sessions, image, [1, 2, 3])).toBe(Number.MAX_SAFE_INTEGER)
 })
+
+test('the silence of a broker does not count while most voters are silent too', () => {
+  const image = imageOf({ id: 1 }, { id: 2 })
+  const sessions = activeAt(0, image)
+  expect(watch(sessions, image, 0, 500)).toEqual([])
+  for (let now = 750; now <= 5000; now += 250) expect(expired(sessions, image, { now, exempt: 1, isMajoritySilent: true })).toEqual([])
+  expect(watch(sessions, image, 5250, 8000)).toEqual(['2@20 at 6000'])
+})

@@ -97,6 +97,21 @@ test('a client whose only connection leads to a cut-off broker finds the new lea
     { brokers: [1] },
   ))
 
+test('a broker that has failed twice gets its leaderships back only after 30 s', () =>
+  withCluster(async cluster => {
+    const flapping = afterController(cluster, 1)
+    const others = cluster.voters.filter(id => id !== flapping)
+    await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[flapping, ...others]] }])
+    const leadsAfter = (ms: number) => sleep(cluster.clientEnv.clock, ms).then(() => cluster.partition('orders', 0)!.leader === flapping)
+    for (const leadsAgain of [true, false]) {
+      cluster.kill(flapping)
+      await cluster.start(flapping)
+      expect(await leadsAfter(5000)).toBe(leadsAgain)
+    }
+    expect(cluster.partition('orders', 0)!.isr).toContain(flapping)
+    expect(await leadsAfter(25_000)).toBe(true)
+  }, DEMOTES))
+
 test('a transaction whose first record goes to a cut-off leader is sent to the new one', () =>
   withCluster(async cluster => {
     await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[1, 2, 3]] }])

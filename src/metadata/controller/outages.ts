@@ -1,0 +1,27 @@
+// The recent failures of brokers. A broker that fails again and again (it *flaps*) looks healthy in between, but the controller must not
+// rely on it: it gets no leaderships back, and no slow broker is demoted in its favour. Each voter takes the failures from the metadata
+// log, so a new controller knows them too.
+import type { ImageChange } from '../image/image.ts'
+
+const REMEMBERED_MS = 30_000
+/** Failures that are applied within this time count as one, because a node that starts applies all old ones at once. */
+const APART_MS = 300
+
+/** By broker id: the monotonic times of its last two failures, the latest first. */
+export type Outages = Map<number, readonly number[]>
+
+/** A broker has failed if it is fenced, or has another process, without a controlled shutdown. */
+export function noteOutages(outages: Outages, changes: readonly ImageChange[], now: number): void {
+  for (const change of changes) {
+    if (change.type !== 'brokerChanged') continue
+    const { brokerId, broker, previous } = change
+    if (broker === undefined) outages.delete(brokerId)
+    if (broker?.fenced !== true || previous?.fenced !== false || previous.shuttingDown) continue
+    const lastMs = outages.get(brokerId)?.[0] ?? Number.NEGATIVE_INFINITY
+    if (now - lastMs >= APART_MS) outages.set(brokerId, [now, lastMs])
+  }
+}
+
+export function flappingIds(outages: Outages, now: number): number[] {
+  return [...outages].filter(([, times]) => times.every(atMs => now - atMs < REMEMBERED_MS)).map(([brokerId]) => brokerId)
+}
