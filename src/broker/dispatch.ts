@@ -31,6 +31,7 @@ import { type ClientSession, sessionOf } from './session.ts'
 import { Slices } from './slices.ts'
 
 const PRODUCE = 0
+const METADATA = 3
 const OFFSET_COMMIT = 8
 const SHORT_COMMIT_BYTES = 4096
 /**
@@ -78,6 +79,11 @@ export function mayOverlap(frame: Buffer): boolean {
   if (frame.length < 2) return false
   const apiKey = frame.readInt16BE(0)
   return apiKey === PRODUCE || (apiKey === OFFSET_COMMIT && frame.length <= SHORT_COMMIT_BYTES)
+}
+
+/** Whether a request lets those behind it overlap with those before it. Metadata does: they were sent without its answer. */
+export function givesWay(frame: Buffer): boolean {
+  return frame.length >= 2 && frame.readInt16BE(0) === METADATA
 }
 
 /**

@@ -5,6 +5,8 @@
 // A request starts when all earlier ones have been answered. Difference from Kafka: successive requests may run at
 // the same time if they are of a kind that may overlap (Produce and OffsetCommit). Their appends happen in call order,
 // and they only wait for the disk and for replication. So one connection can have several acks=all batches or commits in flight.
+// They also start before a Metadata request that waits among them. During a failover librdkafka sends one every few records, and each
+// would otherwise cost one more round of replication.
 
 import type { Lease } from '../../util/buffer-pool.ts'
 
@@ -14,13 +16,16 @@ export type Outcome =
   | { readonly type: 'nothing' }
   | { readonly type: 'close'; readonly reason: string; readonly advice?: string | undefined }
 
+/** `overlaps`: runs together with others of this kind. `gives way`: waits for those before it, and lets those behind it join them. */
+export type Order = 'alone' | 'overlaps' | 'gives way'
+
 export interface Exchange {
   /** Size of the frame. It counts as in flight until the outcome is taken or the frame is released. */
   sizeBytes: number
   frame: Buffer
   /** Lease on the frame's memory. The exchange holds it until the handler releases it. */
   readonly lease: Lease | undefined
-  readonly mayOverlap: boolean
+  readonly order: Order
   started: boolean
   outcome: Outcome | undefined
 }
@@ -37,9 +42,9 @@ export class Pipeline {
   /** All exchanges whose outcome was not taken yet, oldest first. They start at index `#head`. */
   #exchanges: Exchange[] = []
   #head = 0
-  /** Index of the first exchange that has not started. */
+  /** Index after the last exchange that has started. */
   #next = 0
-  /** True if every running request may overlap with others. Also true if none is running. */
+  /** True if the last exchange that has started overlaps with others. */
   #runningOverlaps = true
   #inFlightBytes = 0
 
@@ -51,8 +56,8 @@ export class Pipeline {
     return this.#exchanges.length - this.#head
   }
 
-  add(frame: Buffer, mayOverlap: boolean, lease?: Lease): void {
-    this.#push({ frame, lease, sizeBytes: frame.length, mayOverlap, started: false, outcome: undefined })
+  add(frame: Buffer, order: Order, lease?: Lease): void {
+    this.#push({ frame, lease, sizeBytes: frame.length, order, started: false, outcome: undefined })
   }
 
   /** Ends the connection after everything accepted so far has been answered. */
@@ -61,7 +66,7 @@ export class Pipeline {
       frame: NO_BYTES,
       lease: undefined,
       sizeBytes: 0,
-      mayOverlap: false,
+      order: 'alone',
       started: false,
       outcome: { type: 'close', reason, advice },
     })
@@ -81,19 +86,24 @@ export class Pipeline {
 
   /** The request that `start` would return. */
   peek(): Exchange | undefined {
-    const exchange = this.#exchanges[this.#next]
-    if (exchange === undefined || exchange.outcome !== undefined) return undefined
-    const running = this.#next - this.#head
-    return running === 0 || (running < MAX_RUNNING && exchange.mayOverlap && this.#runningOverlaps) ? exchange : undefined
+    const oldest = this.#exchanges[this.#head]
+    if (oldest?.started !== true) return oldest?.outcome === undefined ? oldest : undefined
+    for (let i = this.#next; this.#runningOverlaps && i < this.#head + MAX_RUNNING; i++) {
+      const exchange = this.#exchanges[i]
+      if (exchange?.order !== 'gives way') return exchange?.order === 'overlaps' ? exchange : undefined
+    }
+    return undefined
   }
 
   /** Starts the next request and returns it; undefined if none may start now. */
   start(): Exchange | undefined {
     const exchange = this.peek()
     if (exchange === undefined) return undefined
-    this.#runningOverlaps = exchange.mayOverlap
     exchange.started = true
-    this.#next++
+    const hasGivenWay = this.#head < this.#next && exchange.order === 'gives way'
+    if (hasGivenWay) return exchange
+    this.#runningOverlaps = exchange.order === 'overlaps'
+    this.#next = this.#exchanges.indexOf(exchange, this.#next) + 1
     return exchange
   }
 
@@ -117,7 +127,7 @@ export class Pipeline {
 
   /** Forgets everything, because the connection has closed. Memory of requests that were not started is released. */
   clear(): void {
-    for (let i = this.#next; i < this.#exchanges.length; i++) this.#exchanges[i]!.lease?.release()
+    for (const { started, lease } of this.#exchanges) if (!started) lease?.release()
     this.#exchanges = []
     this.#head = this.#next = this.#inFlightBytes = 0
   }

@@ -288,7 +288,9 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
       throw new ProtocolError(refusal)
     }
     this.#shared.budget.frameCompleted(this)
-    if (this.#flow.phase === 'open') this.#pipeline.add(frame, this.#shared.options.mayOverlap(frame), lease)
+    if (this.#flow.phase !== 'open') return
+    const { mayOverlap, givesWay } = this.#shared.options
+    this.#pipeline.add(frame, mayOverlap(frame) ? 'overlaps' : givesWay?.(frame) === true ? 'gives way' : 'alone', lease)
   }
 
   #refusalOf({ length }: Buffer): string | undefined {
@@ -378,7 +380,7 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
 
   #start(exchange: Exchange): void {
     this.#pipeline.start()
-    if (!exchange.mayOverlap && exchange.frame.length >= MEASURED_FRAME_BYTES) this.#measure()
+    if (exchange.order !== 'overlaps' && exchange.frame.length >= MEASURED_FRAME_BYTES) this.#measure()
     try {
       this.#shared.options.onRequest(new Request(this, exchange))
     } catch (error) {

@@ -49,6 +49,8 @@ export interface ServerOptions {
   readonly onRequest: (request: IncomingRequest) => void
   /** True if the request may run at the same time as those of its kind directly before it (Produce). */
   readonly mayOverlap: (frame: Buffer) => boolean
+  /** True if such requests may also start before this one, while it waits for others of their kind. Default: false. */
+  readonly givesWay?: (frame: Buffer) => boolean
   /** True if the decoded request may need many times its own size. Such requests run one after another. Default: none. */
   readonly isHeavy?: (frame: Buffer) => boolean
   /**

@@ -8,7 +8,7 @@ import type { Broker } from '../../broker/broker.ts'
 import { DiskBudget } from '../../broker/disk-budget/disk-budget.ts'
 import { Grants } from '../../broker/disk-budget/grants.ts'
 import type { BudgetSettings } from '../../broker/disk-budget/settings.ts'
-import { Dispatcher, isHeavy, mayOverlap } from '../../broker/dispatch.ts'
+import { Dispatcher, givesWay, isHeavy, mayOverlap } from '../../broker/dispatch.ts'
 import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
@@ -353,6 +353,7 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
     hasSharedThread,
     unsent,
     mayOverlap,
+    givesWay,
     isHeavy,
     onRequest: request => gate.receive(request),
   })

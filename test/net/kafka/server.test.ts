@@ -52,6 +52,23 @@ describe('order', () => {
     expect(bodies().at(-1)).toBe('P4')
   })
 
+  test('a request that gives way lets later ones join those before it, and starts when it is the oldest', async () => {
+    const { world, bodies, answer } = await open({ givesWay: frame => frame[0] === 0x4d })
+    const client = world.accept()
+    client.deliver(send('M0', 'P1', 'M1', 'M2', 'P2', 'M3', 'F', 'P3'))
+    expect(bodies()).toEqual(['M0'])
+    answer(0)
+    expect(bodies()).toEqual(['M0', 'P1', 'P2'])
+    answer(2)
+    answer(1)
+    expect(bodies()).toEqual(['M0', 'P1', 'P2', 'M1'])
+    for (let i = 3; i < 8; i++) {
+      expect(bodies()).toHaveLength(i + 1)
+      answer(i)
+    }
+    expect(String(client.taken())).toBe('re:M0re:P1re:M1re:M2re:P2re:M3re:Fre:P3')
+  })
+
   test('64 requests of a connection run together, and the next one starts when the oldest is answered', async () => {
     const { world, handled, answer } = await open()
     world.accept().deliver(send(...Array.from({ length: 100 }, (_, i) => `P${i}`)))
