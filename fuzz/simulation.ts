@@ -269,6 +269,7 @@ class Simulation {
     if (this.#plan.troubles.some(({ trouble }) => trouble.type === 'disconnect' && trouble.way === 'half-open'))
       await sleep(admin.clock, NOTICED_MS)
     if (this.liveness !== undefined) {
+      while (this.#troubles.isRolling) await sleep(admin.clock, POLL_MS)
       await this.#within(this.#healMs, this.liveness.ready(), 'all nodes to serve, and each probe to succeed once')
       await this.liveness.play()
     }

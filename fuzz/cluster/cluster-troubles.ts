@@ -54,6 +54,11 @@ export class ClusterTroubles {
     return this.#next !== undefined && this.#next >= this.#plan.length
   }
 
+  /** True during a rolling restart, which goes on after `heal`. */
+  get isRolling(): boolean {
+    return this.#rolling
+  }
+
   get healed(): boolean {
     return this.#healed
   }

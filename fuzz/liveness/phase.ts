@@ -165,7 +165,8 @@ function isPossible({ needs }: Probe, image: MetadataImage, majority: readonly C
 function uncleanElectionIn(change: ImageChange): string[] {
   if (change.type !== 'partitionChanged' || change.previous === undefined) return []
   const { topic, partition, previous } = change
-  const fit = [-1, ...previous.isr, ...previous.elr]
+  // One change can take a follower in and let it replace a demoted leader. After an unclean election, only one replica is in sync.
+  const fit = [-1, ...previous.isr, ...previous.elr, ...(partition.isr.length > 1 ? partition.isr : [])]
   return fit.includes(partition.leader) ? [] : [`${topic.name}-${partition.partition} elected ${partition.leader} uncleanly`]
 }
 

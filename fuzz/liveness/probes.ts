@@ -52,20 +52,23 @@ export class Probes {
 
   /** Settles when all probes have been stopped. */
   async run(): Promise<void> {
-    const writing = this.#open('probe')
-    const producer = writing.producer({ deliveryTimeoutMs: PATIENCE_MS })
-    for (let partition = 0; partition < PARTITIONS; partition++) {
-      const place = { topic: WRITTEN.name, partition }
-      const probe = { kind: 'writes', name: `a write to ${WRITTEN.name}-${partition}`, needs: [place] } as const
-      this.#running.push(this.#repeat(probe, () => producer.send({ ...place, value: 'a' })))
-    }
+    for (let partition = 0; partition < PARTITIONS; partition++) this.#running.push(this.#write(partition))
     for (const [partition, name] of COORDINATED.entries()) this.#running.push(this.#commit(name), this.#transact(name, partition))
     await Promise.all(this.#running)
-    await writing.close()
   }
 
   stop(): void {
     this.#isStopped = true
+  }
+
+  /** Each partition has its own client, because a request also waits for its partitions that have too few replicas. */
+  async #write(partition: number): Promise<void> {
+    const kafka = this.#open('probe')
+    const producer = kafka.producer({ deliveryTimeoutMs: PATIENCE_MS })
+    const place = { topic: WRITTEN.name, partition }
+    const probe = { kind: 'writes', name: `a write to ${WRITTEN.name}-${partition}`, needs: [place] } as const
+    await this.#repeat(probe, () => producer.send({ ...place, value: 'a' }))
+    await kafka.close()
   }
 
   async #commit(groupId: string): Promise<void> {
