@@ -129,12 +129,14 @@ export function onVote(step: Step, request: Vote): void {
   const isFree = state.votedFor === from || state.votedFor === -1
   const granted = isEligible && isFree && isFit
   if (!granted) return void send(step, from, { type: 'voteAnswer', granted, leaderId: state.leaderId })
+  // A repeated request must not shorten the wait for slow voters.
+  const notBefore = state.votedFor === from ? state.electionAt : now
   if (state.votedFor === -1) {
     loseLeader(state)
     state.votedFor = from
     saveVote(step)
   }
-  if (state.isVoter) state.electionAt = now + resultWait(step)
+  if (state.isVoter) state.electionAt = Math.max(notBefore, now + resultWait(step))
   sendWhenVoteIsSaved(step, from)
 }
 
