@@ -324,12 +324,13 @@ export class Controller {
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
   }
 
-  /** @returns true if it is to be repeated soon, which it is as long as a broker flaps */
+  /** @returns true if it is to be repeated soon, which it is as long as a broker flaps or is late */
   #decideBalance(image: MetadataImage, context: ControllerContext): Decision<boolean> {
     const flapping = demotesBrokers(image, context) ? flappingIds(this.#outages, this.#env.clock.now()) : []
-    const isUnfit = (id: number) => flapping.includes(id) || context.limps?.hasLimped(image, id) === true
+    const doubtful = [...flapping, ...(context.sessions?.overdueIds() ?? [])]
+    const isUnfit = (id: number) => doubtful.includes(id) || context.limps?.hasLimped(image, id) === true
     const { records, response } = decideBalance(image, MAX_ELECTIONS_AT_ONCE, isUnfit)
-    return { records, response: response || flapping.length > 0 }
+    return { records, response: response || doubtful.length > 0 }
   }
 
   /**

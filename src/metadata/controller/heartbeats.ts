@@ -74,7 +74,8 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   if (records.length > 0) return decision
   // With slow disks other decisions take longer than a lease lasts, so a broker that just goes on serving does not wait for them.
   const goesOn = !response.isFenced && !request.wantsShutdown
-  return { records: limps?.review(image, context) ?? [], response, ...(goesOn && { holdsFromOffset: session.unfencedOffset }) }
+  const lapsedId = goesOn && session.hasLapsed ? request.brokerId : -1
+  return { records: limps?.review(image, context, lapsedId) ?? [], response, ...(goesOn && { holdsFromOffset: session.unfencedOffset }) }
 }
 
 export function decideHeartbeat(

@@ -4,7 +4,7 @@
 import type { DecisionContext } from '../decide/decision.ts'
 import { demote, demotesBrokers, isMinorityWith, isNeeded, type Limp, relieve, restore, termMsOf } from '../decide/demotions.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../image/image.ts'
-import type { MetadataRecord } from '../image/records.ts'
+import type { Demotion, MetadataRecord } from '../image/records.ts'
 
 /** A broker limps if its long waits are above `aboveMs`, and if it is `times` slower than the others by `msOf`. */
 interface Measure {
@@ -71,7 +71,12 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   return found
 }
 
-export function stalls({ reason, waitMs }: Limp): boolean {
+/** Demoted brokers do not count, because no partition relies on them. */
+export function isAnotherFlapping(flapping: readonly number[], { brokers }: MetadataImage, brokerId: number): boolean {
+  return flapping.some(id => id !== brokerId && !isDemoted(brokers.get(id)))
+}
+
+export function stalls({ reason, waitMs }: Pick<Demotion, 'reason' | 'waitMs'>): boolean {
   return reason === 'network' && waitMs > STALLING.aboveMs
 }
 
@@ -88,15 +93,27 @@ export function reportsSlowness({ reports }: Limps, brokerId: number): boolean {
 export function review(
   limps: Limps,
   image: MetadataImage,
-  o: { readonly found: readonly Limp[]; readonly context: DecisionContext; readonly now: number; readonly wallTimeMs: number },
+  o: {
+    readonly found: readonly Limp[]
+    /** The brokers that flap (outages.ts). Missing: none. */
+    readonly flapping?: readonly number[]
+    readonly context: DecisionContext
+    readonly now: number
+    readonly wallTimeMs: number
+  },
 ): readonly MetadataRecord[] {
-  const { found, context, now } = o
+  const { found, flapping = [], context, now } = o
   const atMs = Math.floor(o.wallTimeMs)
   const demoted = [...image.brokers.values()].filter(isDemoted)
   if (demoted.length === 0 && found.length === 0) return []
   if (!demotesBrokers(image, context)) return demoted.map(broker => restore(broker))
+  const mustStandIn = ({ brokerId, demotion }: BrokerImage) => !stalls(demotion!) && isAnotherFlapping(flapping, image, brokerId)
   const ended = demoted.find(
-    broker => !isMinorityWith(image, broker.brokerId) || isNeeded(image, broker.brokerId) || hasHealed(limps, broker, { now, atMs }),
+    broker =>
+      mustStandIn(broker) ||
+      !isMinorityWith(image, broker.brokerId) ||
+      isNeeded(image, broker.brokerId) ||
+      hasHealed(limps, broker, { now, atMs }),
   )
   if (ended !== undefined) return [restore(ended, atMs)]
   for (const limp of found) {

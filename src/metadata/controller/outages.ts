@@ -1,6 +1,6 @@
 // The recent failures of brokers. A broker that fails again and again (it *flaps*) looks healthy in between, but the controller must not
 // rely on it: it gets no leaderships back, and no slow broker is demoted in its favour. Each voter takes the failures from the metadata
-// log, so a new controller knows them too.
+// log, so a new controller knows them too. The active controller adds those that ended a lease, but led to no fencing.
 import type { ImageChange } from '../image/image.ts'
 
 const REMEMBERED_MS = 30_000
@@ -16,10 +16,13 @@ export function noteOutages(outages: Outages, changes: readonly ImageChange[], n
     if (change.type !== 'brokerChanged') continue
     const { brokerId, broker, previous } = change
     if (broker === undefined) outages.delete(brokerId)
-    if (broker?.fenced !== true || previous?.fenced !== false || previous.shuttingDown) continue
-    const lastMs = outages.get(brokerId)?.[0] ?? Number.NEGATIVE_INFINITY
-    if (now - lastMs >= APART_MS) outages.set(brokerId, [now, lastMs])
+    else if (broker.fenced && previous?.fenced === false && !previous.shuttingDown) noteOutage(outages, brokerId, now)
   }
+}
+
+export function noteOutage(outages: Outages, brokerId: number, now: number): void {
+  const lastMs = outages.get(brokerId)?.[0] ?? Number.NEGATIVE_INFINITY
+  if (now - lastMs >= APART_MS) outages.set(brokerId, [now, lastMs])
 }
 
 export function flappingIds(outages: Outages, now: number): number[] {

@@ -14,6 +14,7 @@ import {
   follow,
   type Hearing,
   isCheckDue,
+  isOverdue,
   lowestOffset,
   newSessions,
   type Session,
@@ -84,6 +85,12 @@ export class SessionKeeper {
   /** Metadata offset that all serving brokers have applied, except `except` and the broker of this node. */
   lowestOffset(except: number): number {
     return lowestOffset(this.#sessions, this.#o.image, [except, this.#o.nodeId])
+  }
+
+  /** The serving brokers whose heartbeats are late. */
+  overdueIds(): number[] {
+    const ids = this.#others().map(({ brokerId }) => brokerId)
+    return ids.filter(id => isOverdue(this.#sessions, id, this.#env.clock.now()))
   }
 
   /** Fences the broker when its process is gone: nothing listens at its address, or another process does. */

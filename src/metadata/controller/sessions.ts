@@ -11,6 +11,10 @@ import type { MetadataImage } from '../image/image.ts'
 export interface Session {
   readonly brokerEpoch: number
   heardMs: number
+  /** True if its lease had ended before its last heartbeat came. */
+  hasLapsed: boolean
+  /** True if the session has started again after a pause of the controller, and no heartbeat has come since. */
+  isExcused: boolean
   /** How late its heartbeats came. */
   readonly lateness: Lateness
   /** End offset (exclusive) up to which the broker has applied the metadata log; -1 before its first heartbeat to this controller. */
@@ -55,6 +59,9 @@ export function contact(sessions: Sessions, broker: BrokerIncarnation & { readon
   const session = begin(sessions, broker, now)
   const lateMs = now - session.heardMs - sessions.intervalMs
   if (session.metadataOffset !== -1) noteLate(session.lateness, { lateMs, limitMs: sessions.timeoutMs }, now)
+  // Without a recent check, this process itself was paused.
+  session.hasLapsed = now - session.heardMs > sessions.timeoutMs && now - sessions.checkedMs <= sessions.timeoutMs / 2
+  session.isExcused = false
   session.heardMs = now
   session.metadataOffset = Math.max(session.metadataOffset, broker.metadataOffset)
   return session
@@ -108,8 +115,11 @@ export function expired(
   const passedMs = o.now - sessions.checkedMs
   const paused = passedMs > timeoutMs / 2
   sessions.checkedMs = o.now
-  if (paused) for (const session of byBroker.values()) session.heardMs = o.now
-  if (o.isMajoritySilent === true) for (const session of byBroker.values()) session.heardMs = Math.min(o.now, session.heardMs + passedMs)
+  for (const session of byBroker.values()) {
+    // A session starts again only once, or a controller that pauses again and again would never fence a dead broker.
+    if (paused && !session.isExcused) Object.assign(session, { heardMs: o.now, isExcused: true })
+    else if (paused || o.isMajoritySilent === true) session.heardMs = Math.min(o.now, session.heardMs + passedMs)
+  }
   return [...byBroker]
     .filter(([id, { brokerEpoch, heardMs, lateness }]) => {
       const limitMs = stretched(timeoutMs, { delayMs: Math.max(o.delayMs ?? 0, repeatedDelayMs(lateness, o.now)) })
@@ -117,6 +127,12 @@ export function expired(
       return id !== o.exempt && broker?.brokerEpoch === brokerEpoch && !broker.fenced && o.now - heardMs >= limitMs
     })
     .map(([brokerId, { brokerEpoch }]) => ({ brokerId, brokerEpoch }))
+}
+
+/** True if the broker has missed a heartbeat just now, or its last one came too late. */
+export function isOverdue({ byBroker, intervalMs }: Sessions, brokerId: number, now: number): boolean {
+  const session = byBroker.get(brokerId)
+  return session !== undefined && (session.hasLapsed || now - session.heardMs > 2 * intervalMs)
 }
 
 /** Metadata offset that all serving brokers have applied, except those in `except`. */
@@ -136,6 +152,8 @@ function begin({ byBroker }: Sessions, { brokerId, brokerEpoch }: BrokerIncarnat
   const session: Session = {
     brokerEpoch,
     heardMs: now,
+    hasLapsed: false,
+    isExcused: false,
     lateness: newLateness(),
     metadataOffset: -1,
     unfencedOffset: 0,

@@ -131,3 +131,17 @@ test('the silence of a broker does not count while most voters are silent too', 
   for (let now = 750; now <= 5000; now += 250) expect(expired(sessions, image, { now, exempt: 1, isMajoritySilent: true })).toEqual([])
   expect(watch(sessions, image, 5250, 8000)).toEqual(['2@20 at 6000'])
 })
+
+test('a controller that pauses every second fences a dead broker', () => {
+  const image = imageOf({ id: 1 }, { id: 2 }, { id: 3 })
+  const sessions = activeAt(0, image)
+  const runFrom = (from: number) => watch(sessions, image, from, from + 1000, now => beat(sessions, 3, now))
+  expect([0, 2000, 4000, 6000].flatMap(runFrom)).toEqual(['2@20 at 4500'])
+})
+
+test('a heartbeat after the end of its lease is a lapse, unless the controller was paused', () => {
+  const image = imageOf({ id: 1 }, { id: 2 })
+  const sessions = activeAt(0, image)
+  watch(sessions, image, 0, 1250)
+  expect([1600, 2000, 9000].map(now => beat(sessions, 2, now).hasLapsed)).toEqual([true, false, false])
+})

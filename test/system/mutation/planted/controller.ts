@@ -11,8 +11,8 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a pause of the controller counts as silence of the brokers',
     file: 'src/metadata/controller/sessions.ts',
-    text: '  if (paused) for (const session of byBroker.values()) session.heardMs = o.now\n',
-    replacement: '',
+    text: 'const paused = passedMs > timeoutMs / 2',
+    replacement: 'const paused = passedMs < 0',
     caughtBy: 'test/metadata/controller/sessions.test.ts',
   },
   {
