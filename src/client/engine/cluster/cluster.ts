@@ -68,7 +68,7 @@ const METADATA_MAX_IDLE_MS = 5 * 60_000
 const METADATA_BACKOFF: Backoff = { initialMs: 10, maxMs: 1000 }
 const REACH_ATTEMPTS = 3
 /** After this many Metadata answers that did not help, another broker is asked. With their backoff they take longer than a failover. */
-const MOST_FRUITLESS = 7
+const MOST_FRUITLESS = 4
 
 interface Answered {
   readonly answer: MetadataAnswer
