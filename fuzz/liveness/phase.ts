@@ -120,7 +120,7 @@ export class LivenessPhase {
       }
       const image = newestImage(majority)
       const due = this.#probes.all.filter(probe => isPossible(probe, image, majority))
-      const late = due.find(({ last }) => now > Math.max(beganMs, last!.endedMs) + this.#limitMs)
+      const late = due.find(({ last }) => now > Math.max(beganMs, last!.nextMs) + this.#limitMs)
       if (late !== undefined) return `${late.name} did not succeed within ${limit}`
       if (reign === undefined || now < reign.sinceMs + this.#limitMs / 2) continue
       if (due.some(({ last }) => last!.beganMs < reign!.sinceMs)) continue

@@ -34,8 +34,8 @@ export interface Probe {
   readonly name: string
   /** The partitions without which the operation cannot succeed. */
   readonly needs: readonly { readonly topic: string; readonly partition: number }[]
-  /** The times at which the last successful operation began and ended; undefined before the first. */
-  last: { readonly beganMs: number; readonly endedMs: number } | undefined
+  /** The times at which the last successful operation began, and at which the next one does; undefined before the first. */
+  last: { readonly beganMs: number; readonly nextMs: number } | undefined
 }
 
 export class Probes {
@@ -108,13 +108,14 @@ export class Probes {
     this.all.push(probe)
     while (!this.#isStopped) {
       const beganMs = clock.now()
+      const pauseMs = PAUSE_MS * (0.5 + random.fraction())
       try {
         await operate()
-        probe.last = { beganMs, endedMs: clock.now() }
+        probe.last = { beganMs, nextMs: clock.now() + pauseMs }
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error
       }
-      await sleep(clock, PAUSE_MS * (0.5 + random.fraction()))
+      await sleep(clock, pauseMs)
     }
   }
 }
