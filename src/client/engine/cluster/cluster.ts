@@ -67,7 +67,7 @@ const METADATA_MAX_IDLE_MS = 5 * 60_000
 /** Short, because the leader that replaces a dead broker is known within milliseconds. */
 const METADATA_BACKOFF: Backoff = { initialMs: 10, maxMs: 1000 }
 const REACH_ATTEMPTS = 3
-/** After this many Metadata answers that did not help, another broker is asked. With their backoff they take longer than a failover. */
+/** After this many Metadata answers that did not help, another broker is asked. */
 const MOST_FRUITLESS = 4
 
 interface Answered {
