@@ -106,9 +106,11 @@ export class Connections {
   async any(doubted?: Address): Promise<Connection> {
     let failure: Error | undefined
     let allRefuse = true
-    for (const address of this.candidates(doubted)) {
+    const candidates = this.candidates(doubted)
+    for (const address of candidates) {
       try {
-        return await this.connect(address, 'main')
+        const connecting = this.connect(address, 'main')
+        return await (doubted === undefined ? connecting : this.#orOpenOne(connecting, candidates))
       } catch (error) {
         failure = error as Error
         if (this.#closed) break
@@ -118,6 +120,17 @@ export class Connections {
     this.#allRefuse = allRefuse
     if (this.moveToOtherCluster()) return this.any(doubted)
     throw failure ?? closedError()
+  }
+
+  /** The host whose turn it is may be dead. If it is silent, the first open connection is taken instead. */
+  #orOpenOne(connecting: Promise<Connection>, candidates: readonly Address[]): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#env.clock.setTimer(SILENCE_MS, () => {
+        const open = candidates.map(address => this.find(address, 'main')).find(each => each !== undefined && each.silentMs < SILENCE_MS)
+        if (open !== undefined) resolve(open)
+      })
+      connecting.finally(() => timer.cancel()).then(resolve, reject)
+    })
   }
 
   /**
@@ -174,8 +187,8 @@ export class Connections {
     const turn = (address: Address) => (doubted === undefined ? now : (this.#uselessAtMs.get(formatAddress(address)) ?? -Number.MAX_VALUE))
     const mayBeBack = new Set(known.filter(address => turn(address) < now - FAILED_MS).map(formatAddress))
     const rank = (address: Address) => {
-      const connection = this.find(address, 'main')
-      if (connection !== undefined && connection.silentMs >= SILENCE_MS) return 2
+      const { connection, giveUp } = this.#slots.get(slotKey(address, 'main')) ?? {}
+      if (giveUp !== undefined || (connection !== undefined && connection.silentMs >= SILENCE_MS)) return 2
       if (hasFailed(address) && !mayBeBack.has(formatAddress(address))) return 2
       return connection === undefined && doubted === undefined ? 1 : 0
     }
