@@ -205,7 +205,9 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
 function backOffWhenLost(step: Step): void {
   const { state, now, random } = step
   const { voters, granted, refused, gone } = state
-  const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || gone.has(nodeId)))
+  // Voters that are gone count only at the beginning of an election, or rounds would follow closely during a whole outage.
+  const isGone = (nodeId: number) => gone.has(nodeId) && now < state.prefersOthersUntil
+  const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
   if (possible.length >= majorityOf(voters)) return
   const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
   state.electionAt = now + (state.isHasty ? soon : electionWait(step))

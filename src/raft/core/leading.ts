@@ -189,7 +189,7 @@ export function majorityFollowedAt(state: RaftState): number {
 
 /** True if this node leads, and the fetch requests of a majority are overdue. */
 export function isMajoritySilent(state: RaftState, now: number): boolean {
-  return state.role === 'leader' && now - timeOfMajority(state, ({ lastFetchAt }) => lastFetchAt) > state.fetchTimeoutMs / 2
+  return state.role === 'leader' && now - timeOfMajority(state, voter => Math.min(now, silentSince(voter))) > state.fetchTimeoutMs / 2
 }
 
 /** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */
