@@ -194,7 +194,13 @@ export const ROWS: readonly Row[] = [
   ...limping('controller', 'the controller loses 30 % of its packets', 150),
   ...limping('disk', 'one disk takes 200 ms a write', 150),
   { id: 'slow-majority.one', what: "kill -9 of the controller, one voter's flushes take 400 ms", unit: 'ms', better: 'lower', limit: 5000 },
-  { id: 'slow-majority.all', what: 'kill -9 of the controller, all flushes take 2 s', unit: 'ms', better: 'lower', limit: 30_000 },
+  {
+    id: 'slow-majority.all',
+    what: 'kill -9 of the controller, all flushes take 2 s (given up after 120 s)',
+    unit: 'ms',
+    better: 'lower',
+    limit: 30_000,
+  },
   { id: 'python.first', what: 'pytest: collection begins → the first test has its broker', unit: 'ms', better: 'lower', limit: 1000 },
   { id: 'python.next', what: 'pytest: a test ends → the next one has a clean broker', unit: 'ms', better: 'lower', limit: 30 },
   {

@@ -6,6 +6,7 @@
 //   full     records of 1 KiB as fast as they are acknowledged, with up to 32 MiB under way
 // For each acknowledgement (full: each 100th) it prints when the record was sent, and how long it waited.
 // Times are milliseconds of the monotonic clock. The end of standard input ends the writing.
+// The exit code is 3 if records still wait 120 s later.
 #include <librdkafka/rdkafka.h>
 #include <poll.h>
 #include <stdint.h>
@@ -80,7 +81,7 @@ int main(int argc, char **argv) {
   if (topic == NULL) fail(argv[3], rd_kafka_err2str(rd_kafka_last_error()));
   if (is_full) full(rk, topic, atoi(argv[4]));
   else steady(rk, topic, atoi(argv[4]), strcmp(argv[1], "brisk") == 0 ? 1000 : 10000);
-  if (rd_kafka_flush(rk, 120000)) fail("produce", "records were not acknowledged within 120 s");
+  if (rd_kafka_flush(rk, 120000)) _Exit(3);
   // Exits without closing the client, which would take seconds.
   _Exit(0);
 }

@@ -14,6 +14,11 @@ export interface Wait {
   readonly waitMs: number
 }
 
+/** As in producer.c. */
+export const GAVE_UP = { afterMs: 120_000, exitCode: 3 } as const
+
+export class GaveUp extends Error {}
+
 export interface Load {
   readonly pace: 'steady' | 'brisk' | 'full'
   readonly topic: string
@@ -56,7 +61,9 @@ export async function producing<T>(cluster: HostedCluster, load: Load, work: () 
     await Promise.race([once(lines, 'line'), ended])
     const result = await work()
     child.stdin.destroy()
-    if ((await ended)[0] !== 0) throw new Error(`the producer failed with ${cluster.peer}`)
+    const [exitCode] = await ended
+    if (exitCode === GAVE_UP.exitCode) throw new GaveUp(`${cluster.peer} did not acknowledge all records within ${GAVE_UP.afterMs} ms`)
+    if (exitCode !== 0) throw new Error(`the producer failed with ${cluster.peer}`)
     return [waits, result]
   } finally {
     process.off('exit', kill)

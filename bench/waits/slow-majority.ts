@@ -1,11 +1,12 @@
 // A slow majority: how long writes stand still after kill -9 of the controller, while the flushes of one other node or of all are slow.
 // Both brokers have their defaults. The disks become slow a second before the kill.
+// If the producer gives up, that round counts as its time limit, and is the last one of its cluster.
 import type { Bench } from '../bench.ts'
 import { compiled } from '../native.ts'
 import { pause } from '../peers.ts'
 import { HostedCluster, VOTERS } from './hosted-cluster.ts'
 import { Hosts } from './hosts.ts'
-import { percentile, period, producing } from './load.ts'
+import { GAVE_UP, GaveUp, percentile, period, producing } from './load.ts'
 
 const TOPIC = 'orders'
 const PARTITIONS = 3
@@ -27,9 +28,13 @@ export async function benchSlowMajority(bench: Bench): Promise<void> {
         HostedCluster.with(bench, hosts, { peer, slowDisk }, async cluster => {
           await cluster.createTopic(TOPIC, PARTITIONS)
           for (const round of ofCluster) {
-            const waitMs = await killController(cluster, round)
+            const waitMs = await killController(cluster, round).catch(error => {
+              if (!(error instanceof GaveUp)) throw error
+              return GAVE_UP.afterMs
+            })
             bench.results.add(`slow-majority.${round.id}`, peer, waitMs)
             bench.say(`${peer}, ${round.id}: ${waitMs.toFixed(0)} ms`)
+            if (waitMs === GAVE_UP.afterMs) return
           }
         }),
       )
