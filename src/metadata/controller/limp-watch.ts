@@ -1,7 +1,7 @@
 // Looks for limping brokers at each heartbeat, for the active controller. The rules are in limping.ts.
 import type { Env } from '../../env/env.ts'
 import type { DecisionContext } from '../decide/decision.ts'
-import { demotesBrokers, relieve } from '../decide/demotions.ts'
+import { demotesBrokers } from '../decide/demotions.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import {
@@ -56,13 +56,11 @@ export class LimpWatch {
     const now = clock.now()
     if (lapsedId !== -1) noteOutage(this.#o.outages, lapsedId, now)
     const flapping = flappingIds(this.#o.outages, now)
-    const relieved = flapping.includes(lapsedId) && demotesBrokers(image, context) ? relieve(image, flapping) : []
-    if (relieved.length > 0) return relieved
     // A broker that is only slow serves better than one that flaps.
     const found = findLimps(this.#limps, now).filter(limp => stalls(limp) || !isAnotherFlapping(flapping, image, limp.brokerId))
     const own = found.find(({ brokerId }) => brokerId === this.#o.nodeId)
     if (own === undefined || !demotesBrokers(image, context) || !this.#o.resign())
-      return review(this.#limps, image, { found, flapping, context, now, wallTimeMs: clock.wallTime() })
+      return review(this.#limps, image, { found, flapping, lapsedId, context, now, wallTimeMs: clock.wallTime() })
     const { brokerId: nodeId, ...cause } = own
     logger.log('warn', 'resigned as active controller: this node is far slower than the others', { nodeId, ...cause })
     return []

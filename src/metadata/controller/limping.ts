@@ -2,7 +2,17 @@
 // (src/node/health/waits.ts). A broker limps if it is slow again and again, and far slower than the healthy ones, which must be more.
 // So nothing happens when all are slow, or when only the link between two brokers is: it is unknown which of the two is to blame.
 import type { DecisionContext } from '../decide/decision.ts'
-import { demote, demotesBrokers, isMinorityWith, isNeeded, type Limp, relieve, restore, termMsOf } from '../decide/demotions.ts'
+import {
+  demote,
+  demotesBrokers,
+  isMinorityWith,
+  isNeeded,
+  type Limp,
+  relieve,
+  restore,
+  sharePartition,
+  termMsOf,
+} from '../decide/demotions.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../image/image.ts'
 import type { Demotion, MetadataRecord } from '../image/records.ts'
 
@@ -58,22 +68,22 @@ export function findLimps(limps: Limps, now: number): Limp[] {
     else isAnySlow ||= waits.some(isSlow)
   }
   if (!isAnySlow) return []
-  // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip.
-  const stalling = limpingLinks(limps, STALLING)
   // A link keeps no partition waiting while most disks are slower still.
   const diskMs = disksOf(limps)
     .map(({ slowMs }) => slowMs)
     .sort((a, b) => a - b)
   const usualDiskMs = diskMs[(diskMs.length - 1) >> 1] ?? 0
-  const network = stalling.length > 0 ? stalling : limpingLinks(limps, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs)
-  const found = [...network, ...limpingDisks(limps).filter(disk => !network.some(({ brokerId }) => brokerId === disk.brokerId))]
+  const slow = limpingLinks(limps, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs)
+  // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip. So the first reason counts.
+  const all = [...limpingLinks(limps, STALLING), ...slow, ...limpingDisks(limps)]
+  const found = all.filter(limp => limp === all.find(({ brokerId }) => brokerId === limp.brokerId))
   for (const { brokerId } of found) limps.limpedMs.set(brokerId, now)
   return found
 }
 
-/** Demoted brokers do not count, because no partition relies on them. */
-export function isAnotherFlapping(flapping: readonly number[], { brokers }: MetadataImage, brokerId: number): boolean {
-  return flapping.some(id => id !== brokerId && !isDemoted(brokers.get(id)))
+/** True if another replica of this broker's partitions flaps. Demoted brokers do not count, because no partition relies on them. */
+export function isAnotherFlapping(flapping: readonly number[], image: MetadataImage, brokerId: number): boolean {
+  return flapping.some(id => id !== brokerId && !isDemoted(image.brokers.get(id)) && sharePartition(image, [id, brokerId]))
 }
 
 export function stalls({ reason, waitMs }: Pick<Demotion, 'reason' | 'waitMs'>): boolean {
@@ -97,6 +107,8 @@ export function review(
     readonly found: readonly Limp[]
     /** The brokers that flap (outages.ts). Missing: none. */
     readonly flapping?: readonly number[]
+    /** A broker whose lease has just ended without a fencing. */
+    readonly lapsedId?: number
     readonly context: DecisionContext
     readonly now: number
     readonly wallTimeMs: number
@@ -105,7 +117,8 @@ export function review(
   const { found, flapping = [], context, now } = o
   const atMs = Math.floor(o.wallTimeMs)
   const demoted = [...image.brokers.values()].filter(isDemoted)
-  if (demoted.length === 0 && found.length === 0) return []
+  const lapsing = flapping.filter(id => id === o.lapsedId)
+  if (demoted.length === 0 && found.length === 0 && lapsing.length === 0) return []
   if (!demotesBrokers(image, context)) return demoted.map(broker => restore(broker))
   const mustStandIn = ({ brokerId, demotion }: BrokerImage) => !stalls(demotion!) && isAnotherFlapping(flapping, image, brokerId)
   const ended = demoted.find(
@@ -126,10 +139,8 @@ export function review(
   const isWaiting = found.some(({ brokerId }) => !isDemoted(image.brokers.get(brokerId)) && !isMinorityWith(image, brokerId))
   const healthy = demoted.find(({ brokerId, demotion }) => demotion?.count === 1 && !found.some(limp => limp.brokerId === brokerId))
   if (isWaiting && healthy !== undefined) return [restore(healthy, atMs)]
-  return relieve(
-    image,
-    found.filter(stalls).map(({ brokerId }) => brokerId),
-  )
+  const stalling = found.filter(stalls).map(({ brokerId }) => brokerId)
+  return relieve(image, { brokerIds: [...stalling, ...lapsing], unfitIds: [...stalling, ...flapping] })
 }
 
 /** The term also ends by this controller's own time, because the wall clock of its predecessor may have been wrong. */

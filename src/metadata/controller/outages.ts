@@ -7,8 +7,8 @@ const REMEMBERED_MS = 30_000
 /** Failures that are applied within this time count as one, because a node that starts applies all old ones at once. */
 const APART_MS = 300
 
-/** By broker id: the monotonic times of its last two failures, the latest first. */
-export type Outages = Map<number, readonly number[]>
+/** By broker id: the monotonic times of its last two failures. */
+export type Outages = Map<number, readonly [lastMs: number, beforeMs: number]>
 
 /** A broker has failed if it is fenced, or has another process, without a controlled shutdown. */
 export function noteOutages(outages: Outages, changes: readonly ImageChange[], now: number): void {
@@ -25,6 +25,9 @@ export function noteOutage(outages: Outages, brokerId: number, now: number): voi
   if (now - lastMs >= APART_MS) outages.set(brokerId, [now, lastMs])
 }
 
+/** A broker flaps from its second failure within `REMEMBERED_MS`, until it has had none for that long. */
 export function flappingIds(outages: Outages, now: number): number[] {
-  return [...outages].filter(([, times]) => times.every(atMs => now - atMs < REMEMBERED_MS)).map(([brokerId]) => brokerId)
+  return [...outages]
+    .filter(([, [lastMs, beforeMs]]) => Math.max(now - lastMs, lastMs - beforeMs) < REMEMBERED_MS)
+    .map(([brokerId]) => brokerId)
 }

@@ -1,7 +1,7 @@
 // The sessions of brokers with the active controller, as plain data. A broker without a heartbeat for the session timeout is fenced; one
 // whose process is gone is fenced at once (session-keeper.ts).
 // Facts: KIP-631, org.apache.kafka.controller.BrokerHeartbeatTracker.
-// We differ from Kafka: after a long pause of the controller's process all sessions start again, because the brokers were not silent. The
+// We differ from Kafka: after a long pause of the controller's process sessions start again once, because the brokers were not silent. The
 // silence of the former quorum leader before the election counts. While heartbeats or this node's timers come late, brokers are fenced
 // later (src/env/lateness.ts). Their leases do not grow, so these still end first, also under a controller with shorter limits.
 import { type Lateness, newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
@@ -19,7 +19,7 @@ export interface Session {
   readonly lateness: Lateness
   /** End offset (exclusive) up to which the broker has applied the metadata log; -1 before its first heartbeat to this controller. */
   metadataOffset: number
-  /** Metadata offset at which this controller last unfenced the broker; 0 if it did not. */
+  /** Metadata offset at which this controller last unfenced the broker, or took partitions from it after a lapse; else 0. */
   unfencedOffset: number
   /** Metadata offset at which its partitions got other leaders, when the broker shuts down. */
   shutdownOffset: number | undefined
@@ -118,7 +118,8 @@ export function expired(
   for (const session of byBroker.values()) {
     // A session starts again only once, or a controller that pauses again and again would never fence a dead broker.
     if (paused && !session.isExcused) Object.assign(session, { heardMs: o.now, isExcused: true })
-    else if (paused || o.isMajoritySilent === true) session.heardMs = Math.min(o.now, session.heardMs + passedMs)
+    else if (paused) session.heardMs += passedMs - checkIntervalMs(sessions)
+    else if (o.isMajoritySilent === true) session.heardMs = Math.min(o.now, session.heardMs + passedMs)
   }
   return [...byBroker]
     .filter(([id, { brokerEpoch, heardMs, lateness }]) => {

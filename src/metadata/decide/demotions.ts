@@ -63,13 +63,16 @@ export function demote(image: MetadataImage, limp: Limp, context: DecisionContex
   ]
 }
 
-/** Gives the leaderships of these brokers to other in-sync replicas, where there are any. The brokers stay in sync. */
-export function relieve(image: MetadataImage, brokerIds: readonly number[]): MetadataRecord[] {
+/** Gives the leaderships of these brokers to in-sync replicas that are not unfit, where there are any. The brokers stay in sync. */
+export function relieve(
+  image: MetadataImage,
+  { brokerIds, unfitIds }: Record<'brokerIds' | 'unfitIds', readonly number[]>,
+): MetadataRecord[] {
   if (brokerIds.length === 0) return []
   const mayLead = isPreferable(image)
   return [...image.topics.values()].flatMap(({ topicId, partitions }) =>
     partitions.flatMap((before): MetadataRecord[] => {
-      const leader = brokerIds.includes(before.leader) ? before.isr.find(id => mayLead(id) && !brokerIds.includes(id)) : undefined
+      const leader = brokerIds.includes(before.leader) ? before.isr.find(id => mayLead(id) && !unfitIds.includes(id)) : undefined
       return leader === undefined ? [] : [{ type: 'partitionChanged', topicId, state: ledBy(before, leader) }]
     }),
   )
@@ -96,7 +99,7 @@ function isDown({ fenced, shuttingDown }: BrokerImage): boolean {
   return fenced || shuttingDown
 }
 
-function sharePartition({ topics }: MetadataImage, brokerIds: readonly number[]): boolean {
+export function sharePartition({ topics }: MetadataImage, brokerIds: readonly number[]): boolean {
   for (const { partitions } of topics.values())
     if (partitions.some(({ replicas }) => brokerIds.every(id => replicas.includes(id)))) return true
   return false

@@ -136,7 +136,7 @@ test('a controller that pauses every second fences a dead broker', () => {
   const image = imageOf({ id: 1 }, { id: 2 }, { id: 3 })
   const sessions = activeAt(0, image)
   const runFrom = (from: number) => watch(sessions, image, from, from + 1000, now => beat(sessions, 3, now))
-  expect([0, 2000, 4000, 6000].flatMap(runFrom)).toEqual(['2@20 at 4500'])
+  expect([0, 2000, 4000, 6000].flatMap(runFrom)).toEqual(['2@20 at 4250'])
 })
 
 test('a heartbeat after the end of its lease is a lapse, unless the controller was paused', () => {

@@ -109,7 +109,7 @@ test('a broker that has failed twice gets its leaderships back only after 30 s',
       expect(await leadsAfter(5000)).toBe(leadsAgain)
     }
     expect(cluster.partition('orders', 0)!.isr).toContain(flapping)
-    expect(await leadsAfter(25_000)).toBe(true)
+    expect(await leadsAfter(28_000)).toBe(true)
   }, DEMOTES))
 
 test('a transaction whose first record goes to a cut-off leader is sent to the new one', () =>
