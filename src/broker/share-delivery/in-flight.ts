@@ -30,6 +30,8 @@ interface Run {
   last: number
   state: Settled | typeof ACQUIRED
   deliveryCount: number
+  /** The number of records with which these were first delivered, or loaded. It stays when the run is cut. */
+  originalCount: number
   /** The member that has the lock; '' if there is none. */
   memberId: string
   /** When the lock ends, on the clock of the broker. */
@@ -186,8 +188,8 @@ export class InFlight {
       if (!isFree(run)) continue
       const most = mostOf(run, limits)
       if (most !== undefined && count > 0) break
-      const wanted = Math.min(run.last, lastWithin(o, run.first, most ?? o.maxRecords - count, most !== undefined || o.isStrict))
-      this.#cut(wanted + 1)
+      const wanted = Math.min(run.last, lastWithin(o, run.first, o.maxRecords - count, o.isStrict))
+      this.#cut(Math.min(wanted + 1, run.first + (most ?? Number.POSITIVE_INFINITY)))
       take(run)
       if (most !== undefined) count = Number.POSITIVE_INFINITY
     }
@@ -319,7 +321,7 @@ export class InFlight {
 
   #push(last: number, state: Settled, deliveryCount: number): Run {
     const unlocked = { memberId: '', lockedUntil: 0, decided: undefined, isRejected: false, acquisition: 0 }
-    const run = { first: this.endOffset, last, state, deliveryCount, ...unlocked }
+    const run = { first: this.endOffset, last, state, deliveryCount, originalCount: last - this.endOffset + 1, ...unlocked }
     this.#runs.push(run)
     return run
   }
@@ -347,8 +349,10 @@ export class InFlight {
     this.#runs = []
     for (const run of left) {
       const before = this.#runs.at(-1)
-      if (before !== undefined && isEqual(before, run)) before.last = run.last
-      else this.#runs.push(run)
+      if (before !== undefined && isEqual(before, run)) {
+        before.last = run.last
+        before.originalCount = Math.max(before.originalCount, run.originalCount)
+      } else this.#runs.push(run)
     }
   }
 }
@@ -384,11 +388,11 @@ function outcomeOf({ deliveryCount }: Run, type: number, { maxDeliveries, hasDea
  * Records that have failed often are given out in ever smaller numbers, and alone for the last time, so that one bad record does not take
  * others with it. @returns undefined for other records
  */
-function mostOf({ first, last, deliveryCount }: Run, { maxDeliveries }: ShareLimits): number | undefined {
+function mostOf({ originalCount, deliveryCount }: Run, { maxDeliveries }: ShareLimits): number | undefined {
   const limit = Math.max(2, Math.ceil(maxDeliveries / 2))
   if (deliveryCount < limit) return undefined
   if (deliveryCount === maxDeliveries - 1 && maxDeliveries > 2) return 1
-  return Math.max(1, (last - first + 1) >>> (deliveryCount - limit + 1))
+  return Math.max(1, originalCount >>> (deliveryCount - limit + 1))
 }
 
 /** The last of `count` records from `first` on, or the end of its batch. */

@@ -125,6 +125,21 @@ test('records that fail often come in ever smaller numbers, and in the end are g
   expect(reader.records.startOffset).toBe(8)
 })
 
+test.each([
+  { name: 'halve with each delivery', isStrict: false, maxRecords: 512, lastOffsets: [255, 127, 63, 31, 0] },
+  { name: 'keep to a strict limit', isStrict: true, maxRecords: 100, lastOffsets: [99, 99, 63, 31, 0] },
+])('the late deliveries of a large batch $name', ({ isStrict, maxRecords, lastOffsets }) => {
+  const limits = { ...LIMITS, maxInFlight: 1000, maxDeliveries: 10 }
+  const records = new InFlight({ startOffset: 0, runs: [] }, limits)
+  const fail = (o: Partial<Acquisition>) => {
+    const taken = records.acquire({ ...wanting, batches: [{ firstOffset: 0, lastOffset: 511 }], ...o }, limits)
+    records.release({ memberId: 'a' }, limits)
+    return taken.at(-1)!.lastOffset
+  }
+  for (let round = 0; round < 5; round++) expect(fail({})).toBe(511)
+  expect(lastOffsets.map(() => fail({ isStrict, maxRecords }))).toEqual(lastOffsets)
+})
+
 test('no more than the limit are in delivery', () => {
   const reader = new Reader()
   expect(reader.take('a', { batches: batches(0, 199) })).toBe('0-99×1')
