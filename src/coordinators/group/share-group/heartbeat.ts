@@ -48,7 +48,7 @@ export function decideShareHeartbeat(
   const isResubscribed = isResized || facts.topicNames !== before.facts.topicNames
   const epoch = raiseEpoch(after, isResubscribed || started !== group.started, situation, records)
   const { targetEpoch, target } = aim(group, { epoch, memberId, assign: () => assignAll(after, topics) }, situation, records)
-  const current = follow(member, { targetEpoch, target, isResubscribed }, topics)
+  const current = follow(member, { targetEpoch, target, isOutdated: targetEpoch < epoch }, topics)
   if (current !== before.current) records.push({ kind, groupId, type: 'memberAssignment', memberId, value: current })
   const needsAssignment =
     body.memberEpoch === 0 || body.subscribedTopicNames !== null || !isSameTarget(before.current.assigned, current.assigned)
@@ -101,14 +101,17 @@ function assignAll({ members, targets, started }: ShareGroup, topics: Topics): A
   return assignShareMembers(subscribers, new Map([...started].map(([topicId, { partitions }]) => [topicId, partitions])))
 }
 
-/** The member gets its target at once. @returns `current` itself if it has it already */
+/**
+ * The member gets its target at once, without topics that it has unsubscribed or that were deleted since the target was made.
+ * @returns `current` itself if nothing changes
+ */
 function follow(
   { facts, current }: ShareMember,
-  { targetEpoch, target, isResubscribed }: Aim & { readonly isResubscribed: boolean },
+  { targetEpoch, target, isOutdated }: Aim & { readonly isOutdated: boolean },
   { byId }: Topics,
 ): ImmediateAssignment {
-  if (current.memberEpoch === targetEpoch && !isResubscribed) return current
+  if (current.memberEpoch === targetEpoch && !isOutdated) return current
   const assigned = new Map([...target].filter(([topicId]) => facts.topicNames.includes(byId.get(topicId)?.name ?? '')))
-  if (current.memberEpoch === targetEpoch) return { ...current, assigned }
+  if (current.memberEpoch === targetEpoch) return isSameTarget(assigned, current.assigned) ? current : { ...current, assigned }
   return { memberEpoch: targetEpoch, previousMemberEpoch: current.memberEpoch, assigned }
 }

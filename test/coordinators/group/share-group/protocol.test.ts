@@ -4,7 +4,9 @@ import { sleep } from '../../../../src/env/env.ts'
 import { OffsetCommit } from '../../../../src/protocol/api/08-offset-commit.ts'
 import { JoinGroup } from '../../../../src/protocol/api/11-join-group.ts'
 import { ListGroups } from '../../../../src/protocol/api/16-list-groups.ts'
+import { DeleteTopics } from '../../../../src/protocol/api/20-delete-topics.ts'
 import { DeleteGroups } from '../../../../src/protocol/api/42-delete-groups.ts'
+import { IncrementalAlterConfigs } from '../../../../src/protocol/api/44-incremental-alter-configs.ts'
 import { ShareGroupDescribe } from '../../../../src/protocol/api/77-share-group-describe.ts'
 import { DescribeShareGroupOffsets } from '../../../../src/protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../../../src/protocol/api/91-alter-share-group-offsets.ts'
@@ -12,7 +14,7 @@ import { DeleteShareGroupOffsets } from '../../../../src/protocol/api/92-delete-
 import { GROUP_ID_NOT_FOUND, INCONSISTENT_GROUP_PROTOCOL, NON_EMPTY_GROUP, NONE } from '../../../../src/protocol/errors.ts'
 import { batchOf, produce } from '../../../node/test-node.ts'
 import { groupsLoaded, joinRequest, pause } from '../group-client.ts'
-import { ACCEPT, RELEASE, sharing } from './sharing.ts'
+import { ACCEPT, GROUP, RELEASE, sharing } from './sharing.ts'
 
 test('members share the records of one partition, and a crash repeats only records without an acknowledgement', () =>
   sharing(['1', '2', '3', '4'], async ({ scene, client, topicId, member }) => {
@@ -176,4 +178,15 @@ test('a group gets its offset also when the topic of the share states takes over
     const answer = await client.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })
     expect(answer).toMatchObject({ errorCode: NONE, responses: [{ partitions: [{ errorCode: NONE }] }] })
     expect(scene.env.clock.now() - began).toBeGreaterThan(500)
+  }))
+
+test('a member loses a deleted topic at once, although the next assignment is put off', () =>
+  sharing([], async ({ client, member }) => {
+    const configs = [{ name: 'share.assignment.interval.ms', configOperation: 0, value: '10000' }]
+    await client.ask(IncrementalAlterConfigs, 1, { resources: [{ resourceType: GROUP, resourceName: 'g', configs }], validateOnly: false })
+    const a = await member('a')
+    await a.beat(0)
+    await client.ask(DeleteTopics, 5, { topicNames: ['orders'], timeoutMs: 1000 })
+    expect(await a.beat(2)).toMatchObject({ memberEpoch: 2, assignment: { topicPartitions: [] } })
+    expect(await a.beat(2)).toMatchObject({ memberEpoch: 2, assignment: null })
   }))
