@@ -80,7 +80,7 @@ export class Departures {
     for (const brokerId of this.#gone.keys()) if (!serves(brokerId, image)) void this.#o.rolesTaken().then(() => this.#forget(brokerId))
   }
 
-  /** A broker that has handed its leaderships over in order to stop leaves the list at once. */
+  /** A broker that stops in order leaves the list at once. */
   #brokerChanged({ brokerId, broker, previous }: Extract<ImageChange, { type: 'brokerChanged' }>): void {
     if (broker?.fenced !== false) this.#ended.delete(brokerId)
     if (broker?.fenced !== true) this.#listedUntil.delete(brokerId)

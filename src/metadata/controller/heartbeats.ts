@@ -107,5 +107,7 @@ export function decideHeartbeat(
   if (movesLeaders || (broker.shuttingDown && records.length > 0)) return answer(records, false)
   const isShutdownKnown =
     facts.shutdownOffset === undefined ? !broker.shuttingDown : facts.shutdownOffset <= Math.min(metadataOffset, facts.othersOffset)
-  return isShutdownKnown ? answer(fence(true), true, true) : answer([], false)
+  // This record tells the other brokers that the broker has not died, so they drop it from Metadata at once.
+  const announced = records.filter(({ type }) => type === 'brokerShuttingDown')
+  return isShutdownKnown ? answer([...announced, ...fence(true)], true, true) : answer([], false)
 }

@@ -170,3 +170,12 @@ describe('when the leader is killed', () => {
     })
   })
 })
+
+test('a broker that leads nothing and stops in order leaves Metadata at once', () =>
+  withCluster(async cluster => {
+    const client = await RawClient.connect(cluster.clientEnv, CLIENT_PORT, hostOf(1))
+    await cluster.stop(3)
+    await cluster.until('it is fenced', () => cluster.nodes.every(({ image }) => image.brokers.get(3)!.fenced))
+    const { brokers } = await client.ask(Metadata, 12, { topics: [] })
+    expect(brokers.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2])
+  }))
