@@ -2,7 +2,7 @@
 // - read_committed: only offsets below the last stable offset are found, and latest is that offset. KIP-98
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
 //   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 answer timestamp -1
-// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log
+// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log. Other ids count as a consumer's
 // - a search by time that waits too long for remote records: REQUEST_TIMED_OUT. KIP-1075
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
@@ -30,7 +30,7 @@ import { knowsLatest } from '../../replication/leader/leader.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
-import { CloseConnection, handler } from '../handler.ts'
+import { handler } from '../handler.ts'
 import { LeadershipProof, mayBeReplaced } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 import type { Slices } from '../slices.ts'
@@ -76,7 +76,6 @@ const NOT_FOUND: Found = { offset: -1, timestamp: -1, leaderEpoch: -1 }
 
 export const listOffsets = handler(ListOffsets, {
   async answer(broker, request, context) {
-    if (request.replicaId >= 0) return new CloseConnection('a replica lists offsets on a client listener')
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
     const { timeoutMs, replicaId, acceptsOldEnd } = request

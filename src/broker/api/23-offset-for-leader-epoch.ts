@@ -7,7 +7,7 @@ import { OffsetForLeaderEpoch } from '../../protocol/api/23-offset-for-leader-ep
 import { NONE, NOT_LEADER_OR_FOLLOWER, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
-import { CloseConnection, handler } from '../handler.ts'
+import { handler } from '../handler.ts'
 import { LeadershipProof } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 
@@ -20,9 +20,8 @@ interface EpochEnd {
 }
 
 export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
-  async answer(broker, { replicaId, topics }, context) {
+  async answer(broker, { topics }, context) {
     const { slices } = context
-    if (replicaId >= 0) return new CloseConnection('a replica asks for epochs on a client listener')
     await broker.departures.newLeaders(() =>
       topics.some(({ topic, partitions }) =>
         partitions.some(({ partition }) => isLedElsewhere(broker, broker.image.topics.get(topic), partition)),

@@ -181,3 +181,18 @@ describe('InitProducerId', () => {
     })
   })
 })
+
+test('a client that names a replica id gets the offsets that a consumer gets', () =>
+  withNode(async ({ connect }) => {
+    const client = await filled(connect)
+    const listed = await client.ask(ListOffsets, 11, {
+      replicaId: 0,
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: -1 }] }],
+    })
+    expect(listed.topics[0]!.partitions).toMatchObject([{ errorCode: errors.NONE, offset: 6 }])
+    const ends = await client.ask(OffsetForLeaderEpoch, 4, {
+      replicaId: 0,
+      topics: [{ topic: 't', partitions: [{ partition: 0, leaderEpoch: 0 }] }],
+    })
+    expect(ends.topics[0]!.partitions).toMatchObject([{ errorCode: errors.NONE, endOffset: 6 }])
+  }))
