@@ -5,19 +5,21 @@
 import { newMemberId } from '../../coordinators/group/classic/classic-group.ts'
 import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
-import { GROUP_AUTHORIZATION_FAILED, INVALID_GROUP_ID } from '../../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
+import { GROUP_AUTHORIZATION_FAILED, INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT } from '../../protocol/errors.ts'
+import type { ResponseOf } from '../../protocol/schema.ts'
 import { uuidFromBytes, uuidToBytes } from '../../util/uuid.ts'
 import { handler } from '../handler.ts'
 
 type Answer = ResponseOf<typeof JoinGroup>
 
 export const joinGroup = handler(JoinGroup, {
-  answer({ env, groups }, body, context) {
+  answer({ env, groups, config }, body, context) {
     const { version, clientId, connection } = context
-    const { groupId } = body
-    if (!context.may('READ', 'GROUP', groupId)) return { ...refused(body, version, GROUP_AUTHORIZATION_FAILED), memberId: '' }
-    if (groupId === '') return refused(body, version, INVALID_GROUP_ID)
+    const { groupId, sessionTimeoutMs } = body
+    if (!context.may('READ', 'GROUP', groupId)) return refused(version, GROUP_AUTHORIZATION_FAILED)
+    if (groupId === '') return refused(version, INVALID_GROUP_ID, body.memberId)
+    if (sessionTimeoutMs < config['group.min.session.timeout.ms'] || sessionTimeoutMs > config['group.max.session.timeout.ms'])
+      return refused(version, INVALID_SESSION_TIMEOUT, body.memberId)
     const memberId = newMemberId(clientId, body.groupInstanceId, freshUuid(env.random.bytes(16)))
     return groups.ask<Answer>(groupId, {
       decide: (shard, request, at) =>
@@ -33,11 +35,11 @@ export const joinGroup = handler(JoinGroup, {
           },
           at,
         ),
-      refused: errorCode => refused(body, version, errorCode),
+      refused: errorCode => refused(version, errorCode),
       parked: request => connection.onClose(() => groups.gone(groupId, request)),
     })
   },
-  failed: (body, { errorCode }, { version }) => refused(body, version, errorCode),
+  failed: (_body, { errorCode }, { version }) => refused(version, errorCode),
 })
 
 /** In the notation of Java's `UUID.toString`. */
@@ -47,6 +49,6 @@ function freshUuid(bytes: Uint8Array): string {
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-function refused(body: RequestOf<typeof JoinGroup>, version: number, errorCode: number): Answer {
-  return { errorCode, protocolName: version >= 7 ? null : '', leader: '', memberId: body.memberId, members: [] }
+function refused(version: number, errorCode: number, memberId = ''): Answer {
+  return { errorCode, protocolName: version >= 7 ? null : '', leader: '', memberId, members: [] }
 }

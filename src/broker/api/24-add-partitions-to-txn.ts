@@ -1,5 +1,6 @@
 // AddPartitionsToTxn: the partitions to which a producer is going to write in its transaction. KIP-98, KIP-890.
-// - versions 0-3: from clients, one transaction. If one partition is refused, none is added: the others get OPERATION_NOT_ATTEMPTED
+// - if one partition of a transaction is refused, none is added: the others get OPERATION_NOT_ATTEMPTED
+// - versions 0-3: from clients, one transaction
 // - versions 4-5: from brokers, for producers that leave this to the leaders of the partitions. They may also ask whether a partition was
 //   added
 // - while the last transaction of the producer ends, the request waits for up to half a second, then it gets CONCURRENT_TRANSACTIONS
@@ -14,13 +15,14 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
-import { requireOnCluster } from '../authorization.ts'
+import { requireOnCluster, sortOut } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { fencedError } from '../transactions/fenced-error.ts'
 
 type Request = RequestOf<typeof AddPartitionsToTxn>
 type Response = ResponseOf<typeof AddPartitionsToTxn>
+type Topics = Request['v3AndBelowTopics']
 type CodeOf = (topic: string, partition: number) => number
 
 const FIRST_VERSION_OF_BROKERS = 4
@@ -31,7 +33,7 @@ export const addPartitionsToTxn = handler(AddPartitionsToTxn, {
     if (transactions === undefined) return answerAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     if (context.version < FIRST_VERSION_OF_BROKERS) return addForClient(broker, request, context)
     requireOnCluster(context, 'CLUSTER_ACTION')
-    return transactions.addBatches(request)
+    return addForBroker(broker, request)
   },
   failed: (request, { errorCode }, context) =>
     context.version < FIRST_VERSION_OF_BROKERS ? answerAll(request, context, () => errorCode) : { errorCode, resultsByTransaction: [] },
@@ -41,13 +43,9 @@ async function addForClient(broker: Broker, request: Request, context: RequestCo
   const { v3AndBelowTransactionalId: transactionalId, v3AndBelowTopics } = request
   if (!context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId))
     return answerAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+  const refusals = refusalsOf(broker, v3AndBelowTopics, topic => !isInternalTopic(topic) && context.may('WRITE', 'TOPIC', topic))
+  if (refusals !== undefined) return answerAll(request, context, refusals)
   if (transactionalId === '') return answerAll(request, context, () => INVALID_REQUEST)
-  const refusalOf: CodeOf = (topic, partition) => {
-    if (isInternalTopic(topic) || !context.may('WRITE', 'TOPIC', topic)) return TOPIC_AUTHORIZATION_FAILED
-    return broker.image.topics.get(topic)?.partitions[partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : NONE
-  }
-  const isRefused = v3AndBelowTopics.some(({ name, partitions }) => partitions.some(partition => refusalOf(name, partition) !== NONE))
-  if (isRefused) return answerAll(request, context, (topic, partition) => refusalOf(topic, partition) || OPERATION_NOT_ATTEMPTED)
   const { errorCode } = await broker.transactions!.ask(transactionalId, {
     type: 'add',
     producerId: request.v3AndBelowProducerId,
@@ -58,15 +56,36 @@ async function addForClient(broker: Broker, request: Request, context: RequestCo
   return answerAll(request, context, () => fencedError(errorCode, context.version >= 2))
 }
 
+async function addForBroker(broker: Broker, request: Request): Promise<Response> {
+  const { allowed, refused } = sortOut(request.transactions, ({ transactionalId, topics }) => {
+    const refusals = refusalsOf(broker, topics, () => true)
+    return refusals && { transactionalId, topicResults: resultsOf(topics, refusals) }
+  })
+  const { resultsByTransaction = [] } = await broker.transactions!.addBatches({ ...request, transactions: allowed })
+  return { errorCode: NONE, resultsByTransaction: [...refused, ...resultsByTransaction] }
+}
+
+/** The error of each partition. Undefined: none is refused. */
+function refusalsOf({ image }: Broker, topics: Topics, mayWrite: (topic: string) => boolean): CodeOf | undefined {
+  const codeOf: CodeOf = (topic, partition) => {
+    if (!mayWrite(topic)) return TOPIC_AUTHORIZATION_FAILED
+    return image.topics.get(topic)?.partitions[partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : OPERATION_NOT_ATTEMPTED
+  }
+  const isRefused = topics.some(({ name, partitions }) => partitions.some(index => codeOf(name, index) !== OPERATION_NOT_ATTEMPTED))
+  return isRefused ? codeOf : undefined
+}
+
+function resultsOf(topics: Topics, codeOf: CodeOf) {
+  return topics.map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map(partitionIndex => ({ partitionIndex, partitionErrorCode: codeOf(name, partitionIndex) })),
+  }))
+}
+
 function answerAll({ transactions, v3AndBelowTopics }: Request, { version }: RequestContext, codeOf: CodeOf): Response {
-  const resultsOf = (topics: Request['v3AndBelowTopics']) =>
-    topics.map(({ name, partitions }) => ({
-      name,
-      resultsByPartition: partitions.map(partitionIndex => ({ partitionIndex, partitionErrorCode: codeOf(name, partitionIndex) })),
-    }))
-  if (version < FIRST_VERSION_OF_BROKERS) return { resultsByTopicV3AndBelow: resultsOf(v3AndBelowTopics) }
+  if (version < FIRST_VERSION_OF_BROKERS) return { resultsByTopicV3AndBelow: resultsOf(v3AndBelowTopics, codeOf) }
   return {
     errorCode: NONE,
-    resultsByTransaction: transactions.map(({ transactionalId, topics }) => ({ transactionalId, topicResults: resultsOf(topics) })),
+    resultsByTransaction: transactions.map(({ transactionalId, topics }) => ({ transactionalId, topicResults: resultsOf(topics, codeOf) })),
   }
 }

@@ -35,20 +35,24 @@ const FIRST_VERSION_WITH_IDS = 6
 
 export const txnOffsetCommit = handler(TxnOffsetCommit, {
   async answer(broker, request, context) {
+    if (broker.transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', request.transactionalId))
+      return refused(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
+    if (!context.may('READ', 'GROUP', request.groupId)) return refused(request, GROUP_AUTHORIZATION_FAILED, context)
+    // Topics may change during this wait, so they are checked afterwards. Their errors still go first, as in Kafka.
     const errorCode = await whyNot(broker, request, context)
-    if (errorCode !== NONE) return refused(request, errorCode, context)
-    return context.version < FIRST_VERSION_WITH_IDS ? commitByNames(broker, request, context) : commitByIds(broker, request, context)
+    return (context.version < FIRST_VERSION_WITH_IDS ? commitByNames : commitByIds)(broker, request, context, errorCode)
   },
   failed: (request, { errorCode }, context) => refused(request, errorCode, context),
 })
 
-async function commitByIds(broker: Broker, request: Request, context: RequestContext): Promise<CommitAnswer> {
+async function commitByIds(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
   const { named, unknown } = nameTopics(broker.image, request.topics)
-  const { topics } = await commitByNames(broker, { ...request, topics: named }, context)
+  const { topics } = await commitByNames(broker, { ...request, topics: named }, context, errorCode)
   return { topics: [...topics, ...refusedIds(unknown)] }
 }
 
-async function commitByNames(broker: Broker, request: Request, context: RequestContext): Promise<CommitAnswer> {
+/** @param errorCode  for the partitions that have no error of their own; NONE: they are committed */
+async function commitByNames(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
   const mayCommit = ({ name }: Request['topics'][number]) => context.may('READ', 'TOPIC', name)
   const { known, unknown } = splitByExistence(broker.image, request.topics.filter(mayCommit))
   const refusals = [
@@ -56,14 +60,13 @@ async function commitByNames(broker: Broker, request: Request, context: RequestC
     ...refusedCommit({ topics: unknown }, UNKNOWN_TOPIC_OR_PARTITION).topics,
   ]
   if (known.length === 0) return { topics: refusals }
-  const answer = await commit(broker, { ...request, topics: known }, context)
+  const rest = { ...request, topics: known }
+  const answer = errorCode === NONE ? await commit(broker, rest, context) : refused(rest, errorCode, context)
   return { topics: joinTopics(refusals, answer.topics) }
 }
 
 async function whyNot(broker: Broker, { transactionalId, groupId, producerId, producerEpoch }: Request, context: RequestContext) {
   const { transactions, groups } = broker
-  if (transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId)) return TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-  if (!context.may('READ', 'GROUP', groupId)) return GROUP_AUTHORIZATION_FAILED
   if (groupId === '') return INVALID_GROUP_ID
   const partition = groups.partitionOf(groupId)
   const producer = { producerId, producerEpoch }
@@ -73,7 +76,7 @@ async function whyNot(broker: Broker, { transactionalId, groupId, producerId, pr
   if (transactionalId === '') return INVALID_REQUEST
   const topics = [{ name: OFFSETS_TOPIC, partitions: [partition] }]
   const verifyOnly = context.version < FIRST_VERSION_THAT_ADDS
-  const errors = await transactions.addPartitions({ transactionalId, ...producer, verifyOnly, topics })
+  const errors = await transactions!.addPartitions({ transactionalId, ...producer, verifyOnly, topics })
   const errorCode = errors.get(`${OFFSETS_TOPIC}:${partition}`) ?? NONE
   // NOT_COORDINATOR would send the client away from the coordinator of its group.
   if (errorCode === NOT_COORDINATOR || errorCode === UNKNOWN_TOPIC_OR_PARTITION) return COORDINATOR_NOT_AVAILABLE

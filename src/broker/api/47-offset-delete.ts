@@ -26,7 +26,6 @@ export const offsetDelete = handler(OffsetDelete, {
       ...forbidden.map(topic => refusedTopic(topic, TOPIC_AUTHORIZATION_FAILED)),
       ...unknown.map(topic => refusedTopic(topic, UNKNOWN_TOPIC_OR_PARTITION)),
     ]
-    if (known.length === 0) return { errorCode: NONE, topics }
     if (groupId === '') return refused(INVALID_GROUP_ID)
     const answer = await broker.groups.ask<Answer>(groupId, {
       decide: (shard, token) => shard.deleteOffsets({ request: token, body: { ...request, topics: known } }),

@@ -2,7 +2,7 @@
 // topics.
 import type { DescribedShareGroup } from '../../coordinators/group/share-group/share-groups.ts'
 import { ShareGroupDescribe } from '../../protocol/api/77-share-group-describe.ts'
-import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
+import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, INVALID_GROUP_ID, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { describeEach, undescribed, unlessHidden } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
@@ -17,6 +17,7 @@ export const shareGroupDescribe = handler(ShareGroupDescribe, {
 function describe({ groups, shares }: Broker, groupId: string, context: RequestContext): DescribedShareGroup {
   if (shares === undefined) return undescribed(groupId, UNSUPPORTED_VERSION)
   if (!context.may('DESCRIBE', 'GROUP', groupId)) return undescribed(groupId, GROUP_AUTHORIZATION_FAILED)
+  if (groupId === '') return undescribed(groupId, INVALID_GROUP_ID)
   const group = groups.read<DescribedShareGroup>(groupId, {
     read: shard => {
       const trouble = shard.has(groupId) ? 'is not a share group' : 'not found'

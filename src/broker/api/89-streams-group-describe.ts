@@ -3,7 +3,7 @@
 // - v1: also the description of the topology, if a member has sent it (93), and the name of the assignor
 import type { DescribedStreamsGroup } from '../../coordinators/group/streams/describe.ts'
 import { StreamsGroupDescribe } from '../../protocol/api/89-streams-group-describe.ts'
-import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
+import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, INVALID_GROUP_ID, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { describeEach, undescribed, unlessHidden } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
@@ -33,6 +33,7 @@ interface Question {
 function describe({ groups }: Broker, { groupId, isComplete }: Question, context: RequestContext): DescribedStreamsGroup {
   if (!groups.allowsStreamsGroups) return refused(groupId, UNSUPPORTED_VERSION)
   if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(groupId, GROUP_AUTHORIZATION_FAILED)
+  if (groupId === '') return refused(groupId, INVALID_GROUP_ID)
   const group = groups.read<DescribedStreamsGroup>(groupId, {
     read: shard => {
       const trouble = shard.has(groupId) ? 'is not a streams group' : 'not found'

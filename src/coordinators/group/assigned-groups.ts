@@ -132,6 +132,7 @@ export class AssignedGroups {
     const { kind, body } = heartbeat
     const converted = this.claim({ kind, groupId: body.groupId, joins: body.memberEpoch === 0 }, classic)
     if (converted === undefined) return undefined
+    if ('errorCode' in converted) return { records: [], answer: REFUSED_HEARTBEAT[kind](converted) }
     const decision = this.#decide(heartbeat, converted, at)
     if ('errorCode' in decision) return { records: [], answer: REFUSED_HEARTBEAT[kind](decision) }
     if (classic === undefined || classic.isForgettable || decision.records.length === 0) return decision
@@ -141,12 +142,12 @@ export class AssignedGroups {
 
   /**
    * A request needs a group of this kind with this id.
-   * @returns the records that bring the members of the classic group along; undefined if the id belongs to a group that stays
+   * @returns the records that bring the members of the classic group along; a refusal or undefined if the id belongs to a group that stays
    */
   claim(
     { kind, groupId, joins }: { readonly kind: KindName; readonly groupId: string; readonly joins: boolean },
     classic: ClassicGroup | undefined,
-  ): readonly ConsumerRecord[] | undefined {
+  ): readonly ConsumerRecord[] | Refusal | undefined {
     if ((this.kindOf(groupId) ?? kind) !== kind) return undefined
     if (classic === undefined) return []
     const replaces = KINDS.replacesClassicGroup[kind]

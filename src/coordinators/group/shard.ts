@@ -514,7 +514,7 @@ function answered({ request, answer, refused }: Waiting, error: number): ShardEf
 }
 
 function refusedJoin(event: JoinEvent, errorCode: number): ShardEffect {
-  return { type: 'answer', request: event.request, body: refusedClassicJoin(event, errorCode, event.body.memberId) }
+  return { type: 'answer', request: event.request, body: refusedClassicJoin(event, errorCode) }
 }
 
 function logged(event: string, fields: Readonly<Record<string, string | number>>): ShardEffect {

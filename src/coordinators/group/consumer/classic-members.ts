@@ -6,6 +6,7 @@ import type { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import type { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import {
   FENCED_INSTANCE_ID,
+  GROUP_MAX_SIZE_REACHED,
   ILLEGAL_GENERATION,
   INCONSISTENT_GROUP_PROTOCOL,
   MEMBER_ID_REQUIRED,
@@ -18,13 +19,14 @@ import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../../protocol/stored/consumer-protocol.ts'
 import { decodeExtensible, encodeVersioned, prefixOf } from '../../../protocol/stored/versioned.ts'
 import type { Decision } from '../assigned/held-groups.ts'
-import { admit, type Found, holderOf, identify, replace } from '../assigned/members.ts'
+import { admit, type Found, holderOf, identify, membersWith, replace } from '../assigned/members.ts'
 import { isReconciled } from '../assigned/reconcile.ts'
 import { hashOf, topicNamesAfter } from '../assigned/target.ts'
 import { MEMBER_STATE, type Situation, type Topics } from '../assigned/types.ts'
 import { keepBytes } from '../classic/protocols.ts'
 import { CONSUMER } from '../classic/subscription.ts'
 import type { GroupEvent } from '../classic/types.ts'
+import { asClassicGroup, conversionTo } from './conversion.ts'
 import { CONSUMER_RULES, type Expressions, subscribedTopics } from './group.ts'
 import type { ConsumerFacts, ConsumerGroup, ConsumerKind, ConsumerMember, ConsumerSettings } from './types.ts'
 import { updateMember } from './update.ts'
@@ -46,15 +48,17 @@ export function decideClassicJoin(
 ): Decision<ConsumerKind, JoinAnswer> {
   const { body, apiVersion } = event
   const protocols = body.protocols.slice(0, MAX_PROTOCOLS)
-  const refused = (errorCode: number, memberId = body.memberId) => ({ records: [], answer: refusedClassicJoin(event, errorCode, memberId) })
-  const subscribed = body.protocolType === CONSUMER && isSupported(group, protocols) ? readSubscription(protocols[0]!.metadata) : undefined
-  if (subscribed === undefined) return refused(INCONSISTENT_GROUP_PROTOCOL)
+  const refused = (errorCode: number, memberId?: string) => ({ records: [], answer: refusedClassicJoin(event, errorCode, memberId) })
+  const found = findMember(group, event, situation.settings)
+  if (found === GROUP_MAX_SIZE_REACHED) return refused(found)
+  if (body.protocolType !== CONSUMER || !isSupported(group, protocols)) return refused(INCONSISTENT_GROUP_PROTOCOL)
   const isUnknown = body.memberId === ''
   if (isUnknown && body.groupInstanceId === null && apiVersion >= FIRST_VERSION_WITH_IDS)
     return refused(MEMBER_ID_REQUIRED, event.newMemberId)
-  const found = findMember(group, event, situation.settings)
   if (typeof found === 'number') return refused(found)
-  const { before } = found
+  const subscribed = readSubscription(protocols[0]!.metadata)
+  if (subscribed === undefined) return refused(INCONSISTENT_GROUP_PROTOCOL)
+  const { before, replaced } = found
   const facts: ConsumerFacts = {
     instanceId: body.groupInstanceId ?? before.facts.instanceId,
     rackId: subscribed.rackId ?? before.facts.rackId,
@@ -74,13 +78,15 @@ export function decideClassicJoin(
     return topicId === undefined ? [] : [{ topicId, partitions }]
   })
   const { records, current } = updateMember({ group, found, situation }, { facts, owned, resolved: NO_EXPRESSIONS })
+  // The replaced member may have been the last one with the consumer protocol.
+  const classic = replaced && asClassicGroup([...membersWith(group, { ...before, facts, current }, replaced).values()], situation)
   return {
-    records,
+    records: classic === undefined ? records : conversionTo(classic, group),
     answer: {
       errorCode: NONE,
-      generationId: current.memberEpoch,
+      generationId: classic?.generation ?? current.memberEpoch,
       protocolType: CONSUMER,
-      protocolName: protocols[0]!.name,
+      protocolName: classic?.protocol ?? protocols[0]!.name,
       leader: '',
       memberId: before.memberId,
       members: [],
@@ -88,7 +94,7 @@ export function decideClassicJoin(
   }
 }
 
-export function refusedClassicJoin({ apiVersion }: JoinEvent, errorCode: number, memberId: string): JoinAnswer {
+export function refusedClassicJoin({ apiVersion }: JoinEvent, errorCode: number, memberId = ''): JoinAnswer {
   return { errorCode, protocolName: apiVersion >= 7 ? null : '', leader: '', memberId, members: [] }
 }
 

@@ -1,13 +1,7 @@
 // The requests to the groups with the consumer protocol of one partition of __consumer_offsets. A core: no I/O, no clock. Facts: KIP-848;
 // Kafka's GroupMetadataManager.
 import type { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
-import {
-  INCONSISTENT_GROUP_PROTOCOL,
-  INVALID_SESSION_TIMEOUT,
-  MESSAGE_TOO_LARGE,
-  NONE,
-  REBALANCE_IN_PROGRESS,
-} from '../../../protocol/errors.ts'
+import { INCONSISTENT_GROUP_PROTOCOL, MESSAGE_TOO_LARGE, NONE, REBALANCE_IN_PROGRESS } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import type { Instant } from '../../runtime/shard.ts'
 import { answerToLeave, type PartitionsAnswer } from '../assigned/answers.ts'
@@ -103,10 +97,9 @@ export class ConsumerGroups {
     return [{ kind, groupId, type: 'epoch', value: { epoch: epoch + 1, metadataHash } }]
   }
 
-  /** The records that give a classic group with members the consumer protocol. Undefined: it stays as it is. */
-  convert(group: ClassicGroup): readonly ConsumerRecord[] | undefined {
-    const { mayUpgrade, maxSize } = this.#world.settingsOf(group.groupId)
-    return mayUpgrade && group.memberCount <= maxSize ? toConsumerGroup(group, this.#world.topics()) : undefined
+  /** The records that give a classic group with members the consumer protocol. A refusal: it stays as it is. */
+  convert(group: ClassicGroup): readonly ConsumerRecord[] | Refusal {
+    return toConsumerGroup(group, this.#world.topics(), this.#world.settingsOf(group.groupId))
   }
 
   // ----------------------------------------------------------------------------------------------------------------- the classic protocol
@@ -118,7 +111,7 @@ export class ConsumerGroups {
     const { topics, areTopicsNew } = situation
     switch (event.type) {
       case 'join': {
-        const refused = (errorCode: number) => refusedClassicJoin(event, errorCode, event.body.memberId)
+        const refused = (errorCode: number) => refusedClassicJoin(event, errorCode)
         const errorCode = this.#judgeClassicJoin(event, settings)
         if (errorCode !== NONE) return { records: [], answer: refused(errorCode), refused }
         const decision = decideClassicJoin(group, event, situation)
@@ -141,9 +134,7 @@ export class ConsumerGroups {
     }
   }
 
-  #judgeClassicJoin({ body: { groupId, sessionTimeoutMs, protocols } }: JoinEvent, settings: GroupSettings): number {
-    const isInRange = sessionTimeoutMs >= settings.minSessionTimeoutMs && sessionTimeoutMs <= settings.maxSessionTimeoutMs
-    if (!isInRange) return INVALID_SESSION_TIMEOUT
+  #judgeClassicJoin({ body: { groupId, protocols } }: JoinEvent, settings: GroupSettings): number {
     if (protocols.reduce((sum, { metadata }) => sum + metadata.length, 0) > settings.maxRecordBytes) return MESSAGE_TOO_LARGE
     const { mayUpgrade, mayDowngrade } = this.#world.settingsOf(groupId)
     return mayUpgrade || mayDowngrade ? NONE : INCONSISTENT_GROUP_PROTOCOL

@@ -2,36 +2,51 @@
 // stay and keep their partitions. They have to join again, and go on as classic-members.ts says. When the last member with the consumer
 // protocol has left, the group is a classic one again, and starts a rebalance. Facts: KIP-848 (online migration);
 // ConsumerGroup.fromClassicGroup, ClassicGroup.fromConsumerGroup.
-import { ProtocolError } from '../../../protocol/errors.ts'
+import { GROUP_ID_NOT_FOUND, ProtocolError } from '../../../protocol/errors.ts'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../../protocol/stored/consumer-protocol.ts'
 import { decodeExtensible } from '../../../protocol/stored/versioned.ts'
 import type { Uuid } from '../../../util/uuid.ts'
 import { deletionOf } from '../assigned/group.ts'
 import type { Records } from '../assigned/held-groups.ts'
 import { hashOf } from '../assigned/target.ts'
-import { MEMBER_STATE, NO_PARTITIONS, type Situation, type Topics } from '../assigned/types.ts'
+import { MEMBER_STATE, NO_PARTITIONS, type Refusal, type Situation, type Topics } from '../assigned/types.ts'
 import type { ClassicGroup } from '../classic/classic-group.ts'
 import { CONSUMER } from '../classic/subscription.ts'
 import type { GroupMetadataValue } from '../classic/types.ts'
 import { CONSUMER_RULES } from './group.ts'
-import type { ConsumerGroup, ConsumerKind, ConsumerRecord } from './types.ts'
+import type { ConsumerGroup, ConsumerKind, ConsumerMember, ConsumerRecord, ConsumerSettings } from './types.ts'
 
 type ClassicMember = ClassicGroup['members'][number]
 
+/** The members share data that only their own assignor understands. */
+const CUSTOM_ASSIGNOR =
+  'an unsupported custom assignor is in use. ' +
+  'Please refer to the documentation or switch to a default assignor before re-attempting the upgrade'
+
 /**
  * The records of the new group. A member whose first JoinGroup still waits is not in it, and has to ask again.
- * @returns undefined if the group cannot be converted: its members are no consumers, or share data that only their own assignor understands
+ * @returns a refusal, with Kafka's message, if the group cannot be converted
  */
-export function toConsumerGroup(group: ClassicGroup, topics: Topics): ConsumerRecord[] | undefined {
-  if (group.protocolType !== CONSUMER) return undefined
+export function toConsumerGroup(
+  group: ClassicGroup,
+  topics: Topics,
+  { mayUpgrade, maxSize }: ConsumerSettings,
+): ConsumerRecord[] | Refusal {
   const { groupId, protocolName } = group
+  const refused = (reason: string) => ({
+    errorCode: GROUP_ID_NOT_FOUND,
+    errorMessage: `Cannot upgrade classic group ${groupId} to consumer group because ${reason}.`,
+  })
+  if (!mayUpgrade) return refused('online upgrade is disabled')
+  if (group.protocolType !== CONSUMER) return refused('the group does not use the consumer embedded protocol')
+  if (group.memberCount > maxSize) return refused('the group size exceeds the consumer group maximum size')
   const { kind } = CONSUMER_RULES
   const members = group.members.filter(({ isNew }) => !isNew)
   // A group that has not finished its first rebalance has no generation yet.
   const epoch = Math.max(group.generationId, 1)
   try {
     const all = members.map(member => ({ ...readMember(member, protocolName, epoch, topics), memberId: member.memberId }))
-    if (all.some(({ hasUserData }) => hasUserData)) return undefined
+    if (all.some(({ hasUserData }) => hasUserData)) return refused(CUSTOM_ASSIGNOR)
     const names = new Set(all.flatMap(({ facts }) => facts.topicNames))
     return [
       ...all.map(({ memberId, facts: value }) => ({ kind, groupId, type: 'member', memberId, value }) as const),
@@ -41,7 +56,7 @@ export function toConsumerGroup(group: ClassicGroup, topics: Topics): ConsumerRe
       ...all.map(({ memberId, current: value }) => ({ kind, groupId, type: 'memberAssignment', memberId, value }) as const),
     ]
   } catch (error) {
-    if (error instanceof ProtocolError) return undefined
+    if (error instanceof ProtocolError) return refused('the embedded consumer protocol is malformed')
     throw error
   }
 }
@@ -96,16 +111,29 @@ function readMember(member: ClassicMember, protocolName: string | null, epoch: n
 export function toClassicGroup(
   group: ConsumerGroup,
   leaving: readonly string[],
-  { settings, wallTime }: Situation<ConsumerKind>,
+  situation: Situation<ConsumerKind>,
 ): Records<ConsumerKind> | undefined {
-  if (!settings.mayDowngrade) return undefined
-  const { groupId } = group
   const left = new Set(leaving)
   const members = [...group.members.values()].filter(({ memberId }) => !left.has(memberId))
+  const value = asClassicGroup(members, situation)
+  return value && conversionTo(value, group)
+}
+
+/** The records that replace the group with a classic one. */
+export function conversionTo(value: GroupMetadataValue, group: ConsumerGroup): Records<ConsumerKind> {
+  return [...deletionOf(CONSUMER_RULES, group), { type: 'group', groupId: group.groupId, value, isConverted: true }]
+}
+
+/** The classic group of these members. Undefined: see `toClassicGroup`. */
+export function asClassicGroup(
+  members: readonly ConsumerMember[],
+  { settings, wallTime }: Situation<ConsumerKind>,
+): GroupMetadataValue | undefined {
+  if (!settings.mayDowngrade) return undefined
   const supports = members.map(({ facts }) => new Map(facts.classic?.supportedProtocols.map(each => [each.name, each.metadata])))
   const protocol = [...(supports[0]?.keys() ?? [])].find(name => supports.every(each => each.has(name)))
   if (protocol === undefined) return undefined
-  const value: GroupMetadataValue = {
+  return {
     protocolType: CONSUMER,
     // With their epochs, members may still commit.
     generation: Math.max(...members.map(({ current }) => current.memberEpoch)),
@@ -124,5 +152,4 @@ export function toClassicGroup(
       assignment: Buffer.alloc(0),
     })),
   }
-  return [...deletionOf(CONSUMER_RULES, group), { type: 'group', groupId, value, isConverted: true }]
 }

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import type { HeartbeatRequest } from '../../../../src/coordinators/group/consumer/types.ts'
 import { OffsetFetch } from '../../../../src/protocol/api/09-offset-fetch.ts'
+import { JoinGroup } from '../../../../src/protocol/api/11-join-group.ts'
 import { DescribeGroups } from '../../../../src/protocol/api/15-describe-groups.ts'
 import { ListGroups } from '../../../../src/protocol/api/16-list-groups.ts'
 import { DescribeConfigs } from '../../../../src/protocol/api/32-describe-configs.ts'
@@ -20,7 +21,7 @@ import {
 } from '../../../../src/protocol/errors.ts'
 import type { RequestIn } from '../../../../src/protocol/schema.ts'
 import { createTopic, type RawClient, type Scene, withNode } from '../../../node/test-node.ts'
-import { commit, committed, findCoordinator, groupsLoaded, pause } from '../group-client.ts'
+import { commit, committed, findCoordinator, groupsLoaded, joinRequest, pause } from '../group-client.ts'
 
 type Heartbeat = Partial<RequestIn<typeof ConsumerGroupHeartbeat>>
 
@@ -180,4 +181,13 @@ test('a group has settings of its own, within the bounds of the broker', () =>
     expect((await client.ask(ListConfigResources, 1, { resourceTypes: [32] })).configResources).toEqual([
       { resourceName: 'g', resourceType: 32 },
     ])
+  }))
+
+test('a member that cannot convert a classic group learns the reason', () =>
+  withOrders(async client => {
+    await client.ask(JoinGroup, 3, { ...joinRequest('g'), protocolType: 'connect' })
+    expect(await beat(client, 'a', joining)).toMatchObject({
+      errorCode: GROUP_ID_NOT_FOUND,
+      errorMessage: 'Cannot upgrade classic group g to consumer group because the group does not use the consumer embedded protocol.',
+    })
   }))
