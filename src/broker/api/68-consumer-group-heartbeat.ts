@@ -10,7 +10,6 @@ import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { compilePattern, PatternError } from '../../coordinators/name-pattern.ts'
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import {
-  errorMessage,
   GROUP_AUTHORIZATION_FAILED,
   INVALID_REGULAR_EXPRESSION,
   INVALID_REQUEST,
@@ -46,7 +45,7 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
     const answer = await groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),
       isHeartbeat: true,
-      refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
+      refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: null }),
     })
     return groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id, softwareName: context.session.software?.name })
   },
@@ -54,7 +53,7 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
 })
 
 function whyNot({ groups, config }: Broker, request: HeartbeatRequest, context: RequestContext): Refusal | undefined {
-  const refused = (errorCode: number) => ({ errorCode, errorMessage: errorMessage(errorCode) })
+  const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   if (!groups.allowsConsumerProtocol) return refused(UNSUPPORTED_VERSION)
   if (!context.may('READ', 'GROUP', request.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
   if (request.subscribedTopicNames?.every(name => context.may('DESCRIBE', 'TOPIC', name)) === false)

@@ -9,13 +9,7 @@ import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import type { ShareHeartbeatRequest } from '../../coordinators/group/share-group/heartbeat.ts'
 import { SHARE_TOPIC } from '../../coordinators/share-state/records.ts'
 import { ShareGroupHeartbeat } from '../../protocol/api/76-share-group-heartbeat.ts'
-import {
-  errorMessage,
-  GROUP_AUTHORIZATION_FAILED,
-  INVALID_REQUEST,
-  TOPIC_AUTHORIZATION_FAILED,
-  UNSUPPORTED_VERSION,
-} from '../../protocol/errors.ts'
+import { GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { isMemberId } from '../share-delivery/share-sessions.ts'
@@ -32,7 +26,7 @@ export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
     const answer = await broker.groups.ask<PartitionsAnswer>(body.groupId, {
       decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
       isHeartbeat: true,
-      refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: errorMessage(errorCode) }),
+      refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: null }),
     })
     return broker.groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id })
   },
@@ -40,7 +34,7 @@ export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
 })
 
 function whyNot({ shares }: Broker, request: ShareHeartbeatRequest, context: RequestContext): Refusal | undefined {
-  const refused = (errorCode: number) => ({ errorCode, errorMessage: errorMessage(errorCode) })
+  const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   const invalid = (problem: string) => ({ errorCode: INVALID_REQUEST, errorMessage: problem })
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames: names } = request
   if (shares === undefined) return refused(UNSUPPORTED_VERSION)

@@ -55,7 +55,7 @@ async function ask(
   const { answer, missing } = await groups.ask<StreamsReply>(body.groupId, {
     decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
     isHeartbeat: true,
-    refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: errorMessage(errorCode) }),
+    refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: null }),
   })
   return { answer: groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id }), missing }
 }
@@ -80,7 +80,7 @@ function withProblem(answer: StreamsAnswer, problem: string): StreamsAnswer {
 }
 
 function whyNot({ groups }: Broker, request: StreamsRequest, context: RequestContext): Refusal | undefined {
-  const refused = (errorCode: number) => ({ errorCode, errorMessage: errorMessage(errorCode) })
+  const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   if (!groups.allowsStreamsGroups) return refused(UNSUPPORTED_VERSION)
   if (!context.may('READ', 'GROUP', request.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
   const names = new Set(request.topology?.subtopologies.flatMap(topicsOf))

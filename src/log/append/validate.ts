@@ -330,7 +330,9 @@ function note(errors: RecordError[], batchIndex: number, batchIndexErrorMessage:
 
 function rejectedRecords(errors: readonly RecordError[], badTimestamps: boolean): Rejected {
   const first = errors[0]!
-  const errorMessage = `${errors.length} records were refused, the first is record ${first.batchIndex}: ${first.batchIndexErrorMessage}`
+  const errorMessage = badTimestamps
+    ? 'One or more records have been rejected due to invalid timestamp'
+    : `${errors.length} records were refused, the first is record ${first.batchIndex}: ${first.batchIndexErrorMessage}`
   return { ok: false, errorCode: badTimestamps ? INVALID_TIMESTAMP : INVALID_RECORD, errorMessage, recordErrors: errors }
 }
 

@@ -62,6 +62,7 @@ import { topicNameError } from './topic-names.ts'
 
 export const TOPIC_RESOURCE = 2
 export const BROKER_RESOURCE = 4
+export const BROKER_LOGGER_RESOURCE = 8
 export const GROUP_RESOURCE = 32
 
 type Response = ResponseOf<typeof IncrementalAlterConfigs>
@@ -69,10 +70,12 @@ type Resource = { readonly resourceType: number; readonly resourceName: string; 
 type Values = ReadonlyMap<string, string>
 type Scope = 'topic' | 'broker' | 'group'
 
-const SET = 0
+export const SET = 0
 const DELETE = 1
 const APPEND = 2
 const SUBTRACT = 3
+
+export const DUPLICATE_KEYS = apiError(INVALID_REQUEST, 'Error due to duplicate config keys')
 
 /** Each resource succeeds or fails independently, with all its changes. */
 export function decideIncrementalAlterConfigs(
@@ -82,8 +85,7 @@ export function decideIncrementalAlterConfigs(
 ): Decision<Response> {
   return decideEach(image, request, context, ({ configs }, before, scope) => {
     const after = new Map(before)
-    const [twice] = duplicatesOf(configs.map(({ name }) => name))
-    if (twice !== undefined) return apiError(INVALID_REQUEST, `Error due to duplicate config keys: [${twice}]`)
+    if (duplicatesOf(configs.map(({ name }) => name)).size > 0) return DUPLICATE_KEYS
     for (const { name, configOperation, value } of configs) {
       const refused = applyOperation(after, { name, operation: configOperation, value, scope })
       if (refused !== undefined) return refused
@@ -99,8 +101,7 @@ export function decideAlterConfigs(
   context: DecisionContext,
 ): Decision<ResponseOf<typeof AlterConfigs>> {
   return decideEach(image, request, context, ({ configs }) => {
-    const [twice] = duplicatesOf(configs.map(({ name }) => name))
-    if (twice !== undefined) return apiError(INVALID_REQUEST, `Error due to duplicate config keys: [${twice}]`)
+    if (duplicatesOf(configs.map(({ name }) => name)).size > 0) return DUPLICATE_KEYS
     const empty = configs.find(({ value }) => value === null)
     if (empty !== undefined) return apiError(INVALID_REQUEST, `Null value not supported for : ${empty.name}`)
     return new Map(configs.map(({ name, value }) => [name, value!]))
@@ -316,10 +317,7 @@ function applyOperation(
   if (operation !== APPEND && operation !== SUBTRACT) return apiError(INVALID_REQUEST, `Unknown operation type ${operation}`)
   const known = o.scope === 'topic' ? isTopicKey(name) : isConfigKey(name)
   if (!known || KEYS[name as ConfigKey].type !== 'list')
-    return apiError(
-      INVALID_CONFIG,
-      `Can't ${operation === APPEND ? 'APPEND to' : 'SUBTRACT from'} key ${name} because its type is not LIST.`,
-    )
+    return apiError(INVALID_CONFIG, `Can't ${operation === APPEND ? 'APPEND' : 'SUBTRACT'} to key ${name} because its type is not LIST.`)
   const list = splitList(values.get(name) ?? (KEYS[name as ConfigKey].default as readonly string[] | null)?.join(',') ?? '')
   const elements = splitList(value)
   const result =

@@ -34,7 +34,7 @@ export function decideCreatePartitions(
     const { name, count } = growing
     const topic = image.topics.get(name)
     if (doubled.has(name)) return { name, ...apiError(INVALID_REQUEST, 'Duplicate topic name.') }
-    if (topic === undefined) return { name, ...apiError(UNKNOWN_TOPIC_OR_PARTITION) }
+    if (topic === undefined) return { name, ...apiError(UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.') }
     const wrong = checkGrowth(topic, count, MAX_NEW_PARTITIONS - added)
     if (wrong !== undefined) return { name, ...wrong }
     const replicas = replicasFor(image, topic, growing, context)
@@ -78,7 +78,7 @@ function replicasFor(
     return typeof replicas === 'string' ? apiError(INVALID_REPLICATION_FACTOR, replicas) : replicas
   }
   if (assignments.length !== partitionCount) {
-    const text = `Attempted to add ${partitionCount} additional partition(s), but ${assignments.length} assignment(s) were specified.`
+    const text = `Attempted to add ${partitionCount} additional partition(s), but only ${assignments.length} assignment(s) were specified.`
     return apiError(INVALID_REPLICA_ASSIGNMENT, text)
   }
   const replicas = assignments.map(({ brokerIds }) => brokerIds)

@@ -31,9 +31,8 @@ function row<const T>(consumer: T, share: T, streams: T): Readonly<Record<KindNa
 // biome-ignore format: a table
 export const KINDS = {
   //                          consumer          share          streams
-  /** Words for messages. */
+  /** The name in messages. */
   title:                  row('Consumer group', 'Share group', 'Streams group'),
-  assigns:                row('partitions',     'partitions',  'tasks'),
   /**
    * The first member ends a classic group with the same id. `inUse`: also one with members, which come along; `empty`: only one without
    * members; `never`: none, not even one that only has offsets.

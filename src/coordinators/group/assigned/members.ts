@@ -10,7 +10,6 @@ import {
   UNRELEASED_INSTANCE_ID,
 } from '../../../protocol/errors.ts'
 import type { Rules } from './group.ts'
-import { KINDS } from './kinds.ts'
 import { hasPartition } from './reconcile.ts'
 import { type Group, type Kind, LEAVES_FOR_A_WHILE, type Member, type OwnedPartitions, type Refusal } from './types.ts'
 
@@ -112,6 +111,6 @@ function whyFenced<K extends Kind>({ kind }: Group<K>, { current }: Member<Kind>
   const than = memberEpoch > present ? 'greater' : 'smaller'
   return {
     errorCode: FENCED_MEMBER_EPOCH,
-    errorMessage: `The ${kind} group member has a ${than} member epoch (${memberEpoch}) than the one known by the group coordinator (${present}). The member must abandon all its ${KINDS.assigns[kind]} and rejoin.`,
+    errorMessage: `The ${kind} group member has a ${than} member epoch (${memberEpoch}) than the one known by the group coordinator (${present}). The member must abandon all its partitions and rejoin.`,
   }
 }

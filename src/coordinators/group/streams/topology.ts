@@ -74,7 +74,7 @@ type CountOf = (topic: string) => number | undefined
 function resolve(subtopologies: readonly Subtopology[], existing: CountOf): ResolvedTopology {
   if (subtopologies.length > MAX_SUBTOPOLOGIES) refuse(`The topology has more than ${MAX_SUBTOPOLOGIES} subtopologies.`)
   const absent = [...new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics))].filter(name => existing(name) === undefined)
-  if (absent.length > 0) fail(STATUS.missingSourceTopics, `Source topics do not exist: ${listed(absent.sort())}`)
+  if (absent.length > 0) fail(STATUS.missingSourceTopics, `Source topics ${listed(absent.sort())} are missing.`)
   const decided = repartitionCounts(subtopologies, existing)
   const countOf = (name: string) => existing(name) ?? decided.get(name)
   const repartitionTopics = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
@@ -154,7 +154,13 @@ function align(group: readonly string[], { fixed, decided, countOf }: Counts): v
   if (leading.length > 0 && [...counts.values()].some(each => each !== count)) unequal(counts)
   for (const name of group) {
     if (!decided.has(name)) continue
-    if (fixed.has(name) && countOf(name) !== count) unequal(new Map([...counts, [name, countOf(name)!]]))
+    if (fixed.has(name) && countOf(name) !== count) {
+      const own = `Number of partitions [${countOf(name)}] of repartition topic [${name}]`
+      fail(
+        STATUS.incorrectlyPartitionedTopics,
+        `${own} doesn't match number of partitions [${count}] of the source topic. It is read together with ${listed(leading)}.`,
+      )
+    }
     decided.set(name, count)
   }
 }
