@@ -1,5 +1,5 @@
 // Rules on ACLs that several handlers share. Facts: kafka.server.AuthHelper, kafka.server.ControllerApis.
-import { BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../metadata/decide/configs.ts'
+import { BROKER_LOGGER_RESOURCE, BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../metadata/decide/configs.ts'
 import { duplicatesOf } from '../metadata/decide/decision.ts'
 import { errorMessage, KafkaError, NONE, SECURITY_DISABLED, TOPIC_AUTHORIZATION_FAILED } from '../protocol/errors.ts'
 import { type AclOperation, OPERATION_CODES, RESOURCE_TYPES, type ResourceType } from '../security/authorizer.ts'
@@ -54,7 +54,6 @@ interface ConfigResource {
   readonly resourceName: string
 }
 
-const BROKER_LOGGER_RESOURCE = 8
 const CLIENT_METRICS_RESOURCE = 16
 
 /** Configs of brokers, their loggers and client metrics belong to the cluster; those of topics and groups have permissions of their own. */

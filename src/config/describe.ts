@@ -13,8 +13,9 @@ export const SOURCE_DYNAMIC_BROKER = 2
 export const SOURCE_DYNAMIC_DEFAULT = 3
 export const SOURCE_STATIC = 4
 export const SOURCE_DEFAULT = 5
+export const SOURCE_LOGGER = 6
 export const SOURCE_GROUP = 8
-export type ConfigSource = 1 | 2 | 3 | 4 | 5 | 8
+export type ConfigSource = 1 | 2 | 3 | 4 | 5 | 6 | 8
 
 /** One entry of the response, with Kafka's field names. */
 export interface DescribedConfig {
@@ -32,7 +33,10 @@ export interface DescribedConfig {
 export function describeTopicConfigs(config: Config, layers: ConfigLayers, keys: readonly string[] | null): DescribedConfig[] {
   const { topic } = layers
   const inherited = inheritedConfigs(config, layers)
-  const names = wanted(TOPIC_KEYS, keys).filter(name => keys !== null || definitionOf(name).listedIfSet !== true || topic?.has(name))
+  const names = TOPIC_KEYS.filter(name => {
+    const { hidden, listedIfSet } = definitionOf(name)
+    return keys === null ? !(hidden || listedIfSet) || topic?.has(name) : keys.includes(name)
+  })
   return names.map(name => {
     const described = inherited.get(name)!
     const own = topic?.get(name)

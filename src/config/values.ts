@@ -31,7 +31,7 @@ export interface KeyDefinition<V extends ConfigValue = ConfigValue, S extends Sc
   readonly dynamic: Dynamic
   /** True if the key is listed only because clients and tools request it. It cannot be changed: only its one value is accepted. */
   readonly fixed: boolean
-  /** True if the key can be set but is not listed. For tests. */
+  /** True if the key is not listed, except for a topic that sets it. For tests. */
   readonly hidden: boolean
   /** True for a topic key that Kafka lacks. Tools copy all listed settings of a topic, and Kafka would refuse this one. */
   readonly listedIfSet?: boolean

@@ -354,6 +354,11 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export interface Logger {
   /** `event` is in the past tense ("became leader"). `fields` are values, never sentences. */
   log(level: LogLevel, event: string, fields?: Readonly<Record<string, unknown>>): void
+  /**
+   * The lowest level that `log` writes. A broker changes it for `kafka-configs --entity-type broker-loggers`, and refuses that request if
+   * its logger has no threshold. `log` is called for all levels.
+   */
+  readonly threshold?: { level: LogLevel } | undefined
 }
 
 // ------------------------------------------------------------------------------------------------------------------------------- errors

@@ -138,3 +138,8 @@ test('a secret is never shown', () => {
   expect(entry).toMatchObject({ value: null, isSensitive: true, configType: 9, synonyms: [{ value: null, source: SOURCE_STATIC }] })
   expect(JSON.stringify(describeBrokerConfigs(config, {}, null))).not.toContain('everybody')
 })
+
+test('a hidden key is described for a topic that sets it', () => {
+  const described = describeTopicConfigs(parseConfig({}), { topic: new Map([['internal.segment.bytes', '2000']]) }, null)
+  expect(described.find(({ name }) => name === 'internal.segment.bytes')?.value).toBe('2000')
+})

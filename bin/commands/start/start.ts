@@ -273,9 +273,11 @@ export function endLogger({ logLevel, json }: Pick<StartOptions, 'logLevel' | 'j
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
 export function loggerTo(write: (line: string) => void, least: LogLevel, json: boolean): Logger {
+  const threshold = { level: least }
   return {
+    threshold,
     log(level, event, fields = {}) {
-      if (LEVELS.indexOf(level) < LEVELS.indexOf(least)) return
+      if (LEVELS.indexOf(level) < LEVELS.indexOf(threshold.level)) return
       const time = new Date().toISOString()
       const plain = Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, value instanceof Error ? value.message : value]))
       if (json) write(`${JSON.stringify({ time, level, event, ...plain })}\n`)

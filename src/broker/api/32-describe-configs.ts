@@ -1,5 +1,5 @@
 // DescribeConfigs: configuration keys with their values, and where each value comes from. KIP-133, KIP-226, KIP-569.
-// - resource types: topic (2), broker (4) and group (32), which need not exist. Loggers (8) and client metrics (16) have no configs here
+// - resource types: topic (2), broker (4), its logger (8) and group (32), which need not exist. Client metrics (16) have no configs here
 // - configurationKeys: null or empty means all keys
 // - a broker is described only by that broker; the name '' means the defaults of all brokers
 // We differ from Kafka: a resource that is named twice is refused the second time. Otherwise a few bytes of a request would cost 15 KB of
@@ -12,7 +12,7 @@ import {
   describeGroupConfigs,
   describeTopicConfigs,
 } from '../../config/config.ts'
-import { BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../../metadata/decide/configs.ts'
+import { BROKER_LOGGER_RESOURCE, BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../../metadata/decide/configs.ts'
 import { ownLayers } from '../../metadata/decide/decision.ts'
 import { topicNameError } from '../../metadata/decide/topic-names.ts'
 import { brokerResource, groupResource, topicResource } from '../../metadata/image/image.ts'
@@ -22,6 +22,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { refusalOfConfigs } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler } from '../handler.ts'
+import { describeRootLogger, whyOtherBroker } from '../maintenance/log-level.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
 type Resource = Request['resources'][number]
@@ -55,13 +56,15 @@ function describe(broker: Broker, request: Request, resource: Resource): Result 
       return describeTopic(broker, request, resource)
     case BROKER_RESOURCE:
       return describeBroker(broker, request, resource)
+    case BROKER_LOGGER_RESOURCE:
+      return describeLogger(broker, request, resource)
     case GROUP_RESOURCE:
       return describeGroup(broker, request, resource)
     default:
       return refused(
         resource,
         INVALID_REQUEST,
-        `Resources of type ${resource.resourceType} have no configs here; ask for a topic (2), a broker (4) or a group (32).`,
+        `Resources of type ${resource.resourceType} have no configs here; ask for a topic (2), a broker (4), its logger (8) or a group (32).`,
       )
   }
 }
@@ -78,11 +81,17 @@ function describeTopic(broker: Broker, request: Request, resource: Resource): Re
 function describeBroker(broker: Broker, request: Request, resource: Resource): Result {
   const name = resource.resourceName
   if (name === '') return result(request, resource, describeClusterConfigs(brokerLayers(broker), wantedKeys(resource)))
-  if (!/^\d+$/.test(name)) return refused(resource, INVALID_REQUEST, `Broker id must be a number, but it is: ${name}`)
-  if (Number(name) !== broker.nodeId)
-    return refused(resource, INVALID_REQUEST, `Unexpected broker id, expected ${broker.nodeId} but received ${name}`)
+  const wrong = whyOtherBroker(broker, name)
+  if (wrong !== undefined) return refused(resource, INVALID_REQUEST, wrong)
   const layers = ownLayers(broker.image, { nodeId: broker.nodeId, config: broker.startConfig })
   return result(request, resource, describeBrokerConfigs(broker.startConfig, layers, wantedKeys(resource)))
+}
+
+function describeLogger(broker: Broker, request: Request, resource: Resource): Result {
+  const wrong = whyOtherBroker(broker, resource.resourceName)
+  if (wrong !== undefined) return refused(resource, INVALID_REQUEST, wrong)
+  const root = describeRootLogger(broker)
+  return result(request, resource, wantedKeys(resource)?.includes(root.name) === false ? [] : [root])
 }
 
 function describeGroup(broker: Broker, request: Request, resource: Resource): Result {

@@ -1,13 +1,12 @@
 // ListConfigResources: the resources that DescribeConfigs can describe. KIP-714, KIP-1142;
 // kafka.server.KafkaApis.handleListConfigResources.
-import { BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../../metadata/decide/configs.ts'
+import { BROKER_LOGGER_RESOURCE, BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../../metadata/decide/configs.ts'
 import { groupOfResource } from '../../metadata/image/image.ts'
 import { ListConfigResources } from '../../protocol/api/74-list-config-resources.ts'
 import { NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
-const BROKER_LOGGER = 8
 const CLIENT_METRICS = 16
 
 export const listConfigResources = handler(ListConfigResources, {
@@ -20,7 +19,7 @@ export const listConfigResources = handler(ListConfigResources, {
     if (version > 0) {
       names.set(TOPIC_RESOURCE, [...broker.image.topics.keys()])
       names.set(BROKER_RESOURCE, brokers)
-      names.set(BROKER_LOGGER, brokers)
+      names.set(BROKER_LOGGER_RESOURCE, brokers)
       names.set(
         GROUP_RESOURCE,
         [...broker.image.configs.keys()].flatMap(resource => groupOfResource(resource) ?? []),

@@ -20,11 +20,13 @@ export interface LoggerOptions {
 
 export function realLogger(options: LoggerOptions = {}): Logger {
   const { level = 'info', format = 'text', write = writeToStderr, wallTime = wallTimeMs } = options
-  const least = level === 'silent' ? Number.POSITIVE_INFINITY : RANK[level]
+  if (level === 'silent') return silentLogger
+  const threshold = { level }
   const line = format === 'json' ? jsonLine : textLine
   return {
+    threshold,
     log(level, event, fields) {
-      if (RANK[level] >= least) write(line(wallTime(), level, event, fields))
+      if (RANK[level] >= RANK[threshold.level]) write(line(wallTime(), level, event, fields))
     },
   }
 }

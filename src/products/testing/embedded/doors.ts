@@ -36,6 +36,7 @@ export function doorsOf(process: NodeProcess, base: Env, place: NodePlace): Proc
 /** Drops the log lines of a process that has ended. */
 function processLogger(base: Logger, process: NodeProcess): Logger {
   return {
+    threshold: base.threshold,
     log(level, event, fields) {
       if (!process.isOver) base.log(level, event, fields)
     },

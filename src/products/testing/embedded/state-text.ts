@@ -59,6 +59,7 @@ export class LastLines {
     const lines: Line[] = []
     this.#lines.set(id, lines)
     return {
+      threshold: this.#logger.threshold,
       log: (level, event, fields) => {
         if (level !== 'debug') lines.push({ timeMs: this.#clock.wallTime(), level, event, fields })
         if (lines.length > KEPT_LINES) lines.shift()
