@@ -15,6 +15,7 @@ import { whyNoUsers } from '../security/sasl/users.ts'
 import { parseServiceAddress, whyNoHostName } from '../util/address.ts'
 import { isUuid } from '../util/uuid.ts'
 import { whyNoAuthorizer, whyNoPrincipals } from './authorizer.ts'
+import { whyNoFeatureLevels } from './feature-levels.ts'
 import { TIMINGS } from './timing.ts'
 import { type ConfigValue, type Dynamic, type KeyDefinition, LONG_MAX, parseOverrides, type Scope, type ValueType } from './values.ts'
 import { whyNoAddresses, whyNoVoters } from './voters.ts'
@@ -169,6 +170,7 @@ export const KEYS = {
   'gossip.enable': bool('broker', true, 'Nodes in separate processes send each other hints: their addresses, the leader, their load. Without them, a node may notice a change later.'),
   'gossip.port': int('broker', 0, 'The port for gossip between nodes; 0: any free port, which the other nodes are given.', { min: 0, max: 65_535 }),
   'timing': word('broker', TIMINGS, 'quick', 'For tests. kafka: a dead broker is replaced, and a group gets its first assignment, as late as with Kafka\'s defaults. It changes the defaults of the time limits, and a closed connection no longer counts as a death. All nodes need the same value.'),
+  'initial.feature.levels': list('broker', [], 'Older feature levels for a new cluster, as NAME=LEVEL, so that it can stand in for an older Kafka in a test. Features that are not named follow metadata.version. All voters need the same value. It has no effect on a cluster that exists.', { check: whyNoFeatureLevels }),
   'broker.heartbeat.interval.ms': int('broker', 400, 'How often a broker tells the controller that it is alive, at least twice in broker.session.timeout.ms.', { min: 1 }),
   'broker.session.timeout.ms': int('broker', 1500, 'A broker that is silent for this long loses its leaderships; on a busy machine, after up to four times as long. If its connection is closed and a new one is refused, this happens at once.', { min: 2 }),
   'broker.demotion.enable': bool('broker', true, 'A broker whose disk or network keeps partitions waiting far longer than those of the others gives up its leaderships, and leaves the in-sync sets that have enough other members. Off by default in embedded clusters and with --control.', everywhere),
@@ -290,6 +292,7 @@ export const KEYS = {
   'group.consumer.min.assignment.interval.ms': int('broker', 0, 'The shortest consumer.assignment.interval.ms that can be set for a single group.', { min: 0 }),
   'group.consumer.max.assignment.interval.ms': int('broker', 15_000, 'The longest consumer.assignment.interval.ms that can be set for a single group.', { min: 0 }),
   'group.consumer.max.size': int('broker', 2_147_483_647, 'The most members of a group with the consumer protocol.', { min: 1 }),
+  'group.coordinator.rebalance.protocols': list('broker', ['classic', 'consumer', 'streams'], 'The protocols of groups that this broker serves: classic, which cannot be left out, consumer and streams. share is accepted, but share groups depend only on the feature share.version.', { oneOf: ['consumer', 'classic', 'share', 'streams'], check: (names: readonly string[]) => (names.includes('classic') ? undefined : "Disabling the 'classic' protocol is not supported") }),
   'group.consumer.migration.policy': text('broker', 'bidirectional', 'Whether a group that has members may change its protocol: upgrade (from classic to consumer), downgrade, bidirectional or disabled. An empty group always may.', { check: (value: string) => ['bidirectional', 'upgrade', 'downgrade', 'disabled'].includes(value.toLowerCase()) ? undefined : 'String must be one of (case insensitive): BIDIRECTIONAL, UPGRADE, DOWNGRADE, DISABLED' }),
   'group.consumer.assignors': list('broker', ['uniform', 'range'], 'The assignors of groups with the consumer protocol: uniform and range. The first one is used if the members want none. Others are ignored.'),
 

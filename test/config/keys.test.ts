@@ -51,6 +51,7 @@ const NOT_KAFKAS = new Set([
   'internal.segment.bytes',
   'internal.snapshot.entries',
   'timing',
+  'initial.feature.levels',
   'log.dir.free.bytes.min',
   'log.set.aside.max.bytes',
   'archive.address',

@@ -89,14 +89,18 @@ export class GroupCoordinator {
     this.runtime.decideAll(shard => shard.topicsDeleted(isDeleted))
   }
 
-  /** Whether all nodes of the cluster know groups with the consumer protocol. */
+  /** Whether all nodes of the cluster know groups with the consumer protocol, and this broker serves them. */
   get allowsConsumerProtocol(): boolean {
-    return (this.#image().features.get(GROUP_VERSION) ?? 0) > 0
+    return (this.#image().features.get(GROUP_VERSION) ?? 0) > 0 && this.#serves('consumer')
   }
 
-  /** Whether all nodes of the cluster know streams groups. */
+  /** Whether all nodes of the cluster know streams groups, and this broker serves them. */
   get allowsStreamsGroups(): boolean {
-    return (this.#image().features.get(STREAMS_VERSION) ?? 0) > 0
+    return (this.#image().features.get(STREAMS_VERSION) ?? 0) > 0 && this.#serves('streams')
+  }
+
+  #serves(kind: KindName): boolean {
+    return this.#config()['group.coordinator.rebalance.protocols'].includes(kind)
   }
 
   /** The topics of the cluster, as groups need them whose partitions the coordinator assigns. */

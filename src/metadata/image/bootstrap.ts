@@ -2,6 +2,7 @@
 // The cluster notes which defaults it chose itself. Those follow the number of brokers (../decide/growth.ts), and a node's own setting
 // goes before them. Older releases store that note without reading it, and the clusters that they formed have none.
 import { type Config, type ConfigKey, isAlone } from '../../config/config.ts'
+import { initialLevel } from '../../config/feature-levels.ts'
 import { brokerResource, type ConfigChange, type MetadataImage } from './image.ts'
 import type { MetadataRecord, SupportedFeature } from './records.ts'
 
@@ -21,9 +22,15 @@ export interface FirstVoters {
   readonly features: readonly SupportedFeature[]
 }
 
-/** Returns the records for the highest feature levels that the first node supports, and for the default replication settings. */
+/** Returns the records for the feature levels, by default the highest that the first node supports, and for the replication settings. */
 export function bootstrapRecords(config: Config, { areBrokers, features }: FirstVoters): readonly MetadataRecord[] {
-  const levels = features.map(({ name, maxVersion }): MetadataRecord => ({ type: 'featureFinalized', name, level: maxVersion }))
+  const levels = features.map(
+    ({ name, maxVersion }): MetadataRecord => ({
+      type: 'featureFinalized',
+      name,
+      level: initialLevel(config['initial.feature.levels'], name) ?? maxVersion,
+    }),
+  )
   if (isAlone(config) && areBrokers.length === 1) return levels
   const isCombined = !areBrokers.includes(false)
   const brokerCount = isCombined ? areBrokers.length : areBrokers.filter(isBroker => isBroker === true).length

@@ -16,7 +16,7 @@ export const ALLOWED: readonly Allowed[] = [
     step: /./,
     path: /(^|\.)(errorMessage|batchIndexErrorMessage)$/,
     when: (kafka, ottla) => (kafka === 'null' || kafka === '""') && ottla === '"<text>"',
-    reason: 'Every error has a message here; Kafka leaves many without one.',
+    reason: 'Most errors have a message here; Kafka leaves many without one.',
   },
   {
     step: new RegExp(
@@ -193,6 +193,11 @@ export const ALLOWED: readonly Allowed[] = [
     step: /^describe configs: a broker v/,
     path: /^keys\.timing$/,
     reason: 'timing exists only in Ottla: it gives a test the time limits of Kafka.',
+  },
+  {
+    step: /^describe configs: a broker v/,
+    path: /^keys\.initial\.feature\.levels$/,
+    reason: 'initial.feature.levels exists only in Ottla. Kafka takes these levels from kafka-storage format.',
   },
   {
     step: /^describe configs: a broker v/,

@@ -1,0 +1,64 @@
+// The settings with which a cluster offers less than it can.
+import { expect, test } from 'vitest'
+import { parseConfig } from '../../src/config/config.ts'
+import { OTTLA_VERSION, THIS_RELEASE } from '../../src/metadata/image/release.ts'
+import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
+import { UpdateFeatures } from '../../src/protocol/api/57-update-features.ts'
+import { ConsumerGroupHeartbeat } from '../../src/protocol/api/68-consumer-group-heartbeat.ts'
+import { UNSUPPORTED_VERSION } from '../../src/protocol/errors.ts'
+import { type RawClient, withNode } from '../node/test-node.ts'
+
+const LEVELS = 'initial.feature.levels'
+const PROTOCOLS = 'group.coordinator.rebalance.protocols'
+const HEARTBEATS: Readonly<Record<number, string>> = { 68: 'consumer', 76: 'share', 88: 'streams' }
+const FEATURES = THIS_RELEASE.features.filter(({ name }) => name !== OTTLA_VERSION)
+
+/** The levels of metadata, transaction, group, share and streams, and the kinds of groups whose requests are advertised. */
+async function offered(client: RawClient): Promise<string> {
+  const { finalizedFeatures, apiKeys } = await client.ask(ApiVersions, 4, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
+  const levels = FEATURES.map(({ name }) => finalizedFeatures.find(each => each.name === name)?.maxVersionLevel ?? 0)
+  return [...levels, ...apiKeys.flatMap(({ apiKey }) => HEARTBEATS[apiKey] ?? [])].join(' ')
+}
+
+test.each([
+  [LEVELS, 'metadata.version=21', '21 1 0 0 0'],
+  [LEVELS, 'metadata.version=25', '25 2 1 0 0 consumer'],
+  [LEVELS, 'metadata.version=27,share.version=1', '27 2 1 1 0 consumer share'],
+  [LEVELS, 'metadata.version=29', '29 2 1 1 1 consumer share streams'],
+  [LEVELS, 'transaction.version=1', '33 1 1 2 1 consumer share streams'],
+  [LEVELS, FEATURES.map(({ name, maxVersion }) => `${name}=${maxVersion}`).join(), '33 2 1 2 1 consumer share streams'],
+  [PROTOCOLS, 'classic,consumer', '33 2 1 2 1 consumer share'],
+  [PROTOCOLS, 'classic,streams', '33 2 1 2 1 share streams'],
+])('%s=%s offers %s', (key, value, expected) =>
+  withNode(async ({ connect }) => expect(await offered(await connect())).toBe(expected), { [key]: value }),
+)
+
+test.each([
+  [LEVELS, 'metadata.version=3.9', 'Expected NAME=LEVEL'],
+  [LEVELS, 'ottla.version=1', 'one of these names'],
+  [LEVELS, 'transaction.version=0', 'from 1 to 2'],
+  [LEVELS, 'group.version=2', 'from 0 to 1'],
+  [PROTOCOLS, 'consumer', "Disabling the 'classic' protocol"],
+])('%s=%s is refused', (key, value, message) => {
+  expect(() => parseConfig({ [key]: value })).toThrow(message)
+})
+
+test('a heartbeat with a protocol that is switched off gets UNSUPPORTED_VERSION, and the client adds its own text', () =>
+  withNode(
+    async ({ connect }) => {
+      const answer = await (await connect()).ask(ConsumerGroupHeartbeat, 1, { groupId: 'g', memberId: 'a', memberEpoch: 0 })
+      expect(answer).toMatchObject({ errorCode: UNSUPPORTED_VERSION, errorMessage: null })
+    },
+    { [PROTOCOLS]: 'classic' },
+  ))
+
+test('an initial level can be raised, and a restart changes no level', () =>
+  withNode(
+    async ({ connect, restart }) => {
+      const featureUpdates = [{ feature: 'group.version', maxVersionLevel: 1, upgradeType: 1 }]
+      await (await connect()).ask(UpdateFeatures, 1, { timeoutMs: 1000, featureUpdates })
+      await restart('cleanly')
+      expect(await offered(await connect())).toBe('21 1 1 0 0 consumer')
+    },
+    { [LEVELS]: 'metadata.version=21' },
+  ))
