@@ -135,6 +135,6 @@ export function unlessHidden<G extends DescribedGroup>(group: G, topicNames: rea
   return undescribed(group.groupId, TOPIC_AUTHORIZATION_FAILED, message)
 }
 
-export function undescribed(groupId: string, errorCode: number, message = errorMessage(errorCode)) {
+export function undescribed(groupId: string, errorCode: number, message: string | null = null) {
   return { errorCode, errorMessage: message, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
 }
