@@ -38,7 +38,8 @@ export async function readContents(bootstrapServers: string): Promise<Contents> 
   const { clusterId, brokers } = await admin.describeCluster()
   const configsOf = async (type: 'topic' | 'broker', name: string, wanted: string) => {
     const [described] = await admin.describeConfigs([{ type, name }])
-    const set = described!.entries.filter(({ source }) => source === wanted)
+    // The recordings of releases up to 0.4.0 lack this key, because those did not describe it.
+    const set = described!.entries.filter(entry => entry.source === wanted && entry.name !== 'internal.segment.bytes')
     return Object.fromEntries(set.map(entry => [entry.name, entry.value]))
   }
   const described = (await admin.describeTopics(null)).filter(({ isInternal }) => !isInternal)
