@@ -33,6 +33,7 @@ export function decideElectLeaders(
     topicPartitions ?? [...image.topics.values()].map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }))
   const replicaElectionResults = asked.map(({ topic, partitions }) => {
     const answers = partitions.map(partitionId => {
+      if (!image.topics.has(topic)) return { partitionId, ...apiError(UNKNOWN_TOPIC_OR_PARTITION, `No such topic as ${topic}`) }
       const before = partitionOf(image, topic, partitionId)
       if (before === undefined)
         return { partitionId, ...apiError(UNKNOWN_TOPIC_OR_PARTITION, `No such partition as ${topic}-${partitionId}`) }
