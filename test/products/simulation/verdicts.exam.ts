@@ -8,7 +8,8 @@ import os from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ConsumerRunConfig, Kafka, type Producer } from 'kafkajs'
-import { chai, describe, expect, test, vi } from 'vitest'
+import { build } from 'rolldown'
+import { beforeAll, chai, describe, expect, test, vi } from 'vitest'
 import { Kafka as OttlaKafka } from '../../../src/index/client.ts'
 import type { Fault, Program, Simulation, SimulationBody, SimulationOptions } from '../../../src/index/simulation.ts'
 import { messageOf } from '../../../src/products/simulation/messages.ts'
@@ -47,6 +48,19 @@ function billing({ kafka }: Simulation, { handle, fromBeginning = true, autoComm
     await consumer.run({ autoCommit, eachMessage: async ({ message }) => void (await handle?.(String(message.value), { producer, name })) })
   }
 }
+
+let bundledKafkajs: string
+beforeAll(async () => {
+  bundledKafkajs = (await build({ input: KAFKAJS, platform: 'node', write: false, output: { format: 'cjs', minify: true } })).output[0].code
+})
+
+/** A consumer in the group `billing`, in one minified file with kafkajs. @param options  those of `consumer.run`, as code */
+const inBundle = (options: string) =>
+  project({
+    'billing.cjs': `${bundledKafkajs}
+      const consumer = new module.exports.Kafka({ brokers: ['node-1:9092'] }).consumer(${JSON.stringify(GROUP)})
+      consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ ${options} }))`,
+  })
 
 const writes =
   (topic: string, times = 1): Billing['handle'] =>
@@ -142,12 +156,21 @@ describe('a lag of kafkajs after a fault', () => {
         const eachMessage = () => new Promise(resolve => setTimeout(resolve, ${workMs}))
         consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))`,
     })
+  const bundled = (workMs: number, autoCommit = true) =>
+    lagAfter(
+      BROKER_DIES,
+      inBundle(`autoCommit: ${autoCommit}, eachMessage: () => new Promise(done => setTimeout(done, ${workMs}))`),
+      workMs,
+    )
 
   test.each<[string, () => SimulationBody, RegExp]>([
     ['does not count if the last commit found no broker', () => lagAfter(BROKER_DIES, {}), PASSES],
     ['does not count then for a program in a file either', () => lagAfter(BROKER_DIES, inFile()), PASSES],
     ['does not count if the heartbeat before the last commit found no broker', () => lagAfter(BROKER_DIES, {}, SLOW_MS), PASSES],
     ['does not count after such a heartbeat of a program in a file', () => lagAfter(BROKER_DIES, inFile(SLOW_MS), SLOW_MS), PASSES],
+    ['does not count after a failed commit of a bundle', () => bundled(200), PASSES],
+    ['does not count after a failed heartbeat of a bundle', () => bundled(SLOW_MS), PASSES],
+    ['counts if a bundle never commits', () => bundled(SLOW_MS, false), /it has 1.*not seen to commit/],
     [
       'counts after such a heartbeat if the program never commits',
       () => lagAfter(BROKER_DIES, { autoCommit: false }, SLOW_MS),
@@ -278,6 +301,20 @@ describe('a failed assertion', () => {
     ['is not seen in another error', () => Promise.reject(new Error('try again')), PASSES],
   ])('in a handler of kafkajs %s', async (_, handle, outcome) => {
     expect(await outcomeOf(inHandler(handle), { timeoutMs: 2000 })).toMatch(outcome)
+  })
+
+  test.each([
+    ['eachMessage: () => require("assert").ok(false, "came twice")', 'came twice'],
+    ['eachBatch: async () => require("assert").ok(false, "came twice")', 'came twice'],
+    ['eachMessage() { try { require("assert").ok(false) } catch {} }', 'passes'],
+    ['eachMessage() { throw new Error("try again") }', 'passes'],
+  ])('in a bundle with %s: %s', async (handler, outcome) => {
+    const body: SimulationBody = async ({ run, kafka, sleep }) => {
+      await kafka.send('orders', 'a')
+      run('billing', inBundle(handler))
+      await sleep(5000)
+    }
+    expect(await outcomeOf(body)).toBe(outcome)
   })
 
   test("fails the test although Ottla's client tries the handler again", async () => {

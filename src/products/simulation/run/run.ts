@@ -178,7 +178,7 @@ class Run {
     })
     this.#stage = { world, sandbox, story, fail }
     this.#injector = new Injector(this.#stage, { cluster: this.#cluster, network: this.#network, copies })
-    this.#unsent = new UnsentCommits({ story, joins: this.#injector.steps.joins, testFile: scenario.file })
+    this.#unsent = new UnsentCommits({ story, joins: this.#injector.steps.joins })
     const intercept = this.#readers.before(this.#unsent.around(story.log?.around(watch, senderOf) ?? watch))
     this.#services = new Services(this.#stage, this.#network)
     scenario.signal.addEventListener('abort', this.#abort)

@@ -15,7 +15,7 @@ import { topicName } from '../../chaos/aims/requests.ts'
 import type { GroupPosition, PartitionRef } from '../../testing/fixtures/cluster-view.ts'
 import type { KafkaView } from '../../testing/fixtures/kafka-view.ts'
 import { subscribedTopics } from '../../testing/requests/group-readers.ts'
-import { type TriedCommit, watchSharedCommits } from '../sandbox/kafkajs-commits.ts'
+import type { TriedCommit } from '../sandbox/kafkajs-consumers.ts'
 import { AFTER_FAULT_MS } from './rest.ts'
 import type { Story } from './story.ts'
 
@@ -37,8 +37,6 @@ export interface UnsentParts {
   readonly story: Story
   /** By host and group. */
   readonly joins: ReadonlyMap<string, ReadonlyMap<string, Join>>
-  /** Absolute path of the test file. */
-  readonly testFile: string
 }
 
 export class UnsentCommits {
@@ -58,8 +56,7 @@ export class UnsentCommits {
       const [host, body] = [context.connection.clientHost, request as unknown]
       const answer = next(handler, broker, request, context)
       if (context.session.software || !this.#parts.joins.has(host)) return answer
-      if (handler.api.name === 'JoinGroup') watchSharedCommits(this.#parts.testFile)
-      // A copy of kafkajs in a bundle shows only by its requests.
+      // A process that is killed at this request never sees its commit fail.
       if (handler.api === (OffsetCommit as Api) && answer instanceof CloseConnection)
         this.noteFailed(commitOf(broker, body as RequestOf<typeof OffsetCommit>))
       if (handler.api !== (Fetch as Api)) return answer

@@ -20,6 +20,16 @@ export function isAssertion(error: unknown): boolean {
   return typeof error === 'object' && error !== null && (Reflect.get(error, 'name') === 'AssertionError' || 'matcherResult' in error)
 }
 
+/** True for an assertion that has failed in one of the user's own files. A bundle is such a file. */
+export function isOwnAssertion(error: unknown): boolean {
+  return (
+    isAssertion(error) &&
+    runningFiles(error as Error)
+      .slice(0, 1)
+      .some(isOwn)
+  )
+}
+
 /** @returns a function that ends the watch */
 export function watchAssertions({ testFile, isInProgram, onSwallowed }: AssertionWatch): () => void {
   const watched = new WeakSet<object>()

@@ -12,7 +12,7 @@ import { setImmediate } from '../../../env/real/time.ts'
 import type { SimEnv } from '../../../env/virtual/host.ts'
 import { watchAssertions } from './assertions.ts'
 import { type Launch, newIdentity } from './identity.ts'
-import type { TriedCommit } from './kafkajs-commits.ts'
+import { type TriedCommit, watchKafkajsConsumers } from './kafkajs-consumers.ts'
 import { type Router, SandboxNetwork } from './network/network.ts'
 import { currentProgram, type ProcessEnd, SandboxedProcess } from './process.ts'
 import { takeOver } from './resources.ts'
@@ -66,7 +66,7 @@ export class Sandbox {
     this.timeZone = new TimeZone(events.onWarning)
     const isInProgram = () => currentProgram()?.isAlive === true
     const endWatch = watchAssertions({ testFile: events.testFile, isInProgram, onSwallowed: events.onAssertion })
-    this.#undo = [...standInDuringRun(), endWatch, () => this.timeZone.use(undefined), () => hook.disable()]
+    this.#undo = [...standInDuringRun(), endWatch, watchKafkajsConsumers(), () => this.timeZone.use(undefined), () => hook.disable()]
     SIMULATION.current = () => this.#storage.getStore()
   }
 

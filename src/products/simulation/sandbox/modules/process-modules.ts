@@ -6,7 +6,6 @@ import NodeModule, { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { packageOf } from '../call-site.ts'
-import { watchCommits } from '../kafkajs-commits.ts'
 import { printTransport } from '../output.ts'
 import { currentProcess, type SandboxedProcess } from '../process.ts'
 import { withAwaitedFunctions } from '../real-work.ts'
@@ -157,7 +156,6 @@ export class ProcessModules {
     }
     module.loaded = true
     printTransport(file, module.exports)
-    watchCommits(file, module.exports)
     return module
   }
 
