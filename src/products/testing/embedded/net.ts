@@ -14,6 +14,7 @@ import {
   type Socket,
   type TlsKeys,
 } from '../../../env/env.ts'
+import type { ReservedPorts } from '../../../env/real/reserved-ports.ts'
 import type { Links, Place } from '../faults/links.ts'
 import type { NodeProcess } from './node-process.ts'
 import { NodeSocket } from './socket.ts'
@@ -30,6 +31,8 @@ export interface NodePlace {
    * True: the node connects to no others than these. A cluster from a snapshot knows the addresses of the original, and must not reach it.
    */
   readonly isClosed?: boolean
+  /** Keeps the node's ports while it is down. Undefined if they are not real. */
+  readonly reservedPorts?: ReservedPorts | undefined
 }
 
 export class NodeNet implements Net {
@@ -48,7 +51,7 @@ export class NodeNet implements Net {
     process.listen({
       changed: () => {},
       over: () => {
-        for (const listener of this.#listeners) this.#track(listener.close())
+        for (const listener of this.#listeners) this.#close(listener)
       },
     })
   }
@@ -59,7 +62,8 @@ export class NodeNet implements Net {
   }
 
   async listen(options: ListenOptions): Promise<NetListener> {
-    const { id, internalPorts } = this.#place
+    const { id, internalPorts, reservedPorts } = this.#place
+    reservedPorts?.release(options.port)
     const opening = this.#base.listen({
       ...options,
       onConnection: accepted => {
@@ -72,7 +76,7 @@ export class NodeNet implements Net {
     const listener = await this.#process.settles(
       this.#track(
         opening.then(opened => {
-          if (this.#process.isOver) this.#track(opened.close())
+          if (this.#process.isOver) this.#close(opened)
           else this.#listeners.add(opened)
           return opened
         }),
@@ -81,7 +85,7 @@ export class NodeNet implements Net {
     const { host, port } = listener
     const close = () => {
       this.#listeners.delete(listener)
-      return this.#process.settles(this.#track(listener.close()))
+      return this.#process.settles(this.#close(listener))
     }
     return { host, port, close, changeKeys: keys => listener.changeKeys?.(keys) }
   }
@@ -105,6 +109,12 @@ export class NodeNet implements Net {
   async closed(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.all(this.#underWay)
     if (this.#sockets.size > 0) await new Promise<void>(resolve => (this.#closedAll = resolve))
+  }
+
+  #close(listener: NetListener): Promise<void> {
+    const closed = this.#track(listener.close())
+    this.#place.reservedPorts?.reserve(listener)
+    return closed
   }
 
   #wrap(socket: Socket, other: Place | undefined): NodeSocket {

@@ -4,6 +4,7 @@ import type { Broker } from '../../../broker/broker.ts'
 import type { Interceptor } from '../../../broker/handler.ts'
 import { type Env, sleep } from '../../../env/env.ts'
 import { realLogger } from '../../../env/real/logger.ts'
+import { ReservedPorts } from '../../../env/real/reserved-ports.ts'
 import type { KnownAddress } from '../../../node/membership/formation.ts'
 import { Links } from '../faults/links.ts'
 import { MachineFaults } from '../faults/machine.ts'
@@ -35,6 +36,7 @@ interface Parts {
   readonly ca: string | undefined
   readonly configs: GivenConfigs
   readonly around: Around
+  readonly reservedPorts: ReservedPorts | undefined
 }
 
 export class NodeSet {
@@ -50,6 +52,7 @@ export class NodeSet {
   readonly #machineFaults = new Map<number, MachineFaults>()
   readonly #nodes: ReadonlyMap<number, EmbeddedNode>
   readonly #lastLines: LastLines
+  readonly #reservedPorts: ReservedPorts | undefined
   readonly #rules = new Rules()
   /** Node id by internal port. */
   readonly #internalPorts = new Map<number, number>()
@@ -75,7 +78,8 @@ export class NodeSet {
       keepsProcess: around === undefined,
       world,
     })
-    const nodes = new NodeSet({ machines, lastLines, properties, ca, configs, around: around ?? (serve => serve) })
+    const reservedPorts = world === undefined ? new ReservedPorts() : undefined
+    const nodes = new NodeSet({ machines, reservedPorts, lastLines, properties, ca, configs, around: around ?? (serve => serve) })
     try {
       if (count > 1 && machines.areNew) await prepareMachines(machines, properties)
       await Promise.all(nodes.all.map(node => node.start()))
@@ -92,6 +96,7 @@ export class NodeSet {
     this.machines = o.machines
     this.ca = o.ca
     this.#lastLines = o.lastLines
+    this.#reservedPorts = o.reservedPorts
     this.env = [...o.machines.byId.values()][0]!.env
     this.#allBound = new Promise(resolve => (this.#tellAllBound = resolve))
     const nodeCount = o.properties.size
@@ -107,7 +112,7 @@ export class NodeSet {
           directory,
           env,
           machine: memory,
-          place,
+          place: { ...place, reservedPorts: o.reservedPorts },
           properties,
           addresses: nodeCount === 1 ? undefined : own => this.#introduce(own),
           intercept: () => o.around(this.requestFaults.interceptorOf(id)),
@@ -197,6 +202,7 @@ export class NodeSet {
 
   /** Kills the nodes that still run, and frees all resources. */
   async end(): Promise<void> {
+    this.#reservedPorts?.close()
     await Promise.all(this.all.map(node => node.kill({ power: false })))
     this.links.heal()
     await this.machines.close()
