@@ -339,7 +339,7 @@ function handsInputsOn({ facts }: Life): boolean {
   const firstEndMs = facts.of('end')[0]?.atMs ?? Number.POSITIVE_INFINITY
   const earlier = new Set(facts.of('accepted').flatMap(({ id, atMs }) => (atMs < firstEndMs ? [id] : [])))
   const successor = facts.of('start').find(({ process, atMs }) => process === facts.of('end')[0]?.process && atMs >= firstEndMs)
-  const isOfSuccessor = ({ process, atMs }: Write) => process === successor?.process && atMs > successor.atMs
+  const isOfSuccessor = (write: Write) => write.process === successor?.process && (write.processEndMs ?? write.atMs) > successor.atMs
   return facts.of('write').some(write => isOfSuccessor(write) && write.records.some(({ ids }) => ids.some(id => earlier.has(id))))
 }
 

@@ -168,8 +168,14 @@ export interface Gap {
   readonly type: 'gap'
 }
 
+export interface Times {
+  readonly atMs: number
+  /** Only for an event that was still on its way when its process ended: the time of that end. */
+  readonly processEndMs?: number
+}
+
 export type UntimedEvent = NotedEvent | Write | Delivery | Commit | TransactionEnd | Position | Membership | Requests | Gap
-export type LogEvent = UntimedEvent & { readonly atMs: number }
+export type LogEvent = UntimedEvent & Times
 export type EventOf<Type extends LogEvent['type']> = LogEvent & { readonly type: Type }
 
 export function eventsOf<Type extends LogEvent['type']>(events: readonly LogEvent[], ...types: Type[]): EventOf<Type>[] {

@@ -1,6 +1,6 @@
 // Finds the events of a request log that concern one input record. The causes and the sentences of a story both stand on them.
 
-import { type EventOf, eventsOf, type LogEvent, OK, type Place } from './events.ts'
+import { type EventOf, eventsOf, type LogEvent, OK, type Place, type Times } from './events.ts'
 
 /** `aborted`: an aborted input has an output. `stuck` and `gone`: the input still waits, and the program runs or does not come back. */
 export type HarmKind = 'lost' | 'twice' | 'reordered' | 'aborted' | 'stuck' | 'gone'
@@ -41,9 +41,9 @@ export class Facts {
     return found as EventOf<Type>[]
   }
 
-  /** The end of the process in which this happened. */
-  endAfter({ process, atMs }: { readonly process: string; readonly atMs: number }): EventOf<'end'> | undefined {
-    return this.of('end').find(end => end.process === process && end.atMs >= atMs)
+  /** The end of the process that has done this. A request may arrive after that end. */
+  endAfter({ process, atMs, processEndMs }: Times & { readonly process: string }): EventOf<'end'> | undefined {
+    return this.of('end').find(end => end.process === process && end.atMs >= (processEndMs ?? atMs))
   }
 
   isSameProcess(earlier: LogEvent & { readonly process: string }, later: LogEvent & { readonly process: string }): boolean {

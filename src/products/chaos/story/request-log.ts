@@ -9,7 +9,7 @@ import type { Api, ResponseOf } from '../../../protocol/schema.ts'
 import { errorIn } from '../../testing/requests/error-answer.ts'
 import { type Body, topicsOf } from '../../testing/requests/subject.ts'
 import { topicName } from '../aims/requests.ts'
-import type { LogEvent, NotedEvent, Requests, UntimedEvent } from './events.ts'
+import type { LogEvent, NotedEvent, Requests, Times, UntimedEvent } from './events.ts'
 import { type IdsIn, type ProcessMemory, READERS, type Reading } from './readers.ts'
 
 /** A log that passes one of these limits drops the older half of that kind. Each record of a write counts as a request. */
@@ -27,7 +27,8 @@ export interface RequestLogOptions {
 interface LoggedProcess extends ProcessMemory {
   /** By API. */
   readonly requests: Map<string, Requests>
-  hasEnded: boolean
+  /** Undefined while it runs. */
+  endMs?: number
 }
 
 export class RequestLog {
@@ -36,6 +37,8 @@ export class RequestLog {
   readonly #weights = { output: 0, requests: 0 }
   /** The newest process of each copy. */
   readonly #processes = new Map<string, LoggedProcess>()
+  /** A connection belongs to the process that has sent its first request, also when a successor has started. */
+  readonly #senders = new WeakMap<object, LoggedProcess>()
 
   constructor(options: RequestLogOptions) {
     this.#options = options
@@ -47,10 +50,10 @@ export class RequestLog {
 
   /** Only the first end of a process counts. */
   note(event: NotedEvent): void {
-    if (event.type === 'end' && this.#processOf(event.process).hasEnded) return
-    if (event.type === 'end') this.#processOf(event.process).hasEnded = true
-    if (event.type === 'start' && this.#processOf(event.process).hasEnded) this.#processes.delete(event.process)
-    this.#add(shortened(event))
+    if (event.type === 'start' && this.#processOf(event.process).endMs !== undefined) this.#processes.delete(event.process)
+    const process = 'process' in event ? this.#processOf(event.process) : undefined
+    if (event.type !== 'end') this.#add(shortened(event), process)
+    else process!.endMs ??= this.#add(event, process).atMs
   }
 
   /** For the brokers. Only their log tells of requests that never reach a handler. */
@@ -70,19 +73,21 @@ export class RequestLog {
     return (handler, broker, request, context) => {
       const name = senderOf(context)
       if (name === undefined) return inner(handler, broker, request, context)
-      const process = this.#processOf(name)
+      const process = this.#senders.get(context.connection) ?? this.#processOf(name)
+      this.#senders.set(context.connection, process)
       const client = { clientId: context.clientId.slice(0, MAX_TEXT_LENGTH), software: context.session.software?.name }
       const nameOf: Reading['nameOf'] = topic => topicName(broker, topic)
       const requests = this.#count(process, { type: 'requests', process: name, api: handler.api.name, client })
       for (const topic of topicsOf(request as Body, topicId => nameOf({ topicId })))
         if (requests.topics.length < MAX_TOPICS && !requests.topics.includes(topic)) requests.topics.push(topic)
-      const reading = { ...this.#options, process: name, client, memory: process, nameOf, add: this.#add }
+      const add: Reading['add'] = event => this.#add(event, process)
+      const reading = { ...this.#options, process: name, client, memory: process, nameOf, add }
       const ends = READERS[handler.api.name]?.(request as never, reading)
       const served = (answer: Answer<Api> | Error): void => {
         if (isResponse(answer)) ends?.served?.(answer as never)
       }
       const answered = (answer: Answer<Api> | Error): void => {
-        const response = isResponse(answer) && !process.hasEnded ? answer : undefined
+        const response = isResponse(answer) && process.endMs === undefined ? answer : undefined
         const error = answer instanceof KafkaError ? answer.codeName : response && errorIn(handler.api, response)
         requests.lastError = error
         ends?.answered(response as never, error)
@@ -96,19 +101,19 @@ export class RequestLog {
   }
 
   #processOf(name: string): LoggedProcess {
-    const process = this.#processes.get(name) ?? { requests: new Map(), fetches: new Map(), commits: new Map(), hasEnded: false }
+    const process = this.#processes.get(name) ?? { requests: new Map(), fetches: new Map(), commits: new Map() }
     this.#processes.set(name, process)
     return process
   }
 
-  #count({ requests }: LoggedProcess, first: Pick<Requests, 'type' | 'process' | 'api' | 'client'>): Requests {
-    const counted: Requests = requests.get(first.api) ?? this.#add({ ...first, count: 0, lastMs: 0, topics: [] })
-    requests.set(first.api, counted)
+  #count(process: LoggedProcess, first: Pick<Requests, 'type' | 'process' | 'api' | 'client'>): Requests {
+    const counted: Requests = process.requests.get(first.api) ?? this.#add({ ...first, count: 0, lastMs: 0, topics: [] }, process)
+    process.requests.set(first.api, counted)
     return Object.assign(counted, { count: counted.count + 1, lastMs: this.#options.nowMs(), client: first.client })
   }
 
-  readonly #add = <Event extends UntimedEvent>(untimed: Event): Event => {
-    const event = { ...untimed, atMs: this.#options.nowMs() }
+  #add<Event extends UntimedEvent>(untimed: Event, process: LoggedProcess | undefined): Event & Times {
+    const event = { ...untimed, atMs: this.#options.nowMs(), ...(process?.endMs !== undefined && { processEndMs: process.endMs }) }
     const kind = kindOf(event)
     this.#events.push(event)
     this.#weights[kind] += weightOf(event)

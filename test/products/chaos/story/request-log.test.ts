@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { quietEnv } from '../../../../src/index/command-line/program-run.ts'
 import { eventsOf, type LogEvent } from '../../../../src/products/chaos/story/events.ts'
+import { Facts } from '../../../../src/products/chaos/story/life.ts'
 import { withoutRepeats } from '../../../../src/products/chaos/story/output.ts'
 import { RequestLog } from '../../../../src/products/chaos/story/request-log.ts'
 import { seenOf } from '../../../../src/products/chaos/story/seen.ts'
@@ -48,6 +49,24 @@ test('the log tells a write that is refused from one whose answer is lost', asyn
     [true, 'NONE'],
   ])
   expect(new Set(writes.map(({ sequence }) => sequence)).size).toBe(1)
+})
+
+test('a late request belongs to the process that has ended, also when its successor runs', async () => {
+  const { log, cluster, send, of } = await open()
+  log.note({ type: 'end', process: 'app', how: 'killed' })
+  await send('4')
+  log.note({ type: 'start', process: 'app' })
+  await send('5')
+  const successor = new Kafka(quietEnv(), { bootstrapServers: cluster.bootstrapServers })
+  onTestFinished(() => successor.close())
+  await successor.producer().send({ topic: 'orders', value: '6' })
+  const facts = new Facts(log.events)
+  const writes = of('write').slice(-3)
+  expect(writes.map(write => [facts.endAfter(write)?.how, write.answer])).toEqual([
+    ['killed', 'no answer'],
+    ['killed', 'no answer'],
+    [undefined, 'NONE'],
+  ])
 })
 
 test('a member of a classic group joins, gets records, commits and leaves', async () => {
