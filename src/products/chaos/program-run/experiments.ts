@@ -24,7 +24,7 @@ import {
 } from './aiming.ts'
 import { BROKERS, CONTROLLER } from './cluster.ts'
 import { partitionOf, type Sent } from './ledger.ts'
-import { mainPlaceOf } from './main-place.ts'
+import { mainCandidatesOf } from './main-place.ts'
 import type { Profile } from './profile.ts'
 import type { ExperimentName } from './result.ts'
 import type { Stage } from './stage.ts'
@@ -74,7 +74,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'one-partition-waits': {
     title: 'killed while one output partition waits',
     needs: ['writes', 'partitions'],
-    run: killWhilePartitionWaits,
+    run: atMainTopics(killWhilePartitionWaits),
   },
   'kill-before-commit': { title: 'killed between write and commit', needs: ['commits'], run: killBeforeCommit },
   'kill-before-first-commit': { title: 'killed before its first commit', needs: ['reads'], begins: 'at once', run: killBeforeFirstCommit },
@@ -85,7 +85,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
     isFor: ({ hasCheck }) => hasCheck,
     run: killAfterCommit,
   },
-  'lost-answer': { title: 'an answer is lost', needs: ['answers'], run: loseAnswers },
+  'lost-answer': { title: 'an answer is lost', needs: ['answers'], run: atMainTopics(loseAnswers) },
   'leader-dies': {
     title: 'the leader dies before its followers have the record',
     needs: ['writes'],
@@ -93,7 +93,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
     run: killLeaderWithRecord,
   },
   'no-leader': { title: 'no leader for as long as Kafka takes', needs: ['brokers'], hasOneLeader: true, run: leaveWithoutLeader },
-  'write-refused': { title: 'a write is refused for good', needs: ['writes'], run: refuseForGood },
+  'write-refused': { title: 'a write is refused for good', needs: ['writes'], run: atMainTopics(refuseForGood) },
   'member-joins': { title: 'a member joins in the middle of the work', needs: ['group'], begins: 'one copy short', run: addMember },
   pause: { title: 'it stands still beyond its session, and wakes up', needs: ['group'], run: pauseBeyondSession },
   stop: { title: 'it is asked to stop', needs: ['brokers'], run: askToStop },
@@ -110,12 +110,12 @@ const MOMENT_MS = 500
 
 async function killWhileWriting(stage: Stage, profile: Profile): Promise<undefined> {
   await killWhileHeld(stage, profile, holdWrites(stage, profile))
-  if (profile.hasStages) await killWhileLastStageWrites(stage, profile)
+  if (profile.hasStages) for (const topic of mainTopicsOf(stage, profile)) await killWhileLastStageWrites(stage, profile, topic)
 }
 
 /** Partitions acknowledge in any order, and a commit covers all earlier offsets. So the commit for a later input can pass one that waits. */
-async function killWhilePartitionWaits(stage: Stage, profile: Profile): Promise<undefined> {
-  const [topic, sinceMs] = [mainTopicOf(stage, profile), stage.nowMs()]
+async function killWhilePartitionWaits(stage: Stage, profile: Profile, topic: string): Promise<undefined> {
+  const sinceMs = stage.nowMs()
   const held = holdWrites(stage, profile, { topic, isOfOnePartition: true })
   // Other inputs lack their output too, for the moment until Ottla has read it. With stages, a commit of the input means nothing.
   const waiting = () => {
@@ -139,19 +139,33 @@ async function killWhileHeld(stage: Stage, profile: Profile, held: Refused): Pro
 }
 
 /** While all writes wait, a later stage of the program gets no input. A program that does not get this far is left to the verdict. */
-async function killWhileLastStageWrites(stage: Stage, profile: Profile): Promise<void> {
-  const [{ flow, supervisor }, sinceMs] = [stage, stage.nowMs()]
-  if (!(await stage.until('its return', patienceMs(profile), () => flow.hasOutputSince(sinceMs)))) return
-  const held = holdWrites(stage, profile, { topic: mainTopicOf(stage, profile) })
+async function killWhileLastStageWrites(stage: Stage, profile: Profile, topic: string): Promise<void> {
+  if (!(await returnsToWork(stage, profile))) return
+  const held = holdWrites(stage, profile, { topic })
   const first = await stage.until('its next write', patienceMs(profile), () => held.senders[0])
   if (first !== undefined) await stage.until('its next commit', commitWaitMs(profile), () => isGone(first))
-  if (first !== undefined) supervisor.kill(first)
+  if (first !== undefined) stage.supervisor.kill(first)
   held.lift()
 }
 
-/** The topic of its usual results. */
-function mainTopicOf({ settings }: Stage, { writes }: Profile): string {
-  return writes.find(name => name === mainPlaceOf(settings)) ?? writes.find(name => settings.out.includes(name)) ?? writes[0]!
+function returnsToWork(stage: Stage, profile: Profile): Promise<boolean | undefined> {
+  const sinceMs = stage.nowMs()
+  return stage.until('its return', patienceMs(profile), () => stage.flow.hasOutputSince(sinceMs))
+}
+
+/** The topic of its usual results, or the two that may have them. */
+function mainTopicsOf({ settings }: Stage, { writes }: Profile): string[] {
+  const written = mainCandidatesOf(settings).filter(name => writes.includes(name))
+  return written.length > 0 ? written : [writes.find(name => settings.out.includes(name)) ?? writes[0]!]
+}
+
+/** Aims a fault at each of `mainTopicsOf`, the likelier one first. A program that does not return in between is left to the verdict. */
+function atMainTopics(run: (stage: Stage, profile: Profile, topic: string) => Promise<string | undefined>): Experiment['run'] {
+  return async (stage, profile) => {
+    const [first, second] = mainTopicsOf(stage, profile).reverse()
+    const remark = await run(stage, profile, first!)
+    return second !== undefined && (await returnsToWork(stage, profile)) ? ((await run(stage, profile, second)) ?? remark) : remark
+  }
 }
 
 function lastCommitter(stage: Stage, partition?: string): Supervised | undefined {
@@ -266,7 +280,7 @@ async function askToStop(stage: Stage, profile: Profile): Promise<string | undef
 
 // ------------------------------------------------------------------------------------------------------------------------- requests fail
 
-async function loseAnswers(stage: Stage, profile: Profile): Promise<undefined> {
+async function loseAnswers(stage: Stage, profile: Profile, topic: string): Promise<undefined> {
   const strike: Aim['strike'] = ({ step, sender, subject }) => {
     stage.log.note({
       type: 'fault',
@@ -275,7 +289,7 @@ async function loseAnswers(stage: Stage, profile: Profile): Promise<undefined> {
     })
     return true
   }
-  const best = ({ subject }: Caught) => subject === mainTopicOf(stage, profile)
+  const best = ({ subject }: Caught) => subject === topic
   const isStored = () => stage.since(0, 'write').some(({ isDone, answer }) => isDone && answer === undefined)
   if (profile.writesGetAnswers)
     await strikeAt(stage, profile, { what: 'its next write', step: 'after write', only: isStored, best, strike })
@@ -295,9 +309,8 @@ const HALTED_MS = 8000
  * commit. A process that closes its clients and lives on is stuck, because no supervisor restarts it. Only Kafka Streams is restarted
  * then: that is its default answer to such an error, and health checks look for its state ERROR.
  */
-async function refuseForGood(stage: Stage, profile: Profile): Promise<string | undefined> {
+async function refuseForGood(stage: Stage, profile: Profile, topic: string): Promise<string | undefined> {
   const { supervisor, settings, nowMs } = stage
-  const topic = mainTopicOf(stage, profile)
   const text = `the brokers refuse its writes to ${topic} with an error that clients do not retry`
   const sinceMs = nowMs()
   const refused = refuseWrites(stage, profile, { topic, text, errorFor: () => INVALID_RECORD })
@@ -334,7 +347,7 @@ async function killLeaderWithRecord(stage: Stage, profile: Profile): Promise<und
     void stage.cluster.partition([node], [...BROKERS.filter(other => other !== node), CONTROLLER])
     return false
   }
-  const best = ({ subject }: Caught) => subject === mainTopicOf(stage, profile)
+  const best = ({ subject }: Caught) => subject === mainTopicsOf(stage, profile).at(-1)
   const only = ({ node, subject }: Caught) => leadsWrite(stage, node, subject)
   const caught = await strikeAt(stage, profile, { what: 'its next write', step: 'before write', only, best, strike })
   await stage.wait('more writes to the leader', MOMENT_MS)

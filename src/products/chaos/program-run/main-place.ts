@@ -9,15 +9,26 @@ export const CHECKED = ''
 
 /** Only names that leave no doubt: `payment.failed` and `dead-links` may well hold the usual results. */
 const FOR_DEAD_LETTERS = /(^|[._-])((dlt|dlq|dead[._-]?letters?)($|[._-])|dead$)/i
+/** Words of a name that suggest an error path, and do not prove it. */
+const FOR_ERRORS =
+  /^(err(ors?|ored)?|exceptions?|fail(s|ed|ures?)?|invalid|bad|malformed|reject(s|ed)?|retry|retries|poison|quarantined?|parked|parking(lot)?|trash|dead|dlt|dlq)$/i
+
+const mayHoldErrors = (topic: string): boolean =>
+  FOR_DEAD_LETTERS.test(topic) || topic.split(/[\d._-]|(?<=[a-z])(?=[A-Z])/).some(word => FOR_ERRORS.test(word))
 
 /** The first topic whose name does not say that it is for dead letters. */
 export function mainPlaceOf({ out, hasCheck }: Places): string {
   return out.find(topic => !FOR_DEAD_LETTERS.test(topic)) ?? (hasCheck ? CHECKED : out[0]!)
 }
 
+/** The main place. If its name suggests errors, the first topic with a plain name follows: either may hold the usual results. */
+export function mainCandidatesOf(places: Places): string[] {
+  return [...new Set([mainPlaceOf(places), ...places.out.filter(topic => !mayHoldErrors(topic)).slice(0, 1)])]
+}
+
 /** The places that later inputs must reach. The output of `--check` is always one, because the main place may be a topic for bad lines. */
 export function resultPlacesOf(places: Places): string[] {
-  return [...new Set([mainPlaceOf(places), ...(places.hasCheck ? [CHECKED] : [])])]
+  return [...new Set([...mainCandidatesOf(places), ...(places.hasCheck ? [CHECKED] : [])])]
 }
 
 /**
@@ -25,9 +36,15 @@ export function resultPlacesOf(places: Places): string[] {
  * @param counts  the numbers of outputs by place; only places that have some
  */
 export function emptyPlacesOf(places: Places, counts: ReadonlyMap<string, number>): string[] {
-  const isCheckedOnly = places.hasCheck && [...counts.keys()].every(place => place === CHECKED)
-  const needed = new Set([...(isCheckedOnly ? [] : [mainPlaceOf(places)]), ...(places.hasCheck ? [CHECKED] : [])])
-  return [...needed].filter(place => !counts.has(place))
+  const isCheckedOnly = [...counts.keys()].every(place => place === CHECKED)
+  const needed = places.hasCheck ? [...(isCheckedOnly ? [] : [mainPlaceOf(places)]), CHECKED] : mainCandidatesOf(places)
+  return [...new Set(needed)].filter(place => !counts.has(place))
+}
+
+/** Names the empty topics whose names do not suggest errors, as a clause; '' if there are none. They may be meant for the usual results. */
+export function untestedText({ out }: Places, counts: ReadonlyMap<string, number>): string {
+  const empty = out.filter(topic => !counts.has(topic) && !mayHoldErrors(topic))
+  return empty.length === 0 ? '' : `nothing was written to ${empty.join(' or ')}, so outputs there count as dead letters`
 }
 
 export const placeName = (place: string): string => (place === CHECKED ? 'the output of --check' : place)

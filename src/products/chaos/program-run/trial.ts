@@ -5,7 +5,7 @@ import { begin, crashLoopOf } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
 import { decide } from './facts.ts'
 import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './ledger.ts'
-import { CHECKED, countsText, emptyPlacesOf, mainPlaceOf, placeName } from './main-place.ts'
+import { CHECKED, countsText, emptyPlacesOf, mainCandidatesOf, placeName, resultPlacesOf, untestedText } from './main-place.ts'
 import { commitMsOf, habitsOf, type Profile } from './profile.ts'
 import { type Stage, Undecided } from './stage.ts'
 import { type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
@@ -45,13 +45,17 @@ export async function tryWithoutFaults(stage: Stage): Promise<{ readonly decisio
   const { expectations, judged } = decision
   if (settings.ordered && !hasOrder(judged, flow.ledger))
     throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
-  return { decision, profile: { ...habitsOf(log.events), startMs, latencyMs: latencyMs(), expectations, window: flow.window } }
+  const detail = decision.detail || untestedText(settings, countsByTopic(flow.ledger.outputs))
+  return {
+    decision: { ...decision, detail },
+    profile: { ...habitsOf(log.events), startMs, latencyMs: latencyMs(), expectations, window: flow.window },
+  }
 }
 
 /**
  * Waits for a result in each place that must have one.
  * @returns the time at which the input was written that the last of these results belongs to
- * @throws DoesNotWork
+ * @throws DoesNotWork, Undecided
  */
 async function firstResults(stage: Stage, { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number }): Promise<number> {
   const { flow, settings, nowMs } = stage
@@ -59,10 +63,15 @@ async function firstResults(stage: Stage, { startMs, beganMs }: { readonly start
   const empty = () => emptyPlacesOf(settings, counts())
   await stage.until('its first result', FIRST_COMMIT_MS + startMs, () => empty().length === 0 || crashLoopOf(stage))
   const firstMs = (place: string) => flow.ledger.inputs.find(input => hasOutputIn(place, input, flow.ledger))?.sentMs ?? 0
-  if (empty().length === 0) return Math.max(firstMs(mainPlaceOf(settings)), firstMs(CHECKED))
+  if (empty().length === 0) return Math.max(...resultPlacesOf(settings).map(firstMs))
   const places = flow.seen.size === 0 ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : [])] : empty()
   const none = `no id of an input has appeared in ${places.map(placeName).join(' or ')} within ${duration(nowMs() - beganMs)}`
   if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(stage) ?? none)
+  const candidates = mainCandidatesOf(settings)
+  if (!settings.hasCheck && candidates.some(place => counts().has(place))) {
+    const doubt = `the usual results may belong in ${candidates.join(' or in ')}, and there are ${countsText(settings, counts())}`
+    throw new Undecided(`${doubt}. Name the usual topic first in --out, or give it a --sample that reaches both`)
+  }
   const advice = 'If it takes only its error path, give it input that it accepts with --sample. Name the usual topic first in --out'
   throw new DoesNotWork(`${none}: there are ${countsText(settings, counts())}. ${advice}`)
 }

@@ -146,6 +146,33 @@ describe('a write that is refused for good', () => {
   })
 })
 
+describe('a topic for errors that is named first', () => {
+  const sample = [5, 0].map(total => JSON.stringify({ id: 1, total })).join('\n')
+  const isGood = (order: Parameters<typeof invoiceOf>[0]) => orderOf(order).total > 0
+  const outputs = (order: Parameters<typeof invoiceOf>[0]) => [invoiceOf(order, isGood(order) ? 'invoices' : 'errors')]
+  const allTo = (topic: string) => careful({ outputs: order => [invoiceOf(order, topic)] })
+  const skipping = (skipsGood: boolean) =>
+    careful({ outputs, onError: order => isGood(order) === skipsGood || Promise.reject(new Error('a write is refused')) })
+  const relapsing: Program = process => (process.number > 1 ? allTo('errors') : careful({ outputs }))(process)
+
+  test.each<[string, Program, ExperimentName[], RegExp]>([
+    ['is correct', careful({ outputs }), ['one-partition-waits', 'lost-answer', 'write-refused'], /^kept/],
+    ['writes only errors', allTo('errors'), [], /^undecided.* in errors or in invoices, .* 0 outputs in invoices/],
+    ['writes nothing', careful({ outputs: () => [] }), [], /^does-not-work/],
+    ['writes only errors after its restart', relapsing, ['kill-before-commit'], /^broken stuck .*none in invoices/],
+    ['skips an invoice that is refused', skipping(true), ['write-refused'], /^broken lost/],
+    ['skips an error that is refused', skipping(false), ['write-refused'], /^broken lost/],
+  ])('with a program that %s', async (_, program, only, expected) => {
+    const { verdict, experiments } = await runVirtually(program, { ...SPARSE, sample, out: ['errors', 'invoices'], only })
+    expect(`${verdict} ${experiments.at(-1)!.outcome} ${experiments.at(-1)!.detail}`).toMatch(expected)
+  })
+
+  test('if its name does not suggest errors, the result names the topic that stays empty', async () => {
+    const { experiments } = await runVirtually(allTo('other'), { ...SPARSE, out: ['other', 'invoices', 'trash'], only: [] })
+    expect(experiments[0]!.detail).toBe('nothing was written to invoices, so outputs there count as dead letters')
+  })
+})
+
 test('an experiment begins anew if the port of a broker was taken while it was down', async () => {
   let starts = 0
   const counting: Program = process => {
