@@ -16,6 +16,8 @@ import { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.
 import type { Fault } from '../../src/products/simulation/cluster/faults.ts'
 import { hostOf } from '../../src/products/simulation/cluster/node.ts'
 import { newArchiveKeyText } from '../../src/security/archive-key.ts'
+import { replicasOf } from '../budget/judge.ts'
+import { drawControllers } from '../cluster/cluster-plan.ts'
 import { refuseFalseAlarms } from '../operators/advice.ts'
 import { Mounts } from '../operators/mounts.ts'
 import { Operator } from '../operators/operator.ts'
@@ -29,7 +31,8 @@ const DISASTERS = 3
 const MAX_MS = 1_800_000
 const DIRECTORY = '/data'
 const KEY_FILE = '/archive.key'
-const NODE_IDS = [1, 2, 3, 4]
+/** Up to four brokers, and up to three separate controllers. */
+const NODE_IDS = [1, 2, 3, 4, 5, 6, 7]
 const NODE_COUNTS = [1, 2, 3, 3, 3, 4]
 const MAX_FAULT_MS = 5000
 /** A healthy round takes less than this. */
@@ -65,6 +68,7 @@ class SimulatedSite implements Site {
     'restores of a manifest that is not consistent': 0,
     'open transactions ended': 0,
     'logs with records only in the archive': 0,
+    'separate controllers': 0,
     'faults of nodes': 0,
     'faults of stores': 0,
     'requests to delete an object': 0,
@@ -123,7 +127,10 @@ class SimulatedSite implements Site {
     }
     const mounts = new Mounts(this.#store.address, { isOneMachine: this.#random.chance(0.5) })
     const fail = (reason: string): void => this.#fail(new Error(reason))
-    this.#cluster = new SimulatedCluster(this.#world, { nodes: this.#nodeCount, properties, archive: mounts.opener(), fail })
+    // A restore makes every node a broker and a voter.
+    const controllers = this.#clusterCount === 1 && this.#nodeCount > 1 ? drawControllers(this.#world.stream('layout')) : 0
+    this.counts['separate controllers'] += controllers
+    this.#cluster = new SimulatedCluster(this.#world, { nodes: this.#nodeCount, controllers, properties, archive: mounts.opener(), fail })
     await this.#cluster.start()
     while (this.#cluster.whatIsMissing() !== '') await this.#sleep(100)
     if (this.#correctedMs > 0) await this.#operator.audit({ nodes: this.#cluster.nodes })
@@ -173,7 +180,7 @@ class SimulatedSite implements Site {
     this.counts['restore points of deleted data']++
     if (this.#store.faults !== HEALTHY_STORE) this.counts['of them with a misbehaving store']++
     this.counts['requests to delete an object'] += this.#store.requests.delete
-    const logs = this.#cluster.nodes.flatMap(({ node }) => node?.broker.replicas.all() ?? []).map(({ log }) => log)
+    const logs = this.#cluster.nodes.flatMap(replicasOf).map(({ log }) => log)
     this.counts['logs with records only in the archive'] += logs.filter(log => log.localStartOffset > log.logStartOffset).length
     world.crash(`clients-${this.#clusterCount}`, { power: true })
     for (const node of this.#cluster.nodes) node.kill({ power: true, silent: false, downMs: Number.POSITIVE_INFINITY })

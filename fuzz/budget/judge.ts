@@ -137,8 +137,8 @@ export function nameOf({ topic, partition }: { readonly topic: string; readonly 
   return `${topic}-${partition}`
 }
 
-export function replicasOf({ node, closing }: ClusterNode): readonly LocalReplica[] {
-  return node === undefined || closing ? [] : node.broker.replicas.all()
+export function replicasOf({ node, closing, isBroker }: ClusterNode): readonly LocalReplica[] {
+  return node === undefined || closing || !isBroker ? [] : node.broker.replicas.all()
 }
 
 function copyOf({ node, replica: { topic, partition, log } }: { readonly node: ClusterNode; readonly replica: LocalReplica }) {

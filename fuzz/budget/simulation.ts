@@ -1,11 +1,13 @@
 // Simulates three nodes with disk budgets of different size for one seed: a load of several times the budgets, groups that come, go and
 // reset, DeleteRecords, and a topic that nobody reads. Two of three seeds have faults: nodes are killed and cut off, and leaders die in the
-// moment in which they have moved the start of a log. judge.ts has the promises.
+// moment in which they have moved the start of a log. A third of the seeds have separate controllers. judge.ts has the promises.
 import { Kafka } from '../../src/client/kafka.ts'
 import { sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
-import { CLIENT_PORT, ClusterNode, hostOf } from '../../src/products/simulation/cluster/node.ts'
+import { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
+import { CLIENT_PORT, type ClusterNode, hostOf } from '../../src/products/simulation/cluster/node.ts'
+import { drawControllers } from '../cluster/cluster-plan.ts'
 import { BUSY_MAINTENANCE } from '../plan.ts'
 import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
 import { commit, deleteRecords, produce, READER, readAll, type Scene, wander } from './clients.ts'
@@ -28,7 +30,7 @@ export async function simulateBudget(seed: number, o: SeedOptions = {}): Promise
   const simulation = new BudgetSimulation(world, { hasFaults: seed % 3 !== 0 })
   const thrown = await world.run(() => simulation.run(), { maxMs: RUN_MS + HEAL_MS }).catch((error: unknown) => error)
   world.afterEvent = undefined
-  return resultOf(world, { thrown, hosts: IDS.map(hostOf), counts: simulation.counts })
+  return resultOf(world, { thrown, hosts: simulation.nodes.map(({ name }) => name), counts: simulation.counts })
 }
 
 class BudgetSimulation {
@@ -39,6 +41,7 @@ class BudgetSimulation {
     DeleteRecords: 0,
     'starts moved': 0,
     'polls of a full budget': 0,
+    'separate controllers': 0,
     faults: 0,
     'leaders killed while shortening': 0,
   }
@@ -58,15 +61,22 @@ class BudgetSimulation {
     this.#failed = new Promise((_, reject) => (this.#fail = reject))
     const random = (this.#random = world.stream('budgets'))
     const unlimitedId = random.integer(6)
+    const controllers = (this.counts['separate controllers'] = drawControllers(world.stream('layout')))
+    const { nodes, brokerNodes } = new SimulatedCluster(world, {
+      nodes: IDS.length,
+      controllers,
+      properties: { ...BUSY_MAINTENANCE, ...PROPERTIES },
+      fail: reason => this.#fail(new Error(reason)),
+    })
     const budgets = new Map(
-      IDS.map(id => {
-        const bytes = id === unlimitedId ? Number.POSITIVE_INFINITY : random.integerBetween(600_000, 1_500_000)
-        const properties = { ...BUSY_MAINTENANCE, ...PROPERTIES, ...(id === unlimitedId ? {} : { 'disk.budget': String(bytes) }) }
-        const fail = (reason: string) => this.#fail(new Error(reason))
-        return [new ClusterNode({ world, id, name: hostOf(id), voters: IDS, properties, fail }), bytes]
+      brokerNodes.map(node => {
+        if (node.id === unlimitedId) return [node, Number.POSITIVE_INFINITY]
+        const bytes = random.integerBetween(600_000, 1_500_000)
+        node.configure({ 'disk.budget': String(bytes) })
+        return [node, bytes]
       }),
     )
-    this.nodes = [...budgets.keys()]
+    this.nodes = nodes
     this.#judge = new BudgetJudge(world, budgets)
   }
 

@@ -54,10 +54,15 @@ export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
  * @param random  a separate stream, so that the rest of a seed's plan stays the same
  */
 export function withLayout(random: SeededRandom, plan: Plan): Plan {
-  if (!random.chance(1 / 3)) return plan
-  const controllers = random.pick([1, 3, 3, 3])
+  const controllers = drawControllers(random)
+  if (controllers === 0) return plan
   const voters = controllers === 1 && plan.nodes > 1 && random.chance(0.4) ? 2 : 0
   return { ...plan, controllers, voters }
+}
+
+/** The number of separate controllers: 0 in two of three draws. */
+export function drawControllers(random: SeededRandom): number {
+  return random.chance(1 / 3) ? random.pick([1, 3, 3, 3]) : 0
 }
 
 /** With a slow network, later batches are on their way when the producer learns that an earlier one was refused. */

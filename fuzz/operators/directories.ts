@@ -12,7 +12,10 @@ const SPREAD_MS = 1500
 
 /** The other replicas have all records, so none may be lost. */
 export async function bringBackOneDirectory(operator: Operator): Promise<void> {
-  const node = operator.random.pick([operator.nodes[0]!, operator.random.pick(operator.nodes)])
+  const { nodes, brokerNodes } = operator.place.cluster
+  // No other voter has the metadata of a single controller.
+  const replaceable = nodes.length === brokerNodes.length + 1 ? brokerNodes : nodes
+  const node = operator.random.pick([nodes[0]!, operator.random.pick(replaceable)])
   const copy = await copyDirectory(operator, node)
   await operator.linger()
   await operator.until('the cluster becomes whole', () => operator.place.cluster.whatIsMissing())
@@ -79,7 +82,7 @@ async function copyDirectory(operator: Operator, node: ClusterNode): Promise<Fol
 
 /** The nodes stop in one order and start in another. */
 async function replaceWhileAllAreDown(operator: Operator, node: ClusterNode, copy: FolderCopy): Promise<void> {
-  const { nodes, random } = operator
+  const { place, random } = operator
   const pauseMs = random.pick([0, 200, 1500])
   for (const each of shuffled(operator)) {
     await operator.stop([each])
@@ -90,10 +93,11 @@ async function replaceWhileAllAreDown(operator: Operator, node: ClusterNode, cop
     each.start()
     await operator.pause(pauseMs)
   }
-  await operator.untilServing(nodes)
+  await operator.untilServing(place.cluster.nodes)
 }
 
-function shuffled({ nodes, random }: Operator): ClusterNode[] {
+function shuffled({ place, random }: Operator): ClusterNode[] {
+  const { nodes } = place.cluster
   const left = [...nodes]
   return nodes.flatMap(() => left.splice(random.integer(left.length), 1))
 }

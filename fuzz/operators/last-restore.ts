@@ -10,7 +10,7 @@ const HOST = 'restored'
 
 export async function restoreAtLast(operator: Operator): Promise<void> {
   const { world, random, place, store } = operator
-  await operator.stop(operator.nodes, { isCrash: true })
+  await operator.stop(place.cluster.nodes, { isCrash: true })
   // Requests of the dead nodes may still be on their way to the store.
   await operator.pause(100)
   const skipsDamaged = random.chance(0.7)

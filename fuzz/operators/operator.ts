@@ -53,6 +53,7 @@ export class Operator {
   readonly world: SimWorld
   readonly env: Env
   readonly random: SeededRandom
+  /** The brokers. `place.cluster.nodes` has the separate controllers too. */
   readonly nodes: readonly ClusterNode[]
   readonly store: SimStore
   readonly receipts: Receipts
@@ -67,7 +68,7 @@ export class Operator {
     this.name = name
     this.env = env
     this.world = place.cluster.world
-    this.nodes = place.cluster.nodes
+    this.nodes = place.cluster.brokerNodes
     this.random = this.world.stream(`operator ${name}`)
     this.store = this.world.objects.store(place.mounts.realAddress)
     this.receipts = new Receipts(`receipts-${name}`, this.world.stream(`receipts ${name}`))

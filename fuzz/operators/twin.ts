@@ -9,7 +9,8 @@ import { ANOTHER_COPY } from './status.ts'
 const ROLL_CALL = 'roll-call/'
 
 export async function startTwin(operator: Operator): Promise<void> {
-  const { world, nodes, random, place, receipts } = operator
+  const { world, random, place, receipts } = operator
+  const { nodes } = place.cluster
   // An idle original writes no manifest by which the twin could know of it.
   if (random.chance(0.5)) {
     await operator.stopWriting()
@@ -21,20 +22,21 @@ export async function startTwin(operator: Operator): Promise<void> {
   })
   const before = receipts.copy()
   const twins = nodes.map(node => node.twin({ voterHostOf: id => `${site}-${id}`, archive }))
+  const brokers = twins.filter(({ isBroker }) => isBroker)
   const tester = world.env(site)
   const hosts = [site, ...twins.map(({ name }) => name)]
   for (const host of hosts) for (const { name } of nodes) world.network.cut(host, name, 'refusing')
   for (const { name } of twins) await place.giveKey?.(world.env(name))
   if (random.chance(0.5)) await operator.linger()
   await operator.start(twins)
-  await operator.audit({ nodes: twins, env: tester, of: before })
-  await withClient(tester, twins, async kafka => {
+  await operator.audit({ nodes: brokers, env: tester, of: before })
+  await withClient(tester, brokers, async kafka => {
     const producer = kafka.producer()
     for (let i = 0; i < 8; i++) await producer.send({ topic: receipts.topic, partition: 0, value: 'test'.repeat(400) })
     await producer.close()
     await kafka.admin().deleteTopics([receipts.topic])
   })
-  await operator.untilAlarm(twins, ANOTHER_COPY)
+  await operator.untilAlarm(brokers, ANOTHER_COPY)
   // The twin must not forget what it is.
   if (random.chance(0.3)) {
     await operator.stop(twins)

@@ -8,8 +8,9 @@ import { HEALTHY_STORE, type StoreFaults } from '../../src/env/virtual/objects.t
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
 import { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
-import { type ClusterNode, hostOf } from '../../src/products/simulation/cluster/node.ts'
+import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import { nameOf, replicasOf } from '../budget/judge.ts'
+import { drawControllers } from '../cluster/cluster-plan.ts'
 import { refuseFalseAlarms } from '../operators/advice.ts'
 import { Mounts } from '../operators/mounts.ts'
 import { Operator } from '../operators/operator.ts'
@@ -29,7 +30,6 @@ import {
   unlessOfCluster,
 } from './clients.ts'
 
-const HOSTS = [...[1, 2, 3, 4].map(hostOf), 'operator']
 const NODE_COUNTS = [1, 1, 4, 4, 4]
 const INTERVAL_MS = 1000
 const ADDRESS = 's3://bucket/tiered'
@@ -67,7 +67,7 @@ export async function simulateTiered(seed: number, options: SeedOptions = {}): P
   const maxMs = HEAL_MS + (slips.hasSlips ? SLIPS_MS : RUN_MS)
   const thrown = await world.run(() => simulation.run(), { maxMs }).catch((error: unknown) => error)
   world.afterEvent = undefined
-  return resultOf(world, { thrown, hosts: HOSTS, counts: simulation.counts })
+  return resultOf(world, { thrown, hosts: [...simulation.nodes.map(({ name }) => name), 'operator'], counts: simulation.counts })
 }
 
 class TieredSimulation {
@@ -78,13 +78,15 @@ class TieredSimulation {
     DeleteRecords: 0,
     'faults of nodes': 0,
     'faults of the store': 0,
+    'separate controllers': 0,
     moves: 0,
     'followers that began at a local start': 0,
     'offsets that are only in the archive': 0,
   }
+  readonly nodes: readonly ClusterNode[]
   readonly #world: SimWorld
   readonly #random: SeededRandom
-  /** All nodes with their budget in bytes; Infinity: none. */
+  /** All brokers with their budget in bytes; Infinity: none. */
   readonly #budgets: ReadonlyMap<ClusterNode, number>
   readonly #scene: Scene
   readonly #slips: SlipPlan
@@ -105,15 +107,18 @@ class TieredSimulation {
     const nodes = random.pick(slips.nodeCounts(NODE_COUNTS))
     const retentionMs = random.pick([2000, 2000, 4000, 10_000])
     const mounts = new Mounts(ADDRESS, { isOneMachine: random.chance(0.5) })
+    const controllers = (this.counts['separate controllers'] = nodes > 1 ? drawControllers(world.stream('layout')) : 0)
     const cluster = new SimulatedCluster(world, {
       nodes,
-      voters: Math.min(3, nodes),
+      controllers,
+      voters: controllers > 0 ? 0 : Math.min(3, nodes),
       properties: { ...PROPERTIES, ...(nodes > 1 && REPLICATED), 'archive.retention.ms': String(retentionMs) },
       archive: mounts.opener(),
       fail: reason => this.#fail(new Error(reason)),
     })
+    this.nodes = cluster.nodes
     this.#budgets = new Map(
-      cluster.nodes.map(node => {
+      cluster.brokerNodes.map(node => {
         const bytes = hasBudgets ? random.integerBetween(800_000, 1_500_000) : Number.POSITIVE_INFINITY
         const limit = hasBudgets ? { 'disk.budget': String(bytes) } : { 'log.local.retention.bytes': String(random.pick([0, 30_000])) }
         node.configure({ ...limit, 'follower.fetch.last.tiered.offset.enable': String(random.chance(0.5)) })
@@ -136,10 +141,6 @@ class TieredSimulation {
     this.#operator = new Operator(world.env('operator'), '1', { ...archive, cluster, deletedBefore, counts: this.counts, fail: this.#fail })
   }
 
-  get #nodes(): ClusterNode[] {
-    return [...this.#budgets.keys()]
-  }
-
   run(): Promise<void> {
     return Promise.race([this.#failed, this.#play()])
   }
@@ -147,10 +148,10 @@ class TieredSimulation {
   async #play(): Promise<void> {
     const [world, scene] = [this.#world, this.#scene]
     world.afterEvent = () => this.#afterEvent()
-    for (const node of this.#nodes) node.start()
-    await Promise.all(this.#nodes.map(node => node.up()))
+    for (const node of this.nodes) node.start()
+    await Promise.all(this.nodes.map(node => node.up()))
     const configs = { 'remote.storage.enable': true, 'retention.ms': -1, 'internal.segment.bytes': 16_384 }
-    const replicationFactor = Math.min(3, this.#nodes.length)
+    const replicationFactor = Math.min(3, this.#budgets.size)
     await scene.kafka.admin().createTopics([
       { name: 'orders', numPartitions: ORDERS.length, replicationFactor, configs },
       { name: PAYMENTS.topic, numPartitions: 1, replicationFactor, configs },
@@ -174,33 +175,34 @@ class TieredSimulation {
     if (this.#slips.hasSlips) await this.#slips.underLoad(this.#operator)
     this.#isRunning = false
     await clients
-    await Promise.all(this.#nodes.map(node => node.up()))
+    await Promise.all(this.nodes.map(node => node.up()))
     await this.#readAll()
     await scene.kafka.close()
     if (this.#slips.hasSlips) return this.#slips.atEnd(this.#operator)
     await this.#operator.untilQuiet()
-    await Promise.all(this.#nodes.map(node => node.stop()))
+    await Promise.all(this.nodes.map(node => node.stop()))
   }
 
   async #troubleNodes(): Promise<void> {
     const [random, { clock, kafka }] = [this.#random, this.#scene]
     for (; this.#isTroubled; await this.#sleepInTroubles(random.integerBetween(1000, 4000))) {
       await refuseFalseAlarms(this.#operator, { isCalm: false })
-      if (!this.#nodes.every(node => node.serves)) continue
-      const node = random.pick(this.#nodes)
-      const others = this.#nodes.filter(other => other !== node)
+      if (!this.nodes.every(node => node.serves)) continue
+      const node = random.pick(this.nodes)
+      const others = this.nodes.filter(other => other !== node)
       const fault = random.pick([
         'kill',
         'kill',
         'restart',
-        ...(others.length === 0 ? [] : (['cut off', 'move', 'move'] as const)),
+        ...(others.length === 0 ? [] : (['cut off'] as const)),
+        ...(others.length > 0 && node.isBroker ? (['move', 'move'] as const) : []),
       ] as const)
       this.counts[fault === 'move' ? 'moves' : 'faults of nodes']++
       if (fault === 'kill')
         node.kill({ power: random.chance(0.5), silent: random.chance(0.3), downMs: random.integer(Math.min(7000, this.#troubledMs / 4)) })
       if (fault === 'restart') await node.restart(random.integer(2000))
       if (fault === 'move') {
-        const move = { ...random.pick([...ORDERS, PAYMENTS]), replicas: others.map(({ id }) => id) }
+        const move = { ...random.pick([...ORDERS, PAYMENTS]), replicas: others.filter(({ isBroker }) => isBroker).map(({ id }) => id) }
         await kafka.admin().alterPartitionReassignments([move]).catch(unlessOfCluster)
       }
       if (fault !== 'cut off') continue
@@ -240,7 +242,7 @@ class TieredSimulation {
       await readOrders(scene, target, { offset: scene.deletedBefore.get(name) ?? 0, endOffset: scene.acked.get(name) ?? 0 })
     }
     await readPayments(scene)
-    for (const node of this.#nodes) {
+    for (const node of this.nodes) {
       this.counts['followers that began at a local start'] += node.host.lines.filter(line =>
         line.includes('after the remote records'),
       ).length
