@@ -1,6 +1,7 @@
-// Some responses make a client give up its position: OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time". A
-// leader that has been replaced must not give them, because its successor may have what the client asks for. The lease is not enough: the
-// controller may move a leadership while the lease lasts. So the broker asks the controller, which asks its majority.
+// Some responses can cost a client its position: OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time", the latest
+// offset, and committed offsets. A leader that has been replaced must not give them, because its successor may have newer records. The
+// lease is not enough: the controller may move a leadership while the lease lasts. So the broker asks the controller,
+// which asks its majority.
 // We differ from Kafka, whose leader gives these responses until it learns of its successor.
 import { within } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
@@ -31,9 +32,9 @@ export class LeadershipProof {
   }
 }
 
-/** Whether the end of this leader's log may be old. It is for frequent questions, which cannot afford a proof. */
-export function mayBeReplaced({ leader, isLeaseOver }: LocalReplica): boolean {
-  return isLeaseOver && leader?.followers.size !== 0
+/** False if this is the only replica, so that its latest offset needs no proof. */
+export function canBeReplaced({ leader }: LocalReplica): boolean {
+  return leader?.followers.size !== 0
 }
 
 /** The questions of one broker to the controller. One is under way at a time, and all requests that come meanwhile share the next one. */

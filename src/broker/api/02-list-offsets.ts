@@ -31,7 +31,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { handler } from '../handler.ts'
-import { LeadershipProof, mayBeReplaced } from '../leadership-proof.ts'
+import { canBeReplaced, LeadershipProof } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 import type { Slices } from '../slices.ts'
 
@@ -120,7 +120,13 @@ export const listOffsets = handler(ListOffsets, {
 })
 
 /** @returns the error code when there is no answer */
-function lookUp(broker: Broker, name: string, question: Question, asked: Asked): Found | number | Promise<Found | number> {
+function lookUp(
+  broker: Broker,
+  name: string,
+  question: Question,
+  asked: Asked,
+  isProven = false,
+): Found | number | Promise<Found | number> {
   const { version } = asked
   if (question.timestamp < 0 && version < (FIRST_VERSION_OF[question.timestamp] ?? Number.POSITIVE_INFINITY)) return UNSUPPORTED_VERSION
   const topic = broker.image.topics.get(name)
@@ -132,6 +138,13 @@ function lookUp(broker: Broker, name: string, question: Question, asked: Asked):
   }
   const replica = broker.replicas.leaderOf(topic, question.partitionIndex, question.currentLeaderEpoch)
   if (typeof replica === 'number') return replica
+  if (
+    (question.timestamp === LATEST || question.timestamp === MAX_TIMESTAMP) &&
+    !asked.acceptsOldEnd &&
+    !isProven &&
+    canBeReplaced(replica)
+  )
+    return asked.proof.holdsFor(replica).then(holds => (holds ? lookUp(broker, name, question, asked, true) : NOT_LEADER_OR_FOLLOWER))
   const answer = answerTo(replica, question.timestamp, asked)
   return answer instanceof Promise && replica.log.tiers.hasRemote ? inTime(broker, answer, asked) : answer
 }
@@ -151,13 +164,12 @@ function at(log: PartitionLog, offset: number): Found {
 function answerTo(
   replica: LocalReplica,
   timestamp: number,
-  { version, isCommitted, proof, acceptsOldEnd }: Asked,
+  { version, isCommitted, proof }: Asked,
 ): Found | number | Promise<Found | number> {
   const { log } = replica
   const { leaderEpoch } = replica.leader!
   const endOffset = isCommitted ? replica.lastStableOffset : replica.highWatermark
   const unavailable = version < 5 ? LEADER_NOT_AVAILABLE : OFFSET_NOT_AVAILABLE
-  if ((timestamp === LATEST || timestamp === MAX_TIMESTAMP) && !acceptsOldEnd && mayBeReplaced(replica)) return NOT_LEADER_OR_FOLLOWER
   switch (timestamp) {
     case LATEST:
       return knowsLatest(replica.leader!) ? { offset: endOffset, timestamp: -1, leaderEpoch } : unavailable

@@ -4,7 +4,7 @@
 // - commits for a deleted topic are never returned, even if a full disk or too few replicas have kept the broker from deleting them
 // - requireStable: a partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT, and clients ask again
 // - requireStable also waits for commits under way. If that takes too long, the answer is UNSTABLE_OFFSET_COMMIT
-// - every request waits while the coordinator's lease is over, because a successor may have newer offsets
+// - a successor may have newer offsets, so every request waits for the lease and for a proof (src/broker/leadership-proof.ts)
 // - v9: a member of a group with the consumer protocol is refused if its epoch is old (KIP-848)
 // - v10: topics stand for their ids
 // We differ from Kafka: the error of a group is repeated at each requested partition (Kafka does so only below v2, which has no other field
@@ -13,7 +13,7 @@
 // group.
 
 import { isGone } from '../../coordinators/group/existing-partitions.ts'
-import type { CommittedOffset } from '../../coordinators/group/records.ts'
+import { type CommittedOffset, OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import type { Shard } from '../../coordinators/group/shard.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import {
@@ -29,6 +29,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
+import { canBeReplaced, LeadershipProof } from '../leadership-proof.ts'
 
 type Request = RequestOf<typeof OffsetFetch>
 type Response = ResponseOf<typeof OffsetFetch>
@@ -59,7 +60,13 @@ export const offsetFetch = handler(OffsetFetch, {
     const { version } = context
     const answers: GroupAnswer[] = []
     const answer = version < FIRST_VERSION_WITH_IDS ? answerOne : answerById
-    for (const question of questionsOf(request, version)) answers.push(await answer(broker, question, request.requireStable, context))
+    const proof = new LeadershipProof(broker)
+    for (const question of questionsOf(request, version)) {
+      const found = await answer(broker, question, request.requireStable, context)
+      const replica = found.errorCode === NONE ? replicaOfGroup(broker, question.groupId) : undefined
+      const isCurrent = replica === undefined || !canBeReplaced(replica) || (await proof.holdsFor(replica))
+      answers.push(isCurrent ? found : refused(question, NOT_COORDINATOR, request.requireStable))
+    }
     return compose(answers, version)
   },
   failed(request, { errorCode }, { version }) {
@@ -67,6 +74,11 @@ export const offsetFetch = handler(OffsetFetch, {
     return compose(answers, version)
   },
 })
+
+function replicaOfGroup({ image, groups, replicas }: Broker, groupId: string) {
+  const topic = image.topics.get(OFFSETS_TOPIC)
+  return topic && replicas.replicaOf(topic.topicId, groups.partitionOf(groupId)!)
+}
 
 function questionsOf(request: Request, version: number): readonly GroupQuestion[] {
   return version >= FIRST_VERSION_OF_GROUPS ? request.groups : [request]

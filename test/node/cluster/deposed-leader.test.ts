@@ -41,6 +41,8 @@ const QUESTIONS: readonly (readonly [string, Question, string])[] = [
   ['a fetch beyond its end', client => fetchFrom(client, 't', 2), OUT_OF_RANGE],
   ['a fetch after a later epoch', client => fetchWith(client, { fetchOffset: 1, lastFetchedEpoch: 1 }), OUT_OF_RANGE],
   ['a fetch that diverges', client => fetchWith(client, { fetchOffset: 2, lastFetchedEpoch: 0 }), 'NONE'],
+  ['the latest offset', client => listOffset(client, -1), 'NONE'],
+  ['the largest timestamp', client => listOffset(client, -3), 'NONE'],
   ['a search for a later time', client => listOffset(client, 2 ** 50), 'NONE'],
   ['the end of its epoch', client => endOfEpoch(client, 0), 'NONE'],
   ['the end of a later epoch', client => endOfEpoch(client, 1), 'NONE'],
@@ -90,7 +92,6 @@ describe.each(['the controller', 'another broker'])('%s leads a partition', who 
       const kafka = new Kafka(cluster.clientEnv, { bootstrapServers: `${hostOf(otherId)}:${CLIENT_PORT}` }, () => () => {})
       for (const value of ['b', 'c']) await kafka.producer().send({ topic: 't', value })
       const client = await connect(cluster, id)
-      expect(await nameOf(listOffset(client, -1))).toBe(NOT_LEADER)
       expect(await answersOf(cluster, id)).toEqual(REFUSED)
       expect([await nameOf(fetchFrom(client, 't', 0)), await nameOf(listOffset(client, -2))]).toEqual(['NONE', 'NONE'])
       await kafka.close()
@@ -105,7 +106,7 @@ describe.each(['the controller', 'another broker'])('%s leads a partition', who 
     }))
 })
 
-test('a coordinator that has been replaced names no committed offsets', () =>
+test('a coordinator that is cut off names no committed offsets, though its lease lasts', () =>
   withCluster(
     async cluster => {
       await cluster.kafka.admin().createTopics([{ name: 't' }])
@@ -116,6 +117,7 @@ test('a coordinator that has been replaced names no committed offsets', () =>
       const ask = () => nameOf(client.ask(OffsetFetch, 5, { groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }))
       expect(await ask()).toBe('NONE')
       cluster.isolate(id)
+      expect(await ask()).toBe('NOT_COORDINATOR')
       await cluster.until('another broker coordinates', () => leaderAt((id % 3) + 1) !== id)
       expect(await ask()).toBe('NOT_COORDINATOR')
       cluster.heal()
