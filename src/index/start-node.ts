@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { Broker } from '../broker/broker.ts'
-import { overriding, parseConfig, type SignedRules, withClientPort, withLogins } from '../config/config.ts'
+import { clientListeners, overriding, parseConfig, type SignedRules, withClientPort, withLogins } from '../config/config.ts'
 import { TLS_OF_NODES } from '../config/given-tls.ts'
 import type { Env, Logger } from '../env/env.ts'
 import { skipStandstills } from '../env/real/clock.ts'
@@ -10,7 +10,8 @@ import { holdWhile } from '../env/real/hold.ts'
 import type { InternalListener } from '../metadata/image/records.ts'
 import type { ListenerAddress } from '../net/kafka/server.ts'
 import type { GossipDoor } from '../node/membership/gossiping.ts'
-import type { Node } from '../node/node.ts'
+import type { Node, NodeOptions } from '../node/node.ts'
+import { withRestarts } from '../node/recovery/restarts.ts'
 import { formatAddress } from '../util/address.ts'
 import { type Given, option, optionNotNull, optionsOf, type Settled } from '../util/input/options.ts'
 import { callback, flag, having, logger, mapOf, properties, readInput, secret, text, whole } from '../util/input/shape.ts'
@@ -144,7 +145,8 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     config['http.listener'] === null
       ? undefined
       : await (await import('./http/node-console.ts')).openConsole(env.clock, config['http.listener'], config['http.allowed.hosts'])
-  const node = await Node.open(inFront(env), {
+  const doors = inFront(env)
+  const nodeOptions: NodeOptions = {
     config,
     ...(served === undefined ? {} : { intercept: served.console.requests.inFrontOf() }),
     directory,
@@ -155,16 +157,26 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     signedTokens: rules => signedTokens(rules, env.logger),
     ...(options.gossip ? { gossip: await gossipDoor() } : {}),
     ...(options.signal === undefined ? {} : { signal: options.signal }),
-  }).catch(async error => {
+  }
+  const node = await Node.open(doors, nodeOptions).catch(async error => {
     await served?.server.close()
     throw error
   })
   served?.console.serves(node)
+  const reopen = async (signal: AbortSignal): Promise<Node> => {
+    env.logger.log('warn', 'began to start again', { cause: 'the controller has another history of the metadata' })
+    const next = await Node.open(doors, { ...nodeOptions, signal })
+    served?.console.serves(next)
+    nodes.set(running, next)
+    return next
+  }
+  // A node on a port that the system chose would come back at another address.
+  const lasting = clientListeners(config).some(({ port }) => port === 0) ? node : withRestarts(node, reopen)
   const [first] = node.listeners
   const countStandstills = memory && node.internalListener === null ? skipStandstills() : undefined
   const close = () =>
     holdWhile(() =>
-      node
+      lasting
         .close()
         .finally(countStandstills)
         .finally(() => served?.server.close()),
@@ -180,7 +192,7 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     caFile: encrypted?.caFile,
     internalListener: node.internalListener,
     http: served?.server.url,
-    failed: node.failed,
+    failed: lasting.failed,
     close,
     [Symbol.asyncDispose]: close,
   }
@@ -197,7 +209,9 @@ export function brokerOf(node: RunningNode): Broker {
 
 /** The listener by which the console in this process reaches a node; undefined if the node is no broker. */
 export function listenerForConsole(node: RunningNode): ConsoleListener | undefined {
-  return consoleListenerOf(nodes.get(node)!)
+  const current = () => consoleListenerOf(nodes.get(node)!)
+  const listener = current()
+  return listener && { ...listener, keys: listener.keys && (() => current()!.keys!()) }
 }
 
 function withListeners({ config: values, users, port, memory }: Settled<typeof START_NODE_OPTIONS>): Record<string, string> {

@@ -32,6 +32,7 @@ import { Lifetime } from './lifetime.ts'
 import type { KnownAddress } from './membership/formation.ts'
 import { type GossipDoor, Gossiping } from './membership/gossiping.ts'
 import { catchUp, type Member, openMember } from './membership/member.ts'
+import { RestartNeeded } from './recovery/restarts.ts'
 
 export interface NodeOptions {
   readonly config: Config
@@ -98,7 +99,10 @@ export class Node {
     } finally {
       signal?.removeEventListener('abort', cancel)
     }
-    throw await lifetime.failed
+    const cause = await lifetime.failed
+    if (!(cause instanceof RestartNeeded)) throw cause
+    env.logger.log('warn', 'began to start again', { cause: cause.message })
+    return Node.open(env, options)
   }
 
   /** @internal */

@@ -448,6 +448,11 @@ export class LocalReplica implements FetchSource {
     return budget?.refusalOf(this, records) ?? this.#noteAppended(this.log.appendRestored(records, { leaderEpoch, origin }))
   }
 
+  /** A replica from another history of the metadata offers its records. It does not fetch until enough replicas are in sync to take them. */
+  offeredBy(brokerId: number): void {
+    this.#step({ type: 'recordsOffered', brokerId })
+  }
+
   /** As `appendRestored`, for batches of another replica. A coordinator of this partition then reads its log again. */
   appendOffered(records: Buffer): AppendResult {
     const result = this.appendRestored(records, 'replica')

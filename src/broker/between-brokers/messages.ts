@@ -17,6 +17,7 @@ import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-of
 import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
 import { answerUnreadable, UNREADABLE } from '../tiering/unreadable.ts'
 import { writeMarkers } from '../transactions/markers.ts'
+import { END_ORPHAN, endOrphan, FIND_TRANSACTION, findTransaction } from '../transactions/orphans.ts'
 import { answerOffer, OFFERED_RECORDS } from './offered-records.ts'
 
 /** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
@@ -59,6 +60,12 @@ export const BROKER_MESSAGES = {
   unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, question) => answerUnreadable(broker, archive, question)),
   /** A replica from another history of the metadata offers its leader the records that only that history has. */
   offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => answerOffer(broker, offer)),
+  /** Such a replica asks its leader to end a transaction, unless a coordinator knows it. */
+  endOrphan: row(21, 'control', END_ORPHAN, ({ broker }, orphan) => endOrphan(broker, orphan)),
+  /** That leader asks a broker whether its coordinators know the transaction. */
+  findTransaction: row(22, 'control', FIND_TRANSACTION, ({ broker, transactions }, search) =>
+    findTransaction(broker, transactions, search),
+  ),
   /** A step of a round of the archive (src/archive/writing/messages.ts). */
   archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
 }

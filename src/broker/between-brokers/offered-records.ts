@@ -4,7 +4,7 @@
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import * as batch from '../../protocol/batch.ts'
 import { KafkaError, NONE, REPLICA_NOT_AVAILABLE } from '../../protocol/errors.ts'
-import { bool, bytes, i16, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+import { bool, bytes, FIRST_OWN_TAG, i16, i32, i64, schema, uuid } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
@@ -19,6 +19,8 @@ const OFFER = schema('offer of records', '0', {
     offset: i64,
     /** Whole batches from `offset` on; may be empty. */
     records: bytes,
+    /** The broker that makes the offer. */
+    replicaId: i32.tag(FIRST_OWN_TAG, '0+', -1),
   },
 })
 const ANSWER = schema('answer to an offer of records', '0', {
@@ -33,6 +35,8 @@ const ANSWER = schema('answer to an offer of records', '0', {
     sameOffset: i64,
     /** True if this is a leader that takes records, and has committed those before `sameOffset`. */
     isTaken: bool,
+    /** True if this leader takes no records until the offering replica is in sync, so that waiting is of no use. */
+    needsReplica: bool.tag(FIRST_OWN_TAG, '0+', false),
   },
 })
 export const OFFERED_RECORDS = codecOfSchemas(OFFER, ANSWER)
@@ -41,13 +45,23 @@ export type Offer = ReturnType<typeof OFFERED_RECORDS.request.decode>
 export type OfferAnswer = ReturnType<typeof OFFERED_RECORDS.response.decode>
 
 export async function answerOffer({ replicas }: Broker, offer: Offer): Promise<OfferAnswer> {
-  const refused = { errorCode: REPLICA_NOT_AVAILABLE, epoch: -1, epochEndOffset: -1, logEndOffset: -1, sameOffset: -1, isTaken: false }
+  const refused = {
+    errorCode: REPLICA_NOT_AVAILABLE,
+    epoch: -1,
+    epochEndOffset: -1,
+    logEndOffset: -1,
+    sameOffset: -1,
+    isTaken: false,
+    needsReplica: false,
+  }
   const replica = replicas.replicaOf(offer.topicId, offer.partition)
   if (replica === undefined) return refused
-  const { log } = replica
+  const { log, leader } = replica
+  const needsReplica = leader !== undefined && leader.followers.size < leader.effectiveMinIsr
+  replica.offeredBy(offer.replicaId)
   const { epoch, endOffset: epochEndOffset } = log.epochs.endOffsetFor(Math.min(offer.epoch, log.epochs.latestEpoch))
   try {
-    return { errorCode: NONE, epoch, epochEndOffset, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }
+    return { errorCode: NONE, epoch, epochEndOffset, needsReplica, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }
   } catch (error) {
     // The log cannot be read, and has said so.
     if (error instanceof KafkaError) return refused

@@ -22,7 +22,7 @@ export async function writeMarkers(
     const topics = marker.topics.map(async ({ name, partitionIndexes }) => {
       const partitions = partitionIndexes.map(async partitionIndex => ({
         partitionIndex,
-        errorCode: await writeOne(broker, marker, name, partitionIndex),
+        errorCode: await writeMarker(broker, marker, name, partitionIndex),
       }))
       return { name, partitions: await Promise.all(partitions) }
     })
@@ -31,7 +31,7 @@ export async function writeMarkers(
   return { markers: await Promise.all(written) }
 }
 
-function writeOne(broker: Broker, marker: Marker, name: string, partition: number): Promise<number> | number {
+export function writeMarker(broker: Broker, marker: Omit<Marker, 'topics'>, name: string, partition: number): Promise<number> | number {
   const { producerId, producerEpoch, coordinatorEpoch, transactionResult: committed, transactionVersion } = marker
   const parts = { producerId, producerEpoch, coordinatorEpoch, committed }
   const topic = broker.image.topics.get(name)

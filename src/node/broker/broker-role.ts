@@ -52,6 +52,7 @@ import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
 import { Waits } from '../health/waits.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
+import { endOrphans } from '../recovery/split-transactions.ts'
 import { archiveReports, featuresOf, openArchive, serveArchive } from './archive.ts'
 import { openAuthorizer } from './authorizer.ts'
 import { NodeCertificates } from './certificates.ts'
@@ -142,6 +143,7 @@ export async function openBrokerRole(env: Env, o: BrokerRoleOptions): Promise<Br
   if (o.budget !== undefined) await keepBudget(o.budget, serving, o.lifetime)
   const brokerEpoch = await register(o, serving, recovered, listening)
   serve(env, o, serving, listening)
+  endOrphans(serving.broker, o, recovered.orphans ?? [])
   serveArchive(o, serving)
   watchRemoteRecords(env, o, serving)
   const { server } = listening
@@ -412,8 +414,8 @@ async function register(
     partitions: verdicts,
     settings: ownReplicationSettings(config),
   })
-  await memory?.registered()
   if (registered !== undefined) await registered()
+  await memory?.registered()
   await registration.serve()
   await replicas.allSettled()
   return brokerEpoch

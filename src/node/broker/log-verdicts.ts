@@ -1,31 +1,32 @@
 // A broker of a cluster registers its logs with the verdicts of their recovery, unless the data directory as a whole is an old copy
 // (../directory/directory-memory.ts) or comes from another history of the metadata (../recovery/split-logs.ts).
+
+import type { Orphan } from '../../broker/transactions/orphans.ts'
 import type { Env } from '../../env/env.ts'
 import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
 import { type DirectoryMemory, whyOld } from '../directory/directory-memory.ts'
-import { forgetSplit, readSplit, type SplitNote } from '../recovery/other-history.ts'
-import { type OpenedLogs, reconcileLogs } from '../recovery/split-logs.ts'
+import { readSplit, type SplitNote } from '../recovery/other-history.ts'
+import { type OpenedLogs, type ReconciledLogs, reconcileLogs } from '../recovery/split-logs.ts'
+import { readOrphans } from '../recovery/split-transactions.ts'
 
 interface Directory extends OpenedLogs {
   readonly directory: string
   readonly memory: DirectoryMemory
 }
 
-export interface JudgedLogs {
-  /** The logs, as the broker must register them. */
-  readonly verdicts: readonly RegisteredPartition[]
-  /** Call it when the registration is committed, and before the broker serves. Until then, the next start gets the same verdicts. */
-  readonly registered?: () => Promise<void>
+export interface JudgedLogs extends ReconciledLogs {
+  /** The transactions that another history of the metadata may have left open. */
+  readonly orphans?: readonly Orphan[]
 }
 
 /** @param opened  the result of opening each log */
 export async function judgeLogs(env: Env, o: Directory, opened: readonly RegisteredPartition[]): Promise<JudgedLogs> {
   const split = await readSplit(o.meta)
   const isOld = isOldDirectory(env, o, split)
-  const found = await reconcileLogs(env, o, { split, found: opened })
+  const { verdicts: found, registered } = await reconcileLogs(env, o, { split, found: opened })
   // The controller then relies on none of the copies until they have caught up.
   const verdicts = isOld ? found.map(log => ({ ...log, verdict: 'corrupt' as const })) : found
-  return { verdicts, ...(split !== undefined && { registered: () => forgetSplit(o.meta) }) }
+  return { verdicts, registered, orphans: await readOrphans(o.meta) }
 }
 
 function isOldDirectory(env: Env, { directory, member, memory: { seen } }: Directory, split: SplitNote | undefined): boolean {

@@ -44,6 +44,7 @@ export class Console {
     const activity = new QuorumActivity(this.#clock)
     node.quorum.watch(effect => activity.note(effect, node.quorum.role))
     this.#node = { node, isr, activity }
+    this.#hasFailed = false
     node.failed.then(() => void (this.#hasFailed = true))
   }
 

@@ -1,8 +1,8 @@
 // A node meets another history of the metadata (src/raft/core/history.ts). If the node must yield, it notes where the
 // histories split, empties its metadata log, and takes the cluster's. Its broker later needs the note to tell which records belong to the
-// history that was given up (split-logs.ts). A running broker cannot go back, so it stops, and yields at its next start.
+// history that was given up (split-logs.ts). A running broker cannot go back, so it restarts (restarts.ts), and yields then.
 import { type Config, hasRole } from '../../config/config.ts'
-import { type Env, EnvError, type Kv } from '../../env/env.ts'
+import type { Env, Kv } from '../../env/env.ts'
 import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
 import { type Release, readRecord } from '../../metadata/image/release.ts'
 import { decodeSnapshot } from '../../metadata/image/snapshot.ts'
@@ -13,6 +13,7 @@ import type { OtherHistory } from '../../raft/types.ts'
 import { isQuorumsOwn } from '../../raft/voter-entry.ts'
 import { newerError, pack, unpack } from '../../util/pack.ts'
 import type { Lifetime } from '../lifetime.ts'
+import { RestartNeeded } from './restarts.ts'
 
 const KEY = Buffer.from('node/split')
 const SPLIT = 6
@@ -85,7 +86,7 @@ export class HistoryKeeper {
       const text =
         `Node ${nodeId} has another history of the metadata than controller ${other.nodeId}: ${CAUSE}. ` +
         'Start this node again, with the same data directory. It then takes over the history of the cluster, and keeps its records.'
-      this.#env.clock.turn(() => lifetime.giveUp(new EnvError('EEXIST', text)))
+      this.#env.clock.turn(() => lifetime.giveUp(new RestartNeeded(text)))
     } else {
       this.#phase = 'yielding'
       quorum

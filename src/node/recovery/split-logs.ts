@@ -6,6 +6,7 @@
 // - All others go to `logs/set-aside`.
 import { askOther } from '../../broker/between-brokers/messenger.ts'
 import type { Offer, OfferAnswer } from '../../broker/between-brokers/offered-records.ts'
+import type { Orphan } from '../../broker/transactions/orphans.ts'
 import { type Env, type Kv, sleep } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { RegisteredPartition } from '../../metadata/decide/brokers.ts'
@@ -16,13 +17,13 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
-import { type Cut, type SplitNote, writeSplit } from './other-history.ts'
+import { type Cut, forgetSplit, type SplitNote, writeSplit } from './other-history.ts'
+import { RestartNeeded } from './restarts.ts'
+import { orphansOf, storeOrphans } from './split-transactions.ts'
 
-/**
- * The longest wait for leaders that can take records. Their brokers may be starting too, and a leader that has restarted may wait for this
- * very replica before it lets another one into the in-sync set. So this wait is the longer one.
- */
+/** The longest wait for leaders that can take records. Their brokers may be starting too, and then wait for a replica that is down. */
 const LEADERS_MS = COMPARISON_MS + 5000
+const MAX_EPOCH = 0x7fffffff
 const POLL_MS = 100
 const OFFER_BYTES = 1024 * 1024
 
@@ -42,23 +43,34 @@ interface Tail {
 }
 
 /** The result of an offer to another replica. */
-interface Outcome extends Pick<OfferAnswer, 'sameOffset' | 'isTaken' | 'logEndOffset'> {
+interface Outcome extends Pick<OfferAnswer, 'sameOffset' | 'isTaken' | 'logEndOffset' | 'needsReplica'> {
+  /** The latest leader epoch in the other log. A leader that lags behind the metadata still writes in it. */
+  readonly epoch: number
   /** Before it, both logs have the same records under the same leader epochs. */
   readonly startOffset: number
 }
 
+export interface ReconciledLogs {
+  /** The logs, as the broker must register them. */
+  readonly verdicts: readonly RegisteredPartition[]
+  /**
+   * Call it as soon as the registration is applied. Until it settles, the next start gets the same verdicts.
+   * @throws RestartNeeded if the logs must be compared again
+   */
+  readonly registered?: (() => Promise<void>) | undefined
+}
+
 /**
  * Without a note it changes no log. The note must stay until the result is registered: after an interrupted start, this runs again.
- * @returns `found`, as the broker must register it
  */
 export async function reconcileLogs(
   env: Env,
   o: OpenedLogs,
   { split, found }: { readonly split: SplitNote | undefined; readonly found: readonly RegisteredPartition[] },
-): Promise<readonly RegisteredPartition[]> {
+): Promise<ReconciledLogs> {
   const { member, replicas } = o
-  const cuts = split === undefined ? undefined : await reconcile(env, o, split)
-  return found.map(each => {
+  const { cuts, registered } = split === undefined ? {} : await reconcile(env, o, split)
+  const verdicts = found.map(each => {
     const replica = replicas.replicaOf(each.topicId, each.partition)
     if (replica === undefined) return each
     const { usedEpoch, isShortened } = cutOf(replica, cuts)
@@ -66,34 +78,45 @@ export async function reconcileLogs(
     // The controller must not count on a log that may have lost records which the cluster has acknowledged since.
     return { ...each, ...(isAhead && { usedEpoch }), ...(isShortened && { verdict: 'corrupt' as const }) }
   })
+  return { verdicts, registered }
 }
 
 /** @returns the cuts of this start and of earlier ones */
-async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<SplitNote['cuts']> {
+async function reconcile(env: Env, o: OpenedLogs, split: SplitNote): Promise<Pick<SplitNote, 'cuts'> & Pick<ReconciledLogs, 'registered'>> {
   const { member, replicas, lifetime, meta } = o
   const tails = replicas.all().map(replica => ({ replica, commonEpoch: split.leaderEpochs.get(keyOf(replica)) ?? -1 }))
   const taken = await offerToLeaders(env, o, tails)
   const planned = new Map<LocalReplica, Pick<Outcome, 'startOffset' | 'sameOffset'>>()
   const cuts = new Map(split.cuts)
+  const staying: LocalReplica[] = []
+  const orphans: Orphan[] = []
+  const endWatch = watchElections(o)
   for (const tail of tails) {
     const { replica, commonEpoch } = tail
     const outcome = taken.get(tail)
     if (outcome === undefined && (await mayStay(member, split, tail))) {
-      reportOpenTransactions(env, replica, replica.log.logEndOffset)
+      staying.push(replica)
+      orphans.push(...(await orphansOf(replica, replica.log.logEndOffset)))
       continue
     }
-    if (outcome !== undefined && outcome.sameOffset > outcome.startOffset) reportOpenTransactions(env, replica, outcome.sameOffset)
     const startOffset = outcome?.startOffset ?? endOfEpoch(replica.log, commonEpoch)
+    orphans.push(...(await orphansOf(replica, outcome?.sameOffset ?? startOffset)))
     const { usedEpoch, isShortened } = cutOf(replica, cuts)
     cuts.set(keyOf(replica), { usedEpoch, isShortened: isShortened || startOffset < replica.log.logEndOffset })
     planned.set(replica, outcome ?? { startOffset, sameOffset: startOffset })
   }
+  if (!lifetime.closing) await storeOrphans(meta, orphans)
   if (!lifetime.closing) await writeSplit(meta, { ...split, cuts })
   for (const [replica, offsets] of planned) {
     if (lifetime.closing) throw new Error('the node is closing')
     await cut(env, replica, offsets)
   }
-  return cuts
+  const registered = async (): Promise<void> => {
+    const reused = endWatch()
+    if (staying.some(replica => reused.has(replica))) throw new RestartNeeded('a partition got a new leader while its logs were compared')
+    await forgetSplit(meta)
+  }
+  return { cuts, registered }
 }
 
 function cutOf(replica: LocalReplica, cuts: SplitNote['cuts'] | undefined): Cut {
@@ -104,11 +127,13 @@ function cutOf(replica: LocalReplica, cuts: SplitNote['cuts'] | undefined): Cut 
 /** @returns the tails on which a leader has decided */
 async function offerToLeaders(env: Env, { member, lifetime }: OpenedLogs, tails: readonly Tail[]): Promise<ReadonlyMap<Tail, Outcome>> {
   const taken = new Map<Tail, Outcome>()
-  const isOpen = (tail: Tail) => !taken.has(tail) && tail.replica.log.logEndOffset > 0 && mayGetLeader(member, tail.replica)
+  const decided = new Set<Tail>()
+  const isOpen = (tail: Tail) => !decided.has(tail) && tail.replica.log.logEndOffset > 0 && mayGetLeader(member, tail.replica)
   for (const endMs = env.clock.now() + LEADERS_MS; ; await sleep(env.clock, POLL_MS)) {
     for (const tail of tails.filter(isOpen)) {
       const outcome = await offer(member, tail, stateOf(member, tail.replica)?.leader ?? -1)
       if (outcome?.isTaken === true) taken.set(tail, outcome)
+      if (outcome?.isTaken === true || outcome?.needsReplica === true) decided.add(tail)
     }
     if (!tails.some(isOpen) || env.clock.now() > endMs || lifetime.closing) return taken
   }
@@ -126,7 +151,7 @@ async function offer(member: Member, { replica, commonEpoch }: Tail, brokerId: n
   const { topicId, partition, log } = replica
   if (brokerId === -1 || brokerId === member.identity.nodeId) return undefined
   const ask = async (part: Partial<Offer>) => {
-    const request = { topicId, partition, epoch: -1, offset: 0, records: Buffer.alloc(0), ...part }
+    const request = { topicId, partition, replicaId: member.identity.nodeId, epoch: -1, offset: 0, records: Buffer.alloc(0), ...part }
     const answer = await askOther(member.others?.network.peers, brokerId, 'offeredRecords', request)
     return answer?.errorCode === NONE ? answer : undefined
   }
@@ -141,7 +166,7 @@ async function offer(member: Member, { replica, commonEpoch }: Tail, brokerId: n
   }
   for (let offset = startOffset; ; ) {
     const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: OFFER_BYTES, minOneBatch: true, withEmpty: true })
-    const answer = await ask({ offset, records: Buffer.concat(slice.chunks) })
+    const answer = await ask({ epoch: MAX_EPOCH, offset, records: Buffer.concat(slice.chunks) })
     if (answer === undefined) return undefined
     if (slice.sizeBytes === 0 || answer.sameOffset < slice.nextOffset) return { ...answer, startOffset }
     offset = slice.nextOffset
@@ -166,25 +191,33 @@ async function mayStay(member: Member, { commonOffset, canRaiseEpochs }: SplitNo
     if (outcome === undefined || outcome.logEndOffset > outcome.sameOffset) return false
     // A leader that refuses the offer still takes records with acks=1. Replication would take those for ours of the same epoch.
     const { leader, leaderEpoch } = stateOf(member, tail.replica) ?? state
-    if (id === leader && epochUpTo(log, leaderEpoch) === leaderEpoch && endOfEpoch(log, leaderEpoch) > outcome.sameOffset) return false
+    const epoch = epochUpTo(log, leaderEpoch)
+    if (id === leader && epoch >= Math.min(leaderEpoch, outcome.epoch) && endOfEpoch(log, epoch) > outcome.sameOffset) return false
   }
   return true
 }
 
 /**
- * The cluster gets the records before `endOffset`, but perhaps not those of their coordinator. That is unknown here, and a coordinator that
- * has its records may still commit. So these transactions are neither aborted nor set aside.
+ * Until the registration has raised the leader epochs, another replica may begin to lead in an epoch that a staying log has used.
+ * @returns a function to call once, when the registration is applied. It returns the partitions in which that may have happened
  */
-function reportOpenTransactions({ logger }: Env, { topic, partition, log }: LocalReplica, endOffset: number): void {
-  for (const { producerId, firstOffset } of log.producers.openTransactions.values()) {
-    if (firstOffset >= endOffset) continue
-    logger.log('warn', 'kept an open transaction of another history', {
-      topic,
-      partition,
-      producerId,
-      effect: 'if its coordinator has lost it, consumers with read_committed stop at its first record',
-      advice: `if it is still open after its timeout: ottla transaction abort --topic ${topic}:${partition} --start-offset ${firstOffset}`,
-    })
+function watchElections({ member, replicas }: OpenedLogs): () => ReadonlySet<LocalReplica> {
+  const reused = new Set<LocalReplica>()
+  let isOver = false
+  member.publisher.subscribe({
+    applied(changes) {
+      for (const change of isOver ? [] : changes) {
+        if (change.type !== 'partitionChanged') continue
+        const { partition, leader, leaderEpoch } = change.partition
+        const replica = replicas.replicaOf(change.topic.topicId, partition)
+        const isElection = leader !== -1 && leaderEpoch !== change.previous?.leaderEpoch
+        if (replica !== undefined && isElection && leaderEpoch <= replica.log.epochs.latestEpoch) reused.add(replica)
+      }
+    },
+  })
+  return () => {
+    isOver = true
+    return reused
   }
 }
 

@@ -102,6 +102,8 @@ export type ReplicaEvent =
   /** The fetch is validated: it has this leader epoch, lies within the log, and the logs do not diverge. */
   | { readonly type: 'followerFetched'; readonly follower: IsrMember; readonly fetchOffset: number; readonly logStartOffset: number }
   | { readonly type: 'followerPromised'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
+  /** A witness that offers its records no longer keeps other replicas out of the in-sync set. */
+  | { readonly type: 'recordsOffered'; readonly brokerId: number }
   /** A witness or a stand-in has a longer log. */
   | { readonly type: 'followerIsAhead' }
   | { readonly type: 'brokerChanged'; readonly broker: BrokerState }
@@ -224,6 +226,9 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
     case 'leased':
       replica.leaseUntilMs = event.untilMs
       return advance(replica, now)
+    case 'recordsOffered':
+      if (replica.witnesses?.brokerIds.includes(event.brokerId)) replica.witnesses = { ...replica.witnesses, awaitedUntilMs: now }
+      return expand(replica, now)
     case 'followerIsAhead':
       // This speaks for an old copy, so only a witness will do.
       if (replica.witnesses !== undefined) replica.witnesses = { ...replica.witnesses, standIns: undefined }

@@ -69,10 +69,16 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
   ],
   offeredRecords: [
     [
-      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch') },
-      { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 12, sameOffset: 12, isTaken: true },
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: -1 },
+      { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 12, sameOffset: 12, isTaken: true, needsReplica: false },
+    ],
+    [
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: 3 },
+      { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 8, sameOffset: 8, isTaken: false, needsReplica: true },
     ],
   ],
+  endOrphan: [[{ topicId, partition: 1, producerId: 7, endOffset: 8, commits: true }, { isEnded: true }]],
+  findTransaction: [[{ topic: 't', partition: 1, producerId: 7, statePartitions: [0, 2] }, { isUnknown: true }]],
   localStart: [
     [
       { topicId, partition: 1, leaderEpoch: 3, skipsArchived: true },

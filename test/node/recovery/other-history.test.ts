@@ -4,11 +4,15 @@ import { expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-reader.ts'
 import { readSplit } from '../../../src/node/recovery/other-history.ts'
+import { withRestarts } from '../../../src/node/recovery/restarts.ts'
+import { readOrphans } from '../../../src/node/recovery/split-transactions.ts'
+import { COMPARISON_MS } from '../../../src/replication/leader/witnesses.ts'
 import { CLIENT_PORT, hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
 import { play, type Shop, TOPIC, withShop } from './old-copy.ts'
 
 const YIELDS = { 'controller.quorum.accept.old.copy': 'true' }
 const MET = 'met another history of the metadata'
+const ENDED = 'ended a transaction of another history'
 const GAVE_UP = 'gave up its history of the metadata'
 
 /** Leaves node 3 running, with a history that nodes 1 and 2 lack. `meanwhile` runs in that history. */
@@ -107,6 +111,7 @@ test('the committed offsets of the lost history come back', () =>
 test('the only replica of a partition keeps its records, and leads above the epochs of the lost history', () =>
   withShop({ nodes: 3 }, async shop => {
     await shop.create('single', 1)
+    await shop.cluster.until('node 1 knows the topic', () => shop.cluster.partition('single') !== undefined)
     const partition = [0, 1, 2].find(index => shop.cluster.partition('single', index)!.leader === 3)!
     await split(shop, async () => {
       for (let round = 0; round < 3; round++) {
@@ -120,26 +125,26 @@ test('the only replica of a partition keeps its records, and leads above the epo
     expect(await shop.missing()).toEqual([])
   }))
 
-/** Node 2 leads the topic `pair` below min.insync.replicas. Node 3 is down, eligible, and has other records of the same epoch. */
-async function splitPair(shop: Shop): Promise<void> {
+/** Node 2 leads the topic `pair` below min.insync.replicas, in epoch 2 or 3. Node 3 is down, eligible, and has other records of `epochs`. */
+async function splitPair(shop: Shop, epochs = [2, 3]): Promise<void> {
   const { cluster } = shop
   await shop.withClient(kafka => kafka.admin().createTopics([{ name: 'pair', assignments: [[2, 3]] }]))
   await shop.write('pair', [0])
   await shop.end(1, 'kill')
   await shop.write()
   const copy = shop.copy(2)
-  for (const id of [2, 3]) {
-    await shop.end(id, 'kill')
-    await start(shop, id)
-    await cluster.until('both are in sync', () => cluster.partition('pair')?.isr.length === 2)
+  for (let epoch = 1; epoch <= epochs.at(-1)!; epoch++) {
+    const { leader } = cluster.partition('pair')!
+    await shop.end(leader, 'kill')
+    await start(shop, leader)
+    await cluster.until('both are in sync', () => [2, 3].every(id => cluster.partition('pair', 0, id)?.isr.length === 2))
+    if (epochs.includes(cluster.partition('pair')!.leaderEpoch)) await shop.write('pair', [0])
   }
-  await shop.write('pair', [0])
-  const usedEpoch = cluster.partition('pair')!.leaderEpoch
   for (const id of [2, 3]) await shop.end(id, 'kill')
   shop.restore(2, copy)
   await start(shop, 1, 2)
   await cluster.until('node 2 leads alone', () => cluster.partition('pair')?.isr.join() === '2')
-  expect(cluster.partition('pair')).toMatchObject({ elr: [3], leaderEpoch: usedEpoch })
+  expect(cluster.partition('pair')).toMatchObject({ elr: [3], leaderEpoch: expect.toBeOneOf([2, 3]) })
 }
 
 function writeWithAcksOne(shop: Shop, values: readonly string[]): Promise<void> {
@@ -163,7 +168,7 @@ test('a log that was cut is not eligible, although the start that cut it failed'
     await splitPair(shop)
     await writeWithAcksOne(shop, ['other'])
     await expect(cluster.start(3, { listeners: `PLAINTEXT://${hostOf(3)}:${INTERNAL_PORT}` })).rejects.toThrow(/in use/)
-    expect(await setAsideOn(shop, 3)).toHaveLength(2)
+    expect(await setAsideOn(shop, 3)).toHaveLength(4)
     cluster.kill(3)
     shop.start(3)
     await nextRegistration(shop)
@@ -187,48 +192,127 @@ test('a replica keeps no records of the epoch in which its leader may write othe
     expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
   }))
 
-test('a transaction that the lost history left open is logged with the command that ends it, and a finished one is not', () =>
-  withShop({ nodes: 3, properties: { 'transaction.state.log.num.partitions': '1' } }, async shop => {
+test('a replica keeps no records of an epoch that another leader begins just before the replica registers', () =>
+  withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
-    const kafka = new Kafka(cluster.world.env('biller'), { bootstrapServers: `${hostOf(3)}:${CLIENT_PORT}` }, () => () => {})
-    const producer = kafka.producer({ transactionalId: 'billing' })
-    const bill = (partition: number) => producer.transaction(transaction => transaction.send({ topic: TOPIC, partition, value: 'bill' }))
-    await bill(0)
-    let startOffset = -1
-    await split(shop, async () => {
-      await bill(1)
-      void producer.transaction(async transaction => {
-        startOffset = (await transaction.send({ topic: TOPIC, partition: 2, value: 'open' })).offset
-        await new Promise(() => {})
-      })
-      await cluster.until('the transaction is open', () => startOffset !== -1)
-      cluster.world.crash('biller', { power: false })
-    })
-    // The log of the coordinator goes on, so it cannot take the records of the lost history.
-    await shop.withClient(other =>
-      other.producer({ transactionalId: 'shipping' }).transaction(t => t.send({ topic: TOPIC, partition: 0, value: 'x' })),
-    )
+    await splitPair(shop, [4, 5])
+    const { net } = cluster.world.restart(hostOf(3))
+    const listen = net.listen.bind(net)
+    // A broker listens for clients after it has compared its logs, and before it registers.
+    net.listen = async (options, ...rest) => {
+      if (options.port !== CLIENT_PORT || cluster.partition('pair')!.leaderEpoch >= 4) return listen(options, ...rest)
+      await shop.end(2, 'kill')
+      await cluster.start(2)
+      expect(cluster.partition('pair', 0, 2)).toMatchObject({ leader: 2, leaderEpoch: expect.toBeOneOf([4, 5]) })
+      await writeWithAcksOne(shop, ['other 1', 'other 2', 'other 3'])
+      return listen(options, ...rest)
+    }
     await start(shop, 3)
-    await shop.whole()
-    const { replicas } = cluster.node(cluster.partition(TOPIC, 2)!.leader).broker
-    expect(replicas.all().find(({ topic, partition }) => topic === TOPIC && partition === 2)!.lastStableOffset).toBe(startOffset)
-    expect(cluster.world.host(hostOf(3)).lines.filter(line => line.includes('open transaction'))).toEqual([
-      expect.stringContaining(`ottla transaction abort --topic ${TOPIC}:2 --start-offset ${startOffset}`),
-    ])
+    await shop.expectOneHistory()
+    expect(shop.logged('began to start again')).toEqual([3])
+    expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
   }))
 
-test('a running broker with the lost history stops, says what to do, and loses no record', () =>
+test.each([
+  ['another replica can join', split],
+  ['no other replica can join', splitPair],
+])('a restarted leader and a replica of the lost history do not wait for each other: %s', (_, prepare) =>
+  withShop({ nodes: 3 }, async shop => {
+    const { world } = shop.cluster
+    await prepare(shop)
+    const startMs = world.now
+    await start(shop, 3)
+    await shop.whole()
+    expect(world.now - startMs).toBeLessThan(COMPARISON_MS / 2)
+  }),
+)
+
+const ONE_COORDINATOR = { nodes: 3, properties: { 'transaction.state.log.num.partitions': '1' } }
+
+function transact(shop: Shop, transactionalId: string, partition: number): Promise<unknown> {
+  return shop.withClient(kafka =>
+    kafka.producer({ transactionalId }).transaction(t => t.send({ topic: TOPIC, partition, value: transactionalId })),
+  )
+}
+
+/** Writes to partition 2 in a transaction, from the host `biller`. @returns the function that commits it */
+async function beginBill({ cluster }: Shop): Promise<() => Promise<void>> {
+  const kafka = new Kafka(cluster.world.env('biller'), { bootstrapServers: `${hostOf(3)}:${CLIENT_PORT}` }, () => () => {})
+  let commit: (() => void) | undefined
+  const ended = kafka.producer({ transactionalId: 'billing' }).transaction(async transaction => {
+    await transaction.send({ topic: TOPIC, partition: 2, value: 'bill' })
+    await new Promise<void>(resolve => (commit = resolve))
+  })
+  await cluster.until('the transaction is open', () => commit !== undefined)
+  return async () => {
+    commit!()
+    await ended
+    await kafka.close()
+  }
+}
+
+/** Settles when a consumer with read_committed gets a new record of partition 2. */
+async function isBillCommitted(shop: Shop): Promise<boolean> {
+  await shop.write(TOPIC, [2])
+  return shop.withClient(async kafka => {
+    const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
+    consumer.assign([{ topic: TOPIC, partition: 2, position: { offset: 0 } }])
+    const values: string[] = []
+    while (!values.includes(shop.acknowledged.at(-1)![1]))
+      for (const { value } of await consumer.poll({ maxWaitMs: 500 })) values.push(String(value))
+    await consumer.close()
+    return values.includes('bill')
+  })
+}
+
+test('a transaction that its coordinator has lost is aborted, although the node that brought it restarts', () =>
+  withShop(ONE_COORDINATOR, async shop => {
+    const { cluster } = shop
+    await transact(shop, 'billing', 0)
+    await split(shop, () => beginBill(shop).then(() => cluster.world.crash('biller', { power: false })))
+    // The log of the coordinator goes on, so it cannot take the records of the lost history.
+    await transact(shop, 'shipping', 0)
+    void cluster.start(3)
+    await nextRegistration(shop)
+    cluster.kill(3, { power: true })
+    await start(shop, 3)
+    expect(await isBillCommitted(shop)).toBe(false)
+    expect(shop.logged(ENDED)).toHaveLength(1)
+    await shop.pause(2000)
+    expect(await readOrphans(cluster.node(3).quorum.meta)).toEqual([])
+  }))
+
+test('a transaction whose commit marker is set aside is committed', () =>
+  withShop(ONE_COORDINATOR, async shop => {
+    await split(shop, await beginBill(shop))
+    await shop.write(TOPIC, [2])
+    await start(shop, 3)
+    expect(await isBillCommitted(shop)).toBe(true)
+    expect(shop.logged(ENDED)).toHaveLength(1)
+  }))
+
+test('a transaction of the lost history that its coordinator knows is left to its producer', () =>
+  withShop(ONE_COORDINATOR, async shop => {
+    await transact(shop, 'billing', 0)
+    let commit = async () => {}
+    await split(shop, async () => (commit = await beginBill(shop)))
+    await start(shop, 3)
+    await shop.pause(3000)
+    await commit()
+    expect(await isBillCommitted(shop)).toBe(true)
+    expect(shop.logged(ENDED)).toEqual([])
+  }))
+
+test('a running broker with the lost history starts again, and loses no record', () =>
   withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
     await loseHistory(shop)
     cluster.isolate(3)
     await start(shop, 1, 2)
     cluster.expectFailure(3)
-    const { failed } = cluster.node(3)
+    withRestarts(cluster.node(3), () => cluster.start(3))
     cluster.heal()
-    expect((await failed).message).toMatch(/another history of the metadata.*Start this node again/)
-    cluster.kill(3)
-    await start(shop, 3)
+    await cluster.until('node 3 serves again', () => shop.logged(GAVE_UP).includes(3))
     expect(await shop.missing()).toEqual([])
     await shop.expectOneHistory()
   }))

@@ -1,0 +1,82 @@
+// After a split of the metadata, the cluster takes over each log by itself (split-logs.ts). So it may get the records of a transaction
+// without their marker, and without a coordinator that would write one. Consumers with read_committed would stop there for ever.
+// The broker that gave up its history stores these transactions, and asks the leaders to end them (src/broker/transactions/orphans.ts).
+import type { Broker } from '../../broker/broker.ts'
+import type { Orphan } from '../../broker/transactions/orphans.ts'
+import type { Kv, Timer } from '../../env/env.ts'
+import { readProducerBatch } from '../../log/batches/producer-batch.ts'
+import { batchSize } from '../../protocol/batch.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import { newerError, pack, unpack } from '../../util/pack.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import type { Lifetime } from '../lifetime.ts'
+
+const KEY = Buffer.from('node/orphans')
+const ORPHANS = 7
+const VERSION = 1
+const READ_BYTES = 1024 * 1024
+const POLL_MS = 1000
+
+/** The transactions that may be open if the cluster gets this log only up to `endOffset`. Those that the rest of it commits are to commit. */
+export async function orphansOf({ topicId, partition, log }: LocalReplica, endOffset: number): Promise<Orphan[]> {
+  const results = new Map<number, boolean>()
+  for (let offset = Math.max(endOffset, log.localStartOffset); offset < log.logEndOffset; ) {
+    const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
+    if (slice.sizeBytes === 0) break
+    const batches = Buffer.concat(slice.chunks)
+    for (let p = 0; p < batches.length; p += batchSize(batches, p)) {
+      const marker = readProducerBatch(batches, p)
+      if (marker?.type === 'marker' && !results.has(marker.producerId)) results.set(marker.producerId, !marker.aborts)
+    }
+    offset = slice.nextOffset
+  }
+  for (const { producerId, firstOffset } of log.producers.openTransactions.values())
+    if (firstOffset < endOffset) results.set(producerId, false)
+  return [...results].map(([producerId, commits]) => ({ topicId, partition, producerId, endOffset, commits }))
+}
+
+/** Those of an interrupted start stay, and come first: their markers may be cut by now. */
+export async function storeOrphans(meta: Kv, orphans: readonly Orphan[]): Promise<void> {
+  const earlier = await readOrphans(meta)
+  const keyOf = ({ topicId, partition, producerId, endOffset }: Orphan) => [topicId, partition, producerId, endOffset]
+  const known = new Set(earlier.map(each => keyOf(each).join()))
+  const rows = [...earlier, ...orphans.filter(each => !known.has(keyOf(each).join()))].map(each => [...keyOf(each), each.commits])
+  if (rows.length > 0) await meta.batch([{ type: 'put', key: KEY, value: pack(ORPHANS, VERSION, rows) }], { sync: true })
+}
+
+/** @throws PackError if only a newer release can read them */
+export async function readOrphans(meta: Kv): Promise<Orphan[]> {
+  const bytes = await meta.get(KEY)
+  if (bytes === undefined) return []
+  const unpacked = unpack(bytes, 'transactions of a split history')
+  if (unpacked.type !== ORPHANS || unpacked.version !== VERSION) throw newerError('transactions of a split history', unpacked)
+  const rows = unpacked.fields as readonly (readonly [Uuid, number, number, number, boolean])[]
+  return rows.map(([topicId, partition, producerId, endOffset, commits]) => ({ topicId, partition, producerId, endOffset, commits }))
+}
+
+/** Asks the leaders again and again, until all these transactions have ended. */
+export function endOrphans(
+  broker: Broker,
+  { meta, lifetime }: { readonly meta: Kv; readonly lifetime: Lifetime },
+  orphans: readonly Orphan[],
+): void {
+  const left = new Set(orphans)
+  let timer: Timer | undefined
+  const poll = async (): Promise<void> => {
+    for (const orphan of left) if (!lifetime.closing && (await isEnded(broker, orphan))) left.delete(orphan)
+    if (lifetime.closing) return
+    if (left.size > 0) timer = broker.env.clock.setTimer(POLL_MS, begin)
+    else await meta.batch([{ type: 'delete', key: KEY }], { sync: true })
+  }
+  const begin = (): void => void poll().catch((error: Error) => lifetime.closing || lifetime.fail(error))
+  lifetime.owns('orphaned transactions', () => void timer?.cancel())
+  if (left.size > 0) begin()
+}
+
+async function isEnded(broker: Broker, orphan: Orphan): Promise<boolean> {
+  const state = broker.image.topicsById.get(orphan.topicId)?.partitions[orphan.partition]
+  if (state === undefined) return true
+  // The leader may lack records that have stayed in an eligible replica.
+  if (state.leader === -1 || state.elr.includes(broker.nodeId)) return false
+  return (await broker.ask(state.leader, 'endOrphan', orphan))?.isEnded === true
+}
