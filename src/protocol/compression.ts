@@ -2,9 +2,9 @@
 // Each codec is one file in compression/ and loads its library at the first use.
 
 import { hasOwnZstd } from '../util/native/binaries.ts'
-import { freeNow, unpackedNatively } from '../util/native/memory.ts'
+import { freeNow, spareBytes, unpackedNatively } from '../util/native/memory.ts'
 import { gzipPack, gzipUnpack } from './compression/gzip.ts'
-import { bufferOf } from './compression/library.ts'
+import { bufferOf, GUESSED_BYTES } from './compression/library.ts'
 import { lz4Pack, lz4Unpack } from './compression/lz4.ts'
 import { snappyPack, snappyUnpack } from './compression/snappy.ts'
 import { zstdPack, zstdUnpack } from './compression/zstd.ts'
@@ -56,6 +56,16 @@ export function decompress(codec: number, bytes: Uint8Array, maxOutputBytes: num
   const plain = unpack(codec, bytes, maxOutputBytes)
   if (codec !== CODEC_NONE) unpackedNatively(plain.length)
   return plain
+}
+
+/** A native library reserves 32 MiB at its first use, and V8 needs the rest. */
+const KEPT_FREE_BYTES = 40 * 1024 * 1024
+/** Libraries grow their output by doubling, and it is then copied. */
+const PEAK_PER_OUTPUT_BYTE = 4
+
+/** The largest output that the memory limit of the process allows now. Usual batches always fit. */
+export function affordableOutputBytes(): number {
+  return Math.max(GUESSED_BYTES, Math.floor((spareBytes() - KEPT_FREE_BYTES) / PEAK_PER_OUTPUT_BYTE))
 }
 
 /** Smaller buffers are left to the garbage collector. */

@@ -76,7 +76,27 @@ let isReusing = process.platform !== 'linux'
  */
 const FULL_COLLECTION_FROM_BYTES = 48 * 1024 * 1024
 
+/** `prlimit` can change the limit of a running process. */
+const LIMIT_CHECK_MS = 1000
+let dataLimit = { bytes: Number.NaN, untilMs: 0 }
+
+/** NaN if the file or the number is missing, as on other systems than Linux. */
+function numberIn(path: string, pattern: RegExp): number {
+  try {
+    return Number(pattern.exec(process.getBuiltinModule('node:fs').readFileSync(path, 'latin1'))?.[1])
+  } catch {
+    return Number.NaN
+  }
+}
+
 export const collector = {
+  spareBytes: (): number | undefined => {
+    const nowMs = performance.now()
+    if (nowMs >= dataLimit.untilMs)
+      dataLimit = { bytes: numberIn('/proc/self/limits', /^Max data size\s+(\d+)/m), untilMs: nowMs + LIMIT_CHECK_MS }
+    if (Number.isNaN(dataLimit.bytes)) return undefined
+    return dataLimit.bytes - 1024 * (numberIn('/proc/self/status', /^VmData:\s+(\d+)/m) || 0)
+  },
   busy: (isBusy: boolean): void => {
     if (!isLean) return
     if (isBusy || busyHoldCount > 0) letYoungGrow()

@@ -19,7 +19,17 @@
 
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, LOG_OVERHEAD } from '../../protocol/batch.ts'
-import { CODEC_GZIP, CODEC_LZ4, CODEC_NONE, CODEC_SNAPPY, CODEC_ZSTD, type Codec, doneWith, isCodec } from '../../protocol/compression.ts'
+import {
+  affordableOutputBytes,
+  CODEC_GZIP,
+  CODEC_LZ4,
+  CODEC_NONE,
+  CODEC_SNAPPY,
+  CODEC_ZSTD,
+  type Codec,
+  doneWith,
+  isCodec,
+} from '../../protocol/compression.ts'
 import {
   CORRUPT_MESSAGE,
   INVALID_RECORD,
@@ -248,9 +258,15 @@ function unpack(b: Buffer, config: ValidateConfig, budget: UnpackBudget | undefi
 }
 
 function opened(b: Buffer, maxBytes: number): BatchBody | Rejected {
+  const affordableBytes = batch.codecOf(b, 0) === CODEC_NONE ? maxBytes : affordableOutputBytes()
   try {
-    return openBody(b, 0, { maxBytes })
+    return openBody(b, 0, { maxBytes: Math.min(maxBytes, affordableBytes) })
   } catch (error) {
+    if (error instanceof ProtocolError && error.isOverLimit && affordableBytes < maxBytes)
+      return rejected(
+        MESSAGE_TOO_LARGE,
+        `The batch decompresses to more than the ${affordableBytes} bytes that the broker has memory for: send less in one batch, or raise the broker's ulimit -d`,
+      )
     if (error instanceof ProtocolError && error.isOverLimit)
       return rejected(
         MESSAGE_TOO_LARGE,

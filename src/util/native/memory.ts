@@ -24,6 +24,8 @@ interface Collector {
   free(bytes: Buffer): void
   /** Lets large Buffers use the memory of earlier ones. */
   reuse(): void
+  /** Undefined if the process has no limit. */
+  spareBytes?(): number | undefined
 }
 
 let collector: Collector | undefined
@@ -52,6 +54,11 @@ export function unpackedNatively(bytes: number): void {
 /** Total bytes decompressed in this process. Only environments read it, for `Env.unpackedBytes`. */
 export function unpackedBytes(): number {
   return totalUnpackedBytes
+}
+
+/** The memory that is left below the limit of `ulimit -d`; Infinity without a limit. Beyond it, V8 and native libraries abort the process. */
+export function spareBytes(): number {
+  return collector?.spareBytes?.() ?? Number.POSITIVE_INFINITY
 }
 
 /** Says whether many requests came in the last seconds. */

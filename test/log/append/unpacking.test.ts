@@ -1,10 +1,12 @@
 // A few kilobytes can decompress to 64 MiB, and all clients wait meanwhile. These tests check the limits for one request.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { collector } from '../../../src/env/real/collector.ts'
 import { validateBatch } from '../../../src/log/append/validate.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { CODEC_GZIP, CODEC_NONE, CODEC_ZSTD, type Codec } from '../../../src/protocol/compression.ts'
 import { INVALID_RECORD, MESSAGE_TOO_LARGE } from '../../../src/protocol/errors.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
+import { collectBy } from '../../../src/util/native/memory.ts'
 import { CONFIG, NOW, record } from './batches.ts'
 
 const MIB = 1024 * 1024
@@ -35,6 +37,21 @@ test('one document that shrinks to a 300th is accepted; the error for a larger o
     errorMessage: expect.stringMatching(/more than 16777216 bytes.*raise max\.message\.bytes/),
   })
   expect(validateBatch(documentOf(17 * MIB), { ...CONFIG, maxMessageBytes: 2 * MIB }, CLIENT)).toMatchObject({ ok: true })
+})
+
+test.each([1, 2, 3, 4] as const)('a batch is refused if the process lacks the memory to decompress it (codec %i)', codec => {
+  onTestFinished(() => collectBy(collector))
+  const validate = (o: { mib: number; spareMib: number }) => {
+    collectBy({ ...collector, spareBytes: () => o.spareMib * MIB })
+    const packed = encodeBatch({ records: [{ ...record('', {}), value: Buffer.alloc(o.mib * MIB) }], codec })
+    return validateBatch(packed, { ...CONFIG, maxMessageBytes: MIB }, CLIENT)
+  }
+  expect(validate({ mib: 4, spareMib: 50 })).toMatchObject({
+    errorCode: MESSAGE_TOO_LARGE,
+    errorMessage: expect.stringContaining('ulimit -d'),
+  })
+  expect(validate({ mib: 4, spareMib: 100 })).toMatchObject({ ok: true })
+  expect(validate({ mib: 1, spareMib: 10 })).toMatchObject({ ok: true })
 })
 
 test('max.decompressed.message.bytes limits each record of a compressed batch, without the length before it', () => {
