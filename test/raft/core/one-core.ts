@@ -12,6 +12,7 @@
 // A log is written as EPOCH@OFFSET: its last epoch and its end. Random numbers are always the middle of their range.
 
 import { batchText, idText, messageText } from '../../../fuzz/raft/message-text.ts'
+import { isLeadersHistory } from '../../../src/raft/core/history.ts'
 import { createRaft, nextDeadline, type RaftState, step } from '../../../src/raft/core/raft.ts'
 import type { RaftMessage } from '../../../src/raft/messages.ts'
 import type { RaftEffect, RaftEvent } from '../../../src/raft/types.ts'
@@ -34,6 +35,8 @@ export class OneCore {
       case 'tick':
       case 'resign':
         return this.#step({ type: verb })
+      case 'history':
+        return [isLeadersHistory(this.#state) === undefined ? 'not compared with the leader' : 'compared with the leader']
       case 'saved':
         return this.#step({
           type: 'voteSaved',
