@@ -4,8 +4,8 @@ import type { TransactionCoordinator } from '../../coordinators/transaction/coor
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { includesAll, MAX_EPOCH } from '../../coordinators/transaction/transaction.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
-import { NONE } from '../../protocol/errors.ts'
-import { arr, bool, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
+import { NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
+import { arr, bool, i16, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
 import { writeMarker } from './markers.ts'
 
@@ -31,6 +31,7 @@ export const FIND_TRANSACTION = codecOfSchemas(
       topic: str,
       partition: i32,
       producerId: i64,
+      producerEpoch: i16,
       /** The partitions of __transaction_state to search. */
       statePartitions: arr(i32),
     },
@@ -38,70 +39,72 @@ export const FIND_TRANSACTION = codecOfSchemas(
   schema('result of a search for a transaction', '0', {
     flex: 0,
     fields: {
-      /** True if it is certain that these coordinators will write no marker of the producer to the partition. */
-      isUnknown: bool,
+      errorCode: i16,
+      /** True if a coordinator will write a marker of the producer to the partition. */
+      isAwaited: bool,
+      /** True if the coordinator has lost epochs of the producer that the partition knows. */
+      isBehind: bool,
     },
   }),
 )
 
 export type Orphan = ReturnType<typeof END_ORPHAN.request.decode>
 type Search = ReturnType<typeof FIND_TRANSACTION.request.decode>
+type Found = ReturnType<typeof FIND_TRANSACTION.response.decode>
 
 /** @returns `isEnded` is false if the caller must ask again */
-export async function endOrphan(
-  broker: Broker,
-  { topicId, partition, producerId, endOffset, commits }: Orphan,
-): Promise<{ isEnded: boolean }> {
+export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnded: boolean }> {
+  const { topicId, partition, producerId, endOffset, commits } = orphan
   const replica = broker.replicas.replicaOf(topicId, partition)
   if (replica?.isServing !== true) return { isEnded: false }
-  const { topic, log } = replica
-  const openProducer = () => {
-    const producer = log.producers.producers.get(producerId)
-    return producer !== undefined && producer.transactionFirstOffset >= 0 && producer.transactionFirstOffset < endOffset
-      ? producer
-      : undefined
-  }
-  if (openProducer() === undefined)
-    return { isEnded: !log.producers.unreplicatedTransactions.some(each => each.producerId === producerId && each.firstOffset < endOffset) }
-  const producer = (await isUnknownToAll(broker, { topic, partition, producerId })) ? openProducer() : undefined
-  if (producer === undefined) return { isEnded: false }
-  const startOffset = producer.transactionFirstOffset
+  const { topic, log, leaderEpoch } = replica
+  const producer = log.producers.producers.get(producerId)
+  if (producer === undefined) return { isEnded: true }
+  const { transactionFirstOffset: startOffset, epoch } = producer
+  const isOpen = startOffset >= 0 && startOffset < endOffset
+  const found = await askCoordinators(broker, { topic, partition, producerId, producerEpoch: epoch })
+  if (found === undefined || replica.leaderEpoch !== leaderEpoch) return { isEnded: false }
+  if (!isOpen) return { isEnded: !found.isBehind && replica.lastStableOffset >= Math.min(endOffset, log.logEndOffset) }
+  if (found.isAwaited || producer.transactionFirstOffset !== startOffset || producer.epoch !== epoch) return { isEnded: false }
   const marker = {
     producerId,
     // As after a timeout, an abort fences the producer.
-    producerEpoch: commits ? producer.epoch : Math.min(MAX_EPOCH, producer.epoch + 1),
+    producerEpoch: commits ? epoch : Math.min(MAX_EPOCH, epoch + 1),
     coordinatorEpoch: Math.max(0, producer.coordinatorEpoch),
     transactionResult: commits,
     transactionVersion: 0,
   }
-  if ((await writeMarker(broker, marker, topic, partition)) !== NONE) return { isEnded: false }
   const result = commits ? 'committed' : 'aborted'
-  broker.env.logger.log('warn', 'ended a transaction of another history', { topic, partition, producerId, startOffset, result })
-  return { isEnded: true }
+  if ((await writeMarker(broker, marker, topic, partition)) === NONE)
+    broker.env.logger.log('warn', 'ended a transaction of another history', { topic, partition, producerId, startOffset, result })
+  // The coordinator may be behind the epoch of this marker.
+  return { isEnded: false }
 }
 
-async function isUnknownToAll(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<boolean> {
+/** @returns undefined unless all of them are certain */
+async function askCoordinators(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<Found | undefined> {
   const { topics, brokers } = broker.image
   const partitions = topics.get(TRANSACTIONS_TOPIC)?.partitions ?? []
   // A broker that is down may still bring the records of the coordinator.
-  if (partitions.some(({ leader, replicas }) => leader === -1 || replicas.some(id => brokers.get(id)?.fenced))) return false
+  if (partitions.some(({ leader, replicas }) => leader === -1 || replicas.some(id => brokers.get(id)?.fenced))) return undefined
   const asked = [...new Set(partitions.map(({ leader }) => leader))].map(id => {
     const statePartitions = partitions.filter(({ leader }) => leader === id).map(({ partition }) => partition)
     return broker.ask(id, 'findTransaction', { ...search, statePartitions })
   })
-  return (await Promise.all(asked)).every(answer => answer?.isUnknown === true)
+  const all = await Promise.all(asked)
+  if (all.some(found => found?.errorCode !== NONE)) return undefined
+  return { errorCode: NONE, isAwaited: all.some(found => found?.isAwaited), isBehind: all.some(found => found?.isBehind) }
 }
 
-export async function findTransaction(
-  { confirmations }: Broker,
-  { runtime }: TransactionCoordinator,
-  { topic, partition, producerId, statePartitions }: Search,
-): Promise<{ isUnknown: boolean }> {
-  const target = [{ topic, partitions: [partition] }]
-  const lacksIt = (index: number) =>
-    runtime.read(index, {
-      read: shard => !shard.list().some(each => each.producerId === producerId && includesAll(each.partitions, target)),
-      refused: () => false,
-    })
-  return { isUnknown: (await confirmations.next()) && statePartitions.every(lacksIt) }
+export async function findTransaction({ confirmations }: Broker, coordinator: TransactionCoordinator, search: Search): Promise<Found> {
+  const { topic, partition, producerId, producerEpoch, statePartitions } = search
+  const isLoaded = (index: number) => coordinator.runtime.read(index, { read: () => true, refused: () => false })
+  const all = (await confirmations.next()) && statePartitions.every(isLoaded) ? coordinator.list() : NOT_COORDINATOR
+  if (typeof all === 'number') return { errorCode: all, isAwaited: false, isBehind: false }
+  const known = all.find(each => each.producerId === producerId)
+  const isAwaited = known !== undefined && includesAll(known.partitions, [{ topic, partitions: [partition] }])
+  const isBehind = known !== undefined && known.producerEpoch < producerEpoch
+  // The partition would fence each producer that gets its epoch here. Once the id has expired, the next one gets a new producer id.
+  if (isBehind) await coordinator.ask(known.transactionalId, { type: 'expire' })
+  return { errorCode: NONE, isAwaited, isBehind }
 }

@@ -17,7 +17,10 @@ const VERSION = 1
 const READ_BYTES = 1024 * 1024
 const POLL_MS = 1000
 
-/** The transactions that may be open if the cluster gets this log only up to `endOffset`. Those that the rest of it commits are to commit. */
+/**
+ * One entry for each transactional producer, if the cluster gets this log only up to `endOffset`. A transaction that is open there commits
+ * if the rest of the log commits it. Producers without one count too, because their coordinator may have lost their epoch.
+ */
 export async function orphansOf({ topicId, partition, log }: LocalReplica, endOffset: number): Promise<Orphan[]> {
   const results = new Map<number, boolean>()
   for (let offset = Math.max(endOffset, log.localStartOffset); offset < log.logEndOffset; ) {
@@ -30,8 +33,8 @@ export async function orphansOf({ topicId, partition, log }: LocalReplica, endOf
     }
     offset = slice.nextOffset
   }
-  for (const { producerId, firstOffset } of log.producers.openTransactions.values())
-    if (firstOffset < endOffset) results.set(producerId, false)
+  for (const { producerId, transactionFirstOffset, coordinatorEpoch } of log.producers.producers.values())
+    if ((transactionFirstOffset >= 0 || coordinatorEpoch >= 0) && !results.has(producerId)) results.set(producerId, false)
   return [...results].map(([producerId, commits]) => ({ topicId, partition, producerId, endOffset, commits }))
 }
 

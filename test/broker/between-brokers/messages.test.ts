@@ -78,7 +78,12 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
     ],
   ],
   endOrphan: [[{ topicId, partition: 1, producerId: 7, endOffset: 8, commits: true }, { isEnded: true }]],
-  findTransaction: [[{ topic: 't', partition: 1, producerId: 7, statePartitions: [0, 2] }, { isUnknown: true }]],
+  findTransaction: [
+    [
+      { topic: 't', partition: 1, producerId: 7, producerEpoch: 2, statePartitions: [0, 2] },
+      { errorCode: 0, isAwaited: true, isBehind: false },
+    ],
+  ],
   localStart: [
     [
       { topicId, partition: 1, leaderEpoch: 3, skipsArchived: true },

@@ -278,8 +278,19 @@ test('a transaction that its coordinator has lost is aborted, although the node 
     await start(shop, 3)
     expect(await isBillCommitted(shop)).toBe(false)
     expect(shop.logged(ENDED)).toHaveLength(1)
-    await shop.pause(2000)
+    await shop.pause(4000)
     expect(await readOrphans(cluster.node(3).quorum.meta)).toEqual([])
+    await transact(shop, 'billing', 2)
+  }))
+
+test('a transactional id works again although its coordinator has lost epochs that a partition knows', () =>
+  withShop(ONE_COORDINATOR, async shop => {
+    await transact(shop, 'billing', 0)
+    await split(shop, () => transact(shop, 'billing', 2).then(() => transact(shop, 'billing', 2)))
+    await transact(shop, 'shipping', 0)
+    await start(shop, 3)
+    await shop.pause(3000)
+    await expect(transact(shop, 'billing', 2)).resolves.toMatchObject({ partition: 2 })
   }))
 
 test('a transaction whose commit marker is set aside is committed', () =>
