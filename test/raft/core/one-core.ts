@@ -1,7 +1,7 @@
 // Conversations with one core. Each line is an event. Lines that begin with `>` are the effects; those caused by time begin with that time.
 //   node 1 voters=1,2,3 [directory=d] [epoch=4] [voted=2] [log=1+5,4+2] [snapshot=3@20] state on disk; log:
 //   epoch and number of entries, oldest first
-//   start · tick · propose N [N …] (one proposal of N entries each) · resign · show
+//   start · tick · propose N [N …] (one proposal of N entries each) · resign · show · history
 //   saved [EPOCH VOTED] the last vote (or this one) is on disk · flushed N [generation=G]
 //   snapshot E@N [start=E@N] the driver has stored a snapshot
 //   lost 2 refused|restarted · connected 2
