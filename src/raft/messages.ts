@@ -82,7 +82,7 @@ export interface Fetch extends Envelope {
   /** At most `fetchOffset`. All entries before it would survive a power cut. */
   readonly flushedOffset: number
   readonly highWatermark: number
-  /** The sender's log, until this leader has found that it has the same history. Older releases do not have this field. */
+  /** The sender's log. Older releases do not have this field. */
   readonly history?: History
 }
 

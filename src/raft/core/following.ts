@@ -33,8 +33,7 @@ export function ask(step: Step): void {
     send(step, to, { type: 'fetchSnapshot', snapshot: receiving.snapshot, index: receiving.chunks.length })
   } else {
     const { endOffset: fetchOffset, flushedOffset } = log
-    const history = isLeadersHistory(state) === true ? {} : { history: claimOf(state) }
-    send(step, to, { type: 'fetch', fetchOffset, lastEpoch: lastEpochOf(log), flushedOffset, highWatermark, ...history })
+    send(step, to, { type: 'fetch', fetchOffset, lastEpoch: lastEpochOf(log), flushedOffset, highWatermark, history: claimOf(state) })
   }
 }
 

@@ -3,8 +3,9 @@
 // and uses their offsets and epochs again. So:
 // - The first entry of an epoch carries a mark of its leader's process. Equal epoch, mark and offset mean equal logs up to there.
 // - Each node remembers across restarts how much of its log is committed.
-// - A vote request, and the first fetch request to a leader, describe the sender's log. A node with another history is not counted and gets
+// - Each vote request and each fetch request describes the sender's log. A node with another history is not counted and gets
 //   no entries. It gives its history up (src/node/recovery/other-history.ts), unless only its history was used by brokers.
+//   One comparison per epoch is not enough: on an old copy, the same leader can win the same epoch again while a follower is paused.
 //
 // Difference from Kafka: Kafka compares only epochs and offsets.
 import type { EntryBatch } from '../store.ts'

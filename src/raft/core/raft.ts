@@ -256,8 +256,6 @@ function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why
   const { state } = at
   if (why === 'refused') state.gone.add(nodeId)
   if (state.namedLeaderId === nodeId) state.namedLeaderId = -1
-  // Its next process may have an old copy of its directory, and lead the same epoch in another history.
-  if (state.history.compared?.leaderId === nodeId) state.history.compared = undefined
   // Its next process does not know that it has just followed us, and may elect another leader at once.
   for (const replica of state.replicas.values()) if (replica.nodeId === nodeId) replica.followedAt = Number.NEGATIVE_INFINITY
   const isLeader = state.leaderId === nodeId && state.role !== 'leader'

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-reader.ts'
 import { readSplit } from '../../../src/node/recovery/other-history.ts'
-import { withRestarts } from '../../../src/node/recovery/restarts.ts'
+import { RestartNeeded, withRestarts } from '../../../src/node/recovery/restarts.ts'
 import { readOrphans } from '../../../src/node/recovery/split-transactions.ts'
 import { COMPARISON_MS } from '../../../src/replication/leader/witnesses.ts'
 import { CLIENT_PORT, hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
@@ -326,6 +326,33 @@ test('a running broker with the lost history starts again, and loses no record',
     await cluster.until('node 3 serves again', () => shop.logged(GAVE_UP).includes(3))
     expect(await shop.missing()).toEqual([])
     await shop.expectOneHistory()
+  }))
+
+test('a paused follower does not append the history with which its leader wins the same epoch again', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    const handOver = async () => {
+      const before = cluster.node(2).quorum.epoch
+      cluster.node(cluster.controllerId!).quorum.resign()
+      await cluster.until('a controller is elected', () => cluster.controllerId !== undefined && cluster.node(2).quorum.epoch > before)
+    }
+    await shop.end(1, 'kill')
+    await shop.write()
+    while (cluster.controllerId !== 3) await handOver()
+    await shop.pause(100)
+    const copy = shop.copy(2)
+    await handOver()
+    await shop.write()
+    const { epoch, leaderId } = cluster.node(3).quorum
+    cluster.world.host(hostOf(3)).pausedUntil = cluster.world.now + 60_000
+    await shop.end(2, 'kill')
+    shop.restore(2, copy)
+    await start(shop, 1, 2)
+    expect(cluster.node(2).quorum).toMatchObject({ epoch, leaderId })
+    cluster.expectFailure(3)
+    const { failed } = cluster.node(3)
+    cluster.world.resume(hostOf(3))
+    expect(await failed).toBeInstanceOf(RestartNeeded)
   }))
 
 test('two voters with different histories elect nobody and say why, until one is told to yield', () =>

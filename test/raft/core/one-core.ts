@@ -1,7 +1,7 @@
 // Conversations with one core. Each line is an event. Lines that begin with `>` are the effects; those caused by time begin with that time.
 //   node 1 voters=1,2,3 [directory=d] [epoch=4] [voted=2] [log=1+5,4+2] [snapshot=3@20] state on disk; log:
 //   epoch and number of entries, oldest first
-//   start · tick · propose N [N …] (one proposal of N entries each) · resign · show · history
+//   start · tick · propose N [N …] (one proposal of N entries each) · resign · show
 //   saved [EPOCH VOTED] the last vote (or this one) is on disk · flushed N [generation=G]
 //   snapshot E@N [start=E@N] the driver has stored a snapshot
 //   lost 2 refused|restarted · connected 2
@@ -12,7 +12,6 @@
 // A log is written as EPOCH@OFFSET: its last epoch and its end. Random numbers are always the middle of their range.
 
 import { batchText, idText, messageText } from '../../../fuzz/raft/message-text.ts'
-import { isLeadersHistory } from '../../../src/raft/core/history.ts'
 import { createRaft, nextDeadline, type RaftState, step } from '../../../src/raft/core/raft.ts'
 import type { RaftMessage } from '../../../src/raft/messages.ts'
 import type { RaftEffect, RaftEvent } from '../../../src/raft/types.ts'
@@ -35,8 +34,6 @@ export class OneCore {
       case 'tick':
       case 'resign':
         return this.#step({ type: verb })
-      case 'history':
-        return [isLeadersHistory(this.#state) === undefined ? 'not compared with the leader' : 'compared with the leader']
       case 'saved':
         return this.#step({
           type: 'voteSaved',
