@@ -118,6 +118,8 @@ export const OPERATIONS = {
   confirmMetadata: row(30, messages.CONFIRM_METADATA, 'none', (_image, _request: { readonly timeoutMs?: number }) => ({
     records: [],
     response: {},
+    // No broker knows a decision that is not committed. With slow disks, the wait for one would outlast the request.
+    holdsFromOffset: 0,
   })),
 } as const
 
