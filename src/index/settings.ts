@@ -12,6 +12,7 @@ export {
   refusesEmpty,
   whyWithoutEffect,
 } from '../config/config.ts'
+export { kafkaVariables } from '../config/image/variables.ts'
 export { RESOURCE_TYPES } from '../security/authorizer.ts'
 export { nearestName } from '../util/nearest.ts'
 

@@ -1,32 +1,10 @@
-// Creates the topics of KAFKA_CREATE_TOPICS when the node has started: `orders:3:1,users:1:1:compact`, as in the image wurstmeister/kafka.
-// A topic has a name, the number of its partitions and replicas, and its cleanup policy. Everything after the name may be left out.
+// Creates the topics of KAFKA_CREATE_TOPICS when the node has started.
+import { topicsToCreate } from '../../../src/index/command-line/image.ts'
 import type { KafkaError, NewTopic } from '../../../src/index.ts'
 
 /** How long the topics of a cluster wait for brokers that are still starting. */
 const BROKERS_TIMEOUT_MS = 60_000
 const PAUSE_MS = 250
-
-/** @returns the topics, and a sentence about each entry that cannot be read */
-export function topicsToCreate(text: string): { readonly topics: readonly NewTopic[]; readonly refused: readonly string[] } {
-  const topics: NewTopic[] = []
-  const refused: string[] = []
-  for (const entry of text.split(/[,;\s]+/)) {
-    if (entry === '') continue
-    const match = /^([A-Za-z0-9._-]+)(?::(\d+))?(?::(\d+))?(?::(?:cleanup\.policy=)?(compact|delete))?$/.exec(entry)
-    if (match === null) {
-      refused.push(`KAFKA_CREATE_TOPICS contains ${entry}: expected NAME:PARTITIONS:REPLICAS, and perhaps :compact`)
-      continue
-    }
-    const [, name, partitions, replicas, policy] = match
-    topics.push({
-      name: name!,
-      ...(partitions === undefined ? {} : { numPartitions: Number(partitions) }),
-      ...(replicas === undefined ? {} : { replicationFactor: Number(replicas) }),
-      ...(policy === undefined ? {} : { configs: { 'cleanup.policy': policy } }),
-    })
-  }
-  return { topics, refused }
-}
 
 /** Creates one topic. Rejects with the KafkaError of the topic. */
 export type CreateTopic = (topic: NewTopic) => Promise<unknown>

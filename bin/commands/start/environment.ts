@@ -2,6 +2,7 @@
 // Variables that name no setting are ignored with a remark, not refused:
 // Kubernetes sets variables such as OTTLA_PORT=tcp://… in every container if there is a Service called `ottla`.
 // Compose files and CI jobs replace a missing value by nothing. So an empty variable is not set, unless its setting has an empty value.
+import { isOfKubernetes } from '../../../src/index/command-line/image.ts'
 
 export interface EnvironmentSettings {
   readonly config: Readonly<Record<string, string>>
@@ -31,9 +32,6 @@ const NOT_SETTINGS = /^OTTLA_(BOOTSTRAP_SERVER|CONTROL|USER|PASSWORD|COMPAT_.*|B
 const GUARDS = /^(users|cluster\.secret)(\.file)?$|^authorizer\./
 /** Its default lets clients in without a certificate, so an empty value must stop the start. */
 const CLIENT_AUTH = /ssl\.client\.auth$/
-/** Variables that Kubernetes sets for each Service and port. */
-const OF_KUBERNETES = /_SERVICE_(HOST|PORT)(_[A-Z0-9_]+)?$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/
-const ADDRESS_OF_KUBERNETES = /^(tcp|udp|sctp):\/\//
 
 export function environmentSettings(env: Environment, keys: Keys): EnvironmentSettings {
   const names = new Map<string, string>()
@@ -65,11 +63,6 @@ export function environmentSettings(env: Environment, keys: Keys): EnvironmentSe
 
 function takesEmpty(key: string, { isSetting, refusesEmpty }: Keys): boolean {
   return isSetting(key) && !key.endsWith('.file') && (CLIENT_AUTH.test(key) || refusesEmpty?.(key) !== true)
-}
-
-/** True for a variable that Kubernetes sets for a Service, or Docker for a linked container. */
-export function isOfKubernetes(name: string, value: string): boolean {
-  return OF_KUBERNETES.test(name) || (name.endsWith('_PORT') && ADDRESS_OF_KUBERNETES.test(value))
 }
 
 function keyOf(name: string, prefix: string): string {

@@ -13,7 +13,6 @@ import { usersSetting } from '../typed/credentials.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
 import { environmentSettings } from './environment.ts'
 import { jaasSettings } from './kafka-jaas.ts'
-import { kafkaVariables } from './kafka-variables.ts'
 
 export interface GivenSettings {
   readonly config: Readonly<Record<string, string>>
@@ -83,7 +82,8 @@ export async function givenSettings(options: {
     ...(options.allowHost === undefined ? {} : { 'http.allowed.hosts': allowedHosts(options).join() }),
   }
   const inFile = Object.fromEntries([...file].map(([key, { value }]) => [key, value]))
-  const forImages = kafkaVariables(environment, keys, {
+  const forImages = keys.kafkaVariables(environment, {
+    readText,
     hostName: hostname(),
     inImage: options.inImage !== undefined,
     others: { ...inFile, ...fromEnvironment.config, ...typed },
@@ -159,6 +159,15 @@ export async function namedArchive(
   const { checkArchivePlace } = await import('../../../src/index/archive/place.ts')
   const archive = await checkArchivePlace(address, { directory, logger }).catch(error => Promise.reject(located(error)))
   return { text: `, archive in ${archive}`, field: { archive } }
+}
+
+/** Reads the file that a variable of an image names. `trim` also removes a byte order mark. */
+export function readText({ name, path }: { readonly name: string; readonly path: string }): string {
+  try {
+    return readFileSync(path, 'utf8').trim()
+  } catch (error) {
+    throw new UsageError(`${name}: ${(error as Error).message}`)
+  }
 }
 
 async function readConfig(path: string): Promise<Map<string, Property>> {

@@ -1,6 +1,7 @@
 // A cluster for tests, with all nodes in this process and their data in memory, and the servers beside it: the control API, the schema
 // registry and the console. For `ottla start --control`, `ottla start --for-tests` and `ottla run`.
 
+import { topicsToCreate } from '../../../src/index/command-line/image.ts'
 import { VERSION } from '../../../src/index/command-line/printing.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
 import {
@@ -17,7 +18,7 @@ import { UsageError } from '../failure.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import { givenAddress, openGivenPort, openPortNear, refuseExposed, serveOwnConsole, USUAL_ADDRESS } from '../http/own-console.ts'
 import { addressOf } from '../schema-registry.ts'
-import { type CreateTopic, createTopics, topicsToCreate } from './create-topics.ts'
+import { type CreateTopic, createTopics } from './create-topics.ts'
 import { type NamedArchive, namedArchive } from './node-settings.ts'
 import { ownConnection } from './own-connection.ts'
 import { loggerTo, type StartOptions } from './start.ts'

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { createTopics, topicsToCreate } from '../../../bin/commands/start/create-topics.ts'
+import { createTopics } from '../../../bin/commands/start/create-topics.ts'
+import { topicsToCreate } from '../../../src/config/image/topic-list.ts'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { createTopicIn } from '../../../src/index/command-line/own-topics.ts'
 import { brokerOf } from '../../../src/index/start-node.ts'

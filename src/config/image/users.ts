@@ -1,5 +1,5 @@
 // The image bitnami/kafka takes users and their passwords as two lists: KAFKA_CLIENT_USERS=alice,bob and KAFKA_CLIENT_PASSWORDS=…
-import { UsageError } from '../failure.ts'
+import { ConfigError } from '../values.ts'
 
 interface Variable {
   readonly name: string
@@ -23,7 +23,7 @@ export function withUsers(config: Record<string, string>, names: Map<string, str
   const users = listOf(given.get('client.users')?.value ?? DEFAULT_USER)
   const passwords = listOf(secrets.value)
   if (users.length !== passwords.length)
-    throw new UsageError(`${secrets.name} has ${passwords.length} passwords for ${users.length} users of KAFKA_CLIENT_USERS`)
+    throw new ConfigError('users', `${secrets.name} has ${passwords.length} passwords for ${users.length} users of KAFKA_CLIENT_USERS`)
   config['users'] = JSON.stringify(Object.fromEntries(users.map((user, i) => [user, passwords[i]])))
   names.set('users', secrets.name)
 }

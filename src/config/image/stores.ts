@@ -1,7 +1,8 @@
 // The image confluentinc/cp-kafka names key stores, and files with their passwords, by their names in one folder.
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { UsageError } from '../failure.ts'
+
+/** Returns the trimmed text of the file that a variable names, or throws an error with the variable's name. */
+export type ReadText = (file: { readonly name: string; readonly path: string }) => string
 
 interface Variable {
   readonly name: string
@@ -27,20 +28,17 @@ export const STORE_VARIABLES: readonly string[] = [...FILES, ...PASSWORDS].map((
  * @param names  gets the variable of each setting, for error messages
  * @param given  all variables by key
  */
-export function withStores(config: Record<string, string>, names: Map<string, string>, given: ReadonlyMap<string, Variable>): void {
+export function withStores(
+  config: Record<string, string>,
+  names: Map<string, string>,
+  given: ReadonlyMap<string, Variable>,
+  readText: ReadText,
+): void {
   for (const [variable, key] of [...FILES, ...PASSWORDS]) {
     const file = given.get(variable)
     if (file === undefined || config[key] !== undefined) continue
     const path = join(FOLDER, file.value)
-    config[key] = variable.endsWith('filename') ? path : passwordIn(file.name, path)
+    config[key] = variable.endsWith('filename') ? path : readText({ name: file.name, path })
     names.set(key, file.name)
-  }
-}
-
-function passwordIn(variable: string, path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch (error) {
-    throw new UsageError(`${variable}: ${(error as Error).message}`)
   }
 }

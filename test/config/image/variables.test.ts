@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { kafkaVariables } from '../../../bin/commands/start/kafka-variables.ts'
-import * as keys from '../../../src/index/settings.ts'
+import { readText } from '../../../bin/commands/start/node-settings.ts'
+import { kafkaVariables } from '../../../src/config/image/variables.ts'
 
 const read = (env: Record<string, string>, o: { inImage?: boolean; others?: Record<string, string>; needsSecret?: boolean } = {}) =>
-  kafkaVariables(env, keys, { hostName: 'this-host', inImage: false, others: {}, ...o })
+  kafkaVariables(env, { readText, hostName: 'this-host', inImage: false, others: {}, ...o })
 
 /** Variables that Kubernetes sets in each container if there is a Service named kafka. */
 const SERVICE = {

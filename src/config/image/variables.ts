@@ -7,13 +7,12 @@
 // - Without `listeners`, all images listen on the ports of advertised.listeners.
 // - ZooKeeper is not needed, so its keys are ignored with a remark.
 // - Nodes of one cluster need a secret. If there is none, it is made from the id of the cluster, and a remark says so.
-import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { UsageError } from '../failure.ts'
-import { isOfKubernetes } from './environment.ts'
-import { withImageListeners } from './kafka-listeners.ts'
-import { STORE_VARIABLES, withStores } from './kafka-stores.ts'
-import { USER_VARIABLES, withUsers } from './kafka-users.ts'
+import { hashOf } from '../../util/hmac.ts'
+import { ConfigError, fixedValue, isSetting, nearestKey, whyWithoutEffect } from '../config.ts'
+import { isOfKubernetes } from './kubernetes.ts'
+import { withImageListeners } from './listeners.ts'
+import { type ReadText, STORE_VARIABLES, withStores } from './stores.ts'
+import { USER_VARIABLES, withUsers } from './users.ts'
 
 export interface KafkaVariables {
   readonly config: Readonly<Record<string, string>>
@@ -22,16 +21,6 @@ export interface KafkaVariables {
   /** Value of KAFKA_CREATE_TOPICS. */
   readonly createTopics: string | undefined
   readonly remarks: readonly string[]
-}
-
-export interface KnownKeys {
-  readonly isSetting: (key: string) => boolean
-  /** Returns the one value that a key may have, if it cannot be changed. */
-  readonly fixedValue: (key: string) => string | undefined
-  /** Returns why a key of Kafka has no effect; undefined if it is not such a key. */
-  readonly whyWithoutEffect: (key: string) => string | undefined
-  /** Returns the known key that was probably meant. */
-  readonly nearestKey: (key: string) => string | undefined
 }
 
 interface Given {
@@ -55,17 +44,17 @@ const OLD_ADDRESSES = ['host.name', 'port', 'advertised.host.name', 'advertised.
  */
 export function kafkaVariables(
   env: Readonly<Record<string, string | undefined>>,
-  keys: KnownKeys,
   o: {
     readonly hostName: string
     readonly inImage: boolean
     readonly others: Readonly<Record<string, string>>
     readonly needsSecret?: boolean
+    readonly readText: ReadText
   },
 ): KafkaVariables {
   const remarks: string[] = []
-  const given = givenKeys(env, keys, remarks)
-  const settings = [...given].filter(([key]) => keys.isSetting(key) && key !== 'zookeeper.connect')
+  const given = givenKeys(env, o.readText, remarks)
+  const settings = [...given].filter(([key]) => isSetting(key) && key !== 'zookeeper.connect')
   const hasAddress = given.has('advertised.host.name')
   const createTopics = cleaned(env['KAFKA_CREATE_TOPICS'])
   // Programs that use Kafka have such variables too, for example KAFKA_PORT. They are no reason for a remark.
@@ -76,10 +65,11 @@ export function kafkaVariables(
   for (const [key, { name, value }] of settings) {
     const placeHolder = PLACE_HOLDER.exec(value)?.[0]
     if (placeHolder !== undefined)
-      throw new UsageError(
+      throw new ConfigError(
+        key,
         `${name} contains ${placeHolder}, which nothing has replaced: write the value itself, or let compose or a shell replace it`,
       )
-    const fixed = keys.fixedValue(key)
+    const fixed = fixedValue(key)
     if (fixed !== undefined && fixed !== value) remarks.push(`${name} has no effect: ${key} is always ${fixed || 'empty'}`)
     else {
       config[key] = value
@@ -91,17 +81,17 @@ export function kafkaVariables(
     config['cluster.id'] = uuidOf(clusterId.value)
     names.set('cluster.id', clusterId.name)
   }
-  withStores(config, names, given)
+  withStores(config, names, given, o.readText)
   withUsers(config, names, given)
   const listeners = withImageListeners({ ...o, config, names, given })
   withOneDirectory(listeners, remarks)
   aboutMissingBrokers(listeners, o.others, remarks)
   withSecret(listeners, { all: { ...o.others, ...listeners }, needsSecret: o.needsSecret === true }, remarks)
-  return { config: listeners, names, createTopics, remarks: [...remarks, ...aboutIgnored(given, keys)] }
+  return { config: listeners, names, createTopics, remarks: [...remarks, ...aboutIgnored(given)] }
 }
 
 /** The values by key. The prefix of the image replaces the other one, and a variable replaces the file that X_FILE names. */
-function givenKeys(env: Readonly<Record<string, string | undefined>>, keys: KnownKeys, remarks: string[]): Map<string, Given> {
+function givenKeys(env: Readonly<Record<string, string | undefined>>, readText: ReadText, remarks: string[]): Map<string, Given> {
   const given = new Map<string, Given>()
   const hasCfg = (name: string) => name.startsWith('KAFKA_CFG_')
   const isBitnami = isForBitnami(env)
@@ -117,8 +107,8 @@ function givenKeys(env: Readonly<Record<string, string | undefined>>, keys: Know
     const value = cleaned(env[name])
     if (value === undefined || OF_SCRIPTS.test(name)) continue
     const key = keyOf(name)
-    const inFile = key.endsWith('.file') && !keys.isSetting(key) ? key.slice(0, -'.file'.length) : undefined
-    if (inFile !== undefined && (keys.isSetting(inFile) || USED_HERE.has(inFile))) set(inFile, { name, value: contentOf(name, value) })
+    const inFile = key.endsWith('.file') && !isSetting(key) ? key.slice(0, -'.file'.length) : undefined
+    if (inFile !== undefined && (isSetting(inFile) || USED_HERE.has(inFile))) set(inFile, { name, value: readText({ name, path: value }) })
     else set(key, { name, value })
   }
   return given
@@ -155,21 +145,9 @@ function plainVariable(env: Readonly<Record<string, string | undefined>>, name: 
   return value === undefined ? undefined : { name, value }
 }
 
-function contentOf(name: string, path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-      .replace(/^\ufeff/, '')
-      .trim()
-  } catch (error) {
-    throw new UsageError(`${name}: ${(error as Error).message}`)
-  }
-}
-
 /** Kafka takes any text as the id of a cluster. Here it is a uuid, so another text is hashed: all nodes get the same one. */
 function uuidOf(text: string): string {
-  const bytes = /^[A-Za-z0-9_-]{22}$/.test(text)
-    ? Buffer.from(text, 'base64url')
-    : createHash('sha256').update(text).digest().subarray(0, 16)
+  const bytes = /^[A-Za-z0-9_-]{22}$/.test(text) ? Buffer.from(text, 'base64url') : hashOf('sha256', Buffer.from(text)).subarray(0, 16)
   return bytes.toString('base64url')
 }
 
@@ -206,7 +184,8 @@ function withSecret(
   const isMember = voters.length > 1 || servers.length > 1 || (config['process.roles']?.split(',').length ?? 2) < 2
   if (!isMember || all['cluster.secret'] !== undefined || all['cluster.secret.file'] !== undefined) return
   if (needsSecret && !all['ssl.keystore.location'] && !all['ssl.keystore.key'])
-    throw new UsageError(
+    throw new ConfigError(
+      'cluster.secret',
       '--tls needs a secret that only the nodes know, because the key of their authority follows from it: give each node the same OTTLA_CLUSTER_SECRET',
     )
   const common =
@@ -215,14 +194,14 @@ function withSecret(
       .map(voter => voter.trim())
       .sort()
       .join()
-  config['cluster.secret'] = createHash('sha256').update(`cluster of ${common}`).digest('base64url')
+  config['cluster.secret'] = hashOf('sha256', Buffer.from(`cluster of ${common}`)).toString('base64url')
   remarks.push(
     "every node that knows the cluster's id can join it, as with a PLAINTEXT listener of Kafka's controllers. To prevent this, give each node the same OTTLA_CLUSTER_SECRET",
   )
 }
 
 /** One remark for each reason, with all the variables that it concerns. */
-function aboutIgnored(given: ReadonlyMap<string, Given>, { isSetting, whyWithoutEffect, nearestKey }: KnownKeys): string[] {
+function aboutIgnored(given: ReadonlyMap<string, Given>): string[] {
   const byReason = new Map<string, string[]>()
   const ignored = [...given].filter(
     ([key]) => (!isSetting(key) || key === 'zookeeper.connect') && !OLD_ADDRESSES.includes(key) && !USED_HERE.has(key),
