@@ -23,6 +23,8 @@ interface Measure {
   readonly msOf: (wait: Wait) => number
 }
 
+/** A shorter wait troubles no application. */
+export const LONG_WAIT_MS = 100
 const FAR_SLOWER: Measure = { aboveMs: 0, times: 5, msOf: ({ meanMs }) => meanMs }
 /** Links *stall* if they fail for a moment again and again. No distance explains such waits, so they count also beside slow links. */
 const STALLING: Measure = { aboveMs: 500, times: 2, msOf: ({ meanMs, slowMs }) => Math.max(meanMs, slowMs) }
@@ -44,6 +46,8 @@ export interface Wait {
 export interface Limps {
   readonly activeMs: number
   readonly reports: Map<number, { readonly atMs: number; readonly waits: readonly Wait[] }>
+  /** The time at which each direction of a link last stalled, by `linkKey`. */
+  readonly stalledMs: Map<string, number>
   /** The time at which each broker was last found limping. */
   readonly limpedMs: Map<number, number>
   /** The time at which this controller demoted each broker. */
@@ -51,12 +55,17 @@ export interface Limps {
 }
 
 export function newLimps(now: number): Limps {
-  return { activeMs: now, reports: new Map(), limpedMs: new Map(), demotedMs: new Map() }
+  return { activeMs: now, reports: new Map(), stalledMs: new Map(), limpedMs: new Map(), demotedMs: new Map() }
 }
 
-export function noteReport({ reports }: Limps, brokerId: number, waits: readonly Wait[], now: number): void {
+export function noteReport({ reports, stalledMs }: Limps, brokerId: number, waits: readonly Wait[], now: number): void {
   if (waits.length === 0) reports.delete(brokerId)
   else reports.set(brokerId, { atMs: now, waits })
+  for (const { nodeId, slowMs } of waits) if (slowMs > STALLING.aboveMs) stalledMs.set(linkKey(brokerId, nodeId), now)
+}
+
+function linkKey(from: number, to: number): string {
+  return `${from}>${to}`
 }
 
 /** Returns the brokers that limp now, by the latest reports. */
@@ -75,7 +84,7 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   const usualDiskMs = diskMs[(diskMs.length - 1) >> 1] ?? 0
   const slow = limpingLinks(limps, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs)
   // A process that gets too little CPU time also measures a slow disk, but a slow disk delays no round trip. So the first reason counts.
-  const all = [...limpingLinks(limps, STALLING), ...slow, ...limpingDisks(limps)]
+  const all = [...stallingLinks(limps, now), ...slow, ...limpingDisks(limps)]
   const found = all.filter(limp => limp === all.find(({ brokerId }) => brokerId === limp.brokerId))
   for (const { brokerId } of found) limps.limpedMs.set(brokerId, now)
   return found
@@ -163,6 +172,19 @@ function limpingDisks(limps: Limps): Limp[] {
   const healthy = disks.filter(disk => !isSlow(disk))
   if (healthy.length <= slow.length) return []
   return slow.flatMap(disk => ifFarSlower({ brokerId: disk.nodeId, reason: 'disk', own: [disk], peers: healthy }, FAR_SLOWER))
+}
+
+/**
+ * If all links lose many packets, each is calm for some seconds by chance. So the links between the others must not have stalled of late,
+ * and must not be at the beginning of a series of long waits.
+ */
+function stallingLinks(limps: Limps, now: number): Limp[] {
+  const found = limpingLinks(limps, STALLING)
+  const others = [...limps.reports.keys()].filter(id => !found.some(({ brokerId }) => brokerId === id))
+  const stalledMs = others.flatMap(from => others.flatMap(to => (from === to ? [] : (limps.stalledMs.get(linkKey(from, to)) ?? []))))
+  const links = others.flatMap(id => limps.reports.get(id)!.waits.filter(({ nodeId }) => nodeId !== id && others.includes(nodeId)))
+  const isTooEarly = links.some(link => link.meanMs >= LONG_WAIT_MS && !isSlow(link))
+  return isTooEarly || stalledMs.some(atMs => now - atMs < HEALED_MS) ? [] : found
 }
 
 function limpingLinks({ reports }: Limps, measure: Measure): Limp[] {

@@ -1,8 +1,6 @@
 // The recent waits of one kind, which do not overlap, and whether they were long again and again.
-import type { Wait } from '../../metadata/controller/limping.ts'
+import { LONG_WAIT_MS, type Wait } from '../../metadata/controller/limping.ts'
 
-/** A shorter wait troubles no application. */
-export const LONG_WAIT_MS = 100
 /** A series is slow if its long waits add up to this. */
 const SLOW_TOTAL_MS = 2000
 /** One wait counts as at most this much, so that it takes four. An outage is one wait. */

@@ -4,14 +4,14 @@
 // partition waits asks the others to measure too: only they can show that they are faster among themselves.
 import type { Config } from '../../config/config.ts'
 import type { Env, Timer } from '../../env/env.ts'
-import type { Wait } from '../../metadata/controller/limping.ts'
+import { LONG_WAIT_MS, type Wait } from '../../metadata/controller/limping.ts'
 import { demotesBrokers } from '../../metadata/decide/demotions.ts'
 import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
 import type { Peers } from '../../net/rpc/peers.ts'
 import { RPC_ROUND_TRIP } from '../../net/rpc/rpc-methods.ts'
 import { AppendTimes } from '../../replication/append-times.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
-import { hasLongWait, LONG_WAIT_MS, noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
+import { hasLongWait, noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
 
 /** Round trips are measured for this long after a partition has waited. */
 const MEASURED_MS = 10_000
