@@ -31,6 +31,8 @@ export async function onTwoBrokers(body: (cluster: TestCluster, client: RawClien
       configs: [{ name: 'min.insync.replicas', value: '2' }],
     }
     await client.ask(CreateTopics, 7, { topics: [topic], timeoutMs: 10_000 })
+    const hasReplica = (id: number) => cluster.node(id).broker.replicas.all().length > 0
+    await cluster.until('both brokers have their replica', () => [4, 5].every(hasReplica))
     await body(cluster, client)
     client.close()
   })
