@@ -65,7 +65,7 @@ holds only when all records are committed, and \`expect/records\` when at least 
 
 const END = `## Starting it from a test runner
 \`ottla start --for-tests\` takes free ports, and prints one line of JSON with \`bootstrapServers\`, \`control\`, \`nodes\`, and
-the \`variables\` that \`ottla run\` would set.
+the \`variables\` that \`ottla run\` would set. \`clientProperties\` has the settings of clients, for \`java\` and \`librdkafka\`.
 
 - It ends when its standard input closes, so give it a pipe and keep that open. It ignores Ctrl-C, which its owner gets too.
 - No environment variable is a setting, and an unknown key of \`-X\` is only a remark.

@@ -39,3 +39,4 @@ export {
   type WaitForLeaderOptions,
   type WaitOptions,
 } from '../products/testing/cluster.ts'
+export { type ExposedPort, KafkaContainer, StartedKafkaContainer } from '../products/testing/container/kafka-container.ts'

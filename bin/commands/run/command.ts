@@ -16,12 +16,14 @@ const SIGNALLED = 128
 
 const PASSED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
 
-export async function runCommand(command: readonly string[], env: NodeJS.ProcessEnv): Promise<Ending> {
+/** @param descriptors  those above 2 that the command gets too */
+export async function runCommand(command: readonly string[], env: NodeJS.ProcessEnv, descriptors: readonly number[]): Promise<Ending> {
+  const stdio = Array.from({ length: Math.max(2, ...descriptors) + 1 }, (_, fd) => (fd < 3 || descriptors.includes(fd) ? fd : 'ignore'))
   const { file, args, isVerbatim } = programOf(command, env)
   let stopPassing: (() => void) | undefined
   try {
     return await new Promise<Ending>((resolve, reject) => {
-      const child = spawn(file, args, { env, stdio: 'inherit', windowsVerbatimArguments: isVerbatim })
+      const child = spawn(file, args, { env, stdio, windowsVerbatimArguments: isVerbatim })
       if (child.pid !== undefined) stopPassing = passSignals(child)
       child.on('error', reject).on('exit', (exitCode, signal) => resolve(signal === null ? { exitCode: exitCode! } : { signal }))
     })

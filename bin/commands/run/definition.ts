@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 
 /** Options of `start` that `run` refuses or does not need. */
-const HIDDEN = /^--(data|memory|controller-quorum-voters|join|roles|internal-port|cluster-secret-file|tls|http)$/
+const HIDDEN = /^--(data|memory|controller-quorum-voters|join|roles|internal-port|cluster-secret-file|http)$/
 
 /** Options that mean something else than for `start`. */
 const MEANINGS: Readonly<Record<string, string>> = {
@@ -14,6 +14,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   '--console': 'serve the console for browsers there (default: off)',
   '--from': 'begin with the topics, records and groups of a snapshot, which GET /snapshot returns',
   '--topic': 'create this topic at the start, and again after POST /reset; repeatable',
+  '--tls': 'serve clients over TLS; OTTLA_TEST_CA_FILE names the certificate that they have to trust',
   '--json': 'print the log lines as JSON',
 }
 
@@ -33,6 +34,7 @@ export function addRun(command: Command): void {
       (name, names) => [...names, name],
       [] as string[],
     )
+    .option('--share', "Ottla's fixtures inside the command use this cluster, and remove only the topics that they have created")
     .addHelpText(
       'after',
       `

@@ -1,10 +1,12 @@
 // `ottla run -- COMMAND`: a cluster for as long as a command runs. The nodes are in this process, so none outlives it.
 
-import { variablesFor } from '../../../src/index/test-kit.ts'
+import { type EnclosingRun, RUN_VARIABLE, variablesFor } from '../../../src/index/test-kit.ts'
 import { outliveOutput, warn } from '../output.ts'
 import type { StartOptions } from '../start/start.ts'
-import { openTestCluster } from '../start/test-cluster.ts'
+import { openTestCluster, readyObject } from '../start/test-cluster.ts'
+import { writeAccessFiles } from './access-files.ts'
 import { endAs, runCommand } from './command.ts'
+import { inheritedDescriptors } from './descriptors.ts'
 import { refuseMisplaced, refuseWrongNames } from './given-command.ts'
 
 export interface RunOptions extends StartOptions {
@@ -13,13 +15,20 @@ export interface RunOptions extends StartOptions {
 }
 
 export async function run(command: readonly string[], options: RunOptions): Promise<void> {
+  const descriptors = inheritedDescriptors()
+  // A run inside another run has its own cluster.
+  delete process.env[RUN_VARIABLE]
   outliveOutput()
   refuseMisplaced(command, { ottla: 'ottla run', example: '-n 3 -- go test ./...' })
   refuseWrongNames(options.env)
-  const { bed, control, console: url } = await openTestCluster({ control: '0', console: 'off', ...options }, 'run')
+  const started = await openTestCluster({ control: '0', console: 'off', ...options }, 'run')
+  const { bed, control, console: url } = started
   if (url !== undefined) warn(`ottla: the console is at ${url}`)
   const { bootstrapServers, schemaRegistry } = bed
   const variables = variablesFor({ bootstrapServers, control, schemaRegistry }, options.env)
-  // Everything is in memory, so nothing has to be closed.
-  endAs(await runCommand(command, { ...process.env, ...variables }))
+  const own: EnclosingRun = { bootstrapServers, ...(options.share && { shared: readyObject(started) }) }
+  const files = writeAccessFiles(bed)
+  const env = { ...process.env, ...variables, ...files?.variables, [RUN_VARIABLE]: JSON.stringify(own) }
+  // The cluster is in memory, so it need not be closed.
+  endAs(await runCommand(command, env, descriptors).finally(files?.remove))
 }

@@ -1,18 +1,19 @@
 // `ottla start --control`, `--for-tests`, and `--memory` with -n: runs a cluster for tests in this process until a signal ends it.
 
-import { variablesFor } from '../../../src/index/test-kit.ts'
-import { consoleField, consoleText } from '../http/own-console.ts'
+import { sharedCluster } from '../../../src/index/test-kit.ts'
+import { whole } from '../failure.ts'
+import { consoleText } from '../http/own-console.ts'
 import { print, printJson } from '../output.ts'
-import { registryField, registryText } from './own-registry.ts'
+import { registryText } from './own-registry.ts'
 import { signalled } from './signals.ts'
-import { endLogger, type StartOptions } from './start.ts'
-import { openTestCluster, type TestCluster } from './test-cluster.ts'
+import { endLogger, MOST_NODES, type StartOptions } from './start.ts'
+import { openContainer, openTestCluster, readyObject, type TestCluster } from './test-cluster.ts'
 
 export async function startControlled(options: StartOptions): Promise<void> {
   const signal = signalled({ logger: endLogger(options) })
   const started = await openTestCluster(options, 'start')
   try {
-    await (options.json ? printJson(readyObject(started)) : print(readyText(started)))
+    await (options.json ? printJson(withoutLogin(readyObject(started))) : print(readyText(started)))
     await signal
   } finally {
     await started.close()
@@ -29,29 +30,27 @@ export async function startForTests(typed: StartOptions): Promise<void> {
     const end = () => resolve(undefined)
     process.stdin.on('end', end).on('error', end).resume()
   })
-  const started = await Promise.race([openTestCluster({ control: '0', console: 'off', ...typed }, 'package'), ownerIsGone])
-  if (started === undefined) return
-  await printJson(readyObject(started))
+  const ready = await Promise.race([readyForTests(typed), ownerIsGone])
+  if (ready === undefined) return
+  await printJson(ready)
   // Everything is in memory, so nothing has to be closed.
   await ownerIsGone
 }
 
-function readyObject({ bed, control, console: url, archive }: TestCluster): object {
-  const { bootstrapServers, clusterId, cluster, schemaRegistry } = bed
-  const portOf = (address: string) => Number(address.split(':').at(-1))
-  return {
-    event: 'ready',
-    bootstrap: bootstrapServers,
-    bootstrapServers,
-    clusterId,
-    control,
-    embedded: cluster !== undefined,
-    ...archive.field,
-    ...registryField(schemaRegistry),
-    ...consoleField(url),
-    nodes: cluster?.nodes.map(({ id, bootstrapServers, state }) => ({ id, pid: process.pid, port: portOf(bootstrapServers), state })) ?? [],
-    variables: variablesFor({ bootstrapServers, control, schemaRegistry }),
-  }
+async function readyForTests(typed: StartOptions): Promise<object> {
+  const nodes = whole('-n', typed.nodes ?? '1', 1, MOST_NODES)
+  const shared = sharedCluster({ nodes, tls: typed.tls, users: typed.user?.length, schemaRegistry: typed.schemaRegistry })
+  if (shared !== undefined) return shared
+  if (typed.container === undefined) return readyObject(await openTestCluster({ control: '0', console: 'off', ...typed }, 'package'))
+  // The variables may hold passwords, so they are not on the command line.
+  const variables = JSON.parse(process.env['OTTLA_TEST_CONTAINER'] ?? '{}')
+  const hostPort = whole('--port', typed.port ?? '0', 0, 65_535)
+  return readyObject(await openContainer({ variables, port: Number(typed.container), hostPort, nodes }))
+}
+
+/** The output of `ottla start` goes to logs, where no password belongs. */
+function withoutLogin({ access: _, clientProperties: __, ...others }: Record<string, unknown>): object {
+  return others
 }
 
 function readyText({ bed, control, console: url, archive }: TestCluster): string {

@@ -42,6 +42,10 @@ export interface StartOptions extends PlaceOptions, ConsoleOption {
   readonly control?: string
   /** Set by the packages for test runners: see `startForTests`. */
   readonly forTests?: true
+  /** With `forTests`: stands in for a container with this port for clients. OTTLA_TEST_CONTAINER has its variables as JSON. */
+  readonly container?: string
+  /** For `ottla run`: the fixtures inside the command use this cluster. */
+  readonly share?: true
   /** With `control`: topics to create, each as NAME:PARTITIONS:REPLICAS. */
   readonly topic?: readonly string[]
   /** With `control`: file of a snapshot. */

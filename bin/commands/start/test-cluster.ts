@@ -1,26 +1,42 @@
 // A cluster for tests, with all nodes in this process and their data in memory, and the servers beside it: the control API, the schema
 // registry and the console. For `ottla start --control`, `ottla start --for-tests` and `ottla run`.
 
-import { topicsToCreate } from '../../../src/index/command-line/image.ts'
 import { VERSION } from '../../../src/index/command-line/printing.ts'
 import { writeToStderr } from '../../../src/index/own-output.ts'
 import {
+  type ContainerRequest,
   ControlApi,
+  clientProperties,
+  containerPlan,
+  createListed,
   externalAddress,
+  firstLogin,
   type HttpServer,
   NeedsEmbeddedCluster,
   openExternal,
+  type SharedCluster,
+  securityProtocolOf,
   serveHttp,
   type TestBed,
+  variablesFor,
   WorkerCluster,
 } from '../../../src/index/test-kit.ts'
 import { UsageError } from '../failure.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
-import { givenAddress, openGivenPort, openPortNear, refuseExposed, serveOwnConsole, USUAL_ADDRESS } from '../http/own-console.ts'
+import {
+  consoleField,
+  givenAddress,
+  openGivenPort,
+  openPortNear,
+  refuseExposed,
+  serveOwnConsole,
+  USUAL_ADDRESS,
+} from '../http/own-console.ts'
+import { warn } from '../output.ts'
 import { addressOf } from '../schema-registry.ts'
 import { type CreateTopic, createTopics } from './create-topics.ts'
 import { type NamedArchive, namedArchive } from './node-settings.ts'
-import { ownConnection } from './own-connection.ts'
+import { registryField } from './own-registry.ts'
 import { loggerTo, type StartOptions } from './start.ts'
 import { type Purpose, planOf, type TestPlan } from './test-plan.ts'
 
@@ -52,12 +68,14 @@ export async function openTestCluster(options: StartOptions, purpose: Purpose): 
   const archive = await namedArchive(plan.given, undefined)
   let consolePort = consoleAddress && (await openGivenPort(consoleAddress))
   const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
-  const listener = config['users'] === undefined ? 'PLAINTEXT' : 'SASL_PLAINTEXT'
+  const sasl = firstLogin(config, { prefersSuperUser: true })
   const allowedHosts = allowedHostsIn(config)
   const bed = await WorkerCluster.open({
     cluster: { ...plan.cluster, logger },
     firstId: plan.firstId,
-    connection: ({ bootstrapServers }) => ownConnection({ bootstrapServers, listener, config }),
+    connection: ({ bootstrapServers, tls }) => ({ bootstrapServers, ...(tls && { tls }), ...(sasl && { sasl }) }),
+    login: firstLogin(config),
+    isShared: options.share === true,
     registry: registry && { ...registry, allowedHosts },
   }).catch(error => Promise.reject(plan.given.located(error)))
   const createOwnTopics = () => createNamedTopics(bed, options, plan.given)
@@ -65,7 +83,7 @@ export async function openTestCluster(options: StartOptions, purpose: Purpose): 
   const hosts = [...(options.host === undefined ? [] : [options.host]), ...allowedHosts]
   const server = control && (await serve(bed, control, { hosts, createTopics: createOwnTopics }))
   if (options.console === undefined) consolePort = await openPortNear(USUAL_ADDRESS)
-  const own = { bootstrapServers: bed.bootstrapServers, securityProtocol: listener, config }
+  const own = { bootstrapServers: bed.bootstrapServers, securityProtocol: securityProtocolOf(bed.access), ca: bed.access.tls?.ca, config }
   return {
     bed,
     control: server?.url,
@@ -83,12 +101,47 @@ async function inFrontOf(
   address: string,
   { options, control, purpose }: { readonly options: StartOptions; readonly control: Address; readonly purpose: Purpose },
 ): Promise<TestCluster> {
-  const option = options.schemaRegistry !== undefined ? 'a schema registry' : options.user?.length ? 'users' : undefined
+  const option = options.schemaRegistry !== undefined ? 'a schema registry' : options.user?.length ? 'users' : options.tls && 'TLS'
   const obstacle = option && new NeedsEmbeddedCluster(`asks for ${option}`)
   // A package for a test runner has to start, so that it can skip its tests.
   if (obstacle && purpose === 'run') throw new UsageError(obstacle.message)
   const bed = await openExternal(address, obstacle || undefined)
   await createNamedTopics(bed, options, undefined)
+  return withControl(bed, control)
+}
+
+/** For the classes of the Python and Java packages that stand in for a container. */
+export async function openContainer(request: ContainerRequest): Promise<TestCluster> {
+  const plan = containerPlan(request)
+  for (const remark of plan.remarks) warn(`ottla: ${remark}`)
+  const external = externalAddress()
+  const bed = await (external === undefined ? WorkerCluster.open(plan) : openExternal(external))
+  await createListed(bed.parts({}).createTopic, plan.topics)
+  return withControl(bed, addressOf('--control', '0'))
+}
+
+/** The ready line of a cluster for tests. */
+export function readyObject({ bed, control, console: url, archive }: TestCluster): SharedCluster & Record<string, unknown> {
+  const { bootstrapServers, clusterId, cluster, schemaRegistry } = bed
+  const portOf = (address: string) => Number(address.split(':').at(-1))
+  return {
+    event: 'ready',
+    bootstrap: bootstrapServers,
+    bootstrapServers,
+    clusterId,
+    control,
+    embedded: cluster !== undefined,
+    ...archive.field,
+    ...registryField(schemaRegistry),
+    ...consoleField(url),
+    nodes: cluster?.nodes.map(({ id, bootstrapServers, state }) => ({ id, pid: process.pid, port: portOf(bootstrapServers), state })) ?? [],
+    access: bed.access,
+    clientProperties: clientProperties(bootstrapServers, bed.access),
+    variables: variablesFor({ bootstrapServers, control, schemaRegistry }),
+  }
+}
+
+async function withControl(bed: TestBed, control: Address): Promise<TestCluster> {
   const server = await serve(bed, control, { hosts: [] })
   const close = () => server.close().then(() => bed.close())
   return { bed, control: server.url, console: undefined, archive: { text: '', field: {} }, close }
@@ -99,15 +152,7 @@ async function createNamedTopics(bed: TestBed, { topic = [] }: StartOptions, giv
   const { createTopic } = bed.parts({})
   const create: CreateTopic = ({ name, numPartitions = -1, replicationFactor = -1, configs = {} }) =>
     createTopic(name, numPartitions, configs as Record<string, string>, replicationFactor)
-  for (const text of topic) {
-    const { topics, refused } = topicsToCreate(text)
-    if (refused.length > 0 || topics.length === 0)
-      throw new UsageError(`--topic is '${text}': expected NAME[:PARTITIONS[:REPLICAS[:compact]]]`)
-    for (const each of topics)
-      await create(each).catch(
-        error => error.codeName === 'TOPIC_ALREADY_EXISTS' || Promise.reject(new UsageError(`--topic: ${error.message}`)),
-      )
-  }
+  await createListed(createTopic, topic).catch(error => Promise.reject(new UsageError(`--topic: ${error.message}`)))
   if (given?.createTopics !== undefined) await createTopics(create, given.createTopics, { isMember: false, say: given.remark })
 }
 

@@ -51,11 +51,13 @@ export async function planOf(typed: StartOptions, purpose: Purpose): Promise<Tes
       const own = settings('-X', byNode.get(firstId + i) ?? [])
       if (given.config['listeners'] === undefined) return [firstId + i, { ...listenerOf({ ...options, port }, given, purpose), ...own }]
       // Port 0 leaves the choice to the cluster, so it contradicts no listener.
-      if (nodes === 1 && (options.port ?? '0') === '0') return [firstId + i, own]
+      const agrees = (options.port ?? '0') === '0' || new RegExp(`:${port}\\s*(,|$)`).test(given.config['listeners'])
+      if (nodes === 1 && agrees) return [firstId + i, own]
+      if (nodes === 1) throw new UsageError(`--port is ${port}, but listeners has another port: leave out one of them`)
       throw new UsageError('listeners is a setting of one node: leave it out, and give the first port with --port')
     }),
   )
-  return { cluster: { nodes, config, nodeConfig, ...(from && { from }) }, firstId, given }
+  return { cluster: { nodes, config, nodeConfig, ...(from && { from }), ...(typed.tls && { tls: true }) }, firstId, given }
 }
 
 /** Leaves out the keys that have no effect here. */
@@ -106,7 +108,7 @@ function refuseOptions(options: StartOptions, purpose: Purpose): void {
   const way = purpose === 'run' ? 'ottla run' : options.control === undefined ? '--memory with -n' : '--control'
   if (options.data !== undefined) throw new UsageError(`${way} is for tests, and keeps all data in memory: leave out --data`)
   if (options.http !== undefined) throw new UsageError(`${way} serves no metrics: leave out --http`)
-  if (options.tls) throw new UsageError(`${way} serves clients without TLS: leave out --tls`)
+  if (options.tls && purpose === 'start') throw new UsageError(`${way} serves clients without TLS: leave out --tls`)
   for (const option of ['controllerQuorumVoters', 'join', 'internalPort', 'roles', 'clusterSecretFile'] as const) {
     if (options[option] === undefined) continue
     const name = `--${option.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`

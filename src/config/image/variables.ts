@@ -41,6 +41,7 @@ const OLD_ADDRESSES = ['host.name', 'port', 'advertised.host.name', 'advertised.
  * @param o.inImage  true in the image of Ottla, where CLUSTER_ID can only be meant for the broker
  * @param o.others  settings from all other sources; nothing is derived that they set
  * @param o.needsSecret  a secret that others can guess is refused
+ * @param o.isPlaced  the caller chooses the other nodes of the cluster, and all variables are meant for the brokers
  */
 export function kafkaVariables(
   env: Readonly<Record<string, string | undefined>>,
@@ -49,6 +50,7 @@ export function kafkaVariables(
     readonly inImage: boolean
     readonly others: Readonly<Record<string, string>>
     readonly needsSecret?: boolean
+    readonly isPlaced?: boolean
     readonly readText: ReadText
   },
 ): KafkaVariables {
@@ -58,7 +60,7 @@ export function kafkaVariables(
   const hasAddress = given.has('advertised.host.name')
   const createTopics = cleaned(env['KAFKA_CREATE_TOPICS'])
   // Programs that use Kafka have such variables too, for example KAFKA_PORT. They are no reason for a remark.
-  if (settings.length === 0 && !hasAddress && !given.has('zookeeper.connect') && !(o.inImage && env['CLUSTER_ID']))
+  if (!o.isPlaced && settings.length === 0 && !hasAddress && !given.has('zookeeper.connect') && !(o.inImage && env['CLUSTER_ID']))
     return { config: {}, names: new Map(), createTopics, remarks: [] }
   const config: Record<string, string> = {}
   const names = new Map<string, string>()
@@ -85,7 +87,7 @@ export function kafkaVariables(
   withUsers(config, names, given)
   const listeners = withImageListeners({ ...o, config, names, given })
   withOneDirectory(listeners, remarks)
-  aboutMissingBrokers(listeners, o.others, remarks)
+  if (!o.isPlaced) aboutMissingBrokers(listeners, o.others, remarks)
   withSecret(listeners, { all: { ...o.others, ...listeners }, needsSecret: o.needsSecret === true }, remarks)
   return { config: listeners, names, createTopics, remarks: [...remarks, ...aboutIgnored(given)] }
 }

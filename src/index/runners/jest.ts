@@ -11,6 +11,7 @@ import { externalAddress, type KafkaFixtures, startKafkaOf, whyNotExternal } fro
 import type { KafkaTestOptions } from '../../products/testing/fixtures/worker-cluster.ts'
 import { jestFile } from './jest-file.ts'
 
+export type { TestLogin } from '../../products/testing/fixtures/client-access.ts'
 export type { KafkaMatchers } from '../../products/testing/fixtures/matchers.ts'
 export type { StoredParts, TestRecord } from '../../products/testing/fixtures/record-reader.ts'
 export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../../products/testing/fixtures/test-kafka.ts'

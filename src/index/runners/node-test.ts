@@ -9,6 +9,7 @@ import { beginTest, type KafkaFixtures } from '../../products/testing/fixtures/w
 import type { KafkaTestOptions } from '../../products/testing/fixtures/worker-cluster.ts'
 
 export { assertCommitted, assertEachOnce, assertLag, assertRecords } from '../../products/testing/fixtures/assertions.ts'
+export type { TestLogin } from '../../products/testing/fixtures/client-access.ts'
 export type { StoredParts, TestRecord } from '../../products/testing/fixtures/record-reader.ts'
 export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../../products/testing/fixtures/test-kafka.ts'
 export { storedParts } from '../../products/testing/fixtures/test-kafka.ts'

@@ -8,6 +8,7 @@ import type { TestKafka } from '../../products/testing/fixtures/test-kafka.ts'
 import { beginTest, startKafkaOf } from '../../products/testing/fixtures/with-kafka.ts'
 import type { KafkaTestOptions } from '../../products/testing/fixtures/worker-cluster.ts'
 
+export type { TestLogin } from '../../products/testing/fixtures/client-access.ts'
 export type { KafkaMatchers } from '../../products/testing/fixtures/matchers.ts'
 export type { StoredParts, TestRecord } from '../../products/testing/fixtures/record-reader.ts'
 export type { PatienceOptions, SendOptions, TestKafka, TopicOptions } from '../../products/testing/fixtures/test-kafka.ts'

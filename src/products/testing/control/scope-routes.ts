@@ -98,6 +98,12 @@ export const SCOPE_ROUTES: readonly Route[] = [
     answer: fields({ name: text() }),
     act: async (kafka, body) => ({ name: await kafka.createTopic(body) }),
   }),
+  inScope<{ topics: string[] }>('ensure-topics', {
+    summary: 'Creates those of the topics that do not exist',
+    body: fields({ topics: list(text(), 'Each as `NAME[:PARTITIONS[:REPLICAS[:compact]]]`') }, ['topics']),
+    answer: NOTHING,
+    act: (kafka, { topics }) => kafka.createListed(topics).then(() => ({})),
+  }),
   inScope<Sent>('send', {
     summary: 'Writes a record, and answers when all in-sync replicas have it. A topic that does not exist is created',
     body: fields(
