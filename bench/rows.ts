@@ -211,6 +211,13 @@ export const ROWS: readonly Row[] = [
     limit: 1500,
   },
   { id: 'java.next', what: 'JUnit: the next class has a clean broker with its topic', unit: 'ms', better: 'lower', limit: 30 },
+  {
+    id: 'java.container',
+    what: "Ottla's KafkaContainer, with Kafka's client loaded: start() → the first record is written",
+    unit: 'ms',
+    better: 'lower',
+    limit: 1000,
+  },
   ...load('produce', 'produce 1 KiB × 16 partitions, acks=1'),
   ...load('produce-small', 'produce 100 B × 16 partitions, acks=1'),
   ...cores('large', 'as many records of 1 KiB as it takes'),

@@ -11,6 +11,7 @@ const POM = `<project><modelVersion>4.0.0</modelVersion><groupId>local</groupId>
 <dependencies>
 <dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka-test</artifactId></dependency>
 <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId></dependency>
+<dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId></dependency>
 </dependencies>
 <parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>4.2.0</version></parent>
 </project>`
@@ -23,13 +24,16 @@ export async function benchJava(bench: Bench): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'ottla-bench-java-'))
   try {
     const classPath = await compile(work)
-    const measure = async (peer: string, classes: number): Promise<number[]> => {
-      const args = ['-cp', classPath, `-Djava.io.tmpdir=${work}`, 'FirstTest', peer, String(classes)]
+    const measure = async (peer: string, classes: number, main = 'FirstTest'): Promise<number[]> => {
+      const args = ['-cp', classPath, `-Djava.io.tmpdir=${work}`, main, peer, String(classes)]
       const { stdout } = await run('java', args, { env: { XDG_CACHE_HOME: work }, timeoutMs: TIMEOUT_MS })
       return [...String(stdout).matchAll(/^ms (.+)$/gm)].map(([, ms]) => Number(ms))
     }
     await measure('ottla', 1)
     for (let round = 0; round < bench.rounds(3); round++) {
+      const [containerMs] = await measure('ottla', 1, 'FirstRecord')
+      bench.results.add('java.container', 'ottla', containerMs!)
+      bench.say(`round ${round + 1}: a container has its first record after ${containerMs!.toFixed(0)} ms`)
       for (const peer of bench.peerNames) {
         const [first, ...later] = await measure(peer, CLASSES)
         const next = later.sort((a, b) => a - b)[later.length >> 1]!
@@ -52,6 +56,7 @@ async function compile(work: string): Promise<string> {
   await run('mvn', ['-q', '-B', 'dependency:build-classpath', '-Dmdep.outputFile=spring.txt'], options)
   const jars = readdirSync(work, { recursive: true, encoding: 'utf8' }).filter(path => /\d\.jar$/.test(path))
   const classPath = [work, ...jars.map(path => join(work, path)), readFileSync(join(work, 'spring.txt'), 'utf8')].join(delimiter)
-  await run('javac', ['-proc:none', '-cp', classPath, '-d', work, join(ROOT, 'bench/native/FirstTest.java')], options)
+  const sources = ['FirstTest', 'FirstRecord'].map(name => join(ROOT, `bench/native/${name}.java`))
+  await run('javac', ['-proc:none', '-cp', classPath, '-d', work, ...sources], options)
   return classPath
 }

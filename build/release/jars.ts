@@ -1,9 +1,9 @@
 // The jars, as a Maven repository in release/maven. It needs Java 17 and Maven.
-// - ottla-junit and ottla-spring: the code of packages/java, with its sources.
+// - ottla-junit, ottla-spring and ottla-testcontainers: the code of packages/java, with its sources.
 // - ottla-runtime-PLATFORM: Node and the program. `Installation.java` in packages/java unpacks it.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
 import { unzipSync, zipSync } from 'fflate'
 import type { Job } from './job.ts'
@@ -14,6 +14,7 @@ import { ROOT, VERSION } from './project.ts'
 type Files = Readonly<Record<string, Uint8Array>>
 
 const JAVA = join(ROOT, 'packages/java')
+const JUNIT = `<dependency><groupId>ottla</groupId><artifactId>ottla-junit</artifactId><version>${VERSION}</version></dependency>`
 /** The version for a project that does not choose one itself, as Spring Boot does. */
 const SPRING_KAFKA = '3.3.16'
 /** The date of all entries, so that the same files give the same jar. */
@@ -34,6 +35,9 @@ export function writeJars({ release, work, platforms }: Job): void {
   compile()
   writeModule(repository, 'junit', { about: 'Kafka for tests in Java, with a JUnit extension', xml: runtimeProfiles(platforms) })
   writeModule(repository, 'spring', { about: "Ottla in the place of Spring's embedded Kafka", xml: springDependencies() })
+  // Testcontainers stays the user's dependency.
+  const xml = `\n  <dependencies>${JUNIT}</dependencies>`
+  writeModule(repository, 'testcontainers', { about: "Ottla in the place of Testcontainers' Kafka", xml })
   stageProgram(work)
   const program = filesIn(work)
   for (const platform of platforms) {
@@ -61,9 +65,10 @@ interface Description {
 function writeModule(repository: string, module: string, description: Description): void {
   const artifact = `ottla-${module}`
   const licence = { 'META-INF/LICENSE': readFileSync(join(ROOT, 'LICENSE')) }
+  const sources = ['src/main/java', 'target/from-template'].map(folder => join(JAVA, module, folder)).filter(existsSync)
   writeArtifact(repository, artifact, {
     '.jar': jar({ ...unzipSync(readFileSync(join(JAVA, module, 'target', `${artifact}-${VERSION}.jar`))), ...licence }),
-    '-sources.jar': jar({ ...filesIn(join(JAVA, module, 'src/main/java')), ...licence }),
+    '-sources.jar': jar(Object.assign({}, ...sources.map(filesIn), licence)),
     '.pom': pom(artifact, description),
   })
 }
@@ -101,7 +106,7 @@ function runtimeProfiles(platforms: readonly Platform[]): string {
 function springDependencies(): string {
   return `
   <dependencies>
-    <dependency><groupId>ottla</groupId><artifactId>ottla-junit</artifactId><version>${VERSION}</version></dependency>
+    ${JUNIT}
     <dependency>
       <groupId>org.springframework.kafka</groupId><artifactId>spring-kafka-test</artifactId><version>${SPRING_KAFKA}</version>
       <exclusions>

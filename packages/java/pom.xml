@@ -10,6 +10,7 @@
   <modules>
     <module>junit</module>
     <module>spring</module>
+    <module>testcontainers</module>
   </modules>
 
   <properties>

@@ -44,6 +44,27 @@
       <artifactId>spring-boot-starter-test</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>ottla</groupId>
+      <artifactId>ottla-testcontainers</artifactId>
+      <version>0.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-testcontainers</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>${testcontainers.prefix}kafka</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>${testcontainers.prefix}junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <dependencyManagement>
@@ -92,6 +113,7 @@
         <boot.version>4.2.0</boot.version>
         <kafka.group>org.springframework.boot</kafka.group>
         <kafka.artifact>spring-boot-starter-kafka</kafka.artifact>
+        <testcontainers.prefix>testcontainers-</testcontainers.prefix>
       </properties>
     </profile>
     <profile>
@@ -100,6 +122,7 @@
         <boot.version>3.5.16</boot.version>
         <kafka.group>org.springframework.kafka</kafka.group>
         <kafka.artifact>spring-kafka</kafka.artifact>
+        <testcontainers.prefix/>
       </properties>
     </profile>
   </profiles>

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +44,25 @@ public final class Cluster implements AutoCloseable {
 
     /** Starts a cluster in memory, and returns when it serves. It ends with {@link #close} or with the JVM. */
     public static Cluster start(ClusterOptions options) {
-        return new Cluster(options, ServerProcess.start(options.arguments()));
+        return new Cluster(options, ServerProcess.start(options.arguments(), Map.of()));
+    }
+
+    /**
+     * For ottla-testcontainers, and no public API. Only the nodes and the first port of the options count.
+     *
+     * @hidden
+     */
+    public static Cluster startAsContainer(ClusterOptions options, int portInside, Map<String, String> variables) {
+        List<String> arguments = Stream.concat(options.arguments().stream(), Stream.of("--container=" + portInside)).toList();
+        return new Cluster(options, ServerProcess.start(arguments, Map.of("OTTLA_TEST_CONTAINER", Json.ascii(Json.write(variables)))));
+    }
+
+    /** Returns a new map with the properties for Kafka's clients: addresses, TLS, and the login of the first user. */
+    public Map<String, Object> clientProperties() {
+        Map<String, Object> properties = new HashMap<>();
+        Map<?, ?> given = (Map<?, ?>) ((Map<?, ?>) server.ready().get("clientProperties")).get("java");
+        given.forEach((key, value) -> properties.put((String) key, value));
+        return properties;
     }
 
     /** Returns the addresses of the brokers, for {@code bootstrap.servers}. */

@@ -1,10 +1,11 @@
 package ottla;
 
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The settings of a cluster. Immutable: each method returns new options. */
@@ -29,6 +30,11 @@ public final class ClusterOptions {
     /** Adds a user. Clients must then log in with SASL. */
     public ClusterOptions user(String name, String password) {
         return with("--user=" + name + ":", password);
+    }
+
+    /** Lets clients connect with TLS. {@link Cluster#clientProperties} trust the certificate. */
+    public ClusterOptions tls() {
+        return with("--tls", "");
     }
 
     /** Chooses how long the cluster waits for a silent broker. Default: {@link Timing#QUICK}. */
@@ -67,8 +73,10 @@ public final class ClusterOptions {
         return arguments().hashCode();
     }
 
+    /** Sorted, so that equal options give equal lists. Users keep their order, because clients log in as the first. */
     List<String> arguments() {
-        return settings.entrySet().stream().map(setting -> setting.getKey() + setting.getValue()).toList();
+        return settings.entrySet().stream().map(setting -> setting.getKey() + setting.getValue())
+                .sorted(Comparator.comparing(argument -> argument.startsWith("--user=") ? "" : argument)).toList();
     }
 
     /** Whether a second cluster with these options could find its ports taken. */
@@ -77,7 +85,7 @@ public final class ClusterOptions {
     }
 
     private ClusterOptions with(String key, Object value) {
-        Map<String, String> copy = new TreeMap<>(settings);
+        Map<String, String> copy = new LinkedHashMap<>(settings);
         copy.put(key, value.toString());
         return new ClusterOptions(copy);
     }

@@ -10,14 +10,32 @@ final class Data {
     private Data() {
     }
 
-    static Map<String, String> of(Object value) {
+    static Map<String, String> of(Object value, Jackson jackson) {
         if (value == null) {
             return null;
         }
         if (value instanceof byte[] bytes) {
             return Map.of("base64", Base64.getEncoder().encodeToString(bytes));
         }
-        return value instanceof CharSequence text ? Map.of("text", text.toString()) : Map.of("json", Json.write(value));
+        if (value instanceof CharSequence text) {
+            return Map.of("text", text.toString());
+        }
+        // A single UUID, time or enum is stored without quotes, as Kafka's UUIDSerializer does.
+        String json = Json.write(value, jackson);
+        return json.startsWith("\"") ? Map.of("text", (String) Json.read(json)) : Map.of("json", json);
+    }
+
+    static <T> T value(Object data, Class<T> type, Jackson jackson) {
+        byte[] bytes = bytes(data);
+        if (bytes == null || type == byte[].class) {
+            return type.cast(bytes);
+        }
+        String text = new String(bytes, UTF_8);
+        if (type == String.class) {
+            return type.cast(text);
+        }
+        boolean isJson = text.strip().matches("(?s)[\"{\\[].*|true|false|null|-?\\d+(\\.\\d+)?([eE][-+]?\\d+)?");
+        return jackson.read(isJson ? text : Json.write(text), type);
     }
 
     static Object value(Object data) {

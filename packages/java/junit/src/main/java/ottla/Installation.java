@@ -1,10 +1,12 @@
 package ottla;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -105,6 +108,29 @@ record Installation(ClassLoader jars, String platform, Path cache) {
             return Path.of(chosen);
         }
         String usual = platform.startsWith("win32") ? "AppData/Local" : platform.startsWith("darwin") ? "Library/Caches" : ".cache";
-        return Path.of(System.getProperty("user.home"), usual);
+        // A user without an entry in /etc/passwd has the user.home "?", and in a container often the HOME "/".
+        for (String home : new String[] {System.getProperty("user.home"), System.getenv("HOME")}) {
+            if (home != null && new File(home).isAbsolute() && (new File(home, usual).isDirectory() || new File(home, usual).mkdirs())) {
+                return Path.of(home, usual);
+            }
+        }
+        return privateTemporaryFolder();
+    }
+
+    /** Programs run from this folder, so no other user may have made it, or be able to write to it. */
+    private static Path privateTemporaryFolder() {
+        try {
+            Path fresh = Files.createTempDirectory("ottla-");
+            UserPrincipal user = Files.getOwner(fresh);
+            Path lasting = fresh.resolveSibling("ottla-cache-" + user.getName().replaceAll("\\W", "-"));
+            boolean isNew = !Files.exists(lasting, NOFOLLOW_LINKS) && fresh.toFile().renameTo(lasting.toFile());
+            if (!isNew && !Files.getOwner(lasting, NOFOLLOW_LINKS).equals(user)) {
+                return fresh;
+            }
+            Files.deleteIfExists(fresh);
+            return lasting;
+        } catch (IOException e) {
+            throw new UncheckedIOException("Ottla finds no folder for its cache. Set XDG_CACHE_HOME to a writable one.", e);
+        }
     }
 }

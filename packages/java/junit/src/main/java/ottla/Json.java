@@ -30,22 +30,31 @@ final class Json {
     }
 
     static String write(Object value) {
+        return write(value, Jackson.OF_CLASS_PATH);
+    }
+
+    /** Jackson writes only the parts that are no map, collection, string, number or boolean. */
+    static String write(Object value, Jackson jackson) {
         if (value instanceof CharSequence string) {
             return quote(string);
         }
         if (value instanceof Map<?, ?> map) {
             return map.entrySet().stream()
-                    .map(entry -> quote(String.valueOf(entry.getKey())) + ":" + write(entry.getValue()))
+                    .map(entry -> quote(String.valueOf(entry.getKey())) + ":" + write(entry.getValue(), jackson))
                     .collect(Collectors.joining(",", "{", "}"));
         }
         if (value instanceof Collection<?> items) {
-            return items.stream().map(Json::write).collect(Collectors.joining(",", "[", "]"));
+            return items.stream().map(item -> write(item, jackson)).collect(Collectors.joining(",", "[", "]"));
         }
-        if (value == null || value instanceof Boolean || value instanceof Number number && Double.isFinite(number.doubleValue())) {
-            return String.valueOf(value);
+        if (value instanceof Number number && !Double.isFinite(number.doubleValue())) {
+            throw new IllegalArgumentException("JSON has only finite numbers, but got " + number + ".");
         }
-        throw new IllegalArgumentException("Ottla writes JSON of maps, collections, strings, finite numbers and booleans, but got a "
-                + value.getClass().getName() + ". Serialize it as your application does, and pass the String or byte[].");
+        return value == null || value instanceof Boolean || value instanceof Number ? String.valueOf(value) : jackson.write(value);
+    }
+
+    /** Escapes all other characters. The JVM passes variables to a process in the encoding of its locale. */
+    static String ascii(String json) {
+        return json.chars().mapToObj(c -> c < 0x80 ? Character.toString(c) : String.format("\\u%04x", c)).collect(Collectors.joining());
     }
 
     /** Returns a Map, List, String, Boolean, Double, null, or the smallest of Integer, Long and BigInteger that fits. */

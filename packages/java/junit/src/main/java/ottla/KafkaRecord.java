@@ -9,8 +9,10 @@ import java.util.Map;
 /** A record in a topic. */
 public final class KafkaRecord {
     private final Map<?, ?> fields;
+    private final Jackson jackson;
 
-    KafkaRecord(Map<?, ?> fields) {
+    KafkaRecord(Map<?, ?> fields, Jackson jackson) {
+        this.jackson = jackson;
         this.fields = fields;
     }
 
@@ -39,6 +41,11 @@ public final class KafkaRecord {
         return Data.value(fields.get("key"));
     }
 
+    /** As {@link #value(Class)}, for the key. */
+    public <T> T key(Class<T> type) {
+        return Data.value(fields.get("key"), type, jackson);
+    }
+
     /** Returns the key as it is stored, or null. */
     public byte[] keyBytes() {
         return Data.bytes(fields.get("key"));
@@ -47,6 +54,11 @@ public final class KafkaRecord {
     /** Returns a {@code Map} or {@code List} for JSON, a {@code String} for other text, else a {@code byte[]}; null for a tombstone. */
     public Object value() {
         return Data.value(fields.get("value"));
+    }
+
+    /** Returns the value as Jackson reads it, or null for a tombstone. Throws {@link AssertionError} if it is no value of this class. */
+    public <T> T value(Class<T> type) {
+        return Data.value(fields.get("value"), type, jackson);
     }
 
     /** Returns the value as it is stored, or null for a tombstone. */

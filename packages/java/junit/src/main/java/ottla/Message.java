@@ -2,19 +2,20 @@ package ottla;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * Builds a record for {@link TestKafka#send(Message)}. A key, a value and the value of a header are each a {@code String}, a
- * {@code byte[]}, null, or maps, collections and numbers, which are written as JSON.
+ * {@code byte[]}, null, or anything else as JSON. The application's own classes need its Jackson on the class path.
  */
 public final class Message {
-    private final List<Object> headers = new ArrayList<>();
+    private final List<Map<String, Object>> headers = new ArrayList<>();
     private final Map<String, Object> fields;
 
     private Message(String topic) {
-        fields = Json.object("topic", topic, "value", null, "headers", headers);
+        fields = Json.object("topic", topic, "value", null);
     }
 
     /** Begins a record for this topic. */
@@ -24,17 +25,17 @@ public final class Message {
 
     /** Sets the key. Default: none. */
     public Message key(Object key) {
-        return set("key", Data.of(key));
+        return set("key", key);
     }
 
     /** Sets the value. Default: null, a tombstone. */
     public Message value(Object value) {
-        return set("value", Data.of(value));
+        return set("value", value);
     }
 
     /** Adds a header. Names may repeat. */
     public Message header(String name, Object value) {
-        headers.add(Json.object("name", name, "value", Data.of(value)));
+        headers.add(Json.object("name", name, "value", value));
         return this;
     }
 
@@ -48,8 +49,13 @@ public final class Message {
         return set("timestamp", timestamp.toEpochMilli());
     }
 
-    Map<String, Object> fields() {
-        return fields;
+    Map<String, Object> fields(Jackson jackson) {
+        Map<String, Object> written = new HashMap<>(fields);
+        written.put("key", Data.of(fields.get("key"), jackson));
+        written.put("value", Data.of(fields.get("value"), jackson));
+        written.put("headers", headers.stream()
+                .map(header -> Json.object("name", header.get("name"), "value", Data.of(header.get("value"), jackson))).toList());
+        return written;
     }
 
     private Message set(String name, Object value) {

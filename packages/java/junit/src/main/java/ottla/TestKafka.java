@@ -27,8 +27,10 @@ public final class TestKafka implements AutoCloseable {
     private final long timeoutMs;
     /** True while the cluster has to be given back to the pool. Always false in a nested scope. */
     private final AtomicBoolean holdsCluster;
+    private final Jackson jackson;
 
-    private TestKafka(Cluster cluster, String scope, long timeoutMs, AtomicBoolean holdsCluster) {
+    private TestKafka(Cluster cluster, String scope, long timeoutMs, AtomicBoolean holdsCluster, Jackson jackson) {
+        this.jackson = jackson;
         this.cluster = cluster;
         this.scope = scope;
         this.timeoutMs = timeoutMs;
@@ -44,7 +46,8 @@ public final class TestKafka implements AutoCloseable {
         Cluster cluster = ClusterPool.take(options);
         try {
             Map<?, ?> begun = cluster.control().post("/scopes", "name", name);
-            return new TestKafka(cluster, "/scopes/" + begun.get("id"), (Integer) begun.get("timeoutMs"), new AtomicBoolean(true));
+            return new TestKafka(cluster, "/scopes/" + begun.get("id"), (Integer) begun.get("timeoutMs"), new AtomicBoolean(true),
+                    Jackson.OF_CLASS_PATH);
         } catch (RuntimeException e) {
             ClusterPool.giveBack(cluster, false);
             throw e;
@@ -63,7 +66,18 @@ public final class TestKafka implements AutoCloseable {
 
     /** Returns the same Kafka with another time limit for waits. */
     public TestKafka within(Duration timeout) {
-        return new TestKafka(cluster, scope, timeout.toMillis(), holdsCluster);
+        return new TestKafka(cluster, scope, timeout.toMillis(), holdsCluster, jackson);
+    }
+
+    /** Returns the same Kafka, which writes and reads the application's classes with this {@code ObjectMapper} of Jackson 2 or 3. */
+    public TestKafka withMapper(Object objectMapper) {
+        Jackson.publicClassOf(objectMapper);
+        return new TestKafka(cluster, scope, timeoutMs, holdsCluster, new Jackson(objectMapper));
+    }
+
+    /** Returns a new map with the properties for Kafka's clients: addresses, TLS, and the login of the first user. */
+    public Map<String, Object> clientProperties() {
+        return cluster.clientProperties();
     }
 
     /** Returns the addresses of the brokers, for {@code bootstrap.servers}. */
@@ -86,6 +100,13 @@ public final class TestKafka implements AutoCloseable {
         return (String) ((Map<?, ?>) cluster.control().call("POST", scope + "/topics", topic.fields())).get("name");
     }
 
+    /** Creates those of the topics that do not exist, each as {@code name} or {@code name:partitions:replicas}. */
+    public void ensureTopics(String... topics) {
+        if (topics.length > 0) {
+            cluster.control().post(scope + "/ensure-topics", "topics", List.of(topics));
+        }
+    }
+
     /** Writes a record without a key. A null value is a tombstone. */
     public KafkaRecord send(String topic, Object value) {
         return send(Message.to(topic).value(value));
@@ -93,14 +114,20 @@ public final class TestKafka implements AutoCloseable {
 
     /** Writes a record, and returns it with its partition and offset. */
     public KafkaRecord send(Message message) {
-        Map<Object, Object> written = new HashMap<>(message.fields());
-        written.putAll((Map<?, ?>) cluster.control().call("POST", scope + "/send", message.fields()));
-        return new KafkaRecord(written);
+        Map<String, Object> fields = message.fields(jackson);
+        Map<Object, Object> written = new HashMap<>(fields);
+        written.putAll((Map<?, ?>) cluster.control().call("POST", scope + "/send", fields));
+        return recordOf(written);
     }
 
     /** Waits for the next record of the topic, and returns its {@linkplain KafkaRecord#value value}. Each record is returned once. */
     public Object next(String topic) {
         return nextRecord(topic).value();
+    }
+
+    /** Waits for the next record of the topic, and returns its {@linkplain KafkaRecord#value(Class) value as this class}. */
+    public <T> T next(String topic, Class<T> type) {
+        return nextRecord(topic).value(type);
     }
 
     /** Waits for the first value that fits, and leaves the others to later calls. */
@@ -110,7 +137,7 @@ public final class TestKafka implements AutoCloseable {
 
     /** As {@link #next(String)}, with key, headers and offset. */
     public KafkaRecord nextRecord(String topic) {
-        return new KafkaRecord(await("next", "topic", topic));
+        return recordOf(await("next", "topic", topic));
     }
 
     /** Waits for the first record that fits, and leaves the others to later calls. */
@@ -118,7 +145,7 @@ public final class TestKafka implements AutoCloseable {
         Object cursor = null;
         while (true) {
             Map<?, ?> seen = await("peek", "topic", topic, "cursor", cursor);
-            KafkaRecord found = new KafkaRecord((Map<?, ?>) seen.get("record"));
+            KafkaRecord found = recordOf((Map<?, ?>) seen.get("record"));
             if (fits.test(found) && take(found)) {
                 return found;
             }
@@ -128,7 +155,7 @@ public final class TestKafka implements AutoCloseable {
 
     /** Returns all records of the topic, without waiting. */
     public List<KafkaRecord> records(String topic) {
-        return Cluster.objects(cluster.control().post(scope + "/records", "topic", topic).get("records")).map(KafkaRecord::new).toList();
+        return Cluster.objects(cluster.control().post(scope + "/records", "topic", topic).get("records")).map(this::recordOf).toList();
     }
 
     /** Waits until the group is stable, has partitions and fetches from them, so that it misses no record. */
@@ -150,7 +177,7 @@ public final class TestKafka implements AutoCloseable {
 
     /** Waits until the topic has these values, and no others. */
     public void assertRecords(String topic, List<?> values) {
-        await("expect/records", "topic", topic, "values", values.stream().map(Data::of).toList());
+        await("expect/records", "topic", topic, "values", dataOf(values));
     }
 
     /** Waits until the topic has each of the values exactly once, in any order. */
@@ -160,7 +187,7 @@ public final class TestKafka implements AutoCloseable {
 
     /** As {@link #assertEachOnce(String, Collection)}, for one field of JSON values, such as {@code order.id}. */
     public void assertEachOnce(String topic, Collection<?> values, String field) {
-        await("expect/each-once", "topic", topic, "values", values.stream().map(Data::of).toList(), "by", field);
+        await("expect/each-once", "topic", topic, "values", dataOf(values), "by", field);
     }
 
     /** Waits until the group has committed this offset. */
@@ -204,7 +231,15 @@ public final class TestKafka implements AutoCloseable {
     private TestKafka child(String name, boolean keep) {
         String parent = scope.substring(scope.lastIndexOf('/') + 1);
         Map<?, ?> begun = cluster.control().post("/scopes", "name", name, "parent", parent, "keep", keep);
-        return new TestKafka(cluster, "/scopes/" + begun.get("id"), timeoutMs, new AtomicBoolean());
+        return new TestKafka(cluster, "/scopes/" + begun.get("id"), timeoutMs, new AtomicBoolean(), jackson);
+    }
+
+    private KafkaRecord recordOf(Map<?, ?> fields) {
+        return new KafkaRecord(fields, jackson);
+    }
+
+    private List<Map<String, String>> dataOf(Collection<?> values) {
+        return values.stream().map(value -> Data.of(value, jackson)).toList();
     }
 
     private boolean take(KafkaRecord found) {

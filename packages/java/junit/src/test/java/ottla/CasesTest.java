@@ -140,9 +140,10 @@ class CasesTest {
         Object expected(Object field, Object value) {
             return switch ((String) field) {
                 case "offset", "timestamp" -> ((Number) value).longValue();
-                case "key" -> hex(Data.bytes(Data.of(value(value))));
+                case "key" -> hex(Data.bytes(Data.of(value(value), Jackson.OF_CLASS_PATH)));
                 case "headers" -> Cluster.objects(value)
-                        .map(header -> header.get("name") + "=" + hex(Data.bytes(Data.of(value(header.get("value"))))))
+                        .map(header -> header.get("name") + "="
+                                + hex(Data.bytes(Data.of(value(header.get("value")), Jackson.OF_CLASS_PATH))))
                         .toList();
                 default -> comparable(value(filled(value)));
             };

@@ -67,6 +67,19 @@ class InstallationTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"home,home", "file,tmp"})
+    void aUserWithoutAPasswdEntryGetsACacheOutsideTheProject(String home, String expected) throws Exception {
+        Files.createFile(cache.resolve("file"));
+        Path temporary = Files.createDirectory(cache.resolve("tmp"));
+        ProcessBuilder jvm = Jvm.running(PrintCache.class, "-Duser.home=?", "-Djava.io.tmpdir=" + temporary);
+        jvm.environment().remove("XDG_CACHE_HOME");
+        jvm.environment().put("HOME", cache.resolve(home).toString());
+        String first = jvm.start().inputReader().readLine();
+        assertTrue(Path.of(first).startsWith(cache.resolve(expected)), first);
+        assertEquals(first, jvm.start().inputReader().readLine());
+    }
+
+    @ParameterizedTest
     @CsvSource({"Linux,amd64,linux-x64", "Linux,aarch64,linux-arm64", "Mac OS X,x86_64,darwin-x64", "Mac OS X,aarch64,darwin-arm64",
         "Windows 11,amd64,win32-x64", "Windows Server 2025,aarch64,win32-x64"})
     void namesPlatformsAsTheJarsDo(String os, String arch, String platform) {
@@ -75,6 +88,12 @@ class InstallationTest {
 
     private Installation installation(String platform) {
         return new Installation(getClass().getClassLoader(), platform, cache.resolve("with space"));
+    }
+
+    static final class PrintCache {
+        public static void main(String[] arguments) {
+            System.out.println(Installation.ofThisMachine().cache());
+        }
     }
 
     static final class StartAndClose {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigInteger;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +34,8 @@ class JsonTest {
 
     @Test
     void refusesWhatHasNoFormInJson() {
-        String message = assertThrows(IllegalArgumentException.class, () -> Json.write(Map.of("at", Instant.EPOCH))).getMessage();
-        assertTrue(message.contains("java.time.Instant"), message);
+        String message = assertThrows(IllegalArgumentException.class, () -> Json.write(Map.of("at", new Object()))).getMessage();
+        assertTrue(message.contains("java.lang.Object"), message);
         assertThrows(IllegalArgumentException.class, () -> Json.write(List.of(Double.NaN)));
     }
 }

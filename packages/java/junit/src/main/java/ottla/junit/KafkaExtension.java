@@ -29,13 +29,15 @@ final class KafkaExtension implements BeforeAllCallback, BeforeEachCallback, Par
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        beforeEach(context);
+        if (annotation(context).flatMap(annotation -> outer(context, options(annotation))).isPresent()) {
+            kafka(context);
+        }
     }
 
-    /** A test on the cluster of its class is cleaned up after, even if it takes no parameter. */
+    /** A test on the cluster of its class is cleaned up after, even if it takes no parameter. With fixed ports it needs none. */
     @Override
     public void beforeEach(ExtensionContext context) {
-        if (annotation(context).flatMap(annotation -> outer(context, options(annotation))).isPresent()) {
+        if (annotation(context).filter(found -> found.ports().length > 0 || outer(context, options(found)).isPresent()).isPresent()) {
             kafka(context);
         }
     }
@@ -60,6 +62,7 @@ final class KafkaExtension implements BeforeAllCallback, BeforeEachCallback, Par
             TestKafka kafka = outer(context, options).map(outer -> outer.nested(name)).orElseGet(() -> TestKafka.open(options, name));
             long timeoutMs = annotation.timeoutMs();
             store.put(context.getUniqueId(), new Scope(options, timeoutMs == 0 ? kafka : kafka.within(Duration.ofMillis(timeoutMs))));
+            kafka.ensureTopics(annotation.topics());
         }
         return store.get(context.getUniqueId(), Scope.class).kafka();
     }
@@ -84,7 +87,7 @@ final class KafkaExtension implements BeforeAllCallback, BeforeEachCallback, Par
     }
 
     private static ClusterOptions options(KafkaTest annotation) {
-        ClusterOptions options = ClusterOptions.nodes(annotation.nodes()).timing(annotation.timing());
+        ClusterOptions options = ClusterOptions.nodes(annotation.nodes()).ports(annotation.ports()).timing(annotation.timing());
         for (String setting : annotation.config()) {
             String[] keyAndValue = split(setting, "=", "each config as key=value");
             options = options.config(keyAndValue[0].strip(), keyAndValue[1].strip());
@@ -93,6 +96,7 @@ final class KafkaExtension implements BeforeAllCallback, BeforeEachCallback, Par
             String[] nameAndPassword = split(user, ":", "each user as name:password");
             options = options.user(nameAndPassword[0], nameAndPassword[1]);
         }
+        options = annotation.tls() ? options.tls() : options;
         return annotation.schemaRegistry() ? options.schemaRegistry() : options;
     }
 

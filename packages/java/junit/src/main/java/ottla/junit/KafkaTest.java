@@ -25,11 +25,20 @@ public @interface KafkaTest {
     /** Number of nodes, with ids from 1 on. */
     int nodes() default 1;
 
+    /** Topics that exist when a test begins, each as {@code name} or {@code name:partitions:replicas}. */
+    String[] topics() default {};
+
+    /** The port of the first node, which the others follow, or a port for each node. Default: free ports. */
+    int[] ports() default {};
+
     /** Kafka's keys for all nodes, each as {@code key=value}. */
     String[] config() default {};
 
     /** Users, each as {@code name:password}. Clients must then log in with SASL. */
     String[] users() default {};
+
+    /** Whether clients connect with TLS. {@link ottla.TestKafka#clientProperties} has their settings. */
+    boolean tls() default false;
 
     /** How long the cluster waits for a silent broker. */
     Timing timing() default Timing.QUICK;

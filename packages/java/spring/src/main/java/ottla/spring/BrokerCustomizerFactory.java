@@ -18,7 +18,11 @@ final class BrokerCustomizerFactory implements ContextCustomizerFactory {
     @Override
     public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
         EmbeddedOttla annotation = TestContextAnnotationUtils.findMergedAnnotation(testClass, EmbeddedOttla.class);
-        return annotation == null ? null : new Customizer(annotation);
+        if (annotation == null) {
+            return null;
+        }
+        SpringVersion.check();
+        return new Customizer(annotation);
     }
 
     /** Part of the key in Spring's cache: classes with equal annotations may share a context. */
@@ -33,7 +37,7 @@ final class BrokerCustomizerFactory implements ContextCustomizerFactory {
 
             // System properties name only the newest broker. This source has their rank, and stays right beside other contexts.
             MutablePropertySources sources = context.getEnvironment().getPropertySources();
-            MapPropertySource addresses = new MapPropertySource("ottla", broker.properties());
+            MapPropertySource addresses = new MapPropertySource("ottla", broker.contextProperties());
             if (sources.contains(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME)) {
                 sources.addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, addresses);
             } else {

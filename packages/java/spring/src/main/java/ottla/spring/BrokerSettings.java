@@ -7,6 +7,7 @@ import java.util.Properties;
 import java.util.function.UnaryOperator;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.io.support.PropertiesLoaderUtils;
+import org.springframework.util.Assert;
 import ottla.ClusterOptions;
 
 /** Turns the attributes of {@link EmbeddedOttla} into the options of a cluster that looks like Spring's. */
@@ -25,7 +26,13 @@ final class BrokerSettings {
         for (String key : properties.stringPropertyNames()) {
             options = options.config(key, properties.getProperty(key).strip());
         }
-        return options;
+        for (String user : annotation.users()) {
+            String[] nameAndPassword = placeholders.apply(user).split(":", 2);
+            Assert.isTrue(nameAndPassword.length == 2, "@EmbeddedOttla takes each user as name:password.");
+            options = options.user(nameAndPassword[0], nameAndPassword[1]);
+        }
+        options = annotation.tls() ? options.tls() : options;
+        return annotation.schemaRegistry() ? options.schemaRegistry() : options;
     }
 
     private static Properties properties(EmbeddedOttla annotation, UnaryOperator<String> placeholders) {

@@ -14,7 +14,7 @@ import ottla.Timing;
 import ottla.junit.SkipOnRealKafka;
 
 /**
- * Takes the place of Spring's {@code @EmbeddedKafka}, with the attributes that it has in Spring Kafka 3 and 4.
+ * Takes the place of Spring's {@code @EmbeddedKafka}, with the attributes that it has in Spring Kafka 3.1 and later.
  *
  * <p>With a Spring context, the {@link EmbeddedKafkaBroker} is a bean and lives as long as the context, and placeholders in the topics and
  * broker properties are resolved. Without a context it is a parameter and lives as long as the class. Either way a method may take a
@@ -25,7 +25,7 @@ import ottla.junit.SkipOnRealKafka;
 @Documented
 @Inherited
 @DisabledInAotMode
-@ExtendWith({BrokerExtension.class, SkipOnRealKafka.class})
+@ExtendWith({SpringVersion.class, BrokerExtension.class, SkipOnRealKafka.class})
 public @interface EmbeddedOttla {
     /** The same as {@link #count}. */
     @AliasFor("count")
@@ -55,6 +55,15 @@ public @interface EmbeddedOttla {
 
     /** How long the cluster waits for a silent broker. {@code @EmbeddedKafka} has no such attribute. */
     Timing timing() default Timing.QUICK;
+
+    /** Users, each as {@code name:password}. A Spring context gets the login of the first in {@code spring.kafka.properties}. */
+    String[] users() default {};
+
+    /** Whether clients connect with TLS. A Spring context gets their settings in {@code spring.kafka.properties}. */
+    boolean tls() default false;
+
+    /** Whether there is a schema registry. A Spring context gets its URL in {@code spring.kafka.properties.schema.registry.url}. */
+    boolean schemaRegistry() default false;
 
     /** Has no effect: Ottla limits the time to create a topic itself. */
     int adminTimeout() default EmbeddedKafkaBroker.DEFAULT_ADMIN_TIMEOUT;

@@ -64,7 +64,17 @@ final class OttlaBroker implements EmbeddedKafkaBroker {
         return kafka;
     }
 
-    Map<String, Object> properties() {
+    /** These are no system properties, because a context without TLS or users would inherit them. */
+    Map<String, Object> contextProperties() {
+        Map<String, Object> client = annotation.tls() || annotation.users().length > 0 ? kafka.clientProperties() : new HashMap<>();
+        client.remove("bootstrap.servers");
+        kafka.cluster().schemaRegistry().ifPresent(url -> client.put("schema.registry.url", url));
+        Map<String, Object> properties = properties();
+        client.forEach((key, value) -> properties.put("spring.kafka.properties." + key, value));
+        return properties;
+    }
+
+    private Map<String, Object> properties() {
         Map<String, Object> properties = new HashMap<>(Map.of(SPRING_EMBEDDED_KAFKA_BROKERS, getBrokersAsString()));
         if (!annotation.bootstrapServersProperty().isBlank()) {
             properties.put(annotation.bootstrapServersProperty(), getBrokersAsString());

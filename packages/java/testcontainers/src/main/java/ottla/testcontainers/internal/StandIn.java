@@ -1,0 +1,96 @@
+package ottla.testcontainers.internal;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.lifecycle.Startables;
+import ottla.Cluster;
+import ottla.ClusterOptions;
+
+/** The cluster behind one container. This package and those inside it are no public API. */
+public final class StandIn {
+    /** The port for clients inside a real container. */
+    private final int port;
+    /** The variables that Testcontainers sets by itself. They describe a single node inside a container. */
+    private final Map<String, String> defaults;
+    private int nodes = 1;
+    private Cluster cluster;
+
+    /** Takes the port for clients, and the variables of a container that the test has not changed yet. */
+    public StandIn(int port, Map<String, String> defaults) {
+        this.port = port;
+        this.defaults = Map.copyOf(defaults);
+    }
+
+    /** Returns the error for the method of a container that the test has called, which need not be the one that refuses. */
+    public static UnsupportedOperationException refusal() {
+        return needsContainer(StackWalker.getInstance().walk(frames -> frames
+                .takeWhile(frame -> frame.getClassName().matches("(org\\.testcontainers\\.containers|ottla\\.testcontainers)\\..*"))
+                .reduce((inner, outer) -> outer).orElseThrow().getMethodName()));
+    }
+
+    /** Sets the number of nodes for the next start. */
+    public synchronized void setNodes(int count) {
+        nodes = count;
+    }
+
+    /** Starts the container's dependencies, and then the cluster. Returns false if it runs already. */
+    public synchronized boolean start(GenericContainer<?> container, Runnable configure) {
+        if (cluster != null) {
+            return false;
+        }
+        Startables.deepStart(container.getDependencies()).join();
+        configure.run();
+        Map<String, String> variables = new HashMap<>(container.getEnvMap());
+        variables.values().removeIf(value -> value == null);
+        variables.entrySet().removeIf(each -> each.getKey().startsWith("KAFKA_") && each.getValue().equals(defaults.get(each.getKey())));
+        // A binding is [HOST:]PORT:PORT_INSIDE[/tcp].
+        int[] hostPorts = container.getPortBindings().stream().filter(binding -> binding.matches(".*\\d:" + port + "(/tcp)?"))
+                .map(binding -> binding.split(":")).mapToInt(parts -> Integer.parseInt(parts[parts.length - 2])).limit(1).toArray();
+        cluster = Cluster.startAsContainer(ClusterOptions.nodes(nodes).ports(hostPorts), port, variables);
+        return true;
+    }
+
+    /** Ends the cluster, if it runs. */
+    public synchronized void stop() {
+        if (cluster != null) {
+            cluster.close();
+            cluster = null;
+        }
+    }
+
+    /** Returns true between the start and the stop. */
+    public synchronized boolean isRunning() {
+        return cluster != null;
+    }
+
+    /** Returns the running cluster. */
+    public synchronized Cluster cluster() {
+        if (cluster == null) {
+            throw new IllegalStateException("The container is not running. Call start(), or add @Testcontainers and @Container.");
+        }
+        return cluster;
+    }
+
+    /** Returns the host of the first broker. */
+    public synchronized String host() {
+        return cluster == null ? "127.0.0.1" : firstAddress().replaceFirst(":\\d+$", "");
+    }
+
+    /** Returns the port of the first broker, if the given one is the port for clients. */
+    public int mapped(int inside) {
+        if (inside != port) {
+            throw needsContainer("Only the port " + port + " is mapped. getMappedPort(" + inside + ")");
+        }
+        return Integer.parseInt(firstAddress().replaceFirst(".*:", ""));
+    }
+
+    private String firstAddress() {
+        return cluster().bootstrapServers().split(",")[0].strip();
+    }
+
+    private static UnsupportedOperationException needsContainer(String feature) {
+        return new UnsupportedOperationException(feature + " needs a real container, and Ottla runs without one here. "
+                + "Use Testcontainers' own class with Ottla's image for this test.");
+    }
+}
