@@ -50,3 +50,14 @@ def test_bytes_pass_unchanged_in_both_directions(kafka, topic, write_and_read, c
     assert [(record.key, record.value, record.headers) for record in kafka.records(topic)] == [
         (KEY, VALUE, HEADERS)
     ] * 2
+
+
+@pytest.mark.asyncio
+@pytest.mark.kafka(tls=True, users={"alice": "secret"})
+async def test_client_kwargs_let_kafka_python_and_aiokafka_in(kafka, topic):
+    producer = kafka_python.KafkaProducer(**kafka.client_kwargs)
+    producer.send(topic, b"apples").get(30)
+    producer.close()
+    async with aiokafka.AIOKafkaProducer(**kafka.client_kwargs) as other:
+        await other.send_and_wait(topic, b"pears")
+    await kafka.aio.assert_records(topic, ["apples", "pears"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ssl
 import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
@@ -21,6 +22,13 @@ __tracebackhide__ = True
 
 Side = Iterable[int | Literal["clients"]]
 
+_KWARGS = {
+    "security.protocol": "security_protocol",
+    "sasl.mechanism": "sasl_mechanism",
+    "sasl.username": "sasl_plain_username",
+    "sasl.password": "sasl_plain_password",
+}
+
 
 class Cluster:
     """Brokers in memory, which run until `close()`, the end of a `with` block, or the end of this process.
@@ -30,6 +38,7 @@ class Cluster:
         config: Kafka's configuration keys for all brokers, such as {"num.partitions": 3}.
         port: The port of the first broker; the others follow it. Default: free ports.
         users: Names and passwords. Clients must then log in with SASL.
+        tls: Whether clients connect with TLS. `client_config` and `client_kwargs` trust the certificate.
         schema_registry: Whether to start a schema registry too.
         timing: "kafka" lets the cluster take as long as Kafka to replace a silent broker.
 
@@ -44,19 +53,24 @@ class Cluster:
         config: Mapping[str, object] | None = None,
         port: int | None = None,
         users: Mapping[str, str] | None = None,
+        tls: bool = False,
         schema_registry: bool = False,
         timing: Literal["quick", "kafka"] | None = None,
     ) -> None:
         flags = {"nodes": nodes, "port": port, "timing": timing, "schema-registry": 0 if schema_registry else None}
-        self._process = Process(
+        arguments = (
             [f"--{flag}={value}" for flag, value in flags.items() if value is not None]
             + [f"-X{key}={setting(value)}" for key, value in (config or {}).items()]
             + [f"--user={name}:{password}" for name, password in (users or {}).items()]
         )
+        self._attach(Process([*arguments, "--tls"] if tls else arguments))
+
+    def _attach(self, process: Process) -> None:
+        self._process = process
         try:
             ready = self._process.wait_until_ready()
             if remarks := self._process.read_log().strip():
-                warnings.warn(remarks, stacklevel=2)
+                warnings.warn(remarks, stacklevel=3)
         except BaseException:
             self._process.close()
             raise
@@ -69,6 +83,7 @@ class Cluster:
         self.has_strays: bool = False
         """Whether an ended scope has left a client open that may create its topics again, or write to them."""
         self._control = Control(ready["control"], self._process.read_log)
+        self._client_config: dict[str, str] = ready["clientProperties"]["librdkafka"]
         self._scope_ids: list[str] = []
         self._applied: dict[str, int] = {}
 
@@ -81,22 +96,42 @@ class Cluster:
     def __repr__(self) -> str:
         return f"<Cluster {self.bootstrap_servers}>"
 
+    @property
+    def client_config(self) -> dict[str, str]:
+        """The settings for confluent-kafka: addresses, TLS and the login of the first user."""
+        return dict(self._client_config)
+
+    @property
+    def client_kwargs(self) -> dict[str, Any]:
+        """The same as arguments for kafka-python and aiokafka."""
+        config = self._client_config
+        kwargs: dict[str, Any] = {name: config[key] for key, name in _KWARGS.items() if key in config}
+        if "ssl.ca.pem" in config:
+            kwargs["ssl_context"] = ssl.create_default_context(cadata=config["ssl.ca.pem"])
+        return {"bootstrap_servers": self.bootstrap_servers.split(","), **kwargs}
+
     def close(self) -> None:
         """End the brokers. Their data is gone."""
         self._process.close()
 
     @contextmanager
-    def scope(self, name: str | None = None, *, timeout: float | None = None) -> Iterator[Kafka]:
+    def scope(
+        self, name: str | None = None, *, topics: Iterable[str] = (), timeout: float | None = None
+    ) -> Iterator[Kafka]:
         """Give the calls of one test. At the end, its faults are undone and its topics and groups are removed.
 
         Anything older stays, so scopes can be nested. `name` goes into the names of new topics, and `timeout` is the
-        default for all waits: 4 seconds, or more with Kafka's timing or a real Kafka.
+        default for all waits: 4 seconds, or more with Kafka's timing or a real Kafka. `topics` are created unless they
+        exist, each as "name" or "name:partitions:replicas".
         """
         parent = self._scope_ids[-1] if self._scope_ids else None
         answer = self._control.post("/scopes", name=name, parent=parent, timeoutMs=milliseconds(timeout))
         scope_id = answer["id"]
         self._scope_ids.append(scope_id)
         try:
+            if topics:
+                names = [topics] if isinstance(topics, str) else list(topics)
+                self._control.post(f"/scopes/{scope_id}/ensure-topics", topics=names)
             yield Kafka(self, self._control, scope_id, answer["timeoutMs"] / 1000)
         finally:
             self._scope_ids.remove(scope_id)

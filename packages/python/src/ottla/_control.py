@@ -1,11 +1,15 @@
-"""Calls of the control API. `http.client` knows no proxies, and a connection for each call suits threads and forks."""
+"""Calls of the control API. A connection for each call suits threads and forks.
 
+They are HTTP/1.0 on the interpreter's own socket type, because tests replace `http.client` and `socket.socket` by
+cassettes, mocks and guards.
+"""
+
+import _socket
 import json
-import socket
+import selectors
 from collections.abc import Callable
 from contextlib import closing, suppress
 from contextvars import ContextVar
-from http.client import HTTPConnection
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -21,10 +25,10 @@ class Cancellation:
     """Lets another thread hang up a call. The server then ends the wait, and keeps the record for the next call."""
 
     def __init__(self) -> None:
-        self._socket: socket.socket | None = None
+        self._socket: _socket.socket | None = None
         self._is_cancelled = False
 
-    def watch(self, connected: socket.socket) -> None:
+    def watch(self, connected: _socket.socket) -> None:
         self._socket = connected
         if self._is_cancelled:
             self.cancel()
@@ -33,7 +37,7 @@ class Cancellation:
         self._is_cancelled = True
         if self._socket is not None:
             with suppress(OSError):
-                self._socket.shutdown(socket.SHUT_RDWR)
+                self._socket.shutdown(_socket.SHUT_RDWR)
 
 
 cancellation: ContextVar[Cancellation | None] = ContextVar("cancellation", default=None)
@@ -48,24 +52,41 @@ class Control:
         return self.call("POST", path, body)
 
     def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
-        data = None if body is None else json.dumps(body, ensure_ascii=False).encode()
+        data = b"" if body is None else json.dumps(body, ensure_ascii=False).encode()
         limit = ((body or {}).get("timeoutMs") or 0) / 1000 + _MARGIN_SECONDS
+        head = f"{method} {path} HTTP/1.0\r\nHost: {self._address}\r\nContent-Type: application/json\r\n"
         try:
-            with closing(HTTPConnection(self._address, timeout=limit)) as connection:
-                connection.connect()
-                if watcher := cancellation.get():
-                    watcher.watch(connection.sock)
-                # The server refuses a body that is too large before it has read all. Its answer says so.
-                with suppress(ConnectionError):
-                    connection.request(method, path, data, {"Content-Type": "application/json"})
-                with connection.getresponse() as response:
-                    answer = json.load(response)
-        except OSError as error:
+            response = self._exchange(f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data, limit)
+            status, answer = int(response[9:12]), json.loads(response.partition(b"\r\n\r\n")[2])
+        except (OSError, ValueError) as error:
             message = f"Ottla does not answer at {self._address} ({error}). Has it ended?\n{self._read_log()}"
             raise RuntimeError(message.strip()) from None
-        if response.status >= 400:
+        if status >= 400:
             raise error_of(answer)
         return answer
+
+    def _exchange(self, request: bytes, limit: float) -> bytes:
+        host, _, port = self._address.rpartition(":")
+        family = _socket.AF_INET6 if ":" in host else _socket.AF_INET
+        with closing(_socket.socket(family)) as connection, selectors.DefaultSelector() as selector:
+            connection.settimeout(limit)
+            connection.connect((host.strip("[]"), int(port)))
+            if watcher := cancellation.get():
+                watcher.watch(connection)
+            # The server refuses a body that is too large before it has read all. Its response says so.
+            with suppress(ConnectionError):
+                connection.sendall(request)
+            # Under gevent, the selector lets the application's greenlets run during a wait.
+            selector.register(connection, selectors.EVENT_READ)
+            if not selector.select(limit):
+                raise TimeoutError("timed out")
+            chunks = []
+            with suppress(ConnectionError):
+                while chunk := connection.recv(1 << 16):
+                    chunks.append(chunk)
+        if not chunks:
+            raise ConnectionError("the connection ended without a response")
+        return b"".join(chunks)
 
 
 def milliseconds(seconds: float | None) -> int | None:

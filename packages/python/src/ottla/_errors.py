@@ -1,5 +1,6 @@
 """The exceptions for the kinds of errors of the control API."""
 
+import re
 from collections.abc import Callable, Mapping
 from unittest import SkipTest
 
@@ -33,4 +34,28 @@ def error_of(answer: Mapping[str, str]) -> Exception:
     kind = answer.get("kind", "")
     if kind == "kafka":
         return KafkaError(answer["error"], answer["code"])
-    return _BY_KIND.get(kind, RuntimeError)(answer["error"])
+    return _BY_KIND.get(kind, RuntimeError)(in_python_words(answer["error"]) if kind == "input" else answer["error"])
+
+
+# The flags of the command line and the fields of the control API, with the arguments that they come from.
+_ARGUMENTS = {
+    "-n": "nodes",
+    "-X": "config",
+    "--port": "port",
+    "--timing": "timing",
+    "--user": "users",
+    "clientId": "client_id",
+    "delayMs": "delay (in ms)",
+    "instanceId": "instance_id",
+    "loseAnswer": "lose_answer",
+    "memberId": "member_id",
+    "offsetMs": "offset (in ms)",
+    "oneWay": "one_way",
+    "throttleMs": "duration (in ms)",
+    "timeoutMs": "timeout (in ms)",
+    "transactionalId": "transactional_id",
+}
+
+
+def in_python_words(message: str) -> str:
+    return re.sub(r"[\w-]+", lambda word: _ARGUMENTS.get(word[0], word[0]), message)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._control import Control, milliseconds
 from ._errors import WaitTimeoutError
-from ._records import Record, encode, record_of, setting
+from ._records import Record, encode, record_of, setting, value_as
 
 if TYPE_CHECKING:
     from ._async_kafka import AsyncKafka
@@ -45,6 +45,16 @@ class Kafka:
 
     def __repr__(self) -> str:
         return f"<Kafka {self.bootstrap_servers}>"
+
+    @property
+    def client_config(self) -> dict[str, str]:
+        """The settings for confluent-kafka: addresses, TLS and the login of the first user."""
+        return self.cluster.client_config
+
+    @property
+    def client_kwargs(self) -> dict[str, Any]:
+        """The same as arguments for kafka-python and aiokafka."""
+        return self.cluster.client_kwargs
 
     @property
     def aio(self) -> AsyncKafka:
@@ -87,13 +97,16 @@ class Kafka:
         }
         return record_of(content | self._post("send", topic=topic, partition=partition, timestamp=timestamp, **content))
 
-    def next(self, topic: str, where: Callable[[Any], object] | None = None, *, timeout: float | None = None) -> Any:
+    def next(
+        self, topic: str, where: Callable[[Any], object] | None = None, *, cls: Any = None, timeout: float | None = None
+    ) -> Any:
         """Wait for the next record, and return its value: a JSON object or array parsed, else a str, else bytes.
 
         Each record is returned once. With `where` it is the first whose value fits; the others stay for later calls.
+        With `cls`, such as a dataclass or a model of pydantic, values are instances of it.
         """
-        fits = (lambda record: where(record.decoded)) if callable(where) else where
-        return self.next_record(topic, fits, timeout=timeout).decoded
+        fits = (lambda record: where(value_as(record, cls))) if callable(where) else where
+        return value_as(self.next_record(topic, fits, timeout=timeout), cls)
 
     def next_record(
         self, topic: str, where: Callable[[Record], object] | None = None, *, timeout: float | None = None

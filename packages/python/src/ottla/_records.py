@@ -2,8 +2,11 @@
 
 import base64
 import json
-from dataclasses import asdict, dataclass, field, is_dataclass
+from contextlib import suppress
+from dataclasses import dataclass, field
 from typing import Any
+
+from ._values import Fraction, plain, typed
 
 __tracebackhide__ = True
 
@@ -29,17 +32,30 @@ class Record:
 def encode(value: object) -> Data:
     if value is None:
         return None
-    if isinstance(value, str):
-        return {"text": value}
     if isinstance(value, bytes | bytearray | memoryview):
         return {"base64": base64.b64encode(value).decode()}
-    return {"json": json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_fields_of)}
+    if isinstance(value := plain(value), str):
+        return {"text": value}
+    return {"json": json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))}
 
 
-def _fields_of(value: object) -> dict[str, Any]:
-    if is_dataclass(value) and not isinstance(value, type):
-        return asdict(value)
-    raise TypeError(f"A {type(value).__name__} is not JSON serializable. Pass the str or bytes of your serializer.")
+def value_as(record: Record, cls: Any) -> Any:
+    """Return the value as an instance of `cls`, or as `Kafka.next` does without one. A tombstone is None."""
+    if cls is None or record.value is None:
+        return record.decoded
+    try:
+        if cls in (str, bytes):
+            return record.value if cls is bytes else record.value.decode()
+        if hasattr(cls, "model_validate_json"):
+            return cls.model_validate_json(record.value)
+        # A single UUID, time or decimal is stored without quotes.
+        with suppress(TypeError, ValueError, ArithmeticError):
+            if isinstance(record.decoded, str):
+                return typed(record.decoded, cls)
+        return typed(json.loads(record.value, parse_float=Fraction), cls)
+    except (TypeError, ValueError, ArithmeticError) as error:
+        place = f"offset {record.offset} of {record.topic}-{record.partition}"
+        raise AssertionError(f"The value at {place} is no {cls}: {error}. It is {record.value[:200]!r}") from None
 
 
 def record_of(answer: dict[str, Any]) -> Record:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-import socket
+import _socket
+import re
+import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any
@@ -17,19 +19,60 @@ __tracebackhide__ = True
 _WIDER_FIXTURES = ("class_kafka", "module_kafka", "session_kafka")
 _MOST_IDLE_CLUSTERS = 4
 _MOST_HELD_PORTS = 100
+_MARK = (
+    "kafka(nodes=1, topics=(), port=None, config=None, users=None, tls=False, schema_registry=False, timing=None, "
+    "timeout=4): the cluster of the fixture `kafka`, and the time limit of its waits in seconds"
+)
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line(
-        "markers",
-        "kafka(nodes=1, config=None, port=None, users=None, schema_registry=False, timing=None, timeout=4): "
-        "the cluster of the fixture `kafka`, and the time limit of its waits in seconds",
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--ottla-testcontainers",
+        action="store_true",
+        help="serve Testcontainers' KafkaContainer by Ottla, without Docker; other containers stay real",
     )
 
 
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Runs before any conftest.py can import Testcontainers."""
+    if early_config.known_args_namespace.ottla_testcontainers:
+        from ._testcontainers import replace_kafka_container
+
+        patch = pytest.MonkeyPatch()
+        early_config.add_cleanup(patch.undo)
+        replace_kafka_container(patch)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", _MARK)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Warn of a mark under which no test has a fixture. Projects also have a mark `kafka` of their own."""
+    is_shared = any(line != _MARK and re.match(r"kafka\b", line) for line in config.getini("markers"))
+    is_used: dict[Any, bool] = {}
+    for item in items:
+        for node, mark in item.iter_markers_with_node("kafka"):
+            if any(f"{name}=" in _MARK for name in mark.kwargs) or not (is_shared or mark.args or mark.kwargs):
+                is_used[node] = is_used.get(node) or "_ottla_clusters" in getattr(item, "fixturenames", ())
+    for node in [node for node, used in is_used.items() if not used]:
+        text = "The mark `kafka` starts nothing by itself. Add the fixture `kafka` or `ottla_kafka` to the test."
+        warning = warnings.WarningMessage(pytest.PytestWarning(text), pytest.PytestWarning, str(node.path), 0)
+        # Reported and not raised, so that a run with -Werror still passes.
+        report = {"warning_message": warning, "when": "collect", "nodeid": node.nodeid, "location": None}
+        config.hook.pytest_warning_recorded.call_historic(kwargs=report)
+
+
 @pytest.fixture
-def kafka(request: pytest.FixtureRequest, _ottla_clusters: _Clusters) -> Iterator[Kafka]:
+def kafka(ottla_kafka: Kafka) -> Kafka:
     """A running Kafka. After the test its faults are undone, and its topics and groups are removed."""
+    return ottla_kafka
+
+
+@pytest.fixture
+def ottla_kafka(request: pytest.FixtureRequest, _ottla_clusters: _Clusters) -> Iterator[Kafka]:
+    """The fixture `kafka`, for a project that has its own of that name."""
     wider = [name for name in _WIDER_FIXTURES if name in request.fixturenames]
     if len(wider) > 1:
         pytest.fail(f"{' and '.join(wider)} are different clusters. A test can use only one of them.", pytrace=False)
@@ -38,9 +81,12 @@ def kafka(request: pytest.FixtureRequest, _ottla_clusters: _Clusters) -> Iterato
 
 
 @pytest.fixture
-def topic(kafka: Kafka) -> str:
+def topic(request: pytest.FixtureRequest, kafka: object, _ottla_clusters: _Clusters) -> str:
     """The name of a new, empty topic."""
-    return kafka.create_topic()
+    from ottla import Kafka
+
+    ours: Kafka = kafka if isinstance(kafka, Kafka) else request.getfixturevalue("ottla_kafka")
+    return ours.create_topic()
 
 
 @pytest.fixture(scope="class")
@@ -84,13 +130,13 @@ class _Clusters:
         self._defaults = {"nodes": 1, **defaults}
         self._options: dict[Cluster, dict[str, Any]] = {}
         self._idle: list[Cluster] = []
-        self._held_ports: list[socket.socket] = []
+        self._held_ports: list[_socket.socket] = []  # a test may have replaced `socket.socket`
 
     @contextmanager
     def scope(self, request: pytest.FixtureRequest, wider: Cluster | None = None) -> Iterator[Kafka]:
         """Open a scope on the cluster of a wider fixture, or else on a cluster that nobody uses."""
         options = self._defaults | _marked_options(request)
-        timeout = options.pop("timeout", None)
+        of_scope = {name: options.pop(name) for name in ("timeout", "topics") if name in options}
         if wider is not None and options != self._options[wider]:
             pytest.fail(
                 f"The test asks for a cluster with {options}, but uses a wider fixture with {self._options[wider]}. "
@@ -98,7 +144,7 @@ class _Clusters:
                 pytrace=False,
             )
         cluster = wider or self._take(options)
-        with pytest.MonkeyPatch.context() as patch, cluster.scope(request.node.name, timeout=timeout) as scope:
+        with pytest.MonkeyPatch.context() as patch, cluster.scope(request.node.name, **of_scope) as scope:
             for name, value in cluster.variables.items():
                 patch.setenv(name, value)
             yield scope
@@ -121,7 +167,10 @@ class _Clusters:
         for address in cluster.bootstrap_servers.split(","):
             host, _, port = address.rpartition(":")
             with suppress(OSError):
-                self._held_ports.append(socket.create_server((host, int(port))))
+                self._held_ports.append(held := _socket.socket())
+                held.setsockopt(_socket.SOL_SOCKET, _socket.SO_REUSEADDR, 1)
+                held.bind((host, int(port)))
+                held.listen()
         while len(self._held_ports) > _MOST_HELD_PORTS:
             self._held_ports.pop(0).close()
 
