@@ -76,7 +76,7 @@ def test_every_call_has_an_async_form():
     def public(cls):
         return {name for name in vars(cls) if not name.startswith("_")}
 
-    assert public(ottla.AsyncKafka) == public(ottla.Kafka) - {"aio"}
+    assert public(ottla.AsyncKafka) == public(ottla.Kafka) - {"aio", "client_config", "client_kwargs"}
 
 
 @pytest.mark.asyncio
