@@ -223,6 +223,7 @@ export const KEYS = {
   'log.flush.interval.messages': long('broker', 1, 'flush.messages of topics that do not set it. 9223372036854775807 is Kafka\'s default: never.', { min: 1, ...everywhere }),
   'flush.ms': long('topic', LONG_MAX, 'With flush.messages above 1: the longest time until a written record is flushed.', { min: 0, ...from('log.flush.interval.ms') }),
   'log.flush.interval.ms': long('broker', null, 'flush.ms of topics that do not set it; not set: no limit.', { min: 0, ...everywhere }),
+  'producer.id.expiration.check.interval.ms': int('broker', 600_000, 'Time between two checks for idle producers. Each check of the retention looks for them too.', { min: 1, hidden: true }),
   'producer.id.expiration.ms': int('broker', DAY, 'A partition forgets an idle producer\'s sequence numbers after this long.', { min: 1, ...everywhere }),
 
   // ------------------------------------------------------------------------------------------------------------------- segments, retention

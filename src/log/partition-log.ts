@@ -26,7 +26,7 @@ import { type LoadedLog, type RecoveredLog, type RecoveryOptions, recoverLog, ty
 import { cutLog, emptyLog, keepTail, setAsideLog } from './recovery/truncation.ts'
 import type { RemoteStorage } from './remote/remote-storage.ts'
 import type { RetainedSegment } from './retention.ts'
-import { deleteBelowStart, deleteExpired, moveStart } from './retention.ts'
+import { deleteBelowStart, deleteExpired, forgetExpiredProducers, moveStart } from './retention.ts'
 import type { AbortedTransaction } from './segments/aborted-index.ts'
 import { HotTail, type IsAwaited } from './segments/hot-tail.ts'
 import { openWriter, rested, stopWriter } from './segments/write-queue.ts'
@@ -309,6 +309,10 @@ export class PartitionLog {
   /** Deletes the segments that are past their retention, and forgets expired producers. @returns the number of deleted segments */
   deleteExpiredSegments(highWatermark: number, nowMs: number): Promise<number> {
     return alone(this.#log, () => deleteExpired(this.#log, { highWatermark, nowMs, remote: this.tiers.remoteSegments }))
+  }
+
+  forgetExpiredProducers(nowMs: number): Promise<void> {
+    return alone(this.#log, async () => forgetExpiredProducers(this.#log, nowMs))
   }
 
   /** Deletes the segments whose records are all below the log start, however young. @returns the number of deleted segments */

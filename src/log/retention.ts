@@ -58,13 +58,16 @@ export async function deleteExpired(
   log: LogState,
   { highWatermark, nowMs, remote }: { readonly highWatermark: number; readonly nowMs: number; readonly remote: readonly RetainedSegment[] },
 ): Promise<number> {
-  const { world, config } = log
-  if (log.refusal === undefined) log.producers.removeExpired({ now: nowMs, expirationMs: config.producerIdExpirationMs })
-  world.producers.note(log.producers)
-  const count = expiredCount([...remote, ...log.segments], { ...config, ...boundsOf(log, highWatermark), nowMs })
+  forgetExpiredProducers(log, nowMs)
+  const count = expiredCount([...remote, ...log.segments], { ...log.config, ...boundsOf(log, highWatermark), nowMs })
   if (count > remote.length) await deleteOldest(log, count - remote.length, offset => moveStart(log, offset))
   else if (count > 0) await moveStart(log, remote[count - 1]!.endOffset)
   return count
+}
+
+export function forgetExpiredProducers(log: LogState, nowMs: number): void {
+  if (log.refusal === undefined) log.producers.removeExpired({ now: nowMs, expirationMs: log.config.producerIdExpirationMs })
+  log.world.producers.note(log.producers)
 }
 
 /** Deletes the segments whose records are all below the log start. Age and size do not count. @returns how many segments */

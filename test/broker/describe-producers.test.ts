@@ -38,6 +38,19 @@ test('a producer is forgotten producer.id.expiration.ms after its last batch, ev
   }, properties)
 })
 
+test('producer.id.expiration.check.interval.ms makes a partition forget producers before the next check of the retention', async () => {
+  const properties = { 'producer.id.expiration.ms': '5000', 'producer.id.expiration.check.interval.ms': '500' }
+  await withNode(async scene => {
+    const client = await scene.connect()
+    await createTopic(client, 't')
+    await produce(client, 't', batchOf(7, 0, scene.env.clock.wallTime()))
+    await sleep(scene.env.clock, 4000)
+    expect(await producers(client)).toHaveLength(1)
+    await sleep(scene.env.clock, 2000)
+    expect(await producers(client)).toEqual([])
+  }, properties)
+})
+
 test('a partition still knows its producers after a restart', async () => {
   await withNode(async scene => {
     const client = await scene.connect()

@@ -80,6 +80,8 @@ const NOT_KAFKAS = new Set([
   'allow.everyone.if.no.acl.found',
   'users',
   'users.file',
+  // Kafka has this key too, but does not list it.
+  'producer.id.expiration.check.interval.ms',
   // New in Kafka 4.4.
   'group.streams.assignors',
   'group.streams.rack.aware.assignment.tags',

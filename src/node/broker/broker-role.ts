@@ -15,6 +15,7 @@ import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
 import type { BrokerArchive, OpenArchive } from '../../broker/maintenance/archive.ts'
 import { CompactionTask } from '../../broker/maintenance/compaction.ts'
+import { expireProducers } from '../../broker/maintenance/producer-expiry.ts'
 import { RetentionTask } from '../../broker/maintenance/retention.ts'
 import { GiveWayTask } from '../../broker/tiering/unreadable.ts'
 import {
@@ -425,6 +426,8 @@ async function register(
 function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { broker, replicas }: Serving, { gate }: Listening): void {
   const intervalMs = config['log.retention.check.interval.ms']
   const retention = new RetentionTask(broker, intervalMs)
+  const producerExpiry = expireProducers(broker)
+  lifetime.owns('expiry of producers', async () => producerExpiry.close())
   lifetime.owns('retention', () => retention.close())
   const compaction = new CompactionTask(env, { config: () => broker.config, replicas: () => replicas.all(), fail: lifetime.fail })
   lifetime.owns('compaction', () => compaction.close())
