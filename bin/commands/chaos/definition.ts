@@ -71,7 +71,9 @@ export function addChaos(ottla: Command): void {
         throw new UsageError(`${ofCluster} is for a run without a command. With a command, --only and --repeat choose the faults`)
       return (await import('./program-run.ts')).run(words, options)
     })
-  chaos.command('guard <mark>', { hidden: true }).action(async mark => (await import('./processes/guard.ts')).guard(mark))
+  chaos
+    .command('guard <mark>', { hidden: true })
+    .action(async mark => (await import('../../../src/index/command-line/processes.ts')).guard(mark))
 }
 
 /** Returns the first option of a group that the user has given. */

@@ -1,4 +1,6 @@
 // The program under test as real processes, with its input and result.
+
+import { Launcher } from '../../../src/index/command-line/processes.ts'
 import {
   idNumbers,
   KafkaTraffic,
@@ -8,8 +10,8 @@ import {
   startOwnRegistry,
   variablesFor,
 } from '../../../src/index/command-line/program-run.ts'
+import { cannotRun } from '../run/given-command.ts'
 import { programOf } from '../run/program.ts'
-import { Supervisor } from './processes/supervisor.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { SideCommands } from './side-commands.ts'
 
@@ -26,7 +28,7 @@ export async function realSubject({ command, options, settings, sample, schema, 
   const registry = address && (await startOwnRegistry(address))
   const encode = await schema?.register(registry!.ask, settings.in)
   const plan = { sample, nextNumber: idNumbers(env.random), out: settings.out, ordered: settings.ordered, encode }
-  const supervisor = new Supervisor(process.argv[1]!)
+  const launcher = new Launcher(process.argv[1]!)
   const variablesOf = (bootstrapServers: string) => ({
     // Python keeps the output for a pipe in a buffer, which a kill would lose.
     PYTHONUNBUFFERED: '1',
@@ -39,7 +41,7 @@ export async function realSubject({ command, options, settings, sample, schema, 
 
   const open: OpenSubject = async site => {
     const { reset, feed, check } = options
-    const side = new SideCommands(supervisor, variablesOf(site.bootstrapServers))
+    const side = new SideCommands(launcher, variablesOf(site.bootstrapServers))
     newest = side
     if (reset !== undefined) await side.reset(reset)
     /** The processes that run, and are not paused. */
@@ -52,7 +54,13 @@ export async function realSubject({ command, options, settings, sample, schema, 
       traffic,
       start(copy, onLine) {
         const variables = { ...variablesOf(site.copies[copy]!), OTTLA_COPY: String(copy + 1) }
-        const started = supervisor.start({ program: programOf(command, variables), variables, mayLeaveProcesses: false, onLine })
+        const started = launcher.start({
+          program: programOf(command, variables),
+          variables,
+          mayLeaveProcesses: false,
+          onLine,
+          whyNotStarted: error => cannotRun(command[0]!, error, 'ottla chaos run'),
+        })
         const running: ProgramProcess = {
           ended: started.ended,
           kill: () => started.kill(),
@@ -73,6 +81,6 @@ export async function realSubject({ command, options, settings, sample, schema, 
   return {
     open,
     sideFailures: () => [...(newest?.failures ?? [])].flatMap(([name, failure]) => (name === 'reset' ? [] : failure)),
-    close: () => supervisor.close(),
+    close: () => launcher.close(),
   }
 }

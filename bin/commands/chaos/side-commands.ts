@@ -1,9 +1,9 @@
 // The commands of --reset, --feed and --check: lines for the shell, each with a time limit.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { duration } from '../../../src/index/command-line/printing.ts'
+import type { Launcher } from '../../../src/index/command-line/processes.ts'
 import type { SampleRecord } from '../../../src/index/command-line/program-run.ts'
 import { shellProgram } from '../run/program.ts'
-import type { Supervisor } from './processes/supervisor.ts'
 
 type Name = 'reset' | 'feed' | 'check'
 
@@ -28,14 +28,14 @@ interface Ran {
 export class SideCommands {
   /** The last failure of each command that has never succeeded. It explains a program that seems not to work. */
   readonly failures = new Map<Name, string>()
-  readonly #supervisor: Supervisor
+  readonly #launcher: Launcher
   readonly #variables: NodeJS.ProcessEnv
   readonly #closed = new AbortController()
   readonly #succeeded = new Set<Name>()
   #checked: readonly string[] = []
 
-  constructor(supervisor: Supervisor, variables: NodeJS.ProcessEnv) {
-    this.#supervisor = supervisor
+  constructor(launcher: Launcher, variables: NodeJS.ProcessEnv) {
+    this.#launcher = launcher
     this.#variables = variables
   }
 
@@ -81,7 +81,7 @@ export class SideCommands {
       if (reason === undefined) running.kill()
       reason ??= why
     }
-    const running = this.#supervisor.start({
+    const running = this.#launcher.start({
       program: shellProgram(line, this.#variables),
       variables: { ...this.#variables, ...more },
       input,

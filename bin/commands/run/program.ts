@@ -1,13 +1,8 @@
 // Finds how a command is started. On Windows, npm, mvn and gradlew are batch files, which only cmd.exe runs.
+
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve, win32 } from 'node:path'
-
-export interface Program {
-  readonly file: string
-  readonly args: readonly string[]
-  /** True: the arguments are quoted already. */
-  readonly isVerbatim: boolean
-}
+import type { Program } from '../../../src/index/command-line/processes.ts'
 
 interface System {
   readonly platform: NodeJS.Platform

@@ -1,9 +1,9 @@
 // Starts the program, and then its input. A program may begin at the end of a partition, so the input waits until it reads.
 import { counted, duration, some } from '../../../util/words.ts'
 import { hasJoined } from './aiming.ts'
-import { partitionOf } from './ledger.ts'
-import { type Stage, Undecided, withLimit } from './stage.ts'
 import type { Supervised } from './supervisor.ts'
+import { partitionOf } from './tally.ts'
+import { type Testbed, Undecided, withLimit } from './testbed.ts'
 
 /** The longest start of a program that keeps showing signs of progress. */
 const LONGEST_START_MS = 300_000
@@ -19,23 +19,23 @@ const MOST_ENDS = 3
  * @returns why the program does not begin to work, as a clause; undefined if it does
  * @throws Undecided if it remembers another cluster
  */
-export async function begin(stage: Stage, o: { readonly copies: number; readonly limitMs: number }): Promise<string | undefined> {
-  const { flow, supervisor, settings, nowMs } = stage
+export async function begin(testbed: Testbed, o: { readonly copies: number; readonly limitMs: number }): Promise<string | undefined> {
+  const { flow, supervisor, settings, nowMs } = testbed
   const copies = Array.from({ length: o.copies }, (_, copy) => supervisor.start(copy).copy)
   const isFed = settings.in.length === 0
   if (isFed) flow.begin()
-  const isReady = () => (isFed ? flow.count > 0 : unread(stage).length === 0 || supervisor.all.some(hasFinished))
-  const progressMs = progressOf(stage)
+  const isReady = () => (isFed ? flow.count > 0 : unread(testbed).length === 0 || supervisor.all.some(hasFinished))
+  const progressMs = progressOf(testbed)
   for (let waitedMs = 0; waitedMs < o.limitMs && nowMs() < LONGEST_START_MS; waitedMs = nowMs() - progressMs()) {
     const what = withLimit(isFed ? 'the first input that it accepts' : 'its first fetch', { waitedMs, leftMs: o.limitMs - waitedMs })
-    if (await stage.until(what, 1000, () => isReady() || crashLoopOf(stage))) break
+    if (await testbed.until(what, 1000, () => isReady() || crashLoopOf(testbed))) break
   }
   if (!isReady()) {
     const within = `within ${duration(nowMs())}`
-    return crashLoopOf(stage) ?? (isFed ? `it has accepted no input ${within}` : `it has not read ${some(unread(stage))} ${within}`)
+    return crashLoopOf(testbed) ?? (isFed ? `it has accepted no input ${within}` : `it has not read ${some(unread(testbed))} ${within}`)
   }
   if (isFed) return undefined
-  const ahead = stage
+  const ahead = testbed
     .since(0, 'position')
     .find(({ source, topic, offset }) => source === 'fetch' && settings.in.includes(topic) && offset > 0)
   if (ahead !== undefined)
@@ -44,36 +44,36 @@ export async function begin(stage: Stage, o: { readonly copies: number; readonly
         'so it keeps its offsets outside Kafka: empty them with --reset COMMAND',
     )
   // A copy that joins later would cause a rebalance, which is an experiment of its own.
-  if (o.copies > 1 && stage.sessions.joins.size > 0)
-    await stage.until('the other copies', OTHER_COPIES_MS, () => copies.every(copy => hasJoined(stage, copy)))
+  if (o.copies > 1 && testbed.sessions.joins.size > 0)
+    await testbed.until('the other copies', OTHER_COPIES_MS, () => copies.every(copy => hasJoined(testbed, copy)))
   flow.begin()
   return undefined
 }
 
 /** The partitions of the input in which the program has no position yet. */
-function unread(stage: Stage): string[] {
-  const positions = stage
+function unread(testbed: Testbed): string[] {
+  const positions = testbed
     .since(0, 'position')
     .filter(
       ({ source, atMs }) =>
-        source === 'fetch' || (source === 'latest' && stage.sessions.joins.size === 0 && stage.nowMs() - atMs > NO_FETCH_MS),
+        source === 'fetch' || (source === 'latest' && testbed.sessions.joins.size === 0 && testbed.nowMs() - atMs > NO_FETCH_MS),
     )
-  return stage.flow.partitions.filter(
-    partition => !stage.hasOffset(partition) && !positions.some(place => partitionOf({ place }) === partition),
+  return testbed.flow.partitions.filter(
+    partition => !testbed.hasOffset(partition) && !positions.some(place => partitionOf({ place }) === partition),
   )
 }
 
 /** Signs of progress are a new kind of request, and a line of output that differs from all earlier ones in more than its numbers. */
-function progressOf(stage: Stage): () => number {
+function progressOf(testbed: Testbed): () => number {
   const known = new Set<string>()
-  let [progressMs, readMs] = [stage.nowMs(), 0]
+  let [progressMs, readMs] = [testbed.nowMs(), 0]
   return () => {
-    for (const event of stage.since(readMs, 'requests', 'output')) {
+    for (const event of testbed.since(readMs, 'requests', 'output')) {
       const sign = event.type === 'requests' ? event.api : event.text.replace(/[\da-f]*\d[\da-f]*/g, '')
       if (!known.has(sign)) progressMs = event.atMs
       known.add(sign)
     }
-    readMs = stage.nowMs()
+    readMs = testbed.nowMs()
     return progressMs
   }
 }
@@ -84,7 +84,7 @@ function hasFinished({ ending, lastRequestMs }: Supervised): boolean {
 }
 
 /** Tells of a copy that fails again and again, as a clause; undefined if there is none. */
-export function crashLoopOf({ supervisor }: Stage): string | undefined {
+export function crashLoopOf({ supervisor }: Testbed): string | undefined {
   const failed = supervisor.all.filter(each => each.state === 'exited' && !hasFinished(each))
   const ends = supervisor.newest.map(({ copy }) => failed.filter(each => each.copy === copy)).find(({ length }) => length >= MOST_ENDS)
   return ends && endsOf(ends)

@@ -8,7 +8,7 @@ import { ask } from '../../../broker/direct-requests.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import type { Api } from '../../../protocol/schema.ts'
 import type { ClusterView, GroupView } from '../../testing/fixtures/cluster-view.ts'
-import { type Join, joinOf } from '../aims/guest.ts'
+import { type Join, joinOf } from '../aims/idle-member.ts'
 import { isGone, type Supervised } from './supervisor.ts'
 
 /** Time that a successor has after its first attempt. Its other consumers and producers start in that time. */

@@ -1,10 +1,10 @@
 // Collects the facts of a running experiment for the judge (verdict.ts), until it decides.
 import { endsOf } from './beginning.ts'
 import { isWhole } from './cluster.ts'
-import type { Expectations, Sent } from './ledger.ts'
 import { resultPlacesOf } from './main-place.ts'
-import { type Stage, withLimit } from './stage.ts'
 import { isGone } from './supervisor.ts'
+import type { Expectations, Sent } from './tally.ts'
+import { type Testbed, withLimit } from './testbed.ts'
 import { type Decision, type Facts, judge, type Pace } from './verdict.ts'
 
 const JUDGE_EVERY_MS = 100
@@ -18,30 +18,30 @@ export interface Question {
   pace(): Pace
 }
 
-export async function decide(stage: Stage, question: Question): Promise<Decision> {
+export async function decide(testbed: Testbed, question: Question): Promise<Decision> {
   for (;;) {
-    const answer = judge(factsOf(stage, question), stage.settings)
+    const answer = judge(factsOf(testbed, question), testbed.settings)
     if (!('waitsFor' in answer)) return answer
-    await stage.wait(withLimit(answer.waitsFor, answer), JUDGE_EVERY_MS)
+    await testbed.wait(withLimit(answer.waitsFor, answer), JUDGE_EVERY_MS)
   }
 }
 
-function factsOf(stage: Stage, { liftedMs, expectations, ...question }: Question): Facts {
-  const { flow, view } = stage
-  const { ledger, partitions, seen, readMs: nowMs } = flow
+function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Question): Facts {
+  const { flow, view } = testbed
+  const { tally, partitions, seen, readMs: nowMs } = flow
   const pace = question.pace()
   return {
     nowMs,
     liftedMs,
     partitions,
-    resultPlaces: resultPlacesOf(stage.settings),
-    ledger,
+    resultPlaces: resultPlacesOf(testbed.settings),
+    tally,
     expectations,
     pace,
     seen,
-    isCommitted: stage.isCommitted,
-    mayBeHeld: input => mayBeHeld(stage, input),
-    absence: absenceOf(stage, pace, liftedMs),
+    isCommitted: testbed.isCommitted,
+    mayBeHeld: input => mayBeHeld(testbed, input),
+    absence: absenceOf(testbed, pace, liftedMs),
     trouble: !isWhole(view) ? 'the brokers have not recovered' : flow.isOverdue ? 'Ottla could not write its input' : undefined,
   }
 }
@@ -50,14 +50,14 @@ function factsOf(stage: Stage, { liftedMs, expectations, ...question }: Question
  * A copy is absent if it has ended repeatedly since it last worked, or if its restart has not reached a broker.
  * Among several copies, one that runs on in silence may be standing by.
  */
-function absenceOf(stage: Stage, { startMs }: Pace, liftedMs: number): Facts['absence'] {
-  const { supervisor, nowMs, flow } = stage
+function absenceOf(testbed: Testbed, { startMs }: Pace, liftedMs: number): Facts['absence'] {
+  const { supervisor, nowMs, flow } = testbed
   const isAlone = supervisor.newest.length === 1
   for (const newest of supervisor.newest) {
     const own = supervisor.all.filter(({ copy }) => copy === newest.copy)
     const workedMs = isAlone
       ? [...flow.seen.values()].at(-1)?.firstMs
-      : stage.since(liftedMs, 'write', 'commit').findLast(({ process, isDone }) => isDone && process === newest.name)?.atMs
+      : testbed.since(liftedMs, 'write', 'commit').findLast(({ process, isDone }) => isDone && process === newest.name)?.atMs
     const sinceMs = Math.max(liftedMs, workedMs ?? 0)
     const ended = own.filter(({ state, startedMs }) => state === 'exited' && startedMs > sinceMs)
     const isSteady = !isGone(newest) && nowMs() - newest.startedMs > 2 * startMs + STEADY_MS
@@ -69,11 +69,11 @@ function absenceOf(stage: Stage, { startMs }: Pace, liftedMs: number): Facts['ab
 }
 
 /** A program may keep an input in a store or a topic of its own, or else only in a process that was given it. */
-function mayBeHeld(stage: Stage, input: Sent): boolean {
-  const { settings, supervisor } = stage
+function mayBeHeld(testbed: Testbed, input: Sent): boolean {
+  const { settings, supervisor } = testbed
   const { place } = input
-  if (place === undefined || settings.hasReset || stage.since(0, 'write').some(({ topic }) => !settings.out.includes(topic))) return true
+  if (place === undefined || settings.hasReset || testbed.since(0, 'write').some(({ topic }) => !settings.out.includes(topic))) return true
   return supervisor.newest.some(({ name, startedMs }) =>
-    stage.deliveriesOf(input).some(({ process, atMs }) => process === name && atMs >= startedMs),
+    testbed.deliveriesOf(input).some(({ process, atMs }) => process === name && atMs >= startedMs),
   )
 }

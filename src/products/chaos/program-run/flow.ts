@@ -3,16 +3,16 @@
 import { type Clock, sleep } from '../../../env/env.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import { PARTITIONS } from './cluster.ts'
-import { type Expectations, hasOutputIn, isDeadLetter, kindOf, type Ledger, ledgerOf, partitionOf, type Sent } from './ledger.ts'
 import { resultPlacesOf } from './main-place.ts'
 import type { Input, RunSettings, Traffic } from './subject.ts'
+import { type Expectations, hasOutputIn, isDeadLetter, kindOf, partitionOf, type Sent, type Tally, tallyOf } from './tally.ts'
 
 const INPUT_EVERY_MS = 40
 /** Time between two inputs of a partition in which the program is behind. */
 const TRICKLE_MS = 3000
 const LEAST_WINDOW = 20
-/** Number of inputs in each burst of a rush. */
-const RUSH = 8
+/** Number of inputs in each burst of a high load. */
+const HIGH_LOAD_BURST = 8
 const READ_EVERY_MS = { topics: 40, check: 300 }
 /** An input that Kafka has not acknowledged for this long shows a trouble of Ottla's own. */
 const OVERDUE_MS = 30_000
@@ -40,7 +40,7 @@ interface Lane {
 
 export class Flow {
   /** Inputs are added at once, outputs at each reading. */
-  ledger: Ledger
+  tally: Tally
   readonly seen = new Map<string, { readonly firstMs: number; lastMs: number }>()
   /** The time at which the last reading of the outputs began. */
   readMs = 0
@@ -55,7 +55,7 @@ export class Flow {
    * While it is set, the program always has inputs in its hands. Bursts fill the window, for a program that is quick. Then single inputs
    * go on, for one that has just flushed its batch: `beyond` is the number of them that a partition gets beyond the window.
    */
-  rush: { readonly beyond: number } | undefined
+  highLoad: { readonly beyond: number } | undefined
   readonly #o: FlowOptions
   readonly #inputs: Sent[] = []
   readonly #lanes: readonly Lane[]
@@ -68,7 +68,7 @@ export class Flow {
     this.#o = o
     this.#lanes = (places.length > 0 ? places : [undefined]).map(place => ({ place, sent: [], pending: [], lastMs: 0 }))
     this.window = o.window
-    this.ledger = ledgerOf(this.#inputs, [])
+    this.tally = tallyOf(this.#inputs, [])
   }
 
   get partitions(): string[] {
@@ -85,7 +85,7 @@ export class Flow {
 
   /** True if an input of each partition has come out, and not as a dead letter. */
   get isThrough(): boolean {
-    const isOut = (input: Sent) => this.seen.has(input.id) && !isDeadLetter(input, this.ledger, this.#o.expectations)
+    const isOut = (input: Sent) => this.seen.has(input.id) && !isDeadLetter(input, this.tally, this.#o.expectations)
     return this.#lanes.every(({ sent }) => sent.some(isOut))
   }
 
@@ -120,11 +120,11 @@ export class Flow {
     for (let turn = 0; !this.#isClosed; turn++) {
       const lane = this.#lanes[turn % this.#lanes.length]!
       if (
-        !this.#isBehind(lane, this.rush?.beyond) ||
+        !this.#isBehind(lane, this.highLoad?.beyond) ||
         nowMs() - lane.lastMs >= TRICKLE_MS / (lane.place === undefined ? PARTITIONS.length : 1)
       ) {
         if (lane.place === undefined) await this.#write(lane)
-        else for (let left = this.rush && !this.#isBehind(lane) ? RUSH : 1; left > 0; left--) this.#watch(this.#write(lane))
+        else for (let left = this.highLoad && !this.#isBehind(lane) ? HIGH_LOAD_BURST : 1; left > 0; left--) this.#watch(this.#write(lane))
       }
       await sleep(clock, settings.inputEveryMs ?? INPUT_EVERY_MS)
     }
@@ -167,7 +167,7 @@ export class Flow {
     const goal = goals[pair % goals.length]!
     if (expectations === undefined) {
       const seen = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
-      const proven = preferring(seen, input => hasOutputIn(goal, input, this.ledger))
+      const proven = preferring(seen, input => hasOutputIn(goal, input, this.tally))
       return proven[turn % proven.length]?.line ?? turn % all.length
     }
     const expectedOf = (line: number) => expectations.get(kindOf({ line, place }))
@@ -184,9 +184,9 @@ export class Flow {
       const readMs = nowMs()
       const outputs = [...(await traffic.outputs())]
       if (this.#isClosed) return
-      const before = this.ledger.byId
-      this.ledger = ledgerOf(this.#inputs, outputs)
-      for (const [id, { length }] of this.ledger.byId) {
+      const before = this.tally.byId
+      this.tally = tallyOf(this.#inputs, outputs)
+      for (const [id, { length }] of this.tally.byId) {
         const seen = this.seen.get(id)
         if (seen === undefined) this.seen.set(id, { firstMs: nowMs(), lastMs: nowMs() })
         else if (length !== before.get(id)?.length) seen.lastMs = nowMs()

@@ -1,7 +1,7 @@
 // The program as the run without faults has shown it. Experiments aim by it, and take their time limits from it.
 import { isOfStreams } from '../story/clients.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
-import { type Expectations, grouped, partitionOf } from './ledger.ts'
+import { type Expectations, grouped, partitionOf } from './tally.ts'
 import type { Pace } from './verdict.ts'
 
 export interface Profile extends Pace {

@@ -10,7 +10,6 @@ import { seenOf } from '../story/seen.ts'
 import { type RecordStory, storyOf } from '../story/story.ts'
 import { timelineOf } from '../story/timeline.ts'
 import { EXPERIMENTS, obstacleOf } from './experiments.ts'
-import { overtaken } from './ledger.ts'
 import type { Profile } from './profile.ts'
 import {
   EXPERIMENT_NAMES,
@@ -21,8 +20,9 @@ import {
   type RunResult,
   WITHOUT_FAULTS,
 } from './result.ts'
-import { Mishap, Stage, type StageOptions, Undecided } from './stage.ts'
 import type { OpenSubject, RunSettings } from './subject.ts'
+import { overtaken } from './tally.ts'
+import { Mishap, Testbed, type TestbedOptions, Undecided } from './testbed.ts'
 import { DoesNotWork, tryExperiment, tryWithoutFaults } from './trial.ts'
 import { breaksPromise, type Decision, verdictOf } from './verdict.ts'
 
@@ -56,7 +56,7 @@ export function runProgram(settings: RunSettings, open: OpenSubject, listener: R
 }
 
 class Run {
-  readonly #stages: Omit<StageOptions, 'profile' | 'onWait' | 'hasOneLeader'>
+  readonly #testbeds: Omit<TestbedOptions, 'profile' | 'onWait' | 'hasOneLeader'>
   readonly #listener: RunListener
   readonly #plan: readonly (Heading & { readonly name: keyof typeof EXPERIMENTS })[]
   readonly #results: ExperimentResult[] = []
@@ -65,7 +65,7 @@ class Run {
 
   constructor(settings: RunSettings, open: OpenSubject, listener: RunListener, world: World | undefined) {
     const names = EXPERIMENT_NAMES.filter(name => settings.only?.includes(name) ?? EXPERIMENTS[name].isFor?.(settings) ?? true)
-    this.#stages = { clock: world?.clock ?? new RealClock(), world, settings, open, signal: listener.signal }
+    this.#testbeds = { clock: world?.clock ?? new RealClock(), world, settings, open, signal: listener.signal }
     this.#listener = listener
     this.#plan = names.flatMap(name =>
       Array.from({ length: settings.repeat }, (_, i) => ({ name, title: EXPERIMENTS[name].title, round: i + 1 })),
@@ -73,11 +73,11 @@ class Run {
   }
 
   async all(): Promise<RunResult> {
-    const { clock, settings } = this.#stages
+    const { clock, settings } = this.#testbeds
     const beganAt = clock.now()
     let profile: Profile | undefined
-    await this.#one({ name: WITHOUT_FAULTS, title: 'without faults', round: 1 }, undefined, async stage => {
-      const tried = await tryWithoutFaults(stage)
+    await this.#one({ name: WITHOUT_FAULTS, title: 'without faults', round: 1 }, undefined, async testbed => {
+      const tried = await tryWithoutFaults(testbed)
       profile = tried.profile
       return tried.decision
     })
@@ -85,7 +85,7 @@ class Run {
       if (profile === undefined) break
       const experiment = EXPERIMENTS[heading.name]
       const obstacle = obstacleOf(experiment, profile, settings)
-      if (obstacle === undefined) await this.#one(heading, profile, stage => tryExperiment(stage, experiment, profile!))
+      if (obstacle === undefined) await this.#one(heading, profile, testbed => tryExperiment(testbed, experiment, profile!))
       else this.#report(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
     }
     return {
@@ -99,18 +99,18 @@ class Run {
   async #one(
     heading: Heading,
     profile: Profile | undefined,
-    attempt: (stage: Stage) => Promise<Decision>,
+    attempt: (testbed: Testbed) => Promise<Decision>,
     retries = RETRIES,
   ): Promise<void> {
-    const { clock, signal } = this.#stages
+    const { clock, signal } = this.#testbeds
     const beganAt = clock.now()
     const progress = { name: heading.name, title: heading.title, number: this.#results.length + 1, total: this.#plan.length + 1 }
-    const onWait: StageOptions['onWait'] = ({ flow }, what) =>
-      this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.ledger.outputs.length })
+    const onWait: TestbedOptions['onWait'] = ({ flow }, what) =>
+      this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.tally.outputs.length })
     const hasOneLeader = heading.name !== WITHOUT_FAULTS && EXPERIMENTS[heading.name].hasOneLeader === true
-    let stage: Stage
+    let testbed: Testbed
     try {
-      stage = await Stage.open({ ...this.#stages, profile, hasOneLeader, onWait })
+      testbed = await Testbed.open({ ...this.#testbeds, profile, hasOneLeader, onWait })
     } catch (error) {
       if (profile === undefined) throw error
       signal?.throwIfAborted()
@@ -119,12 +119,12 @@ class Run {
     let ending: Ending
     let events: readonly LogEvent[]
     try {
-      ending = await attempt(stage).then(decision => ({ ...decision, story: storyFor(stage, decision) }), endingOf)
+      ending = await attempt(testbed).then(decision => ({ ...decision, story: storyFor(testbed, decision) }), endingOf)
       // The end of the processes is not part of the experiment.
-      events = [...stage.log.events]
+      events = [...testbed.log.events]
     } finally {
       // A program that ignores SIGTERM would cost this time in each experiment.
-      if (!(await stage.close(signal?.aborted ? 0 : this.#graceMs))) this.#graceMs = 0
+      if (!(await testbed.close(signal?.aborted ? 0 : this.#graceMs))) this.#graceMs = 0
     }
     if (ending.isMishap && retries > 0) return this.#one(heading, profile, attempt, retries - 1)
     this.#logs.push(events)
@@ -142,7 +142,7 @@ class Run {
     const result: ExperimentResult = {
       ...heading,
       outcome,
-      breaksPromise: breaksPromise(outcome, this.#stages.settings),
+      breaksPromise: breaksPromise(outcome, this.#testbeds.settings),
       detail,
       ...findings,
       durationMs: Math.round(durationMs),
@@ -162,14 +162,14 @@ function endingOf(error: unknown): Ending {
   throw error
 }
 
-function storyFor({ log, flow: { ledger }, settings }: Stage, { outcome, findings, judged }: Decision): RecordStory | undefined {
+function storyFor({ log, flow: { tally }, settings }: Testbed, { outcome, findings, judged }: Decision): RecordStory | undefined {
   const kind = HARMS[outcome]
   if (kind === undefined) return undefined
   const ids = new Set(
     { twice: findings.twice, aborted: findings.aborted, reordered: findings.outOfOrder }[kind as string] ?? findings.missing,
   )
-  const overtakers = kind === 'reordered' ? overtaken(judged, ledger) : undefined
-  const records = ledger.inputs
+  const overtakers = kind === 'reordered' ? overtaken(judged, tally) : undefined
+  const records = tally.inputs
     .filter(({ id }) => ids.has(id))
     .map(({ id, place, sentMs }) => ({ id, place, writtenAtMs: sentMs, overtakenBy: overtakers?.get(id) }))
   return storyOf(log.events, { kind, outputs: settings.out, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })

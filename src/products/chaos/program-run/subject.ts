@@ -1,5 +1,6 @@
 // The program under test, as the experiments see it: processes that can be started and ended, and its input and result.
 // The command line fills these interfaces with real processes. Tests fill them with programs on virtual time.
+import type { Ending } from '../../../env/real/processes/launcher.ts'
 import type { IdsIn } from '../story/readers.ts'
 import type { ExperimentName } from './result.ts'
 
@@ -67,11 +68,7 @@ export interface ProgramProcess {
   resume(): void
 }
 
-export interface Ending {
-  /** Null after a signal. */
-  readonly code: number | null
-  readonly signal: string | null
-}
+export type { Ending }
 
 /** The experiment decides when an input is written, and where. An error of a method leaves the experiment undecided, with its message. */
 export interface Traffic {

@@ -4,10 +4,10 @@ import { commitWaitMs, patienceMs } from './aiming.ts'
 import { begin, crashLoopOf } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
 import { decide } from './facts.ts'
-import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './ledger.ts'
 import { CHECKED, countsText, emptyPlacesOf, mainCandidatesOf, placeName, resultPlacesOf, untestedText } from './main-place.ts'
 import { commitMsOf, habitsOf, type Profile } from './profile.ts'
-import { type Stage, Undecided } from './stage.ts'
+import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './tally.ts'
+import { type Testbed, Undecided } from './testbed.ts'
 import { type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
 
 /** Number of inputs without faults, unless the sample needs more. */
@@ -21,31 +21,31 @@ const FIRST_COMMIT_MS = 65_000
 export class DoesNotWork extends Error {}
 
 /** @throws DoesNotWork, Undecided */
-export async function tryWithoutFaults(stage: Stage): Promise<{ readonly decision: Decision; readonly profile: Profile }> {
-  const { flow, settings, nowMs, log } = stage
+export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly decision: Decision; readonly profile: Profile }> {
+  const { flow, settings, nowMs, log } = testbed
   const startedMs = nowMs()
-  const failure = await begin(stage, { copies: settings.copies, limitMs: STUCK_MS })
+  const failure = await begin(testbed, { copies: settings.copies, limitMs: STUCK_MS })
   if (failure !== undefined) throw new DoesNotWork(failure)
   const [startMs, beganMs] = [nowMs() - startedMs, nowMs()]
   // Each line is sent twice, which shows whether its outputs depend on the line alone.
   const count = Math.max(INPUTS, 2 * settings.lineCount * Math.max(1, settings.in.length))
-  const sampledMs = (await stage.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
-  const liftedMs = Math.max(sampledMs, await firstResults(stage, { startMs, beganMs }))
+  const sampledMs = (await testbed.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
+  const liftedMs = Math.max(sampledMs, await firstResults(testbed, { startMs, beganMs }))
   flow.isProbing = true
 
-  const latencyMs = () => flow.ledger.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
+  const latencyMs = () => flow.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
   const question = { liftedMs, expectations: undefined, pace: () => ({ startMs, latencyMs: latencyMs(), commitMs: undefined }) }
-  checkWorks(await decide(stage, question))
-  const hasOffsets = habitsOf(log.events).hasGroup || stage.since(0, 'position').some(({ source }) => source === 'committed')
-  if (hasOffsets) await stage.until('its first commit', FIRST_COMMIT_MS - (nowMs() - beganMs), () => commitMsOf(log.events) !== undefined)
+  checkWorks(await decide(testbed, question))
+  const hasOffsets = habitsOf(log.events).hasGroup || testbed.since(0, 'position').some(({ source }) => source === 'committed')
+  if (hasOffsets) await testbed.until('its first commit', FIRST_COMMIT_MS - (nowMs() - beganMs), () => commitMsOf(log.events) !== undefined)
   // A topic that stays empty counts as one for dead letters, so a slow second output needs its time.
-  const hasAll = () => settings.out.every(topic => flow.ledger.outputs.some(({ place }) => place?.topic === topic))
-  await stage.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
-  const decision = checkWorks(await decide(stage, question))
+  const hasAll = () => settings.out.every(topic => flow.tally.outputs.some(({ place }) => place?.topic === topic))
+  await testbed.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
+  const decision = checkWorks(await decide(testbed, question))
   const { expectations, judged } = decision
-  if (settings.ordered && !hasOrder(judged, flow.ledger))
+  if (settings.ordered && !hasOrder(judged, flow.tally))
     throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
-  const detail = decision.detail || untestedText(settings, countsByTopic(flow.ledger.outputs))
+  const detail = decision.detail || untestedText(settings, countsByTopic(flow.tally.outputs))
   return {
     decision: { ...decision, detail },
     profile: { ...habitsOf(log.events), startMs, latencyMs: latencyMs(), expectations, window: flow.window },
@@ -57,16 +57,19 @@ export async function tryWithoutFaults(stage: Stage): Promise<{ readonly decisio
  * @returns the time at which the input was written that the last of these results belongs to
  * @throws DoesNotWork, Undecided
  */
-async function firstResults(stage: Stage, { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number }): Promise<number> {
-  const { flow, settings, nowMs } = stage
-  const counts = () => countsByTopic(flow.ledger.outputs)
+async function firstResults(
+  testbed: Testbed,
+  { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number },
+): Promise<number> {
+  const { flow, settings, nowMs } = testbed
+  const counts = () => countsByTopic(flow.tally.outputs)
   const empty = () => emptyPlacesOf(settings, counts())
-  await stage.until('its first result', FIRST_COMMIT_MS + startMs, () => empty().length === 0 || crashLoopOf(stage))
-  const firstMs = (place: string) => flow.ledger.inputs.find(input => hasOutputIn(place, input, flow.ledger))?.sentMs ?? 0
+  await testbed.until('its first result', FIRST_COMMIT_MS + startMs, () => empty().length === 0 || crashLoopOf(testbed))
+  const firstMs = (place: string) => flow.tally.inputs.find(input => hasOutputIn(place, input, flow.tally))?.sentMs ?? 0
   if (empty().length === 0) return Math.max(...resultPlacesOf(settings).map(firstMs))
   const places = flow.seen.size === 0 ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : [])] : empty()
   const none = `no id of an input has appeared in ${places.map(placeName).join(' or ')} within ${duration(nowMs() - beganMs)}`
-  if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(stage) ?? none)
+  if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(testbed) ?? none)
   const candidates = mainCandidatesOf(settings)
   if (!settings.hasCheck && candidates.some(place => counts().has(place))) {
     const doubt = `the usual results may belong in ${candidates.join(' or in ')}, and there are ${countsText(settings, counts())}`
@@ -86,23 +89,23 @@ function checkWorks(decision: Decision): Decision {
 }
 
 /** @throws Undecided */
-export async function tryExperiment(stage: Stage, { begins, run }: Experiment, profile: Profile): Promise<Decision> {
-  const { flow, settings } = stage
+export async function tryExperiment(testbed: Testbed, { begins, run }: Experiment, profile: Profile): Promise<Decision> {
+  const { flow, settings } = testbed
   const copies = begins === 'one copy short' ? Math.max(1, settings.copies - 1) : settings.copies
-  const failure = await begin(stage, { copies, limitMs: patienceMs(profile) })
+  const failure = await begin(testbed, { copies, limitMs: patienceMs(profile) })
   const advice = settings.hasReset ? '' : '. If it keeps something from the experiment before, empty that with --reset COMMAND'
   if (failure !== undefined) throw new Undecided(`before the fault, ${failure}${advice}`)
   if (begins !== 'at once') {
-    await stage.must('its first outputs, before the fault', patienceMs(profile), () => flow.isThrough)
+    await testbed.must('its first outputs, before the fault', patienceMs(profile), () => flow.isThrough)
     // Without a commit in each partition, each restart, and each new leader of a share group, would be 'kill-before-first-commit'.
-    const stored = () => stage.since(0, 'commit').flatMap(place => (place.isDone ? partitionOf({ place }) : []))
-    const committed = () => flow.ledger.inputs.filter(stage.isCommitted).map(partitionOf)
+    const stored = () => testbed.since(0, 'commit').flatMap(place => (place.isDone ? partitionOf({ place }) : []))
+    const committed = () => flow.tally.inputs.filter(testbed.isCommitted).map(partitionOf)
     const isCommitted = () => [stored(), committed()].every(partitions => flow.partitions.every(each => partitions.includes(each)))
-    if (profile.mayStartAtEnd && profile.commitMs !== undefined) await stage.until('its first commit', commitWaitMs(profile), isCommitted)
+    if (profile.mayStartAtEnd && profile.commitMs !== undefined) await testbed.until('its first commit', commitWaitMs(profile), isCommitted)
   }
-  const remark = await run(stage, profile)
-  flow.rush = undefined
+  const remark = await run(testbed, profile)
+  flow.highLoad = undefined
   flow.isProbing = true
-  const decision = await decide(stage, { liftedMs: stage.nowMs(), expectations: profile.expectations, pace: () => profile })
+  const decision = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
   return { ...decision, detail: decision.detail || (remark ?? '') }
 }

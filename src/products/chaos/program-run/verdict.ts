@@ -10,6 +10,9 @@
 // - no judged input has got an output for a quiet time, and an input from after that time has come out. So a busy machine, on which the
 //   program stands still, makes the wait longer
 import { duration, some } from '../../../util/words.ts'
+import { placeName } from './main-place.ts'
+import type { ExperimentResult, Findings, Outcome, Verdict } from './result.ts'
+import type { RunSettings } from './subject.ts'
 import {
   type Expectations,
   findingsOf,
@@ -17,14 +20,11 @@ import {
   hasOutputIn,
   isDeadLetter,
   kindOf,
-  type Ledger,
   learnExpectations,
   partitionOf,
   type Sent,
-} from './ledger.ts'
-import { placeName } from './main-place.ts'
-import type { ExperimentResult, Findings, Outcome, Verdict } from './result.ts'
-import type { RunSettings } from './subject.ts'
+  type Tally,
+} from './tally.ts'
 
 /** Time without a new output after which the judge decides, in milliseconds. */
 export const QUIET_MS = {
@@ -63,8 +63,8 @@ export interface Facts {
   readonly partitions: readonly string[]
   /** See `resultPlacesOf`. */
   readonly resultPlaces: readonly string[]
-  readonly ledger: Ledger
-  /** Undefined without faults: they are learned from the ledger. */
+  readonly tally: Tally
+  /** Undefined without faults: they are learned from the tally. */
   readonly expectations: Expectations | undefined
   readonly pace: Pace
   /** The times at which the first and the newest output of an input were seen, by its id. */
@@ -96,16 +96,14 @@ export interface Waiting {
 export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered'>
 
 export function judge(facts: Facts, promised: Promised): Decision | Waiting {
-  const { nowMs, liftedMs, ledger, pace, absence, trouble } = facts
+  const { nowMs, liftedMs, tally, pace, absence, trouble } = facts
   const { judged, open } = divide(facts)
-  const expectations = facts.expectations ?? learnExpectations(judged, ledger)
-  const findings = findingsOf(judged, ledger, { expectations, ordered: promised.ordered })
+  const expectations = facts.expectations ?? learnExpectations(judged, tally)
+  const findings = findingsOf(judged, tally, { expectations, ordered: promised.ordered })
   const decided = (outcome: Outcome, detail = ''): Decision => ({ outcome, detail, findings, judged, expectations })
   const broken = (outcome: Outcome, detail = '') => (trouble === undefined ? decided(outcome, detail) : decided('undecided', trouble))
   // A slow program may work through its whole backlog before anything comes out.
-  const backlog = ledger.inputs.filter(
-    ({ id, sentMs }) => sentMs <= liftedMs && (facts.seen.get(id)?.firstMs ?? Infinity) > liftedMs,
-  ).length
+  const backlog = tally.inputs.filter(({ id, sentMs }) => sentMs <= liftedMs && (facts.seen.get(id)?.firstMs ?? Infinity) > liftedMs).length
   const stuckMs = STUCK_MS + pace.startMs + pace.latencyMs * (2 + backlog / MEASURED_BACKLOG) + (pace.commitMs ?? 0)
   /** Waits until the program has made no progress for `stuckMs`. Then `outcome` holds. */
   const waiting = (waitsFor: string, progressMs: number, outcome: Outcome, detail = '') => {
@@ -116,8 +114,8 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
 
   if (open.length > 0) {
     // Later inputs of the other partitions are no progress: they go on for ever.
-    const awaited = ledger.inputs.filter(input => input.sentMs <= liftedMs || open.includes(partitionOf(input)))
-    const dead = new Set(awaited.filter(input => input.sentMs > liftedMs && isDeadLetter(input, ledger, facts.expectations)))
+    const awaited = tally.inputs.filter(input => input.sentMs <= liftedMs || open.includes(partitionOf(input)))
+    const dead = new Set(awaited.filter(input => input.sentMs > liftedMs && isDeadLetter(input, tally, facts.expectations)))
     const progressMs = newestMs(
       awaited.filter(input => !dead.has(input)),
       'firstMs',
@@ -144,7 +142,7 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
     const detail = `later inputs come out, but for ${duration(nowMs - quietSinceMs)} it has neither finished nor committed earlier ones`
     return waiting('its commit', quietSinceMs, 'stuck', detail)
   }
-  const hasGoneOn = ledger.inputs.some(input => input.sentMs >= quietUntilMs && isLater(input, facts))
+  const hasGoneOn = tally.inputs.some(input => input.sentMs >= quietUntilMs && isLater(input, facts))
   return hasGoneOn ? broken('lost') : waiting('a quiet time', Math.min(nowMs, quietUntilMs), 'lost')
 }
 
@@ -155,24 +153,24 @@ function newestMs(inputs: readonly Sent[], time: 'firstMs' | 'lastMs', { seen, l
 
 /** The time from which each partition has had a later input with an output. */
 function throughMs(facts: Facts): number {
-  const later = facts.ledger.inputs.filter(input => isLater(input, facts))
+  const later = facts.tally.inputs.filter(input => isLater(input, facts))
   const firstMs = (inputs: readonly Sent[]) => inputs.reduce((first, { id }) => Math.min(first, facts.seen.get(id)!.firstMs), Infinity)
   return Math.max(...[...grouped(later, partitionOf).values()].map(firstMs))
 }
 
-function isLater(input: Sent, { liftedMs, seen, ledger, expectations }: Facts): boolean {
-  return !input.isAborted && input.sentMs > liftedMs && seen.has(input.id) && !isDeadLetter(input, ledger, expectations)
+function isLater(input: Sent, { liftedMs, seen, tally, expectations }: Facts): boolean {
+  return !input.isAborted && input.sentMs > liftedMs && seen.has(input.id) && !isDeadLetter(input, tally, expectations)
 }
 
-function lacksLaterResult(place: string, { ledger, liftedMs }: Facts, expectations: Expectations): boolean {
+function lacksLaterResult(place: string, { tally, liftedMs }: Facts, expectations: Expectations): boolean {
   const isExpected = [...expectations.values()].some(({ byTopic }) => byTopic.has(place))
-  return isExpected && !ledger.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(place, input, ledger))
+  return isExpected && !tally.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(place, input, tally))
 }
 
 /** `open`: the partitions of which no later input has come out. */
 function divide(facts: Facts): { readonly judged: Sent[]; readonly open: string[] } {
   const open = new Set(facts.partitions)
-  const judged = facts.ledger.inputs.filter(input => {
+  const judged = facts.tally.inputs.filter(input => {
     if (isLater(input, facts)) open.delete(partitionOf(input))
     return !input.isAborted && open.has(partitionOf(input))
   })
@@ -184,7 +182,7 @@ function quietMs(facts: Facts, o: Pick<Decision, 'judged' | 'expectations'> & { 
   if (o.missing.length > 0) return slackMs + (o.missing.some(facts.mayBeHeld) ? QUIET_MS.held : QUIET_MS.gone)
   if (facts.expectations !== undefined) return QUIET_MS.whole
   // Without faults, an input with fewer outputs than the others may only be slow. It would lower what is expected of all.
-  const countOf = ({ id }: Sent) => facts.ledger.byId.get(id)?.length ?? 0
+  const countOf = ({ id }: Sent) => facts.tally.byId.get(id)?.length ?? 0
   if (o.judged.some(input => countOf(input) > o.expectations.get(kindOf(input))!.total)) return slackMs + QUIET_MS.held
   return o.judged.some(input => countOf(input) === 0) ? slackMs + QUIET_MS.filtered : QUIET_MS.whole
 }

@@ -3,9 +3,9 @@
 import { types as kinds } from 'node:util'
 import type { Env, Socket } from '../../../env/env.ts'
 import type { Address } from '../../../util/address.ts'
+import { encodeStartup } from '../../chaos/dependencies/postgres/wire.ts'
 import type { QueryResult } from '../context.ts'
 import type { Codec } from '../sandbox/pglite.ts'
-import { encodeStartup } from './wire.ts'
 
 type Answer = Parameters<Codec['parse']['parseResults']>[0]
 

@@ -2,10 +2,6 @@
 // first message of a request until it is outside of a transaction again, and the others wait in the order of their requests.
 // Any user, password and database name is accepted, and all mean the same database.
 
-import { type Engine, NotServed, type Oracle } from './engine.ts'
-import type { LockQuestion } from './functions.ts'
-import { decideLock, isFree, type Locks } from './locks.ts'
-import { isError, Session, type Statement, Tenant, tagsOf } from './session.ts'
 import {
   decode,
   decodeGreeting,
@@ -20,7 +16,11 @@ import {
   message,
   readString,
   readyMessage,
-} from './wire.ts'
+} from '../../chaos/dependencies/postgres/wire.ts'
+import { type Engine, NotServed, type Oracle } from './engine.ts'
+import type { LockQuestion } from './functions.ts'
+import { decideLock, isFree, type Locks } from './locks.ts'
+import { isError, Session, type Statement, Tenant, tagsOf } from './session.ts'
 
 /** The other end of a connection, and all that watches it. */
 export interface Peer {

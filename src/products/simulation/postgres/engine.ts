@@ -1,7 +1,7 @@
 // PGlite as the rest of this folder sees it: one session that answers within the call.
 
+import { FROM_CLIENT, FROM_SERVER, fieldsOf, type Message, message, readValues } from '../../chaos/dependencies/postgres/wire.ts'
 import type { Question } from './functions.ts'
-import { FROM_CLIENT, FROM_SERVER, fieldsOf, type Message, message, readValues } from './wire.ts'
 
 /** All that Postgres learns about the world. */
 export interface Surroundings {

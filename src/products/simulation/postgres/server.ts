@@ -6,14 +6,14 @@ import type { Socket } from '../../../env/env.ts'
 import type { SimEnv } from '../../../env/virtual/host.ts'
 import type { Address } from '../../../util/address.ts'
 import type { Step } from '../../chaos/aims/steps.ts'
+import { subjectOf } from '../../chaos/dependencies/postgres/statements.ts'
+import { errorMessage, isPostgres } from '../../chaos/dependencies/postgres/wire.ts'
 import { type Injector, TEST_HOST } from '../run/injector.ts'
 import type { Network } from '../run/network.ts'
 import type { Stage } from '../run/programs.ts'
 import { exactDuration } from '../run/story.ts'
 import { type Connection, Database, type Outcome, type Peer } from './database.ts'
 import type { Engine } from './engine.ts'
-import { subjectOf } from './subject.ts'
-import { errorMessage, isPostgres } from './wire.ts'
 
 /** It is shorter than the shortest pause that is drawn. */
 const POLL_MS = 100

@@ -4,9 +4,9 @@
 // - The session listens to the channels of all connections.
 // - Temporary tables, held cursors, statements of PREPARE and `currval` cannot be kept apart. Where that would show, the run is refused.
 
+import { FROM_CLIENT, FROM_SERVER, IDLE, type Message, message, readBind, readString } from '../../chaos/dependencies/postgres/wire.ts'
 import { type Engine, identifier, literal, NotServed, type Oracle, runStatements } from './engine.ts'
 import { SET_CONFIG } from './functions.ts'
-import { FROM_CLIENT, FROM_SERVER, IDLE, type Message, message, readString, readValues } from './wire.ts'
 
 interface Prepared {
   /** Its name in the session. */
@@ -159,8 +159,7 @@ export class Session {
       if (type === FROM_CLIENT.query) return [{ sql: first, parameters: [] }]
       if (type === FROM_CLIENT.parse) parsed.set(first, readString(rest)[0])
       if (type !== FROM_CLIENT.bind) return []
-      const [name, formats] = readString(rest)
-      const parameters = formats.length < 2 ? [] : readValues(formats.subarray(2 + 2 * formats.readUInt16BE(0)))
+      const { name, parameters } = readBind(body)
       return [{ sql: parsed.get(name) ?? tenant.prepared.get(name)?.sql ?? '', parameters }]
     })
   }

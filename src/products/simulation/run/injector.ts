@@ -1,6 +1,6 @@
 // Causes the faults of a run: those of its plan, each at its trigger, and those that the test asks for.
 
-import { GUEST_HEARTBEAT_MS, visitGroup } from '../../chaos/aims/guest.ts'
+import { IDLE_HEARTBEAT_MS, visitGroup } from '../../chaos/aims/idle-member.ts'
 import { type SeenStep, STEPS } from '../../chaos/aims/steps.ts'
 import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import type { SimulatedCluster } from '../cluster/cluster.ts'
@@ -152,7 +152,7 @@ export class Injector {
         break
       case 'rebalance': {
         const until = world.now + ms
-        const nextHeartbeat = () => new Promise<void>(resolve => world.schedule(GUEST_HEARTBEAT_MS, 'guest', resolve))
+        const nextHeartbeat = () => new Promise<void>(resolve => world.schedule(IDLE_HEARTBEAT_MS, 'guest', resolve))
         const visit = { view: this.#view, name: `guest-${world.eventCount}`, isOver: () => world.now >= until, nextHeartbeat }
         for (const join of this.steps.joins.get(host)!.values()) visitGroup(visit, join).catch(fail)
       }

@@ -1,6 +1,6 @@
 // Counts the steps that the programs of a run take. The run without faults shows where to aim, and the others when a trigger is due.
 
-import { type Join, joinOf } from '../../chaos/aims/guest.ts'
+import { type Join, joinOf } from '../../chaos/aims/idle-member.ts'
 import type { Exchange } from '../../chaos/aims/requests.ts'
 import type { SeenStep, Step } from '../../chaos/aims/steps.ts'
 import type { ProgramProfile, StepKind } from '../draw-plan.ts'

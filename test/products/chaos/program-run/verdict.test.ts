@@ -8,9 +8,9 @@
 //   lift                    all faults are lifted
 //   after N s               time passes, and the judge is asked
 import { describe, expect, test } from 'vitest'
-import { type Expectation, ledgerOf, type Sent } from '../../../../src/products/chaos/program-run/ledger.ts'
 import type { Outcome } from '../../../../src/products/chaos/program-run/result.ts'
 import type { Output } from '../../../../src/products/chaos/program-run/subject.ts'
+import { type Expectation, type Sent, tallyOf } from '../../../../src/products/chaos/program-run/tally.ts'
 import { breaksPromise, type Facts, judge, verdictOf } from '../../../../src/products/chaos/program-run/verdict.ts'
 import { type Conversation, testConversations } from '../../../conversations.ts'
 
@@ -42,13 +42,13 @@ function begin(given: string): Conversation {
 
   function ask(): string {
     const [isCommitted, mayBeHeld] = [({ id }: Sent) => committed.has(id), ({ id }: Sent) => !forgotten.has(id)]
-    const ledger = ledgerOf(inputs, outputs)
+    const tally = tallyOf(inputs, outputs)
     const answer = judge(
       {
         ...state,
         partitions: ['orders-0', 'orders-1'],
         resultPlaces: ['invoices'],
-        ledger,
+        tally,
         expectations,
         pace,
         seen,

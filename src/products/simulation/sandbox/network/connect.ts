@@ -4,7 +4,7 @@
 import { Socket as NodeSocket } from 'node:net'
 import { nextTick } from '../../../../env/real/time.ts'
 import { type Address, formatAddress } from '../../../../util/address.ts'
-import { isPostgres } from '../../postgres/wire.ts'
+import { isPostgres } from '../../../chaos/dependencies/postgres/wire.ts'
 import { captureStack } from '../call-site.ts'
 import type { SandboxedProcess } from '../process.ts'
 import { refuse } from '../resources.ts'

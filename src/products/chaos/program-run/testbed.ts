@@ -8,11 +8,11 @@ import { RequestLog } from '../story/request-log.ts'
 import { copyOf, openCluster } from './cluster.ts'
 import { DeadSessions } from './dead-sessions.ts'
 import { Flow } from './flow.ts'
-import { partitionOf, type Sent } from './ledger.ts'
 import type { Profile } from './profile.ts'
 import type { OpenSubject, RunSettings, Subject } from './subject.ts'
 import { Supervisor } from './supervisor.ts'
-import { Traps } from './traps.ts'
+import { partitionOf, type Sent } from './tally.ts'
+import { Triggers } from './triggers.ts'
 
 const POLL_MS = 25
 
@@ -29,7 +29,7 @@ export class Undecided extends Error {}
 /** Work of Ottla's own has failed. Most often, another process has taken the port of a broker that was down. */
 export class Mishap extends Undecided {}
 
-export interface StageOptions {
+export interface TestbedOptions {
   readonly clock: Clock
   /** Undefined: real time and real ports. */
   readonly world: World | undefined
@@ -41,32 +41,32 @@ export interface StageOptions {
   readonly hasOneLeader: boolean
   readonly signal: AbortSignal | undefined
   /** Called at each poll, with the thing that is awaited. */
-  onWait(stage: Stage, what: string): void
+  onWait(testbed: Testbed, what: string): void
 }
 
-type Parts = Pick<Stage, 'cluster' | 'view' | 'log' | 'traps' | 'sessions' | 'supervisor' | 'flow' | 'nowMs'> & {
+type Parts = Pick<Testbed, 'cluster' | 'view' | 'log' | 'triggers' | 'sessions' | 'supervisor' | 'flow' | 'nowMs'> & {
   readonly subject: Subject
 }
 
-export class Stage {
+export class Testbed {
   readonly clock: Clock
   readonly settings: RunSettings
   readonly cluster: Cluster
   readonly view: ClusterView
   readonly log: RequestLog
-  readonly traps: Traps
+  readonly triggers: Triggers
   readonly sessions: DeadSessions
   readonly supervisor: Supervisor
   readonly flow: Flow
   /** Milliseconds since the experiment began. */
   readonly nowMs: () => number
-  readonly #o: StageOptions
+  readonly #o: TestbedOptions
   readonly #subject: Subject
   /** The highest offset that a group of the program has committed, by `partitionOf`. */
   readonly #committed = new Map<string, number>()
 
   /** No process of the program runs yet. */
-  static async open(o: StageOptions): Promise<Stage> {
+  static async open(o: TestbedOptions): Promise<Testbed> {
     const { clock, settings, profile } = o
     const beganAt = clock.now()
     const nowMs = () => clock.now() - beganAt
@@ -76,8 +76,8 @@ export class Stage {
     const log = new RequestLog({ nowMs, idsIn: (record, topic) => subject?.traffic.idsIn(record, topic) ?? [] })
     const sessions = new DeadSessions(nowMs)
     const newestOf = (copy: number | undefined) => (copy === undefined ? undefined : supervisor?.newestOf(copy))
-    const traps = new Traps({ newestOf, sessions, nowMs })
-    const intercept = log.around(traps.intercept, context => newestOf(copyOf(context))?.name)
+    const triggers = new Triggers({ newestOf, sessions, nowMs })
+    const intercept = log.around(triggers.intercept, context => newestOf(copyOf(context))?.name)
     const { cluster, view, site } = await openCluster(o, { around: () => intercept, logger: log.logger })
     try {
       subject = await o.open(site)
@@ -95,17 +95,17 @@ export class Stage {
       expectations: profile?.expectations,
       window: profile?.window,
     })
-    return new Stage(o, { cluster, view, log, traps, sessions, supervisor, flow, nowMs, subject })
+    return new Testbed(o, { cluster, view, log, triggers, sessions, supervisor, flow, nowMs, subject })
   }
 
-  private constructor(o: StageOptions, parts: Parts) {
+  private constructor(o: TestbedOptions, parts: Parts) {
     this.#o = o
     this.clock = o.clock
     this.settings = o.settings
     this.cluster = parts.cluster
     this.view = parts.view
     this.log = parts.log
-    this.traps = parts.traps
+    this.triggers = parts.triggers
     this.sessions = parts.sessions
     this.supervisor = parts.supervisor
     this.flow = parts.flow
@@ -193,8 +193,8 @@ export class Stage {
   /** @returns false if a process had to be killed after `graceMs` */
   async close(graceMs: number): Promise<boolean> {
     this.flow.close()
-    this.traps.trap = undefined
-    this.traps.refusal = undefined
+    this.triggers.trigger = undefined
+    this.triggers.refusal = undefined
     try {
       const hasStopped = await this.supervisor.close(graceMs)
       await this.#subject.close()

@@ -4,11 +4,22 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Ending } from '../../../../src/index/command-line/program-run.ts'
-import { cannotRun } from '../../run/given-command.ts'
-import type { Program } from '../../run/program.ts'
+
 import { closeWriters, openPipes, readLines } from './output-pipes.ts'
 import { freeze, killTree, MARK_VARIABLE, membersOf, type ProcessTree, signal } from './process-table.ts'
+
+export interface Program {
+  readonly file: string
+  readonly args: readonly string[]
+  /** True: the arguments are quoted already. */
+  readonly isVerbatim: boolean
+}
+
+export interface Ending {
+  /** Null after a signal. */
+  readonly code: number | null
+  readonly signal: string | null
+}
 
 export interface Launch {
   readonly program: Program
@@ -18,6 +29,8 @@ export interface Launch {
   /** True: processes that the command leaves behind, such as a database that it has started, live until the end of the run. */
   readonly mayLeaveProcesses: boolean
   onLine(text: string, isError: boolean): void
+  /** Returns the line for a command that cannot be started. */
+  whyNotStarted?(error: NodeJS.ErrnoException): string
 }
 
 const POLL_MS = 20
@@ -30,9 +43,9 @@ const LAST_OUTPUT_POLLS = 25
 const NOT_FOUND = 127
 const IS_WINDOWS = process.platform === 'win32'
 
-export class Supervisor {
+export class Launcher {
   readonly #mark = `${randomUUID()}/`
-  readonly #running = new Set<Supervised>()
+  readonly #running = new Set<Launched>()
   readonly #guard: ChildProcess
   readonly #killAll = () => killTree(this.#tree())
   #count = 0
@@ -51,9 +64,9 @@ export class Supervisor {
     process.on('exit', this.#killAll)
   }
 
-  start(launch: Launch): Supervised {
+  start(launch: Launch): Launched {
     if (this.#isClosed) throw new Error('the run has ended')
-    const started = new Supervised(launch, `${this.#mark}${++this.#count}/`)
+    const started = new Launched(launch, `${this.#mark}${++this.#count}/`)
     const tellGuard = () => this.#guard.stdin!.write(`${JSON.stringify(this.#tree().leaders)}\n`)
     this.#running.add(started)
     tellGuard()
@@ -76,7 +89,7 @@ export class Supervisor {
 }
 
 /** A command with all its children. */
-export class Supervised {
+export class Launched {
   readonly tree: ProcessTree
   /** Resolves when all its processes have ended and its output is read, with the ending of the first process. Never rejects. */
   readonly ended: Promise<Ending>
@@ -139,11 +152,11 @@ export class Supervised {
   }
 }
 
-function endingOf(child: ChildProcess, { program, onLine }: Launch): Promise<Ending> {
+function endingOf(child: ChildProcess, { program, onLine, whyNotStarted }: Launch): Promise<Ending> {
   return new Promise(resolve => {
     child.on('exit', (code, signal) => resolve({ code, signal }))
     child.on('error', error => {
-      onLine(cannotRun(program.file, error, 'ottla chaos run'), true)
+      onLine(whyNotStarted?.(error) ?? `cannot run ${program.file}: ${error.message}`, true)
       resolve({ code: NOT_FOUND, signal: null })
     })
   })

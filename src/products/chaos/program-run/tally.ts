@@ -21,7 +21,7 @@ export interface Expectation {
 /** By `kindOf`. */
 export type Expectations = ReadonlyMap<string, Expectation>
 
-export interface Ledger {
+export interface Tally {
   /** Each partition in its order. */
   readonly inputs: readonly Sent[]
   readonly outputs: readonly Output[]
@@ -29,7 +29,7 @@ export interface Ledger {
   readonly byId: ReadonlyMap<string, readonly Output[]>
 }
 
-export function ledgerOf(inputs: readonly Sent[], outputs: readonly Output[]): Ledger {
+export function tallyOf(inputs: readonly Sent[], outputs: readonly Output[]): Tally {
   return { inputs, outputs, byId: grouped(outputs, ({ id }) => id) }
 }
 
@@ -44,7 +44,7 @@ export function kindOf({ line, place }: { readonly line: number; readonly place?
 }
 
 /** A line of which some inputs have an output is expected to give one always. */
-export function learnExpectations(inputs: readonly Sent[], { byId }: Ledger): Expectations {
+export function learnExpectations(inputs: readonly Sent[], { byId }: Tally): Expectations {
   const expectations = new Map<string, Expectation>()
   for (const [kind, ofKind] of grouped(inputs, kindOf)) {
     const handled = ofKind.map(({ id }) => byId.get(id) ?? []).filter(outputs => outputs.length > 0)
@@ -63,18 +63,18 @@ export function learnExpectations(inputs: readonly Sent[], { byId }: Ledger): Ex
 }
 
 /** A dead letter counts as handled. */
-export function isHandled(input: Sent, ledger: Ledger, expectations: Expectations): boolean {
-  return hasUsualOutputs(input, ledger, expectations) || isDeadLetter(input, ledger, expectations)
+export function isHandled(input: Sent, tally: Tally, expectations: Expectations): boolean {
+  return hasUsualOutputs(input, tally, expectations) || isDeadLetter(input, tally, expectations)
 }
 
 /** True if the input lacks its usual outputs, and has one in a topic that its line does not usually reach. */
-export function isDeadLetter(input: Sent, ledger: Ledger, expectations: Expectations | undefined): boolean {
+export function isDeadLetter(input: Sent, tally: Tally, expectations: Expectations | undefined): boolean {
   const usual = expectations?.get(kindOf(input))?.byTopic
   const isUnusual = (output: Output) => usual?.has(placeOf(output)) === false
-  return (ledger.byId.get(input.id) ?? []).some(isUnusual) && !hasUsualOutputs(input, ledger, expectations!)
+  return (tally.byId.get(input.id) ?? []).some(isUnusual) && !hasUsualOutputs(input, tally, expectations!)
 }
 
-function hasUsualOutputs(input: Sent, { byId }: Ledger, expectations: Expectations): boolean {
+function hasUsualOutputs(input: Sent, { byId }: Tally, expectations: Expectations): boolean {
   const expected = expectations.get(kindOf(input))
   if (expected === undefined) return true
   const counts = countsByTopic(byId.get(input.id) ?? [])
@@ -82,17 +82,17 @@ function hasUsualOutputs(input: Sent, { byId }: Ledger, expectations: Expectatio
   return total >= expected.total && [...expected.byTopic].every(([topic, { least }]) => (counts.get(topic) ?? 0) >= least)
 }
 
-export function hasOutputIn(place: string, { id }: Sent, { byId }: Ledger): boolean {
+export function hasOutputIn(place: string, { id }: Sent, { byId }: Tally): boolean {
   return byId.get(id)?.some(output => placeOf(output) === place) ?? false
 }
 
 /** @param judged  inputs that are not aborted */
 export function findingsOf(
   judged: readonly Sent[],
-  ledger: Ledger,
+  tally: Tally,
   o: { readonly expectations: Expectations; readonly ordered: boolean },
 ): Findings {
-  const outputsOf = ({ id }: Sent) => ledger.byId.get(id) ?? []
+  const outputsOf = ({ id }: Sent) => tally.byId.get(id) ?? []
   const isTwice = (input: Sent) =>
     [...countsByTopic(outputsOf(input))].some(
       ([topic, count]) => count > (o.expectations.get(kindOf(input))?.byTopic.get(topic)?.usual ?? 1),
@@ -102,10 +102,10 @@ export function findingsOf(
     inputs: judged.length,
     outputs: judged.reduce((sum, input) => sum + outputsOf(input).length, 0),
     outputsByTopic: Object.fromEntries(countsByTopic(judged.flatMap(outputsOf))),
-    missing: ids(judged.filter(input => !isHandled(input, ledger, o.expectations))),
+    missing: ids(judged.filter(input => !isHandled(input, tally, o.expectations))),
     twice: ids(judged.filter(isTwice)),
-    aborted: ids(ledger.inputs.filter(input => input.isAborted && outputsOf(input).length > 0)),
-    outOfOrder: o.ordered ? [...overtaken(judged, ledger).keys()] : [],
+    aborted: ids(tally.inputs.filter(input => input.isAborted && outputsOf(input).length > 0)),
+    outOfOrder: o.ordered ? [...overtaken(judged, tally).keys()] : [],
   }
 }
 
@@ -113,9 +113,9 @@ export function findingsOf(
  * Finds the inputs whose first output stands behind that of a later input of their partition.
  * @returns the id of that later input, by the id of each
  */
-export function overtaken(judged: readonly Sent[], ledger: Ledger): Map<string, string> {
+export function overtaken(judged: readonly Sent[], tally: Tally): Map<string, string> {
   const found = new Map<string, string>()
-  for (const sequence of sequencesOf(judged, ledger)) {
+  for (const sequence of sequencesOf(judged, tally)) {
     let newest = sequence[0]!
     for (const each of sequence) {
       if (each.rank < newest.rank) found.set(each.id, newest.id)
@@ -126,15 +126,15 @@ export function overtaken(judged: readonly Sent[], ledger: Ledger): Map<string, 
 }
 
 /** False if no two inputs of a partition have outputs whose order could be wrong. */
-export function hasOrder(judged: readonly Sent[], ledger: Ledger): boolean {
-  return sequencesOf(judged, ledger).some(({ length }) => length > 1)
+export function hasOrder(judged: readonly Sent[], tally: Tally): boolean {
+  return sequencesOf(judged, tally).some(({ length }) => length > 1)
 }
 
 /**
  * For each pair of an input and an output partition, the inputs in the order of their first outputs, each with its rank in the input.
  * Outputs in different partitions have no order, so an input with outputs in several partitions of a topic is left out.
  */
-function sequencesOf(judged: readonly Sent[], { outputs, byId }: Ledger): { readonly id: string; readonly rank: number }[][] {
+function sequencesOf(judged: readonly Sent[], { outputs, byId }: Tally): { readonly id: string; readonly rank: number }[][] {
   const ranked = new Map(judged.map((input, rank) => [input.id, { input, rank }]))
   const firsts = outputs.flatMap(output => {
     const own = ranked.get(output.id)

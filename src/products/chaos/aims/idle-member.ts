@@ -1,4 +1,4 @@
-// The fault `rebalance`: a guest joins the group of a program, reads nothing, and leaves again. It asks for what the program asked for
+// The fault `rebalance`: an idle member joins the group of a program, reads nothing, and leaves again. It asks for what the program asked for
 // when it first joined, so the group's protocol and assignor are those of the program's client.
 
 import { ask } from '../../../broker/direct-requests.ts'
@@ -14,7 +14,7 @@ import type { Api, RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import type { Exchange } from './requests.ts'
 
-export const GUEST_HEARTBEAT_MS = 200
+export const IDLE_HEARTBEAT_MS = 200
 
 /** The groups whose coordinator assigns the partitions. Their heartbeats have the fields of a consumer group's that matter here. */
 const HEARTBEATS: readonly Api[] = [ConsumerGroupHeartbeat, ShareGroupHeartbeat, StreamsGroupHeartbeat]
@@ -34,15 +34,15 @@ export function joinOf({ api, request }: Pick<Exchange, 'api' | 'request'>): Joi
 
 export interface Visit {
   readonly view: ClusterView
-  /** The guest's member id, where members choose their own. */
+  /** The idle member's member id, where members choose their own. */
   readonly name: string
-  /** True if it is time to leave. The guest leaves earlier after an error, and if it becomes the leader of a classic group. */
+  /** True if it is time to leave. The idle member leaves earlier after an error, and if it becomes the leader of a classic group. */
   isOver(): boolean
-  /** Resolves after `GUEST_HEARTBEAT_MS`. */
+  /** Resolves after `IDLE_HEARTBEAT_MS`. */
   nextHeartbeat(): Promise<void>
 }
 
-/** If the coordinator dies meanwhile, the guest may stay until its session ends, as any member that is gone. */
+/** If the coordinator dies meanwhile, the idle member may stay until its session ends, as any member that is gone. */
 export function visitGroup(visit: Visit, join: Join): Promise<void> {
   return 'protocols' in join ? visitClassicGroup(visit, join) : visitByHeartbeats(visit, join)
 }
@@ -50,11 +50,11 @@ export function visitGroup(visit: Visit, join: Join): Promise<void> {
 async function visitClassicGroup(visit: Visit, join: RequestOf<typeof JoinGroup>): Promise<void> {
   const named = await send(visit, JoinGroup, { ...join, memberId: '', groupInstanceId: null })
   if (named?.errorCode !== MEMBER_ID_REQUIRED) return
-  const guest = { memberId: named.memberId, groupInstanceId: null }
+  const idle = { memberId: named.memberId, groupInstanceId: null }
   let errorCode: number | undefined
-  do errorCode = await stayForGeneration(visit, { ...join, ...guest })
+  do errorCode = await stayForGeneration(visit, { ...join, ...idle })
   while (errorCode === REBALANCE_IN_PROGRESS && !visit.isOver())
-  await send(visit, LeaveGroup, { groupId: join.groupId, memberId: '', members: [{ ...guest, reason: null }] })
+  await send(visit, LeaveGroup, { groupId: join.groupId, memberId: '', members: [{ ...idle, reason: null }] })
 }
 
 /** @returns the error code of the last answer */

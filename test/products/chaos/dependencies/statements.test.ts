@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { subjectOf } from '../../../../src/products/simulation/postgres/subject.ts'
+import { subjectOf } from '../../../../src/products/chaos/dependencies/postgres/statements.ts'
 
 test.each([
   ['insert into "public"."orders" (id) values ($1)', 'INSERT INTO orders'],

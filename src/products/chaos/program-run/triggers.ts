@@ -1,4 +1,4 @@
-// Stands between the program's requests and the brokers. An experiment sets a trap for a step of the program, or refuses its writes.
+// Stands between the program's requests and the brokers. An experiment sets a trigger for a step of the program, or refuses its writes.
 import { CloseConnection, type Interceptor } from '../../../broker/handler.ts'
 import { sleep } from '../../../env/env.ts'
 import type { Produce } from '../../../protocol/api/00-produce.ts'
@@ -24,7 +24,7 @@ export interface Caught {
 }
 
 /** Acts while the request waits. @returns true if the connection breaks in place of the request, or of its answer */
-export type Trap = (caught: Caught) => boolean
+export type Trigger = (caught: Caught) => boolean
 
 export interface Refusal {
   /** Undefined: all topics. */
@@ -37,23 +37,23 @@ export interface Refusal {
   errorFor(acks: number, sender: Supervised): number
 }
 
-export interface TrapsOptions {
+export interface TriggersOptions {
   newestOf(copy: number): Supervised | undefined
   readonly sessions: DeadSessions
   nowMs(): number
 }
 
-export class Traps {
-  trap: Trap | undefined
+export class Triggers {
+  trigger: Trigger | undefined
   /** While it is set, the program's writes get an error, and are not stored. */
   refusal: Refusal | undefined
-  readonly #o: TrapsOptions
+  readonly #o: TriggersOptions
   /** A connection belongs to the process that has sent its first request. */
   readonly #senders = new WeakMap<object, Supervised>()
   /** The partition that a refusal with `isOfOnePartition` has chosen. */
   readonly #partitions = new WeakMap<Refusal, number>()
 
-  constructor(o: TrapsOptions) {
+  constructor(o: TriggersOptions) {
     this.#o = o
   }
 
@@ -66,7 +66,7 @@ export class Traps {
     this.#senders.set(context.connection, sender)
     sender.lastRequestMs = this.#o.nowMs()
     const api = handler.api.name
-    const breaksAt = (step: Step, subject: string) => this.trap?.({ step, api, sender, node: broker.nodeId, subject }) ?? false
+    const breaksAt = (step: Step, subject: string) => this.trigger?.({ step, api, sender, node: broker.nodeId, subject }) ?? false
     // A member of a share group commits within its next fetch.
     const acknowledges = api === 'ShareFetch' && hasAcknowledgements(request as RequestOf<typeof ShareFetch>)
     if (acknowledges && breaksAt('before commit', 'acknowledgements')) return new CloseConnection('a fault of the experiment')

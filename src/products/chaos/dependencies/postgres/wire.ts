@@ -1,5 +1,5 @@
 // The messages of PostgreSQL's protocol, version 3: https://www.postgresql.org/docs/current/protocol-message-formats.html
-// Only the fields that taking turns needs are read. PGlite reads the rest.
+// Chaos runs and simulations read only the fields that they aim by. The database reads the rest.
 
 /** A message after the startup. Clients and servers use some letters for different messages. */
 export interface Message {
@@ -103,6 +103,13 @@ export function readValues(bytes: Buffer): (Buffer | null)[] {
     at += Math.max(length, 0)
   }
   return values
+}
+
+/** Reads the body of a Bind. */
+export function readBind(body: Buffer): { readonly portal: string; readonly name: string; readonly parameters: (Buffer | null)[] } {
+  const [portal, rest] = readString(body)
+  const [name, formats] = readString(rest)
+  return { portal, name, parameters: formats.length < 2 ? [] : readValues(formats.subarray(2 + 2 * formats.readUInt16BE(0))) }
 }
 
 /** The first packet of a connection. It has no type. */

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { stripVTControlCharacters } from 'node:util'
-import { visibleLines } from '../../../../src/index/command-line/printing.ts'
+import { visibleLines } from '../../../util/quote.ts'
 
 /** A longer line is split. */
 const MOST_CHARACTERS = 65_536
