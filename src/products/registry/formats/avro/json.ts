@@ -8,11 +8,18 @@ export class JsonNumber {
   readonly isWhole: boolean
   /** As Avro's own library for Java writes it. */
   readonly text: string
+  readonly #literal: string
 
   /** @param literal  as in JSON */
   constructor(literal: string) {
+    this.#literal = literal
     this.isWhole = /^-?\d+$/.test(literal)
     this.text = this.isWhole ? String(BigInt(literal)) : doubleText(Number(literal))
+  }
+
+  /** With all its digits. */
+  get literal(): string {
+    return this.#literal
   }
 
   /** Whether it fits a signed integer of this many bits. */

@@ -39,9 +39,12 @@ export function timeText(type: Typed, value: bigint): string | undefined {
   return `${whole.slice(form === 'time' ? 11 : 0, 19)}.${String(fraction).padStart(digits, '0')}${form === 'utc' ? 'Z' : ''}`
 }
 
-/** The reverse of `timeText`. The fraction of a second may be shorter. */
+/** The reverse of `timeText`. The fraction of a second may be shorter, and an offset such as +01:00 may stand for Z. */
 export function timeValue(type: Typed, text: string): bigint | undefined {
   const { digits = 0, form } = timeTypeOf(type) ?? {}
+  const [, local, sign, hours, minutes] = (form === 'utc' && /^(.+T.+)([+-])([01]\d):?([0-5]\d)$/.exec(text)) || []
+  const asUtc = local === undefined ? undefined : timeValue(type, `${local}Z`)
+  if (asUtc !== undefined) return asUtc - BigInt(`${sign}${Number(hours) * 3600 + Number(minutes) * 60}`) * 10n ** BigInt(digits)
   const [, start = '', fraction = '', zone = ''] = /^([\d:T-]+)(?:\.(\d+))?(Z?)$/.exec(text) ?? []
   const ms = Date.parse(form === 'date' ? start : `${form === 'time' ? '1970-01-01T' : ''}${start}Z`)
   if (form === undefined || Number.isNaN(ms) || fraction.length > digits) return undefined

@@ -1,6 +1,7 @@
 // Turns JSON of the form that read-data.ts gives into Avro's binary encoding, as an edit of other bytes.
 // - A value whose JSON is unchanged keeps its bytes. JSON does not show the branch of a union, blocks, or bytes that are no UTF-8.
 // - A union takes the record that "@type" names, else the branch that it had if that fits, else the first one that fits.
+// - Forms of other tools are taken too: a union as Avro's own JSON has it, a decimal as a number, and a time with an offset.
 import { UnfitDataError, unlessUnfit } from '../format.ts'
 import { sourcesOf } from '../list-edit.ts'
 import { isObject, type Json, JsonNumber, type JsonObject, jsonText, parseJson, sortedJson } from './json.ts'
@@ -62,7 +63,8 @@ function bytesOf(type: AvroType, value: Json, place: Place): Buffer | undefined 
       return typeof value === 'string' ? sized(Buffer.from(value)) : undefined
     case 'bytes':
     case 'fixed': {
-      const bytes = typeof value === 'string' ? rawBytes(value, scaleOf(type), type.kind === 'fixed' ? type.size : undefined) : undefined
+      const text = value instanceof JsonNumber && scaleOf(type) !== undefined ? value.literal : value
+      const bytes = typeof text === 'string' ? rawBytes(text, scaleOf(type), type.kind === 'fixed' ? type.size : undefined) : undefined
       return bytes !== undefined && type.kind === 'bytes' ? sized(bytes) : bytes
     }
     case 'enum':
@@ -156,6 +158,9 @@ function branchOf({ branches }: UnionType, value: Json, place: Place): Buffer {
       inner ??= error
     }
   }
+  const wrapping = branches.find(branch => nameOf(branch) === Object.keys(fields).join())
+  if (wrapping !== undefined)
+    return Buffer.concat([long(branches.indexOf(wrapping)), write(wrapping, fields[nameOf(wrapping)]!, inside(place, '', undefined))])
   throw inner ?? new UnfitDataError(`${place.path} must be ${branches.map(nameOf).join(' or ')}`)
 }
 
