@@ -5,12 +5,20 @@ import type { ProgramOptions } from './program-plan.ts'
 /** These choose the experiments, or the form of the result. */
 const LEFT_OUT: readonly string[] = ['only', 'repeat', 'json', 'junit', 'report', 'nodes', 'duration', 'faults']
 
-export function commandAgain(command: readonly string[], options: ProgramOptions, experiment: string, platform = process.platform): string {
-  const given = Object.entries(options).flatMap(([name, value]: [string, string | true | readonly string[]]) => {
+/** @param experiment  undefined: all */
+export function commandAgain(
+  command: readonly string[],
+  options: ProgramOptions,
+  experiment: string | undefined,
+  platform = process.platform,
+): string {
+  // The command goes into reports and the logs of CI, which must not have the password.
+  const server = options.disposableServer && { disposableServer: Object.assign(new URL(options.disposableServer), { password: '' }).href }
+  const given = Object.entries({ ...options, ...server }).flatMap(([name, value]: [string, string | true | readonly string[]]) => {
     const option = optionOf(name)
     return LEFT_OUT.includes(name) ? [] : value === true ? [option] : [value].flat().flatMap(each => [option, each])
   })
-  return ['ottla', 'chaos', 'run', ...given, '--only', experiment, '--', ...command]
+  return ['ottla', 'chaos', 'run', ...given, ...(experiment === undefined ? [] : ['--only', experiment]), '--', ...command]
     .map(platform === 'win32' ? forWindows : forPosix)
     .join(' ')
 }

@@ -7,11 +7,18 @@ const OF_CLUSTERS = 'Without a command, it tests the cluster:'
 
 const HELP = `
   ottla chaos run --in orders --out invoices -- python billing.py
+  ottla chaos run --in orders --postgres -- java -jar stock.jar
 
 The program finds the brokers in KAFKA_BROKERS, KAFKA_BOOTSTRAP_SERVERS,
 SPRING_KAFKA_BOOTSTRAP_SERVERS and OTTLA_BOOTSTRAP_SERVER, and the number of its
 copy in OTTLA_COPY. An output belongs to the input whose id it holds, in its
-key, its value or a header.
+key, its value or a header. Without topics, a short run finds and names them.
+
+With --postgres, the program finds its database in DATABASE_URL, PG* and
+SPRING_DATASOURCE_*. If its address is hard-coded, it writes to its real
+database. A value of --postgres-env can hold {url}, {host}, {port},
+{database}, {user} and {password}:
+  --postgres-env 'DB_ADDRESS={host}:{port}'
 
 --feed, --check and --reset are lines for the shell, with the same variables.
 --feed runs once for each input. It gets the id in $OTTLA_ID, and the JSON on
@@ -42,16 +49,30 @@ export function addChaos(ottla: Command): void {
     .option('--in <topic>', 'topic that the program reads, to which Ottla writes the input; repeatable', collect)
     .option('--out <topic>', 'topic of its results, or of its dead letters; repeatable', collect)
     .option('--sample <file>', 'the input, as JSON lines, each sent with new ids (default: {"id": N})')
-    .option('--id <field>', 'field of the input that gets the id, such as order.id (default: id)')
+    .option('--id <field>', 'field that gets the id, such as order.id, key or headers.event-id; repeatable (default: id)', collect)
+    .option('--show-input', 'print three inputs, and run nothing')
     .option('--schema <file>', 'write the input with this schema of Avro, Protobuf or JSON, and serve a schema registry')
     .option('--schema-registry <[host:]port>', 'serve a schema registry, named in SCHEMA_REGISTRY_URL; 0 takes any free port')
+    .option('--postgres [port]', 'give the program a throw-away Postgres that fails, and count its rows (default: any free port)')
+    .option('--sql <path>', 'make its tables from this file, or folder of migrations; repeatable', collect)
+    .option('--migrate <command>', 'makes its tables, once for the run')
+    .option('--postgres-env <name[=value]>', 'also put the address of the database into this variable; repeatable', collect)
+    .option('--disposable-server <url>', 'create the databases on this Postgres, in place of starting one')
+    .option(
+      '--http <name[=url|file]>',
+      'put the address of an HTTP service that fails into this variable; it responds with 200, as this mock, or with this file; repeatable',
+      collect,
+    )
     .option('--feed <command>', 'gives the program one input, in place of --in')
     .option('--check <command>', 'prints the ids of results outside Kafka, one a line')
     .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')
     .option('--exactly-once', 'doubles, and results of aborted input, break the promise')
     .option('--ordered', 'results out of the order of their input partition break the promise')
+    .option('--bad-records', 'a record that cannot be parsed must not block or cost other records')
     .option('--only <name,…>', 'run only these experiments, after the run without faults', collect)
     .option('--repeat <n>', 'run each experiment this many times (default: 1)')
+    .option('--jobs <n>', 'number of experiments that run at the same time (default: 1)')
+    .option('--stuck-after <seconds>', 'time without progress after which the program is stuck (default: 60)')
     .option('--copies <n>', 'number of processes of the program (default: 1)')
     .option('--port <n>', 'port of the first broker, for a program with a fixed address (default: any free port)')
     .option('--env <name>', 'also put the addresses of the brokers into this variable; repeatable', collect)
@@ -73,7 +94,7 @@ export function addChaos(ottla: Command): void {
     })
   chaos
     .command('guard <mark>', { hidden: true })
-    .action(async mark => (await import('../../../src/index/command-line/processes.ts')).guard(mark))
+    .action(async mark => (await import('../../../src/index/command-line/processes.ts')).guardRun(mark))
 }
 
 /** Returns the first option of a group that the user has given. */

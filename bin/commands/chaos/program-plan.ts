@@ -1,19 +1,21 @@
 // Turns the options of `ottla chaos run -- COMMAND` into a plan, and refuses before anything runs what cannot work.
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import {
   defaultSample,
   EXPERIMENT_NAMES,
+  EXPERIMENTS,
   type ExperimentName,
+  type HttpPlan,
+  type IdRules,
   type InputSchema,
   loadSchemas,
   nearestName,
+  type PostgresPlan,
   parseSample,
   type RunSettings,
   type SampleLine,
   WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
-import { decodeText } from '../../../src/index/command-line/saved-text.ts'
 import { UsageError, whole } from '../failure.ts'
 import { refuseTaken } from '../local/ports.ts'
 import { warn } from '../output.ts'
@@ -21,13 +23,16 @@ import { cannotRun, refuseMisplaced, refuseWrongNames } from '../run/given-comma
 import { whyNotFound } from '../run/program.ts'
 import { addressOf } from '../schema-registry.ts'
 import { optionOf } from './again.ts'
+import { type DependencyOptions, httpPlansOf, postgresPlanOf } from './dependency-plan.ts'
+import { fromFile } from './given-file.ts'
 import { refuseUnwritable } from './result-file.ts'
 
-export interface ProgramOptions {
+export interface ProgramOptions extends DependencyOptions {
   readonly in?: readonly string[]
   readonly out?: readonly string[]
   readonly sample?: string
-  readonly id?: string
+  readonly id?: readonly string[]
+  readonly showInput?: true
   readonly schema?: string
   readonly schemaRegistry?: string
   readonly feed?: string
@@ -36,6 +41,9 @@ export interface ProgramOptions {
   readonly exactlyOnce?: true
   readonly ordered?: true
   readonly only?: readonly string[]
+  readonly badRecords?: true
+  readonly jobs?: string
+  readonly stuckAfter?: string
   readonly repeat?: string
   readonly copies?: string
   readonly port?: string
@@ -51,12 +59,16 @@ export interface ProgramPlan {
   readonly settings: RunSettings
   readonly sample: readonly SampleLine[]
   readonly schema: InputSchema | undefined
+  readonly postgres: PostgresPlan | undefined
+  readonly http: readonly HttpPlan[]
   /** Undefined: the run has no schema registry. */
   readonly registry: { readonly host: string; readonly port: number } | undefined
 }
 
 const OTTLA = 'ottla chaos run'
 const MOST_COPIES = 8
+/** All clusters share one thread. */
+const MOST_JOBS = 8
 /** The run without faults sends each line. */
 const MOST_LINES = 100
 /** Commands whose programs belong to a daemon or to another user. They would survive each kill, and the run. */
@@ -66,8 +78,27 @@ const NOT_ON_WINDOWS: readonly ExperimentName[] = ['pause', 'stop']
 
 /** Each row is a reason to refuse the options, or false. */
 const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
-  o => !o.in && o.feed === undefined && 'name the input: --in TOPIC, which the program reads, or --feed COMMAND',
-  o => !o.out && o.check === undefined && 'name the result: --out TOPIC, which the program writes, or --check COMMAND',
+  o => !lacksTopics(o) && !o.in && o.feed === undefined && 'name the input: --in TOPIC, which the program reads, or --feed COMMAND',
+  o =>
+    !lacksTopics(o) &&
+    !o.out &&
+    !o.http &&
+    (o.check ?? o.postgres) === undefined &&
+    'name the result: --out TOPIC, which the program writes, --postgres, --http NAME or --check COMMAND',
+  o => {
+    const name = (['sql', 'migrate', 'postgresEnv', 'disposableServer'] as const).find(each => o[each] !== undefined)
+    return name !== undefined && o.postgres === undefined && `${optionOf(name)} needs --postgres`
+  },
+  o => {
+    const name = (['port', 'postgres', 'check', 'reset', 'feed'] as const).find(each => typeof o[each] === 'string')
+    const shared = name === 'port' || name === 'postgres' ? `the fixed port of --${name}` : `the store or the service behind --${name}`
+    return name !== undefined && Number(o.jobs) > 1 && `--jobs cannot be used: experiments that run at the same time would share ${shared}`
+  },
+  o =>
+    typeof o.postgres === 'string' &&
+    Number(o.copies) > 1 &&
+    'a port for --postgres and --copies do not go together: each copy is known by ports of its own',
+  o => !!o.badRecords && o.feed !== undefined && '--bad-records is for the records of --in',
   o => !!o.in && o.feed !== undefined && '--in and --feed do not go together: each of them is the input',
   o => o.schema !== undefined && o.feed !== undefined && '--schema is for the records of --in. --feed gets JSON',
   o => !!o.ordered && (!o.in || !o.out) && '--ordered compares the order of two topics, so it needs --in and --out',
@@ -75,14 +106,19 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
   o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic of --in cannot be one of --out: each input would be its own result',
   o => /\.svg$/i.test(o.report ?? '') && 'with a command, --report writes a page: name a file such as run.html',
   o => {
-    const empty = (['feed', 'check', 'reset', 'id', 'sample', 'schema', 'junit', 'report'] as const).find(name => o[name]?.trim() === '')
+    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'sample', 'schema', 'junit', 'report'] as const).find(name =>
+      [o[name]].flat().some(value => value?.trim() === ''),
+    )
     return empty !== undefined && `--${empty} is empty`
   },
   o => {
-    const files = [o.sample, o.schema, o.junit, o.report].flatMap(path => (path === undefined ? [] : resolve(path)))
-    return new Set(files).size < files.length && '--sample, --schema, --junit and --report must name different files'
+    const files = [o.sample, o.schema, ...(o.sql ?? []), o.junit, o.report].flatMap(path => (path === undefined ? [] : resolve(path)))
+    return new Set(files).size < files.length && '--sample, --schema, --sql, --junit and --report must name different files'
   },
 ]
+
+/** True if the run only finds the topics of the program. */
+export const lacksTopics = (o: ProgramOptions): boolean => !o.in && !o.out && o.feed === undefined
 
 /** @throws UsageError */
 export async function planOf(command: readonly string[], options: ProgramOptions): Promise<ProgramPlan> {
@@ -93,15 +129,13 @@ export async function planOf(command: readonly string[], options: ProgramOptions
   const misfit = MISFITS.map(row => row(options)).find(reason => reason !== false)
   if (misfit !== undefined) throw new UsageError(misfit)
   refuseWrongNames(options.env ?? [])
-  const sample = sampleOf(options)
+  const { sample, schema } = await inputOf(options)
   const settings = settingsOf(options, sample.length)
   if (OUT_OF_REACH.test(command.join(' ')))
     throw new UsageError(`${command[0]} starts the program where Ottla cannot kill or pause it. Give the command of the program itself`)
   const code = whyNotFound(command[0]!, process.env)
   if (code !== undefined) throw new UsageError(cannotRun(command[0]!, { code, message: code }, OTTLA))
-  const advice = options.sample === undefined ? '. Without --sample FILE, an input has only its id' : ''
-  const { inputSchema } = options.schema === undefined ? {} : await loadSchemas()
-  const schema = inputSchema && fromFile('--schema', options.schema!, text => inputSchema(text, sample), advice)
+  const [postgres, http] = [await postgresPlanOf(options), httpPlansOf(options)]
   const address = options.schemaRegistry ?? (schema && '0')
   const registry = address === undefined ? undefined : addressOf('--schema-registry', address)
   await refuseBusy('--port', settings.port)
@@ -109,10 +143,28 @@ export async function planOf(command: readonly string[], options: ProgramOptions
   for (const name of ['junit', 'report'] as const) if (options[name] !== undefined) refuseUnwritable(`--${name}`, options[name])
   if (/\bcurl\b/.test(options.feed ?? '') && !/\s(--fail|-[a-zA-Z]*f)|http_code|\|/.test(options.feed!))
     throw new UsageError('--feed: add --fail to curl. Without it, an input counts as accepted when the program answers with an error')
-  return { command, options, settings, sample, schema, registry }
+  return { command, options, settings, sample, schema, registry, postgres, http }
+}
+
+/** @throws UsageError */
+export async function inputOf(options: ProgramOptions): Promise<Pick<ProgramPlan, 'sample' | 'schema'>> {
+  if (options.schema === undefined) return { sample: sampleOf(options), schema: undefined }
+  const { inputSchema, idRulesOf } = await loadSchemas()
+  const advice = options.sample === undefined ? '. Without --sample FILE, an input has only its id' : ''
+  const read = (text: string) => {
+    const sample = sampleOf(options, idRulesOf(text))
+    return { sample, schema: inputSchema(text, sample) }
+  }
+  return fromFile('--schema', options.schema, read, advice)
 }
 
 function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
+  const dependencies = (['postgres', 'http'] as const).filter(kind => options[kind] !== undefined)
+  const only = options.only && experimentsOf(options.only)
+  for (const name of only ?? []) {
+    const { dependency } = EXPERIMENTS[name]
+    if (dependency !== undefined && !dependencies.includes(dependency)) throw new UsageError(`--only ${name} needs --${dependency}`)
+  }
   return {
     in: topicsOf('--in', options.in),
     out: topicsOf('--out', options.out),
@@ -123,7 +175,12 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     port: options.port === undefined ? undefined : whole('--port', options.port, 1, 65_535),
     exactlyOnce: options.exactlyOnce === true,
     ordered: options.ordered === true,
-    only: possibleHere(options.only && experimentsOf(options.only)),
+    badRecords: options.badRecords === true,
+    dependencies,
+    only,
+    impossible: impossibleHere(only),
+    jobs: whole('--jobs', options.jobs ?? '1', 1, MOST_JOBS),
+    stuckMs: options.stuckAfter === undefined ? undefined : 1000 * whole('--stuck-after', options.stuckAfter.replace(/s$/, ''), 5, 1800),
     repeat: whole('--repeat', options.repeat ?? '1', 1, 1000),
   }
 }
@@ -148,35 +205,21 @@ function experimentsOf(lists: readonly string[]): ExperimentName[] {
   })
 }
 
-function possibleHere(only: readonly ExperimentName[] | undefined): readonly ExperimentName[] | undefined {
-  if (process.platform !== 'win32') return only
+function impossibleHere(only: readonly ExperimentName[] | undefined): readonly ExperimentName[] {
+  if (process.platform !== 'win32') return []
   const reason = `Windows has no signals that pause a process or ask it to stop. So the experiments ${NOT_ON_WINDOWS.join(' and ')} need WSL`
   if (only?.some(name => NOT_ON_WINDOWS.includes(name))) throw new UsageError(reason)
   if (only === undefined) warn(`ottla: ${reason}, and are left out.`)
-  return only ?? EXPERIMENT_NAMES.filter(name => !NOT_ON_WINDOWS.includes(name))
+  return NOT_ON_WINDOWS
 }
 
-function sampleOf({ sample, id = 'id' }: ProgramOptions): readonly SampleLine[] {
+function sampleOf({ sample, id = ['id'] }: ProgramOptions, rules?: IdRules): readonly SampleLine[] {
   if (sample === undefined) return defaultSample(id)
-  const lines = fromFile('--sample', sample, text => parseSample(text, id))
+  const lines = fromFile('--sample', sample, text => parseSample(text, id, rules))
+  for (const field of new Set(lines.flatMap(({ unfitIds }) => unfitIds)))
+    warn(`ottla: the schema leaves no room for nine digits in ${field}, so the ids there violate it. Choose another field with --id`)
   if (lines.length > MOST_LINES) warn(`ottla: --sample ${sample}: only the first ${MOST_LINES} of its ${lines.length} records are used`)
   return lines.slice(0, MOST_LINES)
-}
-
-function fromFile<T>(option: string, path: string, parse: (text: string) => T, advice = ''): T {
-  try {
-    return parse(decodeText(readFileSync(path)))
-  } catch (cause) {
-    const { name, code, message } = cause as NodeJS.ErrnoException
-    if (code === undefined && name !== 'SampleError' && name !== 'TextError') throw cause
-    const reason =
-      code === 'ENOENT'
-        ? 'there is no such file'
-        : code === 'EISDIR'
-          ? 'it is a folder'
-          : `${message}${message.includes('does not fit') ? advice : ''}`
-    throw new UsageError(`${option} ${path}: ${reason}`, { cause })
-  }
 }
 
 async function refuseBusy(option: string, port: number | undefined): Promise<void> {

@@ -1,45 +1,59 @@
 // `ottla chaos run -- COMMAND`: runs the experiments on a program, and prints and writes their results.
+
 import { writeFileSync } from 'node:fs'
 import {
+  type Discovery,
+  discoverTopics,
   type ExperimentResult,
   type Progress,
   type RunResult,
   runProgram,
   type Verdict,
+  WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
+import { UsageError } from '../failure.ts'
 import { outliveOutput, print, printJson, remarkInPlace, visible, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
+import { discoveryLines, inputLines } from './first-steps.ts'
 import { junitOf } from './junit.ts'
 import { pageOf } from './page.ts'
-import { type ProgramOptions, type ProgramPlan, planOf } from './program-plan.ts'
-import { type RealSubject, realSubject } from './real-subject.ts'
+import { inputOf, lacksTopics, type ProgramOptions, type ProgramPlan, planOf } from './program-plan.ts'
+import { RealSubject } from './real-subject.ts'
 import { endOf, isUneventful, rowOf, toExplain } from './result-text.ts'
 
 const EXIT_CODES: Readonly<Record<Verdict, number>> = { kept: 0, broken: 1, 'does-not-work': 4, undecided: 5 }
 
 export async function run(command: readonly string[], options: ProgramOptions): Promise<void> {
+  if (options.showInput)
+    return void process.stdout.write(
+      `${inputLines((await inputOf(options)).sample)
+        .map(visible)
+        .join('\n')}\n`,
+    )
   const plan = await planOf(command, options)
   const interrupted = interruption()
   const over = new AbortController()
-  const opened = realSubject(plan)
-  const running = opened.then(subject => experiments(plan, subject, over.signal))
+  const subject = new RealSubject(plan)
+  const running = subject
+    .prepare()
+    .then<RunResult | Discovery>(() =>
+      lacksTopics(options) ? discoverTopics(plan.settings, subject.open, over.signal) : experiments(plan, subject, over.signal),
+    )
   const outcome = await Promise.race([running, interrupted]).catch((error: Error) => error)
   over.abort()
-  // The clusters are in the memory of this process, so only the commands have to be ended.
-  await opened.then(
-    subject => subject.close(),
-    () => {},
-  )
+  // The clusters are in the memory of this process, so only the commands and the databases have to be ended.
+  await subject.close()
   if (typeof outcome === 'string') return endInterrupted(outcome)
-  if (!(outcome instanceof Error)) return report(outcome, plan)
+  if (outcome instanceof UsageError) throw outcome
+  if (!(outcome instanceof Error)) return 'verdict' in outcome ? report(outcome, plan) : reportTopics(outcome, plan)
   // The usual exit code of a failure would say that the promise is broken.
   warn(`ottla: undecided: ${outcome.message}`)
   process.exitCode = EXIT_CODES.undecided
 }
 
 /** Prints each result that has a row of its own as soon as it is known. */
-async function experiments({ settings, options }: ProgramPlan, subject: RealSubject, signal: AbortSignal): Promise<RunResult> {
+async function experiments({ settings, options, sample }: ProgramPlan, subject: RealSubject, signal: AbortSignal): Promise<RunResult> {
   const progress = new ProgressLine()
   const results: ExperimentResult[] = []
   signal.addEventListener('abort', () => progress.clear())
@@ -47,7 +61,7 @@ async function experiments({ settings, options }: ProgramPlan, subject: RealSubj
     signal,
     onProgress: now => signal.aborted || progress.show(now),
     onResult(found) {
-      const result = withFailures(found, subject.sideFailures())
+      const result = withFailures(found, [...subject.sideFailures(), ...repeatedFields(found, sample)])
       results.push(result)
       if (options.json || signal.aborted || isUneventful(result)) return
       progress.clear()
@@ -61,6 +75,18 @@ async function experiments({ settings, options }: ProgramPlan, subject: RealSubj
 function withFailures(result: ExperimentResult, failures: readonly string[]): ExperimentResult {
   if (result.outcome !== 'does-not-work' && result.outcome !== 'undecided') return result
   return { ...result, detail: [result.detail, ...failures.filter(failure => !result.detail.includes(failure))].join('; ') }
+}
+
+/** A program that skips known ids, or a table with a unique key, takes each line of the sample only once. */
+function repeatedFields({ name, outcome }: ExperimentResult, sample: ProgramPlan['sample']): string[] {
+  const fields = [...new Set(sample.flatMap(({ otherIds }) => otherIds))].slice(0, 6)
+  if (name !== WITHOUT_FAULTS || outcome === 'ok' || fields.length === 0) return []
+  return [`the inputs repeat the values of ${fields.join(', ')}. Add --id for each field that must be unique`]
+}
+
+async function reportTopics(found: Discovery, plan: ProgramPlan): Promise<void> {
+  process.exitCode = EXIT_CODES.undecided
+  await (plan.options.json ? printJson({ verdict: 'undecided', ...found }) : show(discoveryLines(found, plan)))
 }
 
 async function report(result: RunResult, { command, options, settings }: ProgramPlan): Promise<void> {

@@ -2,85 +2,146 @@
 
 import { Launcher } from '../../../src/index/command-line/processes.ts'
 import {
+  Databases,
+  type Dependency,
+  type DependencySetting,
+  HttpService,
   idNumbers,
   KafkaTraffic,
   type OpenSubject,
   type ProgramProcess,
   quietEnv,
+  SqlFileError,
   startOwnRegistry,
   variablesFor,
 } from '../../../src/index/command-line/program-run.ts'
+import { UsageError } from '../failure.ts'
+import { warn } from '../output.ts'
 import { cannotRun } from '../run/given-command.ts'
 import { programOf } from '../run/program.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { SideCommands } from './side-commands.ts'
 
-export interface RealSubject {
-  readonly open: OpenSubject
-  /** The failures of --feed and --check in the newest experiment, if they have never succeeded there. */
-  sideFailures(): readonly string[]
-  /** Resolves when all processes have ended. */
-  close(): Promise<void>
-}
+type Site = Parameters<OpenSubject>[0]
 
-export async function realSubject({ command, options, settings, sample, schema, registry: address }: ProgramPlan): Promise<RealSubject> {
-  const env = quietEnv()
-  const registry = address && (await startOwnRegistry(address))
-  const encode = await schema?.register(registry!.ask, settings.in)
-  const plan = { sample, nextNumber: idNumbers(env.random), out: settings.out, ordered: settings.ordered, encode }
-  const launcher = new Launcher(process.argv[1]!)
-  const variablesOf = (bootstrapServers: string) => ({
-    // Python keeps the output for a pipe in a buffer, which a kill would lose.
-    PYTHONUNBUFFERED: '1',
-    ...process.env,
-    // Inside `ottla run`, it would lead to another cluster.
-    OTTLA_CONTROL: undefined,
-    ...variablesFor({ bootstrapServers, schemaRegistry: registry?.url }, options.env),
-  })
-  let newest: SideCommands | undefined
+export class RealSubject {
+  readonly #plan: ProgramPlan
+  readonly #env = quietEnv()
+  readonly #nextNumber = idNumbers(this.#env.random)
+  readonly #launcher = new Launcher(process.argv[1]!)
+  #databases: Databases | undefined
+  #registry: { readonly url: string; readonly encode: ((json: string) => Buffer) | undefined } | undefined
+  #newest: SideCommands | undefined
 
-  const open: OpenSubject = async site => {
-    const { reset, feed, check } = options
-    const side = new SideCommands(launcher, variablesOf(site.bootstrapServers))
-    newest = side
-    if (reset !== undefined) await side.reset(reset)
+  constructor(plan: ProgramPlan) {
+    this.#plan = plan
+  }
+
+  /** Starts the servers that all experiments share. `close` may be called meanwhile. */
+  async prepare(): Promise<void> {
+    const {
+      postgres,
+      registry,
+      schema,
+      settings,
+      options: { migrate },
+    } = this.#plan
+    this.#databases = postgres && new Databases(this.#env, postgres, traces => this.#launcher.leaveToGuard(traces))
+    const runMigrate = (variables: NodeJS.ProcessEnv) =>
+      new SideCommands(this.#launcher, { ...process.env, ...variables }).prepare('migrate', migrate!)
+    await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate).catch(cause => {
+      throw cause instanceof SqlFileError ? new UsageError(`--sql ${cause.message}`, { cause }) : cause
+    })
+    if (registry === undefined) return
+    const { url, ask } = await startOwnRegistry(registry)
+    // A run that looks for the topics does not know their names yet.
+    this.#registry = { url, encode: await schema?.register(ask, settings.in.length > 0 ? settings.in : ['input']) }
+  }
+
+  readonly open: OpenSubject = async site => {
+    const {
+      settings,
+      sample,
+      http,
+      options: { reset, feed, check },
+    } = this.#plan
+    const dependencies: Dependency[] = []
     /** The processes that run, and are not paused. */
     const awake = new Set<ProgramProcess>()
-    const traffic = await KafkaTraffic.open(env, site.bootstrapServers, plan, {
-      feed: feed === undefined ? undefined : record => side.feed(feed, record),
-      check: check === undefined ? undefined : () => side.check(check, () => awake.size >= settings.copies),
-    })
-    return {
-      traffic,
-      start(copy, onLine) {
-        const variables = { ...variablesOf(site.copies[copy]!), OTTLA_COPY: String(copy + 1) }
-        const started = launcher.start({
-          program: programOf(command, variables),
-          variables,
-          mayLeaveProcesses: false,
-          onLine,
-          whyNotStarted: error => cannotRun(command[0]!, error, 'ottla chaos run'),
-        })
-        const running: ProgramProcess = {
-          ended: started.ended,
-          kill: () => started.kill(),
-          stop: () => started.stop(),
-          pause: () => awake.delete(running) && started.pause(),
-          resume: () => awake.add(running) && started.resume(),
-        }
-        awake.add(running)
-        void started.ended.then(() => awake.delete(running))
-        return running
-      },
-      close() {
-        side.close()
-        return traffic.close()
-      },
+    let traffic: KafkaTraffic | undefined
+    const close = async () => void (await Promise.all([traffic, ...dependencies].map(each => each?.close())))
+    const idsIn: DependencySetting['idsIn'] = values => traffic?.idsAmong(values) ?? []
+    try {
+      const setting = { copies: settings.copies, idsIn, watch: site.watch }
+      if (this.#databases !== undefined) dependencies.push(await this.#databases.open(setting))
+      for (const plan of http) dependencies.push(await HttpService.open(plan, setting))
+      const side = new SideCommands(this.#launcher, this.#variablesOf(site, dependencies, undefined))
+      this.#newest = side
+      if (reset !== undefined) await side.prepare('reset', reset)
+      const plan = { sample, nextNumber: this.#nextNumber, out: settings.out, ordered: settings.ordered, encode: this.#registry?.encode }
+      traffic = await KafkaTraffic.open(this.#env, site.bootstrapServers, plan, {
+        feed: feed === undefined ? undefined : record => side.feed(feed, record),
+        check: check === undefined ? undefined : () => side.check(check, () => awake.size >= settings.copies),
+        dependencies,
+      })
+      return {
+        traffic,
+        start: (copy, onLine) => this.#start(this.#variablesOf(site, dependencies, copy), onLine, awake),
+        close() {
+          side.close()
+          return close()
+        },
+      }
+    } catch (error) {
+      await close()
+      throw error
     }
   }
-  return {
-    open,
-    sideFailures: () => [...(newest?.failures ?? [])].flatMap(([name, failure]) => (name === 'reset' ? [] : failure)),
-    close: () => launcher.close(),
+
+  /** The failures of --feed and --check in the newest experiment, if they have never succeeded there. */
+  sideFailures(): readonly string[] {
+    return [...(this.#newest?.failures ?? [])].flatMap(([name, failure]) => (name === 'reset' ? [] : failure))
+  }
+
+  /** Resolves when all processes have ended, and all databases are removed. */
+  close(): Promise<void> {
+    return this.#launcher.close(async () => this.#databases?.close().catch((error: Error) => warn(`ottla: ${error.message}`)))
+  }
+
+  /** @param copy  undefined: for the commands beside the program */
+  #variablesOf(site: Site, dependencies: readonly Dependency[], copy: number | undefined): NodeJS.ProcessEnv {
+    const bootstrapServers = copy === undefined ? site.bootstrapServers : site.copies[copy]!
+    return {
+      // Python keeps the output for a pipe in a buffer, which a kill would lose.
+      PYTHONUNBUFFERED: '1',
+      ...process.env,
+      // Inside `ottla run`, it would lead to another cluster.
+      OTTLA_CONTROL: undefined,
+      ...variablesFor({ bootstrapServers, schemaRegistry: this.#registry?.url }, this.#plan.options.env),
+      ...Object.assign({}, ...dependencies.map(each => each.variablesOf(copy))),
+      ...(copy !== undefined && { OTTLA_COPY: String(copy + 1), OTTLA_JOB: String(site.job) }),
+    }
+  }
+
+  #start(variables: NodeJS.ProcessEnv, onLine: (line: string) => void, awake: Set<ProgramProcess>): ProgramProcess {
+    const { command } = this.#plan
+    const whyNotStarted = (error: Error) => cannotRun(command[0]!, error, 'ottla chaos run')
+    const started = this.#launcher.start({
+      program: programOf(command, variables),
+      variables,
+      mayLeaveProcesses: false,
+      onLine,
+      whyNotStarted,
+    })
+    const running: ProgramProcess = {
+      ended: started.ended,
+      kill: () => started.kill(),
+      stop: () => started.stop(),
+      pause: () => awake.delete(running) && started.pause(),
+      resume: () => awake.add(running) && started.resume(),
+    }
+    awake.add(running)
+    void started.ended.then(() => awake.delete(running))
+    return running
   }
 }

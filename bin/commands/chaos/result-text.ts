@@ -2,7 +2,9 @@
 import { counted, verb } from '../../../src/index/command-line/printing.ts'
 import {
   CHECKED,
+  countText,
   type ExperimentResult,
+  isStore,
   mainPlaceOf,
   nounOf,
   type Outcome,
@@ -16,6 +18,7 @@ import {
 const LABELS: Readonly<Record<Outcome, string>> = {
   ok: 'ok',
   lost: 'lost',
+  half: 'half',
   stuck: 'stuck',
   'does-not-come-back': 'gone',
   twice: 'twice',
@@ -24,6 +27,12 @@ const LABELS: Readonly<Record<Outcome, string>> = {
   'cannot-aim': 'n/a',
   undecided: '?',
   'does-not-work': 'FAILS',
+}
+
+const NEVER_FAILED: Readonly<Record<RunResult['neverFailed'][number], string>> = {
+  check: 'The store that --check reads never failed: --postgres and --http can make theirs fail.',
+  postgres: 'Postgres never failed.',
+  http: 'No HTTP call ever failed.',
 }
 
 const row = (label: string, text: string): string => `  ${label.padEnd(7)}${text}`
@@ -50,16 +59,20 @@ export function findingOf(result: ExperimentResult, settings: RunSettings): stri
   const { outcome, detail, inputs, outputs, missing, twice, aborted, outOfOrder } = result
   const input = settings.in.length === 1 ? nounOf(settings.in[0]!) : { one: 'input', many: 'inputs' }
   const main = settings.hasCheck ? CHECKED : mainPlaceOf(settings)
-  const output = main === CHECKED ? { one: 'result', many: 'results' } : nounOf(main)
+  const [output, ofMain] = [outputNounOf(main, settings), nounOf(main === CHECKED ? 'results' : main)]
   // Other topics have dead letters, most often.
   const others = Object.entries(result.outputsByTopic).filter(([topic]) => topic !== main)
   const usual = others.reduce((rest, [, count]) => rest - count, outputs)
-  const elsewhere = others.map(([topic, count]) => `, ${count} in ${topic}`).join('')
+  const counts = [
+    ...(isStore(main) ? [] : [counted(usual, ofMain.one, ofMain.many)]),
+    ...others.map(([place, count]) => (isStore(place) ? countText(count, place) : `${count} in ${place}`)),
+  ]
   const have = ({ length }: readonly string[], kind = '') =>
     `${counted(length, kind + input.one, kind + input.many)} ${verb(length, 'has', 'have')}`
   const allowed = (option: string) => (result.breaksPromise ? '' : ` (allowed without ${option})`)
   const findings: Readonly<Record<Outcome, string>> = {
-    ok: `${counted(inputs, input.one, input.many)}, ${counted(usual, output.one, output.many)}${elsewhere}`,
+    ok: [counted(inputs, input.one, input.many), ...counts].join(', '),
+    half: `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'is', 'are')} half done`,
     lost: `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'has', 'have')} no ${output.one}`,
     twice: `${have(twice)} two ${output.many}${allowed('--exactly-once')}`,
     aborted: `${have(aborted, 'aborted ')} ${/^[aeiou]/.test(output.one) ? 'an' : 'a'} ${output.one}${allowed('--exactly-once')}`,
@@ -73,8 +86,14 @@ export function findingOf(result: ExperimentResult, settings: RunSettings): stri
   return detail === '' ? findings[outcome] : `${findings[outcome]}: ${detail}`
 }
 
+/** A program with several kinds of places has "results". */
+function outputNounOf(main: string, { dependencies = [] }: RunSettings): { readonly one: string; readonly many: string } {
+  if (dependencies.length === 0 && main !== CHECKED) return nounOf(main)
+  return nounOf(isStore(main) && dependencies.length === 1 ? { postgres: 'rows', http: 'calls' }[dependencies[0]!] : 'results')
+}
+
 /** The story of a result, the requests and the output of the program, as far as they explain it. */
-export function explanationOf({ story, brokersSaw, output }: ExperimentResult): string[] {
+export function explanationOf({ story, brokersSaw, output }: Pick<ExperimentResult, 'story' | 'brokersSaw' | 'output'>): string[] {
   const section = (title: string, lines: readonly string[]) => (lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)])
   const told = story === undefined ? [] : tell(story, Number.POSITIVE_INFINITY)
   // A story cuts long lines.
@@ -107,7 +126,8 @@ export function endOf(run: RunResult, settings: RunSettings): string[] {
     return explained.length > 1 && lines.length > 0 ? [`${capitalized(result.title)}:`, ...lines] : lines
   })
   const hints = run.hints.map(({ text }) => `Hint: ${text}`)
-  const rest = [...sections, hints, [verdictOf(run)]].flatMap(lines => (lines.length === 0 ? [] : ['', ...lines]))
+  const untested = run.experiments.length > 1 ? run.neverFailed.map(kind => NEVER_FAILED[kind]) : []
+  const rest = [...sections, hints, [[verdictOf(run), ...untested].join(' ')]].flatMap(lines => (lines.length === 0 ? [] : ['', ...lines]))
   return [...(passed.length === 0 ? [] : [row('ok', passed.join(' · '))]), ...rest]
 }
 

@@ -1,13 +1,13 @@
-// The commands of --reset, --feed and --check: lines for the shell, each with a time limit.
+// The commands of --migrate, --reset, --feed and --check: lines for the shell, each with a time limit.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { duration } from '../../../src/index/command-line/printing.ts'
 import type { Launcher } from '../../../src/index/command-line/processes.ts'
 import type { SampleRecord } from '../../../src/index/command-line/program-run.ts'
 import { shellProgram } from '../run/program.ts'
 
-type Name = 'reset' | 'feed' | 'check'
+type Name = 'migrate' | 'reset' | 'feed' | 'check'
 
-const LIMITS_MS: Readonly<Record<Name, number>> = { reset: 120_000, feed: 10_000, check: 30_000 }
+const LIMITS_MS: Readonly<Record<Name, number>> = { migrate: 600_000, reset: 120_000, feed: 10_000, check: 30_000 }
 /** A check that has worked may fail for so long, for example while its database is locked. */
 const RETRYING_MS = 30_000
 const RETRY_MS = 250
@@ -40,8 +40,8 @@ export class SideCommands {
   }
 
   /** @throws Error that names the command and its failure */
-  async reset(line: string): Promise<void> {
-    const { failure } = await this.#run('reset', line)
+  async prepare(name: 'migrate' | 'reset', line: string): Promise<void> {
+    const { failure } = await this.#run(name, line)
     if (failure !== undefined) throw new Error(failure)
   }
 

@@ -17,3 +17,10 @@ export async function sendInvoice(order) {
   const { id } = JSON.parse(String(order.value))
   await producer.send({ topic: 'invoices', messages: [{ value: JSON.stringify({ order: id }) }] })
 }
+
+/** @param {import('kafkajs').EachMessageHandler} eachMessage */
+export async function eachOrder(eachMessage) {
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage })
+}

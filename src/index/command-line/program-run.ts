@@ -4,13 +4,29 @@ import { realNetworkEnv } from '../../env/real/network-env.ts'
 import { startCluster } from '../../products/testing/cluster.ts'
 import { openRegistry } from '../../products/testing/fixtures/test-registry.ts'
 
-export { CHECKED, mainPlaceOf } from '../../products/chaos/program-run/main-place.ts'
+export { percentDecoded } from '../../env/real/http/client.ts'
+export { refuseServed } from '../../env/real/loopback.ts'
+export { findPostgres } from '../../env/real/processes/postgres-server.ts'
+export { type Dependency, type DependencySetting, isStore } from '../../products/chaos/dependencies/dependency.ts'
+export { type HttpPlan, HttpService } from '../../products/chaos/dependencies/http-service.ts'
+export { Databases, type PostgresPlan } from '../../products/chaos/dependencies/postgres/databases.ts'
+export { migrationsAmong, parseSqlFile, SqlFileError } from '../../products/chaos/dependencies/postgres/sql-file.ts'
+export { ADDRESS_PARTS } from '../../products/chaos/dependencies/postgres/variables.ts'
+export { type Discovery, discoverTopics } from '../../products/chaos/program-run/discovery.ts'
+export { EXPERIMENTS } from '../../products/chaos/program-run/experiments.ts'
+export { CHECKED, countText, mainPlaceOf } from '../../products/chaos/program-run/main-place.ts'
 export * from '../../products/chaos/program-run/result.ts'
 export { runProgram } from '../../products/chaos/program-run/run.ts'
 export type { Ending, OpenSubject, ProgramProcess, RunSettings } from '../../products/chaos/program-run/subject.ts'
 export { idNumbers } from '../../products/chaos/program-run/traffic/ids.ts'
 export type { InputSchema } from '../../products/chaos/program-run/traffic/input-schema.ts'
-export { defaultSample, parseSample, type SampleLine, type SampleRecord } from '../../products/chaos/program-run/traffic/sample.ts'
+export {
+  defaultSample,
+  type IdRules,
+  parseSample,
+  type SampleLine,
+  type SampleRecord,
+} from '../../products/chaos/program-run/traffic/sample.ts'
 export { KafkaTraffic } from '../../products/chaos/program-run/traffic/traffic.ts'
 export { programRunPage } from '../../products/chaos/report/program-page.ts'
 export { nounOf } from '../../products/chaos/story/nouns.ts'

@@ -102,7 +102,7 @@ describe.skipIf(process.platform !== 'linux')('on Linux, where /proc shows what 
 
   test('a server that --reset starts lives until the end of the run', async () => {
     const { side, launcher, survivors } = launched()
-    await side.reset('sleep 600 &')
+    await side.prepare('reset', 'sleep 600 &')
     await expect.poll(() => sleepers(survivors()).length).toBe(1)
     await launcher.close()
     expect(survivors()).toEqual([])

@@ -1,12 +1,14 @@
 // `ottla chaos run -- COMMAND` as a user runs it. A run mostly waits, so several run at the same time.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test, vi } from 'vitest'
+import { findPostgres } from '../../../src/env/real/processes/postgres-server.ts'
 import { CLI } from '../../system/compat/broker.ts'
 import { family, marked, sleepers } from './survivors.ts'
 
@@ -16,6 +18,7 @@ const TOPICS = ['--in', 'orders', '--out', 'invoices']
 const SLOW = { timeout: 300_000, concurrent: true }
 /** For a run that a lack of CPU time can make fail. */
 const ALONE = { ...SLOW, concurrent: false }
+const PATIENT = { timeout: 120_000, interval: 200 }
 const has = (...command: string[]) => spawnSync(command[0]!, command.slice(1)).status === 0
 
 const started: { readonly child: ChildProcess; readonly cwd: string }[] = []
@@ -52,6 +55,13 @@ describe('wrong usage is refused before anything runs', () => {
     [['--in', 'a', '--out', 'a', ...touch], 'each input would be its own result'],
     [[...TOPICS, '--only', 'kill-while-writting', ...touch], 'Did you mean kill-while-writing?'],
     [[...TOPICS, '--port', '9092', '--copies', '2', ...touch], '--port and --copies do not go together'],
+    [[...TOPICS, '--jobs', '2', '--reset', 'true', ...touch], '--jobs cannot be used'],
+    [[...TOPICS, '--jobs', '2', '--postgres', '5433', ...touch], 'would share the fixed port of --postgres'],
+    [[...TOPICS, '--sql', 'a.sql', ...touch], '--sql needs --postgres'],
+    [[...TOPICS, '--only', 'db-outage', ...touch], '--only db-outage needs --postgres'],
+    [[...TOPICS, '--postgres', 'postgres://localhost/shop', ...touch], 'takes only a port'],
+    [[...TOPICS, '--postgres', '--postgres-env', 'DB={hots}', ...touch], 'expected a value with some of {url}'],
+    [[...TOPICS, '--http', 'PAY=localhost:9000', ...touch], 'such as http://localhost:9000'],
     [[...TOPICS, '--seed', '3', ...touch], '--seed is for a run without a command'],
     [[...TOPICS, '--repeat', '0', ...touch], "--repeat is '0'"],
     [[...TOPICS, '--sample', 'none.jsonl', ...touch], '--sample none.jsonl: there is no such file'],
@@ -68,13 +78,13 @@ describe('wrong usage is refused before anything runs', () => {
     expect(existsSync(join(cwd, 'ran'))).toBe(false)
   })
 
-  test('a port that is in use', async ({ onTestFinished }) => {
+  test.for(['--port', '--postgres'])('a port of %s that is in use', async (option, { onTestFinished }) => {
     const server = createServer().listen(0, '127.0.0.1')
     onTestFinished(() => void server.close())
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
-    const { code, err } = await run([...TOPICS, '--port', String(port), ...touch])
-    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(`--port: port ${port} cannot be used`) })
+    const { code, err } = await run([...TOPICS, option, String(port), ...touch])
+    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(`${option}: port ${port} cannot be used`) })
   })
 })
 
@@ -131,6 +141,61 @@ test('a program that does not work has exit code 4, and its output is shown with
   expect({ code, out }).toEqual({ code: 4, out: expect.stringContaining(String.raw`no database\u0008`) })
 })
 
+test('--show-input prints three inputs, and needs no program', async () => {
+  const { code, out } = await run(['--show-input', '--id', 'order.id', '--id', 'headers.event'])
+  const recordOf = (id: number) => ({ key: `${id}`, value: { order: { id } }, headers: [['event', `${id}`]] })
+  expect([
+    code,
+    ...out
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line)),
+  ]).toEqual([0, ...[482910001, 482910002, 482910003].map(recordOf)])
+})
+
+test('without topics, a run names them and the command to use', SLOW, async () => {
+  const { code, out } = await run(['--', ...PROGRAM, 'plain'])
+  expect({ code, out }).toEqual({ code: 5, out: expect.stringContaining('Run: ottla chaos run --in orders --out invoices -- ') })
+})
+
+describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('on Linux, where Postgres is installed', () => {
+  const STOCK = ['--in', 'orders', '--postgres', '--postgres-env', 'SHOP_DATABASE']
+
+  test('the tables come from a file of Windows and from a command, and each job has its own', SLOW, async () => {
+    const files = { 'a.sql': Buffer.from('\ufeffCREATE TABLE größen (id bigint);\r\n', 'utf16le') }
+    const tables = ['--sql', 'a.sql', '--migrate', `"${findPostgres()}/psql" -c 'ALTER TABLE größen ADD done bool'`]
+    const only = ['--jobs', '2', '--only', 'db-deadlock,kill-after-db-commit']
+    const { code, out, err } = await run([...STOCK, ...tables, ...only, '--', ...PROGRAM, 'stock'], { files })
+    expect({ code, out }, err).toEqual({
+      code: 0,
+      out: expect.stringMatching(/(\d+) orders, \1 rows in "größen".*two rows.*kept in 2 exp/s),
+    })
+  })
+
+  test.for([
+    ['SIGINT', 'PG_VERSION'],
+    ['SIGKILL', 'PG_VERSION'],
+    ['SIGINT', 'postmaster.opts'],
+    ['SIGKILL', 'postmaster.opts'],
+  ] as const)(
+    'after %s, as soon as the server has written %s, no process and no file is left',
+    SLOW,
+    async ([signal, file], { onTestFinished }) => {
+      const { word, survivors } = marked(onTestFinished)
+      // The server has its folder in its variables.
+      const TMPDIR = mkdtempSync(`/tmp/${word}`)
+      onTestFinished(() => rmSync(TMPDIR, { recursive: true }))
+      chmodSync(TMPDIR, 0o755)
+      const folders = () => readdirSync(TMPDIR).filter(name => name.startsWith('ottla-postgres-'))
+      const { child, ended } = start([...STOCK, '--', 'sleep', '600'], { env: { TMPDIR } })
+      await vi.waitFor(() => expect(folders().some(name => existsSync(join(TMPDIR, name, 'data', file)))).toBe(true), PATIENT)
+      child.kill(signal)
+      expect((await ended).code).toBe(signal)
+      await vi.waitFor(() => expect([survivors(), folders()]).toEqual([[], []]), PATIENT)
+    },
+  )
+})
+
 test('a failure of --reset is named, and gives no verdict', SLOW, async () => {
   const { code, out, err } = await run([...TOPICS, '--reset', 'echo no such table >&2; exit 9', '--', ...PROGRAM, 'plain'])
   expect(out + err).toContain('the command of --reset has ended with exit code 9: no such table')
@@ -138,8 +203,6 @@ test('a failure of --reset is named, and gives no verdict', SLOW, async () => {
 })
 
 describe.skipIf(process.platform !== 'linux').concurrent('on Linux, no process is left', () => {
-  const PATIENT = { timeout: 120_000, interval: 200 }
-
   // The three signals that Ottla can catch share one handler, so --reset needs only one of them.
   test.for([
     ['the program', 'SIGINT'],

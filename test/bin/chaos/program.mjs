@@ -2,13 +2,18 @@
 import { appendFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { Kafka } from 'ottla'
+import pg from 'pg'
 
 const [mode, path] = process.argv.slice(2)
 const kafka = new Kafka({ bootstrapServers: process.env.SHOP_BROKERS ?? process.env.KAFKA_BROKERS })
 const producer = kafka.producer()
 const consumer = kafka.consumer({ groupId: 'billing', autoOffsetReset: 'earliest', autoCommitIntervalMs: 500 })
 
+const pool = new pg.Pool({ connectionString: process.env.SHOP_DATABASE })
+if (mode === 'stock') await pool.query('SELECT 1')
+
 const WORK = {
+  stock: ({ value }) => pool.query('INSERT INTO größen VALUES ($1, true)', [JSON.parse(value).id]),
   plain: ({ value }) => producer.send({ topic: 'invoices', value }),
   // It skips free orders, and sends those without a total to the dead letters.
   filter({ value }) {

@@ -38,6 +38,7 @@ const runOf = (verdict: RunResult['verdict'], ...experiments: ExperimentResult[]
   verdict,
   experiments: [result({ name: 'without-faults', title: 'without faults' }), ...experiments],
   hints: [],
+  neverFailed: [],
   durationMs: 3000,
 })
 
@@ -105,4 +106,20 @@ test.skipIf(process.platform === 'win32')('where there is bash, it reads that co
   const again = commandAgain(words, { check: 'cat `ls`; echo $x' }, 'stop')
   const { stdout } = spawnSync('bash', ['-c', `ottla() { printf '%s\\0' "$@"; }; ${again}`], { encoding: 'utf8' })
   expect(stdout.split('\0')).toEqual(['chaos', 'run', '--check', 'cat `ls`; echo $x', '--only', 'stop', '--', ...words, ''])
+})
+
+test('rows and calls are counted by their stores', () => {
+  const settings = { ...SETTINGS, out: [], dependencies: ['postgres'] } as const
+  const outputsByTopic = { 'table moves': 49, 'POST $PAY/charges': 1 }
+  expect(rowOf(result({ outputs: 50, outputsByTopic }), settings)).toContain('49 orders, 49 rows in moves, 1 call of POST $PAY/charges')
+  expect(rowOf(result({ outcome: 'lost', missing: ids(2) }), settings)).toContain('2 of 49 orders have no row')
+})
+
+test('the last line names the dependency that never failed', () => {
+  expect(endOf({ ...runOf('kept', result({})), neverFailed: ['check'] }, SETTINGS).at(-1)).toMatch(/is kept .* --check reads never failed/)
+})
+
+test('the command that repeats a run has no password', () => {
+  const options = { postgres: true, disposableServer: 'postgres://me:secret@localhost:5433' } as const
+  expect(commandAgain(['x'], options, 'stop', 'linux')).toContain('--postgres --disposable-server postgres://me@localhost:5433 --only')
 })

@@ -43,6 +43,6 @@ async function textOf({ body }: Response): Promise<string> {
 }
 
 /** A `%` that begins no escape stays as it is, as in a password such as `50%off`. */
-function percentDecoded(text: string): string {
+export function percentDecoded(text: string): string {
   return text.replace(/(?:%[\da-f]{2})+/gi, escapes => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString())
 }

@@ -48,6 +48,7 @@ export class Launcher {
   readonly #running = new Set<Launched>()
   readonly #guard: ChildProcess
   readonly #killAll = () => killTree(this.#tree())
+  #traces: unknown
   #count = 0
   #isClosed = false
 
@@ -67,19 +68,30 @@ export class Launcher {
   start(launch: Launch): Launched {
     if (this.#isClosed) throw new Error('the run has ended')
     const started = new Launched(launch, `${this.#mark}${++this.#count}/`)
-    const tellGuard = () => this.#guard.stdin!.write(`${JSON.stringify(this.#tree().leaders)}\n`)
+
     this.#running.add(started)
-    tellGuard()
-    void started.ended.then(() => this.#running.delete(started) && tellGuard())
+    this.#tellGuard()
+    void started.ended.then(() => this.#running.delete(started) && this.#tellGuard())
     return started
   }
 
-  /** Kills all processes, and resolves when they have ended. */
-  async close(): Promise<void> {
+  /** @param traces  plain JSON that describes what else must be removed if this process is killed */
+  leaveToGuard(traces: unknown): void {
+    this.#traces = traces
+    this.#tellGuard()
+  }
+
+  /** Kills all processes, and resolves when they have ended. @param removeTraces  runs after that, while the guard still lives */
+  async close(removeTraces?: () => Promise<void>): Promise<void> {
     this.#isClosed = true
     await killAndWait(this.#tree())
+    await removeTraces?.()
     process.off('exit', this.#killAll)
     if (this.#guard.kill('SIGKILL')) await once(this.#guard, 'exit')
+  }
+
+  #tellGuard(): void {
+    this.#guard.stdin!.write(`${JSON.stringify({ leaders: this.#tree().leaders, traces: this.#traces })}\n`)
   }
 
   #tree(): ProcessTree {

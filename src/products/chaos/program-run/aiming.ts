@@ -4,8 +4,8 @@ import { sentenceOf } from '../../testing/faults/table.ts'
 import type { Step } from '../aims/steps.ts'
 import { isWhole } from './cluster.ts'
 import type { Profile } from './profile.ts'
-import type { Supervised } from './supervisor.ts'
-import { isHandled, type Sent } from './tally.ts'
+import { isGone, type Supervised } from './supervisor.ts'
+import { isHandled, partitionOf, type Sent } from './tally.ts'
 import type { Testbed } from './testbed.ts'
 import type { Caught, Refusal } from './triggers.ts'
 
@@ -15,11 +15,13 @@ export const BROKERS_MS = 60_000
 const LEAST_COMMIT_WAIT_MS = 6000
 /** Time for which a trigger waits for a step that suits it best, before it takes any. */
 const CHOOSY_MS = 1500
+/** Time for which the program works on after a fault was armed, so that more than one record is concerned. */
+export const MOMENT_MS = 500
 const ALL_REPLICAS = -1
 
 /** Time after which a step that the program took without faults counts as missed. */
-export function patienceMs({ startMs, latencyMs, commitMs = 0 }: Profile): number {
-  return 60_000 + startMs + 2 * (latencyMs + commitMs)
+export function patienceMs({ stuckMs, startMs, latencyMs, commitMs = 0 }: Profile): number {
+  return stuckMs + startMs + 2 * (latencyMs + commitMs)
 }
 
 /** Time within which the program commits, if nothing keeps it from that. */
@@ -91,15 +93,13 @@ export function holdWrites(testbed: Testbed, profile: Profile, part: Pick<Refusa
 }
 
 export function refuseWrites(
-  { triggers, flow, log, nowMs }: Testbed,
-  { expectations, commitSpan }: Profile,
+  testbed: Testbed,
+  profile: Profile,
   { text, errorFor, ...part }: Omit<Refusal, 'errorFor'> & { readonly text: string; errorFor(acks: number): number },
 ): Refused {
-  const sinceMs = nowMs()
+  const { triggers, log } = testbed
   const senders: Supervised[] = []
-  const { window = 0 } = flow
-  // A program that commits after a number of records must get that many, though none comes out.
-  flow.window = window + commitSpan
+  const { waiting, end } = beginBacklog(testbed, profile)
   log.note({ type: 'fault', text })
   triggers.refusal = {
     ...part,
@@ -110,13 +110,50 @@ export function refuseWrites(
   }
   return {
     senders,
-    waiting: () => flow.tally.inputs.filter(input => input.sentMs >= sinceMs && !isHandled(input, flow.tally, expectations)),
+    waiting,
     lift() {
       triggers.refusal = undefined
-      flow.window = window
+      end()
       log.note({ type: 'healed', text: 'the brokers take its writes again' })
     },
   }
+}
+
+/** For a fault that keeps outputs back. A program that commits after a number of records must get that many, though none comes out. */
+export function beginBacklog({ flow, nowMs }: Testbed, { expectations, commitSpan }: Profile): Pick<Refused, 'waiting'> & { end(): void } {
+  const sinceMs = nowMs()
+  const { window = 0 } = flow
+  flow.window = window + commitSpan
+  return {
+    waiting: () => flow.tally.inputs.filter(input => input.sentMs >= sinceMs && !isHandled(input, flow.tally, expectations)),
+    end() {
+      flow.window = window
+    },
+  }
+}
+
+/** A careful program does not commit, or accept more input, while its writes wait. It is killed after the time in which it would have. */
+export async function killWhileHeld(testbed: Testbed, profile: Profile, held: Refused): Promise<void> {
+  const isAccepted = ({ place, sentMs }: Sent) => place === undefined && testbed.nowMs() - sentMs > MOMENT_MS
+  const hasMovedOn = () => held.waiting().some(input => testbed.isCommitted(input) || isAccepted(input))
+  const first = await testbed.must('its next write', patienceMs(profile), () => held.senders[0] ?? (hasMovedOn() && lastCommitter(testbed)))
+  const waitMs = profile.commitMs === undefined ? 4 * MOMENT_MS + profile.latencyMs : commitWaitMs(profile)
+  await testbed.until('its next commit', waitMs, () => hasMovedOn() || isGone(first))
+  const passed = held.waiting().find(testbed.isCommitted)
+  testbed.supervisor.kill((passed && lastCommitter(testbed, partitionOf(passed))) ?? first)
+  held.lift()
+}
+
+export function returnsToWork(testbed: Testbed, profile: Profile): Promise<boolean | undefined> {
+  const sinceMs = testbed.nowMs()
+  return testbed.until('its return', patienceMs(profile), () => testbed.flow.hasOutputSince(sinceMs))
+}
+
+function lastCommitter(testbed: Testbed, partition?: string): Supervised | undefined {
+  const commit = testbed
+    .since(0, 'commit')
+    .findLast(place => place.isDone && (partition ?? partitionOf({ place })) === partitionOf({ place }))
+  return testbed.supervisor.newest.find(({ name }) => name === commit?.process)
 }
 
 export function killLeader({ cluster, log }: Testbed, { node, subject }: Caught, kind: 'leader' | 'outage'): Promise<void> {

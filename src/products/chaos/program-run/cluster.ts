@@ -37,10 +37,17 @@ const CONFIG = {
   'share.coordinator.state.topic.num.partitions': '3',
 }
 
+/**
+ * Gives the last broker a role of its own. The first may have the only address that the program knows.
+ * - `one leader`: it leads all partitions of the topics of `out`, and coordinates no group.
+ * - `one coordinator`: it coordinates all groups, and has no replica of the topics of `in` and `out`.
+ */
+export type Layout = 'one leader' | 'one coordinator'
+
 export interface ExperimentCluster {
   readonly cluster: Cluster
   readonly view: ClusterView
-  readonly site: Site
+  readonly site: Pick<Site, 'bootstrapServers' | 'copies'>
 }
 
 interface Watchers {
@@ -52,8 +59,8 @@ interface ClusterOptions {
   readonly settings: RunSettings
   /** Undefined: real time and real ports. */
   readonly world: World | undefined
-  /** True: one broker leads all partitions of the topics of `out`, and coordinates no group. */
-  readonly hasOneLeader: boolean
+  /** Undefined: the controller places the partitions. */
+  readonly layout: Layout | undefined
 }
 
 export async function openCluster(o: ClusterOptions, { around, logger }: Watchers): Promise<ExperimentCluster> {
@@ -100,22 +107,29 @@ export function isWhole(view: ClusterView): boolean {
 }
 
 /** A topic for CreateTopics. @param leaders  they take turns; undefined: the controller chooses */
-function topicOf(name: string, numPartitions: number, leaders?: readonly number[]): NewTopic {
+function topicOf(name: string, numPartitions: number, leaders?: readonly number[], replicas = BROKERS): NewTopic {
   if (leaders === undefined) return { name, numPartitions, replicationFactor: BROKERS.length, assignments: [], configs: [] }
   const assignments = Array.from({ length: numPartitions }, (_, partitionIndex) => {
     const leader = leaders[partitionIndex % leaders.length]!
-    return { partitionIndex, brokerIds: [leader, ...BROKERS.filter(id => id !== leader)] }
+    return { partitionIndex, brokerIds: [leader, ...replicas.filter(id => id !== leader)] }
   })
   return { name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }
 }
 
-function topicsOf(view: ClusterView, { settings, hasOneLeader }: ClusterOptions): NewTopic[] {
-  // The last broker leads, because the first may have the only address that the program knows.
-  const leadersOf = (name: string) => (hasOneLeader && settings.out.includes(name) ? BROKERS.slice(-1) : undefined)
-  const topics = [...new Set([...settings.in, ...settings.out])].map(name => topicOf(name, PARTITIONS.length, leadersOf(name)))
-  if (!hasOneLeader) return topics
+function topicsOf(view: ClusterView, { settings, layout }: ClusterOptions): NewTopic[] {
+  const [others, last] = [BROKERS.slice(0, -1), BROKERS.slice(-1)]
+  const topics = [...new Set([...settings.in, ...settings.out])].map(name =>
+    layout === 'one coordinator'
+      ? topicOf(name, PARTITIONS.length, others, others)
+      : topicOf(name, PARTITIONS.length, layout !== undefined && settings.out.includes(name) ? last : undefined),
+  )
+  if (layout === undefined) return topics
   const { numPartitions, configs } = ownTopic(OFFSETS_TOPIC, view.anyBroker.config)!
-  return [...topics, { ...topicOf(OFFSETS_TOPIC, numPartitions, BROKERS.slice(0, -1)), configs }]
+  return [...topics, { ...topicOf(OFFSETS_TOPIC, numPartitions, layout === 'one leader' ? others : last), configs }]
+}
+
+export function createTopic(view: ClusterView, name: string): Promise<void> {
+  return createTopics(view, [topicOf(name, PARTITIONS.length)])
 }
 
 async function createTopics(view: ClusterView, topics: NewTopic[]): Promise<void> {

@@ -1,10 +1,12 @@
 // The experiments, one row each. An experiment begins when the program is at work, aims its fault, sees that it has hit, and lifts it.
 // The verdict follows (verdict.ts). An experiment whose fault does not hit throws `Undecided`.
+
 import { sleep } from '../../../env/env.ts'
 import { INVALID_RECORD, NOT_LEADER_OR_FOLLOWER } from '../../../protocol/errors.ts'
 import { sentenceOf } from '../../testing/faults/table.ts'
 import { IDLE_HEARTBEAT_MS, visitGroup } from '../aims/idle-member.ts'
 import { STEPS } from '../aims/steps.ts'
+import type { DependencyKind } from '../dependencies/dependency.ts'
 import {
   type Aim,
   atWork,
@@ -15,14 +17,28 @@ import {
   injectAt,
   keepBusy,
   killLeader,
+  killWhileHeld,
+  MOMENT_MS,
   patienceMs,
   type Refused,
   refuseWrites,
   replaceLeader,
   restartBrokers,
+  returnsToWork,
   setTrigger,
 } from './aiming.ts'
-import { BROKERS, CONTROLLER } from './cluster.ts'
+import { BROKERS, CONTROLLER, type Layout } from './cluster.ts'
+import {
+  cutAt,
+  deadlock,
+  killAt,
+  killWhileWriteHangs,
+  leaveWithoutResponse,
+  READ_ONLY,
+  refuseFor,
+  stopDatabase,
+  UNAVAILABLE,
+} from './dependency-faults.ts'
 import { mainCandidatesOf } from './main-place.ts'
 import type { Profile } from './profile.ts'
 import type { ExperimentName } from './result.ts'
@@ -42,11 +58,13 @@ export interface Experiment {
   /** `at once`: with the first input. `one copy short`: the last copy is left for the experiment to start. Default: when all is at work. */
   readonly begins?: 'at once' | 'one copy short'
   /**
-   * One broker leads all partitions of the results, and coordinates no group. Otherwise luck could save a careless program:
+   * Without `one leader`, luck could save a careless program:
    * - If the coordinator dies too, the commit past a lost write fails, and the input comes again.
    * - Writes to other leaders wait for the dead broker as their follower. A retry that needs their connection waits, and is not used up.
    */
-  readonly hasOneLeader?: true
+  readonly layout?: Layout
+  /** The dependency that fails. A run without it leaves the experiment out. */
+  readonly dependency?: DependencyKind
   /** @returns a remark on the program's behaviour, as a clause */
   run(testbed: Testbed, profile: Profile): Promise<string | undefined>
 }
@@ -61,6 +79,8 @@ const NEEDS = {
   answers: ({ writesGetAnswers, commitMs }) =>
     !writesGetAnswers && commitMs === undefined && 'it sends no write or commit that gets an answer',
   brokers: ({ writes }, settings) => writes.length + settings.in.length === 0 && 'it neither reads from Kafka nor writes to it',
+  rows: ({ targets }) => targets.postgres.length === 0 && 'it writes nothing to Postgres',
+  calls: ({ targets }) => targets.http.length === 0 && 'it makes no successful call to an address of --http',
 } satisfies Record<string, (profile: Profile, settings: RunSettings) => string | false>
 type Need = keyof typeof NEEDS
 
@@ -69,7 +89,24 @@ export function obstacleOf({ needs }: Experiment, profile: Profile, settings: Ru
   return needs.map(need => NEEDS[need](profile, settings)).find(reason => reason !== false)
 }
 
+const OF_ROWS = { dependency: 'postgres', needs: ['rows'] } as const
+const OF_DATABASE = { dependency: 'postgres', needs: [] } as const
+const OF_CALLS = { dependency: 'http', needs: ['calls'] } as const
+
 export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
+  'db-refuses-writes': { title: 'the database refuses writes for 3 s', ...OF_ROWS, run: refuseFor(3000, READ_ONLY) },
+  'db-write-hangs': { title: 'killed while a database write hangs', ...OF_ROWS, run: killWhileWriteHangs },
+  'db-deadlock': { title: 'a write meets a deadlock', ...OF_ROWS, run: deadlock },
+  'db-cut-before-commit': { title: 'the database connection is cut before COMMIT', ...OF_ROWS, run: cutAt('postgres', 'before commit') },
+  'db-commit-response-lost': { title: 'COMMIT succeeds, and its response is lost', ...OF_ROWS, run: cutAt('postgres', 'after commit') },
+  'kill-before-db-commit': { title: 'killed before a database commit', ...OF_ROWS, run: killAt('before commit') },
+  'kill-after-db-commit': { title: 'killed after a database commit', ...OF_ROWS, run: killAt('after commit') },
+  'db-outage': { title: 'the database is down for 5 s', ...OF_DATABASE, run: stopDatabase(5000) },
+  // HikariCP and SQLAlchemy wait 30 s for a connection of their pool.
+  'db-long-outage': { title: 'the database is down for 35 s', ...OF_DATABASE, isFor: () => false, run: stopDatabase(35_000) },
+  'http-unavailable': { title: 'calls get 503 for 3 s', ...OF_CALLS, run: refuseFor(3000, UNAVAILABLE) },
+  'http-no-response': { title: 'calls get no response', ...OF_CALLS, run: leaveWithoutResponse },
+  'http-response-lost': { title: 'a call succeeds, and its response is lost', ...OF_CALLS, run: cutAt('http', 'after commit') },
   'kill-while-writing': { title: 'killed while its writes wait', needs: ['writes'], run: killWhileWriting },
   'one-partition-waits': {
     title: 'killed while one output partition waits',
@@ -89,22 +126,22 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'leader-dies': {
     title: 'the leader dies before its followers have the record',
     needs: ['writes'],
-    hasOneLeader: true,
+    layout: 'one leader',
     run: killLeaderWithRecord,
   },
-  'no-leader': { title: 'no leader for as long as Kafka takes', needs: ['brokers'], hasOneLeader: true, run: leaveWithoutLeader },
+  'no-leader': { title: 'no leader for as long as Kafka takes', needs: ['brokers'], layout: 'one leader', run: leaveWithoutLeader },
   'write-refused': { title: 'a write is refused for good', needs: ['writes'], run: atMainTopics(refuseForGood) },
   'member-joins': { title: 'a member joins in the middle of the work', needs: ['group'], begins: 'one copy short', run: addMember },
   pause: { title: 'it stands still beyond its session, and wakes up', needs: ['group'], run: pauseBeyondSession },
   stop: { title: 'it is asked to stop', needs: ['brokers'], run: askToStop },
   'aborted-input': { title: 'the input has aborted records', needs: ['reads'], run: abortInput },
   'brokers-restart': { title: 'all brokers restart', needs: ['brokers'], run: restartAllBrokers },
+  'coordinator-dies': { title: "only the group's coordinator dies", needs: ['group'], layout: 'one coordinator', run: killCoordinator },
+  'bad-record': { title: 'a record cannot be parsed', needs: ['reads'], isFor: ({ badRecords }) => badRecords === true, run: spoilInput },
 }
 
 /** Number of inputs that each partition gets at once, so that the program has a batch in its hands. */
 const BURST = 10
-/** Time for which the program works on after a fault was armed, so that more than one record is concerned. */
-const MOMENT_MS = 500
 
 // ----------------------------------------------------------------------------------------------------------------------- the program dies
 
@@ -126,18 +163,6 @@ async function killWhilePartitionWaits(testbed: Testbed, profile: Profile, topic
   await killWhileHeld(testbed, profile, { ...held, waiting })
 }
 
-/** A careful program does not commit, or accept more input, while its writes wait. It is killed after the time in which it would have. */
-async function killWhileHeld(testbed: Testbed, profile: Profile, held: Refused): Promise<void> {
-  const isAccepted = ({ place, sentMs }: Sent) => place === undefined && testbed.nowMs() - sentMs > MOMENT_MS
-  const hasMovedOn = () => held.waiting().some(input => testbed.isCommitted(input) || isAccepted(input))
-  const first = await testbed.must('its next write', patienceMs(profile), () => held.senders[0] ?? (hasMovedOn() && lastCommitter(testbed)))
-  const waitMs = profile.commitMs === undefined ? 4 * MOMENT_MS + profile.latencyMs : commitWaitMs(profile)
-  await testbed.until('its next commit', waitMs, () => hasMovedOn() || isGone(first))
-  const passed = held.waiting().find(testbed.isCommitted)
-  testbed.supervisor.kill((passed && lastCommitter(testbed, partitionOf(passed))) ?? first)
-  held.lift()
-}
-
 /** While all writes wait, a later stage of the program gets no input. A program that does not get this far is left to the verdict. */
 async function killWhileLastStageWrites(testbed: Testbed, profile: Profile, topic: string): Promise<void> {
   if (!(await returnsToWork(testbed, profile))) return
@@ -146,11 +171,6 @@ async function killWhileLastStageWrites(testbed: Testbed, profile: Profile, topi
   if (first !== undefined) await testbed.until('its next commit', commitWaitMs(profile), () => isGone(first))
   if (first !== undefined) testbed.supervisor.kill(first)
   held.lift()
-}
-
-function returnsToWork(testbed: Testbed, profile: Profile): Promise<boolean | undefined> {
-  const sinceMs = testbed.nowMs()
-  return testbed.until('its return', patienceMs(profile), () => testbed.flow.hasOutputSince(sinceMs))
 }
 
 /** The topic of its usual results, or the two that may have them. */
@@ -166,13 +186,6 @@ function atMainTopics(run: (testbed: Testbed, profile: Profile, topic: string) =
     const remark = await run(testbed, profile, first!)
     return second !== undefined && (await returnsToWork(testbed, profile)) ? ((await run(testbed, profile, second)) ?? remark) : remark
   }
-}
-
-function lastCommitter(testbed: Testbed, partition?: string): Supervised | undefined {
-  const commit = testbed
-    .since(0, 'commit')
-    .findLast(place => place.isDone && (partition ?? partitionOf({ place })) === partitionOf({ place }))
-  return testbed.supervisor.newest.find(({ name }) => name === commit?.process)
 }
 
 /** The commit is the request that makes the offsets count: the end of the transaction if they are part of it. */
@@ -337,6 +350,11 @@ async function refuseForGood(testbed: Testbed, profile: Profile, topic: string):
   return halted.length === 0 ? undefined : 'Kafka Streams had shut down, but its process lived on, and was restarted'
 }
 
+async function spoilInput(testbed: Testbed): Promise<undefined> {
+  testbed.log.note({ type: 'fault', kind: 'input', text: 'each partition gets a record that cannot be parsed', untilMs: testbed.nowMs() })
+  await testbed.finish('the bad records', BROKERS_MS, testbed.flow.spoil(3))
+}
+
 async function abortInput(testbed: Testbed): Promise<undefined> {
   testbed.log.note({ type: 'fault', text: 'a producer of the input aborts its transaction', untilMs: testbed.nowMs() })
   await testbed.finish('the aborted transaction', BROKERS_MS, testbed.flow.abort(3))
@@ -389,6 +407,13 @@ async function refuseOneWrite(testbed: Testbed, profile: Profile): Promise<void>
   const refused = refuseWrites(testbed, profile, { text: 'a new leader refuses one write', lateMs: MOMENT_MS, errorFor })
   await testbed.must('its next write', patienceMs(profile), () => refused.senders[0])
   await testbed.wait('its next write', 2 * MOMENT_MS)
+}
+
+/** Fetches and writes go on, while commits and heartbeats fail. */
+async function killCoordinator(testbed: Testbed): Promise<undefined> {
+  const node = BROKERS.at(-1)!
+  testbed.log.note({ type: 'fault', kind: 'coordinator', text: sentenceOf('kill', `node-${node}, the coordinator of its group,`) })
+  await replaceLeader(testbed, node, testbed.cluster.kill(node))
 }
 
 /** Time for which no broker runs. It is longer than a heartbeat interval with the retries of any common client. */

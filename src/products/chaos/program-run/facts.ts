@@ -1,9 +1,12 @@
 // Collects the facts of a running experiment for the judge (verdict.ts), until it decides.
+
+import { tableOf } from '../dependencies/dependency.ts'
 import { endsOf } from './beginning.ts'
 import { isWhole } from './cluster.ts'
 import { resultPlacesOf } from './main-place.ts'
+import { hasDependencies } from './subject.ts'
 import { isGone } from './supervisor.ts'
-import type { Expectations, Sent } from './tally.ts'
+import { type Expectations, type Sent, steadyPlacesOf } from './tally.ts'
 import { type Testbed, withLimit } from './testbed.ts'
 import { type Decision, type Facts, judge, type Pace } from './verdict.ts'
 
@@ -27,23 +30,46 @@ export async function decide(testbed: Testbed, question: Question): Promise<Deci
 }
 
 function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Question): Facts {
-  const { flow, view } = testbed
+  const { flow, settings } = testbed
   const { tally, partitions, seen, readMs: nowMs } = flow
   const pace = question.pace()
   return {
     nowMs,
     liftedMs,
     partitions,
-    resultPlaces: resultPlacesOf(testbed.settings),
+    resultPlaces: resultPlacesOf(settings, steadyPlacesOf(expectations)),
+    refused: expectations === undefined ? [] : flow.refused.filter(({ sentMs }) => sentMs <= liftedMs),
     tally,
     expectations,
     pace,
     seen,
-    isCommitted: testbed.isCommitted,
+    // An input of `--feed` has no offset, so no restart brings it back.
+    isCommitted: input => testbed.isCommitted(input) || (input.place === undefined && hasDependencies(settings)),
+    isQueued: flow.isQueued,
     mayBeHeld: input => mayBeHeld(testbed, input),
     absence: absenceOf(testbed, pace, liftedMs),
-    trouble: !isWhole(view) ? 'the brokers have not recovered' : flow.isOverdue ? 'Ottla could not write its input' : undefined,
+    trouble: troubleOf(testbed),
   }
+}
+
+function troubleOf(testbed: Testbed): string | undefined {
+  const { flow, view, settings } = testbed
+  if (!isWhole(view)) return 'the brokers have not recovered'
+  if (flow.isOverdue) return 'Ottla could not write its input'
+  if (
+    (settings.jobs ?? 1) > 1 &&
+    testbed.since(0, 'output').some(({ text }) => /EADDRINUSE|(address|port \d+ \w+) already in use/i.test(text))
+  )
+    return 'another job has a port that it needs. Leave --jobs out, or choose the port by $OTTLA_JOB'
+  const isCleaned = (table = '') =>
+    testbed
+      .since(0, 'statement')
+      .some(
+        ({ subject, sql }) =>
+          /\bwhere\b/i.test(sql) && subject?.toLowerCase() === `delete from ${table.replace(/.*\.|"/g, '').toLowerCase()}`,
+      )
+  const cleaned = [...flow.shrunk].find(store => !flow.leftOut.has(store) && isCleaned(tableOf(store)))
+  return cleaned && `it has deleted some rows of ${cleaned}, which it did not do without faults, so a missing row need not be lost`
 }
 
 /**
@@ -72,7 +98,13 @@ function absenceOf(testbed: Testbed, { startMs }: Pace, liftedMs: number): Facts
 function mayBeHeld(testbed: Testbed, input: Sent): boolean {
   const { settings, supervisor } = testbed
   const { place } = input
-  if (place === undefined || settings.hasReset || testbed.since(0, 'write').some(({ topic }) => !settings.out.includes(topic))) return true
+  if (
+    place === undefined ||
+    settings.hasReset ||
+    hasDependencies(settings) ||
+    testbed.since(0, 'write').some(({ topic }) => !settings.out.includes(topic))
+  )
+    return true
   return supervisor.newest.some(({ name, startedMs }) =>
     testbed.deliveriesOf(input).some(({ process, atMs }) => process === name && atMs >= startedMs),
   )

@@ -1,11 +1,24 @@
 // The input of one experiment, and the reading of its result. Input flows steadily, so that a fault always finds work under way.
 // A program that falls behind gets only a trickle: a backlog would make the experiment long, and a batch must still be able to fill.
+
 import { type Clock, sleep } from '../../../env/env.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import { PARTITIONS } from './cluster.ts'
-import { resultPlacesOf } from './main-place.ts'
-import type { Input, RunSettings, Traffic } from './subject.ts'
-import { type Expectations, hasOutputIn, isDeadLetter, kindOf, partitionOf, type Sent, type Tally, tallyOf } from './tally.ts'
+import { ANY_STORE, resultPlacesOf } from './main-place.ts'
+import { isQueue, shrunkStores } from './stores.ts'
+import { hasDependencies, type Input, type Output, type RunSettings, type Traffic } from './subject.ts'
+import {
+  countsByTopic,
+  type Expectations,
+  hasOutputIn,
+  isDeadLetter,
+  kindOf,
+  partitionOf,
+  type Sent,
+  steadyPlacesOf,
+  type Tally,
+  tallyOf,
+} from './tally.ts'
 
 const INPUT_EVERY_MS = 40
 /** Time between two inputs of a partition in which the program is behind. */
@@ -13,7 +26,7 @@ const TRICKLE_MS = 3000
 const LEAST_WINDOW = 20
 /** Number of inputs in each burst of a high load. */
 const HIGH_LOAD_BURST = 8
-const READ_EVERY_MS = { topics: 40, check: 300 }
+const READ_EVERY_MS = { topics: 40, outside: 300 }
 /** An input that Kafka has not acknowledged for this long shows a trouble of Ottla's own. */
 const OVERDUE_MS = 30_000
 
@@ -27,6 +40,8 @@ export interface FlowOptions {
   readonly expectations: Expectations | undefined
   /** Number of inputs by which the program may be behind in a partition. Undefined: as many as it needed for its first output. */
   readonly window: number | undefined
+  /** See `Flow.leftOut`. */
+  readonly leftOut: readonly string[]
 }
 
 /** One partition of the input; for `--feed`, all of it. */
@@ -42,6 +57,12 @@ export class Flow {
   /** Inputs are added at once, outputs at each reading. */
   tally: Tally
   readonly seen = new Map<string, { readonly firstMs: number; lastMs: number }>()
+  /** See `Input.isRefused`. The tally has their outputs, but not them. */
+  readonly refused: Sent[] = []
+  /** The stores whose outputs do not count (stores.ts). */
+  readonly leftOut: Set<string>
+  /** The stores from which an id has vanished. */
+  readonly shrunk = new Set<string>()
   /** The time at which the last reading of the outputs began. */
   readMs = 0
   /** The first error of the traffic. */
@@ -61,6 +82,8 @@ export class Flow {
   readonly #lanes: readonly Lane[]
   /** Number of inputs that each topic has got. */
   readonly #turns = new Map<string | undefined, number>()
+  /** The last reading, with the stores that are left out. */
+  #outputs: readonly Output[] = []
   #isClosed = false
 
   constructor(o: FlowOptions) {
@@ -68,6 +91,7 @@ export class Flow {
     this.#o = o
     this.#lanes = (places.length > 0 ? places : [undefined]).map(place => ({ place, sent: [], pending: [], lastMs: 0 }))
     this.window = o.window
+    this.leftOut = new Set(o.leftOut)
     this.tally = tallyOf(this.#inputs, [])
   }
 
@@ -94,6 +118,16 @@ export class Flow {
     return this.#inputs.some(({ id, sentMs }) => sentMs > sinceMs && this.seen.has(id))
   }
 
+  /** True if the input has a row in a table such as an outbox. */
+  readonly isQueued = (input: Sent): boolean => this.#outputs.some(({ id, store = '' }) => id === input.id && isQueue(store))
+
+  leaveOut(stores: readonly string[]): void {
+    if (stores.length === 0) return
+    for (const store of stores) this.leftOut.add(store)
+    this.#count()
+    for (const id of this.seen.keys()) if (!this.tally.byId.has(id)) this.seen.delete(id)
+  }
+
   begin(): void {
     this.#watch(this.#send())
     this.#watch(this.#read())
@@ -109,6 +143,15 @@ export class Flow {
     const sentMs = this.#o.nowMs()
     const orders = this.#lanes.flatMap(lane => Array.from({ length: count }, () => ({ ...lane.place!, line: this.#nextLine(lane) })))
     for (const input of await this.#o.traffic.writeAborted(orders)) this.#inputs.push({ ...input, sentMs, isAborted: true })
+  }
+
+  /** Writes a bad record to each partition, with this many inputs before it and behind it. */
+  async spoil(count: number): Promise<void> {
+    const { traffic, log } = this.#o
+    this.burst(count)
+    const written = this.#lanes.map(lane => traffic.writeBad({ ...lane.place!, line: this.#nextLine(lane) }))
+    this.burst(count)
+    for (const place of await Promise.all(written)) log.note({ type: 'bad-record', ...place })
   }
 
   close(): void {
@@ -147,6 +190,10 @@ export class Flow {
     pending.splice(pending.indexOf(sentMs), 1)
     for (const input of this.#isClosed ? [] : inputs) {
       const sent = { ...input, sentMs, isAborted: false }
+      if (input.isRefused) {
+        this.refused.push(sent)
+        continue
+      }
       lane.sent.push(sent)
       this.#inputs.push(sent)
       if (place !== undefined) continue
@@ -163,8 +210,9 @@ export class Flow {
     this.#turns.set(place?.topic, turn + 1)
     const all = Array.from({ length: settings.lineCount }, (_, line) => line)
     // The places take turns, so that a single good line among many bad ones is sent soon.
-    const [goals, pair] = [resultPlacesOf(settings), Math.floor(turn / 2)]
-    const goal = goals[pair % goals.length]!
+    const reached = expectations === undefined ? [...countsByTopic(this.tally.outputs).keys()] : steadyPlacesOf(expectations)
+    const [goals, pair] = [resultPlacesOf(settings, reached), Math.floor(turn / 2)]
+    const goal = goals[pair % goals.length] ?? ANY_STORE
     if (expectations === undefined) {
       const seen = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
       const proven = preferring(seen, input => hasOutputIn(goal, input, this.tally))
@@ -175,7 +223,7 @@ export class Flow {
     const giving = known.filter(line => expectedOf(line)!.total > 0)
     const best = preferring(giving, line => expectedOf(line)!.byTopic.has(goal))
     const isAimed = this.isProbing || turn % 2 === 0
-    return (isAimed ? best[Math.floor(pair / goals.length) % best.length] : known[pair % known.length]) ?? 0
+    return (isAimed ? best[Math.floor(pair / Math.max(1, goals.length)) % best.length] : known[pair % known.length]) ?? 0
   }
 
   async #read(): Promise<void> {
@@ -184,16 +232,27 @@ export class Flow {
       const readMs = nowMs()
       const outputs = [...(await traffic.outputs())]
       if (this.#isClosed) return
-      const before = this.tally.byId
-      this.tally = tallyOf(this.#inputs, outputs)
-      for (const [id, { length }] of this.tally.byId) {
-        const seen = this.seen.get(id)
-        if (seen === undefined) this.seen.set(id, { firstMs: nowMs(), lastMs: nowMs() })
-        else if (length !== before.get(id)?.length) seen.lastMs = nowMs()
-      }
+      const shrunk = shrunkStores(this.#outputs, outputs)
+      this.#outputs = outputs
+      for (const store of shrunk) this.shrunk.add(store)
+      if (this.#o.expectations === undefined) this.leaveOut(shrunk)
+      this.#count()
       this.readMs = readMs
       if (outputs.length > 0) this.window ??= Math.max(LEAST_WINDOW, Math.ceil((2 * this.count) / this.#lanes.length))
-      await sleep(clock, settings.hasCheck ? READ_EVERY_MS.check : READ_EVERY_MS.topics)
+      await sleep(clock, settings.hasCheck || hasDependencies(settings) ? READ_EVERY_MS.outside : READ_EVERY_MS.topics)
+    }
+  }
+
+  #count(): void {
+    const [before, nowMs] = [this.tally.byId, this.#o.nowMs()]
+    this.tally = tallyOf(
+      this.#inputs,
+      this.#outputs.filter(({ store = '' }) => !this.leftOut.has(store)),
+    )
+    for (const [id, { length }] of this.tally.byId) {
+      const seen = this.seen.get(id)
+      if (seen === undefined) this.seen.set(id, { firstMs: nowMs, lastMs: nowMs })
+      else if (length !== before.get(id)?.length) seen.lastMs = nowMs
     }
   }
 

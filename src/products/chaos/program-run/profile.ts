@@ -1,4 +1,5 @@
 // The program as the run without faults has shown it. Experiments aim by it, and take their time limits from it.
+import type { DependencyKind } from '../dependencies/dependency.ts'
 import { isOfStreams } from '../story/clients.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
 import { type Expectations, grouped, partitionOf } from './tally.ts'
@@ -8,6 +9,14 @@ export interface Profile extends Pace {
   readonly expectations: Expectations
   /** See `FlowOptions.window`. */
   readonly window: number | undefined
+  /** See `RunSettings.stuckMs`. */
+  readonly stuckMs: number
+  /** See `Flow.leftOut`. */
+  readonly leftOut: readonly string[]
+  /** Its usual writes to each dependency, such as `INSERT INTO orders`. Those with ids come first, in the order in which it sends them. */
+  readonly targets: Readonly<Record<DependencyKind, readonly string[]>>
+  /** The dependencies that it writes to without a result that Ottla could count. */
+  readonly unseen: readonly DependencyKind[]
   /** The topics that it writes, the one with most records first. */
   readonly writes: readonly string[]
   /** Number of partitions that it writes, in all topics together. */
@@ -30,12 +39,15 @@ export interface Profile extends Pace {
 /** Commits that are closer to each other belong to one round. */
 const ROUND_MS = 200
 
-export function habitsOf(events: readonly LogEvent[]): Omit<Profile, 'expectations' | 'window' | 'startMs' | 'latencyMs'> {
+export function habitsOf(
+  events: readonly LogEvent[],
+): Omit<Profile, 'expectations' | 'window' | 'leftOut' | 'unseen' | 'stuckMs' | 'startMs' | 'latencyMs'> {
   const writes = eventsOf(events, 'write')
   const countOf = (ofTopic: typeof writes) => ofTopic.reduce((sum, { records }) => sum + records.length, 0)
   const byTopic = [...grouped(writes, ({ topic }) => topic)].sort(([, a], [, b]) => countOf(b) - countOf(a))
   return {
     commitMs: commitMsOf(events),
+    targets: { postgres: targetsOf(events, 'statement'), http: targetsOf(events, 'call') },
     commitSpan: Math.max(0, ...[...grouped(eventsOf(events, 'commit'), place => partitionOf({ place })).values()].map(spanOf)),
     writes: byTopic.map(([topic]) => topic),
     writtenPartitionCount: grouped(writes, place => partitionOf({ place })).size,
@@ -48,6 +60,19 @@ export function habitsOf(events: readonly LogEvent[]): Omit<Profile, 'expectatio
       event.type === 'commit' ? event.share : event.source === 'latest',
     ),
   }
+}
+
+/** Migrations come before the first input. A write without ids that comes only once, such as a login, may never come again. */
+function targetsOf(events: readonly LogEvent[], type: 'statement' | 'call'): string[] {
+  const sinceMs = eventsOf(events, 'delivery', 'accepted')[0]?.atMs ?? 0
+  const done = eventsOf(events, type)
+    .filter(({ subject, atMs, ids = [] }) => subject !== undefined && (ids.length > 0 || atMs >= sinceMs))
+    .filter(each => (each.type === 'call' ? (each.status ?? 500) < 300 : each.error === undefined && each.rowCount !== 0))
+  const kinds = [...grouped(done, ({ subject }) => subject!).values()]
+  const withIds = kinds.filter(all => all.some(({ ids = [] }) => ids.length > 0))
+  const repeated = kinds.filter(({ length }) => length > 1)
+  const usual = [...withIds.filter(all => repeated.includes(all)), ...withIds, ...repeated]
+  return [...new Set((usual.length > 0 ? usual : kinds).map(([first]) => first!.subject!))]
 }
 
 function spanOf(commits: readonly { readonly offset: number }[]): number {

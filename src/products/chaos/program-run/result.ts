@@ -1,10 +1,23 @@
 // The result of a chaos run of a program, as one plain JSON value.
 
 import type { Timeline } from '../../operations/drawing/timeline.ts'
+import type { DependencyKind } from '../dependencies/dependency.ts'
 import type { Hint } from '../story/hints.ts'
 import type { RecordStory } from '../story/story.ts'
 
 export const EXPERIMENT_NAMES = [
+  'db-refuses-writes',
+  'db-write-hangs',
+  'db-deadlock',
+  'db-cut-before-commit',
+  'db-commit-response-lost',
+  'kill-before-db-commit',
+  'kill-after-db-commit',
+  'db-outage',
+  'db-long-outage',
+  'http-unavailable',
+  'http-no-response',
+  'http-response-lost',
   'kill-while-writing',
   'one-partition-waits',
   'kill-before-commit',
@@ -19,6 +32,8 @@ export const EXPERIMENT_NAMES = [
   'stop',
   'aborted-input',
   'brokers-restart',
+  'coordinator-dies',
+  'bad-record',
 ] as const
 export type ExperimentName = (typeof EXPERIMENT_NAMES)[number]
 
@@ -28,6 +43,7 @@ export const WITHOUT_FAULTS = 'without-faults'
 /**
  * The worst thing that an experiment has found.
  * - `lost`, `stuck` and `does-not-come-back` break the promise.
+ * - So does `half`: each input that lacks an output has another one. A run without dependencies calls that `lost`.
  * - `twice` and `aborted` (an aborted input has an output) break it with `exactlyOnce`, `out-of-order` with `ordered`.
  * - `cannot-aim`: the program does nothing that this fault could hit, such as a commit.
  * - `undecided`: the fault has missed, or the conditions for a verdict were not met.
@@ -36,6 +52,7 @@ export const WITHOUT_FAULTS = 'without-faults'
 export type Outcome =
   | 'ok'
   | 'lost'
+  | 'half'
   | 'stuck'
   | 'does-not-come-back'
   | 'twice'
@@ -53,7 +70,7 @@ export interface Findings {
   readonly inputs: number
   /** Number of their outputs. */
   readonly outputs: number
-  /** These outputs by topic; those of `--check` under ''. */
+  /** These outputs by topic; those of `--check` under '', and rows and calls under the name of their store. */
   readonly outputsByTopic: Readonly<Record<string, number>>
   /** Ids of inputs that lack an output. They are lost only if the outcome says so. */
   readonly missing: readonly string[]
@@ -91,6 +108,8 @@ export interface RunResult {
   /** The run without faults is the first. */
   readonly experiments: readonly ExperimentResult[]
   readonly hints: readonly Hint[]
+  /** The dependencies that no fault has hit. `check` is the store that `--check` reads, in a run without a proxy. */
+  readonly neverFailed: readonly (DependencyKind | 'check')[]
   readonly durationMs: number
 }
 

@@ -1,9 +1,10 @@
 // A chaos run of any program: first without faults, then each experiment, each on a clean cluster.
 import { RealClock } from '../../../env/real/clock.ts'
 import { holdWhile } from '../../../env/real/hold.ts'
+import { forEachAtOnce } from '../../../util/at-once.ts'
 import type { World } from '../../testing/embedded/machines.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
-import { hintsOf } from '../story/hints.ts'
+import { badRecordHint, type Hint, hintsOf } from '../story/hints.ts'
 import type { HarmKind } from '../story/life.ts'
 import { readable, withoutRepeats } from '../story/output.ts'
 import { seenOf } from '../story/seen.ts'
@@ -13,6 +14,7 @@ import { EXPERIMENTS, obstacleOf } from './experiments.ts'
 import type { Profile } from './profile.ts'
 import {
   EXPERIMENT_NAMES,
+  type ExperimentName,
   type ExperimentResult,
   type Findings,
   type Outcome,
@@ -20,7 +22,7 @@ import {
   type RunResult,
   WITHOUT_FAULTS,
 } from './result.ts'
-import type { OpenSubject, RunSettings } from './subject.ts'
+import { hasDependencies, type OpenSubject, type RunSettings } from './subject.ts'
 import { overtaken } from './tally.ts'
 import { Mishap, Testbed, type TestbedOptions, Undecided } from './testbed.ts'
 import { DoesNotWork, tryExperiment, tryWithoutFaults } from './trial.ts'
@@ -31,11 +33,14 @@ const OUTPUT_LINES = 20
 const RETRIES = 2
 /** Time from SIGTERM to SIGKILL at the end of an experiment. */
 const GRACE_MS = 10_000
+/** `RunSettings.stuckMs` of an experiment that gives only a hint. */
+const HINT_STUCK_MS = 10_000
 const NO_FINDINGS: Findings = { inputs: 0, outputs: 0, outputsByTopic: {}, missing: [], twice: [], aborted: [], outOfOrder: [] }
 /** The outcomes that the program's output and its requests help to explain. */
 const UNEXPLAINED: readonly Outcome[] = ['does-not-work', 'undecided', 'stuck', 'does-not-come-back']
 const HARMS: Partial<Record<Outcome, HarmKind>> = {
   lost: 'lost',
+  half: 'lost',
   twice: 'twice',
   aborted: 'aborted',
   'out-of-order': 'reordered',
@@ -55,105 +60,164 @@ export function runProgram(settings: RunSettings, open: OpenSubject, listener: R
   return holdWhile(() => new Run(settings, open, listener, world).all())
 }
 
+/** An experiment in the plan of a run. */
+interface Planned extends Heading {
+  readonly name: ExperimentName
+  /** True if it is no part of the verdict. */
+  readonly isForHint?: true
+}
+
+interface Tried {
+  readonly result: ExperimentResult
+  readonly events: readonly LogEvent[]
+}
+
+function planOf(settings: RunSettings): Planned[] {
+  const { only, impossible = [], dependencies = [], repeat } = settings
+  const isUsual = (name: ExperimentName) => {
+    const { dependency, isFor } = EXPERIMENTS[name]
+    return !impossible.includes(name) && (dependency === undefined || dependencies.includes(dependency)) && (isFor?.(settings) ?? true)
+  }
+  const names = EXPERIMENT_NAMES.filter(name => only?.includes(name) ?? isUsual(name))
+  const planned = (name: ExperimentName, round: number) => ({ name, title: EXPERIMENTS[name].title, round })
+  const judged = names.flatMap(name => Array.from({ length: repeat }, (_, i) => planned(name, i + 1)))
+  const hasHint = only === undefined && !names.includes('bad-record') && settings.in.length > 0
+  return hasHint ? [...judged, { ...planned('bad-record', 1), isForHint: true }] : judged
+}
+
 class Run {
-  readonly #testbeds: Omit<TestbedOptions, 'profile' | 'onWait' | 'hasOneLeader'>
+  readonly #common: Omit<TestbedOptions, 'profile' | 'onWait' | 'layout' | 'job'>
   readonly #listener: RunListener
-  readonly #plan: readonly (Heading & { readonly name: keyof typeof EXPERIMENTS })[]
-  readonly #results: ExperimentResult[] = []
-  readonly #logs: (readonly LogEvent[])[] = []
+  readonly #plan: readonly Planned[]
+  /** The experiments that are reported, in the order of the plan. */
+  readonly #reported: Tried[] = []
+  /** The numbers of the experiments that run now, from 1. */
+  readonly #running = new Set<number>()
   #graceMs = GRACE_MS
 
   constructor(settings: RunSettings, open: OpenSubject, listener: RunListener, world: World | undefined) {
-    const names = EXPERIMENT_NAMES.filter(name => settings.only?.includes(name) ?? EXPERIMENTS[name].isFor?.(settings) ?? true)
-    this.#testbeds = { clock: world?.clock ?? new RealClock(), world, settings, open, signal: listener.signal }
+    this.#common = { clock: world?.clock ?? new RealClock(), world, settings, open, signal: listener.signal }
     this.#listener = listener
-    this.#plan = names.flatMap(name =>
-      Array.from({ length: settings.repeat }, (_, i) => ({ name, title: EXPERIMENTS[name].title, round: i + 1 })),
-    )
+    this.#plan = planOf(settings)
   }
 
   async all(): Promise<RunResult> {
-    const { clock, settings } = this.#testbeds
+    const { clock, settings } = this.#common
     const beganAt = clock.now()
     let profile: Profile | undefined
-    await this.#one({ name: WITHOUT_FAULTS, title: 'without faults', round: 1 }, undefined, async testbed => {
-      const tried = await tryWithoutFaults(testbed)
-      profile = tried.profile
-      return tried.decision
-    })
-    for (const heading of this.#plan) {
-      if (profile === undefined) break
-      const experiment = EXPERIMENTS[heading.name]
-      const obstacle = obstacleOf(experiment, profile, settings)
-      if (obstacle === undefined) await this.#one(heading, profile, testbed => tryExperiment(testbed, experiment, profile!))
-      else this.#report(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
-    }
+    const first = await this.#one(
+      { name: WITHOUT_FAULTS, title: 'without faults', round: 1 },
+      { number: 1, job: 1, profile, settings },
+      async testbed => {
+        const tried = await tryWithoutFaults(testbed)
+        profile = tried.profile
+        return tried.decision
+      },
+    )
+    this.#report(first)
+    const hints = profile === undefined ? [] : await this.#experiments(profile)
+    const experiments = this.#reported.map(({ result }) => result)
     return {
-      verdict: verdictOf(this.#results),
-      experiments: this.#results,
-      hints: hintsOf(this.#logs),
+      verdict: verdictOf(experiments),
+      experiments,
+      hints: [...hintsOf(this.#reported.map(({ events }) => events)), ...hints],
+      neverFailed: neverFailed(experiments, settings),
       durationMs: Math.round(clock.now() - beganAt),
     }
   }
 
+  /** A result waits for those before it, so the report is the same with any number of jobs. */
+  async #experiments(profile: Profile): Promise<Hint[]> {
+    const { jobs = 1 } = this.#common.settings
+    const freeJobs = Array.from({ length: jobs }, (_, i) => i + 1)
+    const finished: Tried[] = []
+    const hints: Hint[] = []
+    await forEachAtOnce([...this.#plan.entries()], jobs, async ([index, { isForHint, ...heading }]) => {
+      const [job, experiment] = [freeJobs.shift()!, EXPERIMENTS[heading.name]]
+      const settings = { ...this.#common.settings, ...(isForHint && { stuckMs: HINT_STUCK_MS }) }
+      const obstacle = obstacleOf(experiment, profile, settings)
+      const tried =
+        obstacle === undefined
+          ? await this.#one(heading, { number: index + 2, job, profile, settings }, testbed => tryExperiment(testbed, experiment, profile))
+          : this.#tried(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
+      freeJobs.push(job)
+      if (isForHint) hints.push(...badRecordHint(tried.result.story))
+      else finished[index] = tried
+      for (let next = this.#reported.length - 1; finished[next] !== undefined; next++) this.#report(finished[next]!)
+    })
+    return hints
+  }
+
   async #one(
     heading: Heading,
-    profile: Profile | undefined,
+    o: Pick<TestbedOptions, 'job' | 'profile' | 'settings'> & { readonly number: number },
     attempt: (testbed: Testbed) => Promise<Decision>,
     retries = RETRIES,
-  ): Promise<void> {
-    const { clock, signal } = this.#testbeds
+  ): Promise<Tried> {
+    const { clock, signal } = this.#common
     const beganAt = clock.now()
-    const progress = { name: heading.name, title: heading.title, number: this.#results.length + 1, total: this.#plan.length + 1 }
-    const onWait: TestbedOptions['onWait'] = ({ flow }, what) =>
-      this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.tally.outputs.length })
-    const hasOneLeader = heading.name !== WITHOUT_FAULTS && EXPERIMENTS[heading.name].hasOneLeader === true
+    const progress = { name: heading.name, title: heading.title, number: o.number, total: this.#plan.length + 1 }
+    const onWait: TestbedOptions['onWait'] = ({ flow }, what) => {
+      if (o.number === Math.min(...this.#running))
+        this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.tally.outputs.length })
+    }
+    const layout = heading.name === WITHOUT_FAULTS ? undefined : EXPERIMENTS[heading.name].layout
     let testbed: Testbed
     try {
-      testbed = await Testbed.open({ ...this.#testbeds, profile, hasOneLeader, onWait })
+      testbed = await Testbed.open({ ...this.#common, ...o, layout, onWait })
     } catch (error) {
-      if (profile === undefined) throw error
+      if (o.profile === undefined) throw error
       signal?.throwIfAborted()
-      return this.#report(heading, { outcome: 'undecided', detail: (error as Error).message }, [], clock.now() - beganAt)
+      return this.#tried(heading, { outcome: 'undecided', detail: (error as Error).message }, [], clock.now() - beganAt)
     }
     let ending: Ending
     let events: readonly LogEvent[]
+    this.#running.add(o.number)
     try {
       ending = await attempt(testbed).then(decision => ({ ...decision, story: storyFor(testbed, decision) }), endingOf)
       // The end of the processes is not part of the experiment.
       events = [...testbed.log.events]
     } finally {
+      this.#running.delete(o.number)
       // A program that ignores SIGTERM would cost this time in each experiment.
       if (!(await testbed.close(signal?.aborted ? 0 : this.#graceMs))) this.#graceMs = 0
     }
-    if (ending.isMishap && retries > 0) return this.#one(heading, profile, attempt, retries - 1)
-    this.#logs.push(events)
-    this.#report(heading, ending, events, clock.now() - beganAt)
+    if (ending.isMishap && retries > 0) return this.#one(heading, o, attempt, retries - 1)
+    return this.#tried(heading, ending, events, clock.now() - beganAt)
   }
 
-  #report(
+  #tried(
     heading: Heading,
     { outcome, detail, findings = NO_FINDINGS, story }: Ending,
     events: readonly LogEvent[],
     durationMs: number,
-  ): void {
+  ): Tried {
     const isUnexplained = UNEXPLAINED.includes(outcome) && events.length > 0
     const output = isUnexplained ? withoutRepeats(eventsOf(events, 'output')).slice(-OUTPUT_LINES) : []
     const result: ExperimentResult = {
       ...heading,
       outcome,
-      breaksPromise: breaksPromise(outcome, this.#testbeds.settings),
+      breaksPromise: breaksPromise(outcome, this.#common.settings),
       detail,
       ...findings,
       durationMs: Math.round(durationMs),
       output: output.map(({ text }) => readable(text)),
-      brokersSaw: isUnexplained ? seenOf(events) : [],
+      brokersSaw: isUnexplained ? seenOf(events, this.#common.settings.dependencies) : [],
       ...(story && { story }),
       timeline: timelineOf(events, story),
     }
-    this.#results.push(result)
-    this.#listener.onResult?.(result)
+    return { result, events }
   }
+
+  #report(tried: Tried): void {
+    this.#reported.push(tried)
+    this.#listener.onResult?.(tried.result)
+  }
+}
+
+function neverFailed(results: readonly ExperimentResult[], { dependencies = [], hasCheck }: RunSettings): RunResult['neverFailed'] {
+  const failed = results.map(({ name, outcome }) => name !== WITHOUT_FAULTS && outcome !== 'cannot-aim' && EXPERIMENTS[name].dependency)
+  return hasCheck && dependencies.length === 0 ? ['check'] : dependencies.filter(kind => !failed.includes(kind))
 }
 
 function endingOf(error: unknown): Ending {
@@ -162,15 +226,22 @@ function endingOf(error: unknown): Ending {
   throw error
 }
 
-function storyFor({ log, flow: { tally }, settings }: Testbed, { outcome, findings, judged }: Decision): RecordStory | undefined {
+function storyFor(
+  { log, flow: { tally, refused }, settings }: Testbed,
+  { outcome, findings, judged, expectations }: Decision,
+): RecordStory | undefined {
   const kind = HARMS[outcome]
   if (kind === undefined) return undefined
   const ids = new Set(
     { twice: findings.twice, aborted: findings.aborted, reordered: findings.outOfOrder }[kind as string] ?? findings.missing,
   )
   const overtakers = kind === 'reordered' ? overtaken(judged, tally) : undefined
-  const records = tally.inputs
+  const records = [...tally.inputs, ...refused]
     .filter(({ id }) => ids.has(id))
     .map(({ id, place, sentMs }) => ({ id, place, writtenAtMs: sentMs, overtakenBy: overtakers?.get(id) }))
-  return storyOf(log.events, { kind, outputs: settings.out, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })
+  // Beside tables and calls, the topics may be only for dead letters, which no story should miss.
+  const outputs = settings.out.filter(
+    topic => !hasDependencies(settings) || [...expectations.values()].some(({ byTopic }) => byTopic.has(topic)),
+  )
+  return storyOf(log.events, { kind, outputs, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })
 }

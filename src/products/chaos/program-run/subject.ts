@@ -1,18 +1,22 @@
 // The program under test, as the experiments see it: processes that can be started and ended, and its input and result.
 // The command line fills these interfaces with real processes. Tests fill them with programs on virtual time.
+
 import type { Ending } from '../../../env/real/processes/launcher.ts'
+import type { DependencyKind, DependencySetting } from '../dependencies/dependency.ts'
 import type { IdsIn } from '../story/readers.ts'
 import type { ExperimentName } from './result.ts'
 
 export interface RunSettings {
   /** Topics that the program reads. Empty if its input comes from `Traffic.feed`. */
   readonly in: readonly string[]
-  /** Topics that hold its result, dead letters too. Empty if only a command finds the result. */
+  /** Topics that hold its result, dead letters too. Empty if all results lie outside Kafka. */
   readonly out: readonly string[]
   /** True if a command finds results outside Kafka (`--check`). */
   readonly hasCheck: boolean
   /** True if the program keeps something outside Kafka (`--reset`), from where an output may still come late. */
   readonly hasReset?: boolean | undefined
+  /** The kinds of servers beside Kafka that have a proxy. */
+  readonly dependencies?: readonly DependencyKind[] | undefined
   /** Number of lines of the sample; 1 without a sample. */
   readonly lineCount: number
   /** Number of processes that run at the same time. */
@@ -25,6 +29,14 @@ export interface RunSettings {
   readonly inputEveryMs?: number | undefined
   readonly exactlyOnce: boolean
   readonly ordered: boolean
+  /** True if a whole run judges the experiment `bad-record`. Otherwise that gives only a hint. */
+  readonly badRecords?: boolean | undefined
+  /** Time without progress after which the program is stuck. Default: `STUCK_MS`. */
+  readonly stuckMs?: number | undefined
+  /** Number of experiments that run at the same time. Default: 1. */
+  readonly jobs?: number | undefined
+  /** Experiments that this system cannot run. */
+  readonly impossible?: readonly ExperimentName[] | undefined
   /** Undefined: all experiments. The run without faults always comes first. */
   readonly only?: readonly ExperimentName[] | undefined
   /** How often each experiment runs. */
@@ -37,6 +49,10 @@ export interface Site {
   readonly bootstrapServers: string
   /** The addresses for each copy of the program. */
   readonly copies: readonly string[]
+  /** Differs between experiments that run at the same time, from 1. */
+  readonly job: number
+  /** For the proxies of the dependencies. */
+  readonly watch: DependencySetting['watch']
 }
 
 /** Called once for each experiment. It empties what the program keeps elsewhere, and starts no process of the program. */
@@ -79,13 +95,17 @@ export interface Traffic {
   write(order: InputOrder): Promise<Input>
   /** Writes inputs with new ids in one transaction, and aborts it after they are stored. */
   writeAborted(orders: readonly InputOrder[]): Promise<readonly Input[]>
-  /** Runs `--feed` once. Resolves with the inputs that the program has accepted: none while it is down. Calls do not overlap. */
+  /** Writes a record whose value no parser takes, and that holds no id. */
+  writeBad(order: InputOrder): Promise<Place>
+  /** Runs `--feed` once. A refused input is in the result only if the run has dependencies. Calls do not overlap. */
   feed(line: number): Promise<readonly Input[]>
   /**
-   * All results so far: the committed records of `out`, each partition in its order, and what `--check` prints now.
+   * All results so far: the committed records of `out`, each partition in its order, what `--check` prints now, and the stores.
    * A record that holds several ids appears once for each. Calls do not overlap.
    */
   outputs(): Promise<readonly Output[]>
+  /** See `Dependency.usedStores`. */
+  usedStores(): readonly string[]
   /** Finds the ids in a record that the program writes, for the request log. */
   readonly idsIn: IdsIn
 }
@@ -106,6 +126,8 @@ export interface InputOrder {
 export interface Input {
   readonly id: string
   readonly line: number
+  /** True if the program has not accepted it from `feed`. Then it must have all its outputs, or none. */
+  readonly isRefused?: true
   /** Undefined for an input of `feed`. */
   readonly place?: Place | undefined
 }
@@ -113,6 +135,10 @@ export interface Input {
 export interface Output {
   /** Id of its input. */
   readonly id: string
-  /** Undefined if `--check` has found it. */
+  /** See `StoredOutput.store`. */
+  readonly store?: string
+  /** Undefined outside Kafka. */
   readonly place?: Place | undefined
 }
+
+export const hasDependencies = ({ dependencies = [] }: Pick<RunSettings, 'dependencies'>): boolean => dependencies.length > 0

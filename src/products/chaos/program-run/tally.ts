@@ -1,5 +1,6 @@
 // Counts the outputs of each input, and compares them with those that its line of the sample gave without faults.
-import { CHECKED } from './main-place.ts'
+import { isLookup } from '../dependencies/dependency.ts'
+import { CHECKED, countText } from './main-place.ts'
 import type { Findings } from './result.ts'
 import type { Input, Output } from './subject.ts'
 
@@ -62,6 +63,26 @@ export function learnExpectations(inputs: readonly Sent[], { byId }: Tally): Exp
   return expectations
 }
 
+/** The places that some line of the sample always reaches. */
+export function steadyPlacesOf(expectations: Expectations | undefined): string[] {
+  return [...(expectations?.values() ?? [])].flatMap(({ byTopic }) =>
+    [...byTopic].flatMap(([place, { least }]) => (least > 0 ? place : [])),
+  )
+}
+
+/** Such as "1 row in stock_moves, and 0 rows in audit", for an input that has only some of its outputs. */
+export function partsText(input: Sent, { byId }: Tally, expectations: Expectations): string {
+  const counts = countsByTopic(byId.get(input.id) ?? [])
+  const parts = [...expectations.get(kindOf(input))!.byTopic].map(([place, { least }]) => {
+    const count = counts.get(place) ?? 0
+    return { count, text: `${countText(count, place)}${count > 0 && count < least ? ` in place of ${least}` : ''}` }
+  })
+  return parts
+    .sort((a, b) => b.count - a.count)
+    .map(({ text }) => text)
+    .join(', and ')
+}
+
 /** A dead letter counts as handled. */
 export function isHandled(input: Sent, tally: Tally, expectations: Expectations): boolean {
   return hasUsualOutputs(input, tally, expectations) || isDeadLetter(input, tally, expectations)
@@ -70,7 +91,7 @@ export function isHandled(input: Sent, tally: Tally, expectations: Expectations)
 /** True if the input lacks its usual outputs, and has one in a topic that its line does not usually reach. */
 export function isDeadLetter(input: Sent, tally: Tally, expectations: Expectations | undefined): boolean {
   const usual = expectations?.get(kindOf(input))?.byTopic
-  const isUnusual = (output: Output) => usual?.has(placeOf(output)) === false
+  const isUnusual = (output: Output) => usual?.has(placeOf(output)) === false && !isLookup(placeOf(output))
   return (tally.byId.get(input.id) ?? []).some(isUnusual) && !hasUsualOutputs(input, tally, expectations!)
 }
 
@@ -136,16 +157,18 @@ export function hasOrder(judged: readonly Sent[], tally: Tally): boolean {
  */
 function sequencesOf(judged: readonly Sent[], { outputs, byId }: Tally): { readonly id: string; readonly rank: number }[][] {
   const ranked = new Map(judged.map((input, rank) => [input.id, { input, rank }]))
-  const firsts = outputs.flatMap(output => {
-    const own = ranked.get(output.id)
-    const inTopic = byId.get(output.id)!.filter(({ place }) => place?.topic === output.place?.topic)
-    if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) return []
-    return [{ id: output.id, rank: own.rank, way: `${partitionOf(own.input)} ${partitionOf(output)}` }]
-  })
+  const firsts = outputs
+    .filter(({ store }) => store === undefined)
+    .flatMap(output => {
+      const own = ranked.get(output.id)
+      const inTopic = byId.get(output.id)!.filter(each => placeOf(each) === placeOf(output))
+      if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) return []
+      return [{ id: output.id, rank: own.rank, way: `${partitionOf(own.input)} ${partitionOf(output)}` }]
+    })
   return [...grouped(firsts, ({ way }) => way).values()]
 }
 
-const placeOf = ({ place }: Output): string => place?.topic ?? CHECKED
+const placeOf = ({ place, store }: Output): string => place?.topic ?? store ?? CHECKED
 
 /** The outputs of `--check` count under `CHECKED`. */
 export function countsByTopic(outputs: readonly Output[]): Map<string, number> {

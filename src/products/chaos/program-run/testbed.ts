@@ -1,11 +1,14 @@
 // Everything that one experiment has: its cluster, the processes of the program, the input, the request log, and ways to wait for them.
+
 import { type Clock, sleep } from '../../../env/env.ts'
 import type { Cluster } from '../../testing/cluster.ts'
 import type { World } from '../../testing/embedded/machines.ts'
 import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import { type EventOf, eventsOf, type LogEvent } from '../story/events.ts'
 import { RequestLog } from '../story/request-log.ts'
-import { copyOf, openCluster } from './cluster.ts'
+import { BYPASS, isBypassing } from './bypass.ts'
+import { copyOf, type Layout, openCluster } from './cluster.ts'
+import { Connections } from './connections.ts'
 import { DeadSessions } from './dead-sessions.ts'
 import { Flow } from './flow.ts'
 import type { Profile } from './profile.ts'
@@ -37,14 +40,15 @@ export interface TestbedOptions {
   readonly open: OpenSubject
   /** Undefined in the run without faults. */
   readonly profile: Profile | undefined
-  /** See `Experiment.hasOneLeader`. */
-  readonly hasOneLeader: boolean
+  readonly layout: Layout | undefined
+  /** See `Site.job`. */
+  readonly job: number
   readonly signal: AbortSignal | undefined
   /** Called at each poll, with the thing that is awaited. */
   onWait(testbed: Testbed, what: string): void
 }
 
-type Parts = Pick<Testbed, 'cluster' | 'view' | 'log' | 'triggers' | 'sessions' | 'supervisor' | 'flow' | 'nowMs'> & {
+type Parts = Pick<Testbed, 'cluster' | 'view' | 'log' | 'triggers' | 'connections' | 'sessions' | 'supervisor' | 'flow' | 'nowMs'> & {
   readonly subject: Subject
 }
 
@@ -55,6 +59,7 @@ export class Testbed {
   readonly view: ClusterView
   readonly log: RequestLog
   readonly triggers: Triggers
+  readonly connections: Connections
   readonly sessions: DeadSessions
   readonly supervisor: Supervisor
   readonly flow: Flow
@@ -77,10 +82,11 @@ export class Testbed {
     const sessions = new DeadSessions(nowMs)
     const newestOf = (copy: number | undefined) => (copy === undefined ? undefined : supervisor?.newestOf(copy))
     const triggers = new Triggers({ newestOf, sessions, nowMs })
+    const connections = new Connections({ newestOf, log, nowMs })
     const intercept = log.around(triggers.intercept, context => newestOf(copyOf(context))?.name)
     const { cluster, view, site } = await openCluster(o, { around: () => intercept, logger: log.logger })
     try {
-      subject = await o.open(site)
+      subject = await o.open({ ...site, job: o.job, watch: connections.watch })
     } catch (error) {
       await cluster.close()
       throw error
@@ -94,8 +100,9 @@ export class Testbed {
       traffic: subject.traffic,
       expectations: profile?.expectations,
       window: profile?.window,
+      leftOut: profile?.leftOut ?? [],
     })
-    return new Testbed(o, { cluster, view, log, triggers, sessions, supervisor, flow, nowMs, subject })
+    return new Testbed(o, { cluster, view, log, triggers, connections, sessions, supervisor, flow, nowMs, subject })
   }
 
   private constructor(o: TestbedOptions, parts: Parts) {
@@ -106,6 +113,7 @@ export class Testbed {
     this.view = parts.view
     this.log = parts.log
     this.triggers = parts.triggers
+    this.connections = parts.connections
     this.sessions = parts.sessions
     this.supervisor = parts.supervisor
     this.flow = parts.flow
@@ -124,6 +132,7 @@ export class Testbed {
     for (;;) {
       this.#o.signal?.throwIfAborted()
       if (this.flow.failure !== undefined) throw new Undecided(this.flow.failure.message, { cause: this.flow.failure })
+      this.#refuseBypass()
       this.sessions.end(this.view)
       this.#noteCommits()
       const found = poll()
@@ -178,6 +187,25 @@ export class Testbed {
     return inPartition.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset)
   }
 
+  get traffic(): Subject['traffic'] {
+    return this.#subject.traffic
+  }
+
+  /** True while the program has a database, and has not shown that it finds it. */
+  get mayBypass(): boolean {
+    return (
+      this.#o.profile === undefined &&
+      this.settings.dependencies?.includes('postgres') === true &&
+      !this.connections.reached.has('postgres')
+    )
+  }
+
+  #refuseBypass(): void {
+    if (!this.mayBypass || !isBypassing(this.log.events, this.nowMs())) return
+    for (const each of this.supervisor.newest) this.supervisor.kill(each)
+    throw new Undecided(BYPASS)
+  }
+
   #noteCommits(): void {
     const { view, settings } = this
     for (const { groupId, isShared } of view.groups()) {
@@ -195,6 +223,7 @@ export class Testbed {
     this.flow.close()
     this.triggers.trigger = undefined
     this.triggers.refusal = undefined
+    this.connections.rules.clear()
     try {
       const hasStopped = await this.supervisor.close(graceMs)
       await this.#subject.close()

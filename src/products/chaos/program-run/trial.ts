@@ -1,14 +1,28 @@
 // One experiment from the start of the program to its verdict, and the run without faults.
-import { duration } from '../../../util/words.ts'
+
+import { duration, some } from '../../../util/words.ts'
+import { type DependencyKind, isLookup, isStore, kindOfStore } from '../dependencies/dependency.ts'
 import { commitWaitMs, patienceMs } from './aiming.ts'
 import { begin, crashLoopOf } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
 import { decide } from './facts.ts'
-import { CHECKED, countsText, emptyPlacesOf, mainCandidatesOf, placeName, resultPlacesOf, untestedText } from './main-place.ts'
+import {
+  ANY_STORE,
+  CHECKED,
+  countsText,
+  emptyPlacesOf,
+  isUsualStore,
+  mainCandidatesOf,
+  placeName,
+  resultPlacesOf,
+  untestedText,
+} from './main-place.ts'
 import { commitMsOf, habitsOf, type Profile } from './profile.ts'
+import { isQueue, unsteadyStores } from './stores.ts'
+import { hasDependencies } from './subject.ts'
 import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
-import { type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
+import { breaksPromise, type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
 
 /** Number of inputs without faults, unless the sample needs more. */
 const INPUTS = 50
@@ -17,14 +31,17 @@ const SAMPLE_MS = 20_000
 /** Longest interval of commits that is waited for. Flink and Kafka Connect commit each minute. */
 const FIRST_COMMIT_MS = 65_000
 
+const SHOW_RESULTS = 'Name a field that it stores with --id, or print the results with --check'
+
 /** The program does not work without faults. The message is a clause that says why. */
 export class DoesNotWork extends Error {}
 
 /** @throws DoesNotWork, Undecided */
 export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly decision: Decision; readonly profile: Profile }> {
   const { flow, settings, nowMs, log } = testbed
+  const { stuckMs = STUCK_MS, dependencies = [] } = settings
   const startedMs = nowMs()
-  const failure = await begin(testbed, { copies: settings.copies, limitMs: STUCK_MS })
+  const failure = await begin(testbed, { copies: settings.copies, limitMs: stuckMs })
   if (failure !== undefined) throw new DoesNotWork(failure)
   const [startMs, beganMs] = [nowMs() - startedMs, nowMs()]
   // Each line is sent twice, which shows whether its outputs depend on the line alone.
@@ -35,21 +52,51 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly dec
 
   const latencyMs = () => flow.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
   const question = { liftedMs, expectations: undefined, pace: () => ({ startMs, latencyMs: latencyMs(), commitMs: undefined }) }
-  checkWorks(await decide(testbed, question))
+  const works = async () => checkWorks(testbed, await decide(testbed, question))
+  await works()
   const hasOffsets = habitsOf(log.events).hasGroup || testbed.since(0, 'position').some(({ source }) => source === 'committed')
   if (hasOffsets) await testbed.until('its first commit', FIRST_COMMIT_MS - (nowMs() - beganMs), () => commitMsOf(log.events) !== undefined)
   // A topic that stays empty counts as one for dead letters, so a slow second output needs its time.
   const hasAll = () => settings.out.every(topic => flow.tally.outputs.some(({ place }) => place?.topic === topic))
   await testbed.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
-  const decision = checkWorks(await decide(testbed, question))
+  await testbed.must('its connection to Postgres', STUCK_MS, () => !testbed.mayBypass)
+  await testbed.until('its rows and calls', QUIET_MS.held, () =>
+    dependencies.every(kind => storesOf(testbed).map(kindOfStore).includes(kind)),
+  )
+  if (hasDependencies(settings)) {
+    const { judged } = await works()
+    flow.leaveOut(unsteadyStores(judged, flow.tally, testbed.traffic.usedStores()))
+  }
+  const decision = await works()
   const { expectations, judged } = decision
   if (settings.ordered && !hasOrder(judged, flow.tally))
     throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
-  const detail = decision.detail || untestedText(settings, countsByTopic(flow.tally.outputs))
+  const leftOut = [...flow.leftOut]
+  const unjudged = leftOut.length === 0 ? '' : `left out, because they do not show each input: ${some(leftOut)}`
+  const detail = decision.detail || [untestedText(settings, countsByTopic(flow.tally.outputs)), unjudged].filter(Boolean).join('; ')
+  const unseen = dependencies.filter(kind => isUnseen(testbed, kind))
   return {
     decision: { ...decision, detail },
-    profile: { ...habitsOf(log.events), startMs, latencyMs: latencyMs(), expectations, window: flow.window },
+    profile: { ...habitsOf(log.events), stuckMs, startMs, latencyMs: latencyMs(), expectations, window: flow.window, leftOut, unseen },
   }
+}
+
+/** The stores that the program has written to. */
+function storesOf({ flow, traffic }: Testbed): string[] {
+  return [...new Set([...countsByTopic(flow.tally.outputs).keys(), ...flow.leftOut, ...traffic.usedStores()])].filter(isStore)
+}
+
+/** A failed write to a sum would go unnoticed. A failed write to an outbox shows in the place that the outbox feeds. */
+function isUnseen(testbed: Testbed, kind: DependencyKind): boolean {
+  const written = storesOf(testbed).filter(store => kindOfStore(store) === kind && !isLookup(store))
+  return !testbed.settings.hasCheck && written.length > 0 && written.every(store => testbed.flow.leftOut.has(store) && !isQueue(store))
+}
+
+/** @throws Undecided if the program writes rows or calls, and no place shows its inputs */
+function checkIsSeen(testbed: Testbed): void {
+  const stores = storesOf(testbed).filter(isUsualStore)
+  if (stores.length > 0 && testbed.flow.tally.outputs.length === 0 && !testbed.settings.hasCheck)
+    throw new Undecided(`it writes to ${some(stores)}, but the ids of the inputs do not stay there. ${SHOW_RESULTS}`)
 }
 
 /**
@@ -64,10 +111,20 @@ async function firstResults(
   const { flow, settings, nowMs } = testbed
   const counts = () => countsByTopic(flow.tally.outputs)
   const empty = () => emptyPlacesOf(settings, counts())
-  await testbed.until('its first result', FIRST_COMMIT_MS + startMs, () => empty().length === 0 || crashLoopOf(testbed))
+  await testbed.until(
+    'its first result',
+    (settings.stuckMs ?? FIRST_COMMIT_MS) + startMs,
+    () => empty().length === 0 || crashLoopOf(testbed),
+  )
   const firstMs = (place: string) => flow.tally.inputs.find(input => hasOutputIn(place, input, flow.tally))?.sentMs ?? 0
-  if (empty().length === 0) return Math.max(...resultPlacesOf(settings).map(firstMs))
-  const places = flow.seen.size === 0 ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : [])] : empty()
+  // Beside tables and calls, an empty topic may be one for dead letters.
+  const isStored = !settings.hasCheck && [...counts().keys()].some(place => isUsualStore(place) && !isQueue(place) && !isLookup(place))
+  if (empty().length === 0 || isStored) return Math.max(...resultPlacesOf(settings, [...counts().keys()]).map(firstMs))
+  if (crashLoopOf(testbed) === undefined) checkIsSeen(testbed)
+  const places =
+    flow.seen.size === 0
+      ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : []), ...(hasDependencies(settings) ? [ANY_STORE] : [])]
+      : empty()
   const none = `no id of an input has appeared in ${places.map(placeName).join(' or ')} within ${duration(nowMs() - beganMs)}`
   if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(testbed) ?? none)
   const candidates = mainCandidatesOf(settings)
@@ -79,22 +136,23 @@ async function firstResults(
   throw new DoesNotWork(`${none}: there are ${countsText(settings, counts())}. ${advice}`)
 }
 
-function checkWorks(decision: Decision): Decision {
+function checkWorks(testbed: Testbed, decision: Decision): Decision {
+  checkIsSeen(testbed)
   const { outcome, detail, findings } = decision
   if (outcome === 'undecided') throw new Undecided(detail)
   if (outcome === 'stuck' || outcome === 'does-not-come-back') throw new DoesNotWork(detail)
-  if (outcome !== 'lost') return decision
+  if (outcome !== 'lost' && outcome !== 'half') return decision
   const lacking = `${findings.missing.length} of ${findings.inputs} inputs have no output`
   throw new DoesNotWork(`${lacking}, while others have one that differ from them only in their id`)
 }
 
 /** @throws Undecided */
-export async function tryExperiment(testbed: Testbed, { begins, run }: Experiment, profile: Profile): Promise<Decision> {
+export async function tryExperiment(testbed: Testbed, { begins, run, dependency }: Experiment, profile: Profile): Promise<Decision> {
   const { flow, settings } = testbed
   const copies = begins === 'one copy short' ? Math.max(1, settings.copies - 1) : settings.copies
   const failure = await begin(testbed, { copies, limitMs: patienceMs(profile) })
-  const advice = settings.hasReset ? '' : '. If it keeps something from the experiment before, empty that with --reset COMMAND'
-  if (failure !== undefined) throw new Undecided(`before the fault, ${failure}${advice}`)
+
+  if (failure !== undefined) throw new Undecided(`before the fault, ${failure}${adviceForStart(settings)}`)
   if (begins !== 'at once') {
     await testbed.must('its first outputs, before the fault', patienceMs(profile), () => flow.isThrough)
     // Without a commit in each partition, each restart, and each new leader of a share group, would be 'kill-before-first-commit'.
@@ -107,5 +165,12 @@ export async function tryExperiment(testbed: Testbed, { begins, run }: Experimen
   flow.highLoad = undefined
   flow.isProbing = true
   const decision = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
+  if (dependency !== undefined && profile.unseen.includes(dependency) && !breaksPromise(decision.outcome, settings))
+    throw new Undecided(`its other outputs have come, but no ${dependency === 'http' ? 'call' : 'table'} shows each input. ${SHOW_RESULTS}`)
   return { ...decision, detail: decision.detail || (remark ?? '') }
+}
+
+function adviceForStart({ jobs = 1, hasReset }: Testbed['settings']): string {
+  if (jobs > 1) return '. If it has a port or a folder of its own, leave --jobs out, or choose them by $OTTLA_JOB'
+  return hasReset ? '' : '. If it keeps something from the experiment before, empty that with --reset COMMAND'
 }

@@ -12,7 +12,7 @@
 import { duration, some } from '../../../util/words.ts'
 import { placeName } from './main-place.ts'
 import type { ExperimentResult, Findings, Outcome, Verdict } from './result.ts'
-import type { RunSettings } from './subject.ts'
+import { hasDependencies, type RunSettings } from './subject.ts'
 import {
   type Expectations,
   findingsOf,
@@ -22,6 +22,7 @@ import {
   kindOf,
   learnExpectations,
   partitionOf,
+  partsText,
   type Sent,
   type Tally,
 } from './tally.ts'
@@ -64,6 +65,8 @@ export interface Facts {
   /** See `resultPlacesOf`. */
   readonly resultPlaces: readonly string[]
   readonly tally: Tally
+  /** Inputs that the program has refused during the faults. They are judged if they have an output. */
+  readonly refused: readonly Sent[]
   /** Undefined without faults: they are learned from the tally. */
   readonly expectations: Expectations | undefined
   readonly pace: Pace
@@ -72,9 +75,11 @@ export interface Facts {
   isCommitted(input: Sent): boolean
   /** False only if neither a running process nor a store of the program can have the input. */
   mayBeHeld(input: Sent): boolean
+  /** True if the input may wait in an outbox. A relay may take as long as a stuck program to try it again. */
+  isQueued(input: Sent): boolean
   /** Says why a copy is not back at work, as a clause, and when it has last worked. Undefined if all are back. */
   readonly absence: { readonly text: string; readonly sinceMs: number } | undefined
-  /** Says why Ottla's own side is not in order, as a clause; undefined if it is. */
+  /** Says why harm may not be the program's fault, as a clause; undefined if it is. */
   readonly trouble: string | undefined
 }
 
@@ -93,7 +98,7 @@ export interface Waiting {
   readonly leftMs: number
 }
 
-export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered'>
+export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered' | 'stuckMs' | 'dependencies'>
 
 export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   const { nowMs, liftedMs, tally, pace, absence, trouble } = facts
@@ -104,7 +109,7 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   const broken = (outcome: Outcome, detail = '') => (trouble === undefined ? decided(outcome, detail) : decided('undecided', trouble))
   // A slow program may work through its whole backlog before anything comes out.
   const backlog = tally.inputs.filter(({ id, sentMs }) => sentMs <= liftedMs && (facts.seen.get(id)?.firstMs ?? Infinity) > liftedMs).length
-  const stuckMs = STUCK_MS + pace.startMs + pace.latencyMs * (2 + backlog / MEASURED_BACKLOG) + (pace.commitMs ?? 0)
+  const stuckMs = (promised.stuckMs ?? STUCK_MS) + pace.startMs + pace.latencyMs * (2 + backlog / MEASURED_BACKLOG) + (pace.commitMs ?? 0)
   /** Waits until the program has made no progress for `stuckMs`. Then `outcome` holds. */
   const waiting = (waitsFor: string, progressMs: number, outcome: Outcome, detail = '') => {
     if (nowMs - progressMs >= stuckMs) return broken(outcome, detail)
@@ -143,7 +148,14 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
     return waiting('its commit', quietSinceMs, 'stuck', detail)
   }
   const hasGoneOn = tally.inputs.some(input => input.sentMs >= quietUntilMs && isLater(input, facts))
-  return hasGoneOn ? broken('lost') : waiting('a quiet time', Math.min(nowMs, quietUntilMs), 'lost')
+  const isHalf = hasDependencies(promised) && missing.every(({ id }) => tally.byId.has(id))
+  const loss: [Outcome, string?] = isHalf ? ['half', halfText(missing[0]!, tally, expectations)] : ['lost']
+  if (!hasGoneOn) return waiting('a quiet time', Math.min(nowMs, quietUntilMs), ...loss)
+  return missing.every(facts.isQueued) ? waiting('its outbox', quietSinceMs, ...loss) : broken(...loss)
+}
+
+function halfText(input: Sent, tally: Tally, expectations: Expectations): string {
+  return `${input.id}${input.isRefused ? ' was refused, but' : ''} has ${partsText(input, tally, expectations)}`
 }
 
 /** The time of the newest output of these inputs, and not before the faults were lifted. */
@@ -174,7 +186,7 @@ function divide(facts: Facts): { readonly judged: Sent[]; readonly open: string[
     if (isLater(input, facts)) open.delete(partitionOf(input))
     return !input.isAborted && open.has(partitionOf(input))
   })
-  return { judged, open: [...open] }
+  return { judged: [...judged, ...facts.refused.filter(({ id }) => facts.tally.byId.has(id))], open: [...open] }
 }
 
 function quietMs(facts: Facts, o: Pick<Decision, 'judged' | 'expectations'> & { readonly missing: readonly Sent[] }): number {
@@ -202,7 +214,7 @@ function worstOf({ aborted, twice, outOfOrder }: Findings, promised: Promised): 
 export function breaksPromise(outcome: Outcome, { exactlyOnce, ordered }: Promised): boolean {
   if (outcome === 'twice' || outcome === 'aborted') return exactlyOnce
   if (outcome === 'out-of-order') return ordered
-  return outcome === 'lost' || outcome === 'stuck' || outcome === 'does-not-come-back'
+  return outcome === 'lost' || outcome === 'half' || outcome === 'stuck' || outcome === 'does-not-come-back'
 }
 
 /**

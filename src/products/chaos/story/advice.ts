@@ -185,7 +185,24 @@ export const SAFE_TO_REPEAT: Remedy = {
   any: "make the work safe to repeat: give a table a unique key, and a call an idempotency key, made of the record's id",
 }
 
+const TRY_AGAIN = 'try it again until it succeeds, or exit without a commit of its offset'
+const UNLIMITED =
+  'let the exception leave the listener. Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten'
+
+export const SKIP_BAD_RECORDS: Remedy = {
+  any: 'parse each record by itself. If that fails, log the record or write a dead letter, and go on with the next one',
+}
+
 export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
+  'tables-emptied': { any: 'keep the tables at a start, as CREATE TABLE IF NOT EXISTS does' },
+  'lost-with-bad-record': SKIP_BAD_RECORDS,
+  'stuck-on-bad-record': SKIP_BAD_RECORDS,
+  'part-taken-for-whole': { any: 'write all rows of a record in one transaction. Do other work before its commit, or through an outbox' },
+  'failed-statement-skipped': { any: `if the transaction of a record fails, ${TRY_AGAIN}`, 'Spring Kafka': UNLIMITED },
+  'failed-call-skipped': { any: `check the status of each call. If the call of a record fails, ${TRY_AGAIN}` },
+  'stuck-on-duplicate': { any: 'expect each record to come again, and insert its row with ON CONFLICT DO NOTHING' },
+  'no-rollback': { any: 'roll the transaction back after each error' },
+  'no-reconnect': { any: 'take a connection from a pool for each record, so that a broken one is replaced' },
   'no-group': JOIN_A_GROUP,
   'starts-at-latest': {
     any: 'let a group without offsets start at the earliest record',

@@ -2,13 +2,21 @@
 // If several rows hold, for one record or for several, the first wins.
 
 import { ERROR_CODES, errorName, isRetriable } from '../../../protocol/errors.ts'
+import {
+  cameWithBadRecord,
+  emptyingOf,
+  failsAtOwnRow,
+  GIVEN_UP_MS,
+  LOOP,
+  neverReconnects,
+  neverRollsBack,
+  skipsFailed,
+  takesPartForWhole,
+  waitsBehindBadRecord,
+} from './dependency-causes.ts'
 import { type EventOf, eventsOf, NO_ANSWER, OK } from './events.ts'
 import { type Effect, type HarmKind, isAcknowledged, isAt, type Life, skippingStart } from './life.ts'
 
-/** A process that lives this long after its last attempt has stopped trying. Clients wait at most a second by default. */
-const GIVEN_UP_MS = 2000
-/** A loop is the same thing this many times. */
-const LOOP = 3
 const FINAL_ERRORS = new Set(ERROR_CODES.filter(code => !isRetriable(code)).map(errorName))
 
 type Write = EventOf<'write'>
@@ -23,6 +31,12 @@ export interface CauseRow {
 }
 
 const TABLE = {
+  'tables-emptied': {
+    harms: ['lost'],
+    text: 'So it empties its table at each start, while its offsets stay.',
+    side: 'consumer',
+    holds: life => emptyingOf(life) !== undefined,
+  },
   'no-group': {
     harms: ['lost'],
     text: 'So it keeps no offsets, and each start skips the records that wait.',
@@ -34,6 +48,30 @@ const TABLE = {
     text: 'So without a committed offset it starts at the end, and skips the records that wait.',
     side: 'consumer',
     holds: life => skippingStart(life) !== undefined,
+  },
+  'lost-with-bad-record': {
+    harms: ['lost'],
+    text: 'So a record that it cannot parse costs the other records of its batch.',
+    side: 'consumer',
+    holds: cameWithBadRecord,
+  },
+  'part-taken-for-whole': {
+    harms: ['lost'],
+    text: 'So it commits a part of its work, and at the next attempt takes that part for the whole.',
+    side: 'consumer',
+    holds: takesPartForWhole,
+  },
+  'failed-statement-skipped': {
+    harms: ['lost'],
+    text: 'So it skips a record that it could not store.',
+    side: 'consumer',
+    holds: life => skipsFailed(life, 'postgres'),
+  },
+  'failed-call-skipped': {
+    harms: ['lost'],
+    text: 'So it skips a record whose call has failed.',
+    side: 'consumer',
+    holds: life => skipsFailed(life, 'http'),
   },
   'weak-acks': {
     harms: ['lost'],
@@ -252,6 +290,30 @@ const TABLE = {
       }),
   },
 
+  'stuck-on-bad-record': {
+    harms: ['stuck', 'gone'],
+    text: 'So a record that it cannot parse blocks all records behind it.',
+    side: 'consumer',
+    holds: waitsBehindBadRecord,
+  },
+  'stuck-on-duplicate': {
+    harms: ['stuck', 'gone'],
+    text: 'So a record that comes again fails at the row that it already has, and all records behind it wait.',
+    side: 'consumer',
+    holds: failsAtOwnRow,
+  },
+  'no-rollback': {
+    harms: ['stuck'],
+    text: 'So it never ends a transaction that has failed, and the database refuses each later statement.',
+    side: 'consumer',
+    holds: neverRollsBack,
+  },
+  'no-reconnect': {
+    harms: ['stuck'],
+    text: 'So it never connects to the database again.',
+    side: 'consumer',
+    holds: neverReconnects,
+  },
   'stuck-on-record': {
     harms: ['stuck', 'gone'],
     text: 'So it fails at this record again and again, and all records behind it wait.',

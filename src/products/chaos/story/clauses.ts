@@ -1,8 +1,9 @@
 // Puts the life of a record into words: one clause for each thing that happened to it, to its process, or to the cluster meanwhile.
 
 import { counted } from '../../../util/words.ts'
+import { emptyingOf, LOOP } from './dependency-causes.ts'
 import { type EventOf, eventsOf, type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { type Effect, type Facts, type HarmKind, isAt, type Life, skippingStart } from './life.ts'
+import { type Effect, type Facts, type HarmKind, hasFailed, isAt, type Life, skippingStart } from './life.ts'
 import { outputName, recordName } from './nouns.ts'
 
 /** A longer story loses its middle. */
@@ -29,8 +30,7 @@ export function clausesOf(life: Life, { harm, name, hasCause }: { harm: HarmKind
     ...inputClauses(life, harm, name),
     ...writeClauses(life).filter(({ type }) => harm !== 'aborted' || type === 'write'),
     ...life.requests.map(call => ({ ...clauseOf(call, effectText(call, name)), process: call.server })),
-    ...life.effects.map(effect => clauseOf(effect, effectText(effect, name))),
-    ...endsOfTransactions(life, name),
+    ...effectClauses(life, name),
     ...commitClauses(life, harm, name),
   ]
   const faults = life.facts.of('fault', 'healed')
@@ -55,7 +55,9 @@ export function clausesOf(life: Life, { harm, name, hasCause }: { harm: HarmKind
 const rank = ({ type }: Clause): number => (['fault', 'end', 'pause', 'stop'].includes(type) ? 1 : 0)
 
 export function clauseOf(event: LogEvent, text: string): Clause {
-  return { atMs: event.atMs, type: event.type, ...('process' in event && { process: event.process }), text }
+  // A proxy notes a statement or a call when its connection ends, which is after the kill that has aimed at it.
+  const atMs = ((event.type === 'statement' || event.type === 'call') && event.processEndMs) || event.atMs
+  return { atMs, type: event.type, ...('process' in event && { process: event.process }), text }
 }
 
 function inputClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
@@ -133,7 +135,24 @@ export function effectText(effect: Effect, name: Naming): string {
   }
   const { sql, parameters = [], error, rowCount } = effect
   const result = error === undefined ? (rowCount === undefined ? '' : ` (${counted(rowCount, 'row')})`) : `, which failed: ${quoted(error)}`
-  return `${name(effect.process)} ran ${quoted(sql)}${parameters.length === 0 ? '' : ` with ${quoted(parameters.join(', '))}`}${result}${lost}`
+  if (error === NO_ANSWER) return `${name(effect.process)} sent ${quoted(effect.subject ?? sql)}, and got no response`
+  return `${name(effect.process)} ran ${quoted(effect.subject ?? sql)}${parameters.length === 0 ? '' : ` with ${quoted(parameters.join(', '))}`}${result}${lost}`
+}
+
+/** Attempts that fail in a loop are one clause, and the other statements of that loop are left out. */
+function effectClauses(life: Life, name: Naming): Clause[] {
+  const [first, ...later] = life.effects.filter(hasFailed)
+  const again = later.filter(each => effectText(each, name) === effectText(first!, name))
+  const last = again.length + 1 >= LOOP ? again.at(-1) : undefined
+  const [from, to] = last === undefined ? [0, 0] : [life.effects.indexOf(first!), life.effects.indexOf(last)]
+  const effects = life.effects.filter((_, index) => index <= from || index > to)
+  const times = last === undefined ? '' : ` (${again.length + 1} times in ${((last.atMs - first!.atMs) / 1000).toFixed(1)} s)`
+  return [
+    ...[effects, emptyingOf(life) ?? []]
+      .flat()
+      .map(effect => clauseOf(effect, `${effectText(effect, name)}${effect === first ? times : ''}`)),
+    ...endsOfTransactions({ ...life, effects }, name),
+  ]
 }
 
 /** The COMMIT or ROLLBACK after each of its statements that has one. */

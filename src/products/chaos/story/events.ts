@@ -8,8 +8,11 @@ export type NotedEvent =
   /** `killed`: by the run. `error`: the first line of the error that it crashed with. */
   | { readonly type: 'end'; readonly process: string; readonly how: 'killed' | 'exited'; readonly code?: number; readonly error?: string }
   | { readonly type: 'output'; readonly process: string; readonly text: string; readonly isError?: boolean }
-  /** `text` is a sentence in the present tense, without a full stop. A fault lasts until `untilMs`, or else until it is healed. */
-  | { readonly type: 'fault'; readonly text: string; readonly kind?: 'leader' | 'rebalance' | 'outage'; readonly untilMs?: number }
+  | FaultEvent
+  /** It has opened a connection to its database. */
+  | { readonly type: 'connection'; readonly process: string }
+  /** The input has a record here that cannot be parsed. */
+  | ({ readonly type: 'bad-record'; readonly offset: number } & Place)
   | { readonly type: 'healed'; readonly text: string }
   /** The program has accepted an input that did not come through Kafka. */
   | { readonly type: 'accepted'; readonly id: string }
@@ -18,6 +21,17 @@ export type NotedEvent =
   | Call
   | Statement
 
+export interface FaultEvent {
+  readonly type: 'fault'
+  /** A sentence in the present tense, without a full stop. */
+  readonly text: string
+  readonly kind?: 'leader' | 'rebalance' | 'outage' | 'coordinator' | 'input' | 'postgres' | 'http'
+  /** Undefined: it lasts until it is healed. */
+  readonly untilMs?: number
+  /** True if it cuts a connection to a dependency. */
+  readonly isCut?: true
+}
+
 /** An HTTP request, noted at its end. */
 export interface Call {
   readonly type: 'call'
@@ -25,6 +39,8 @@ export interface Call {
   readonly server: string
   readonly method: string
   readonly url: string
+  /** In a chaos run, the store that it belongs to. */
+  readonly subject?: string
   readonly body?: string | undefined
   /** Undefined if the server gave no answer. */
   readonly status?: number | undefined
@@ -48,6 +64,10 @@ export interface Statement {
   readonly parameters?: readonly string[] | undefined
   readonly rowCount?: number | undefined
   readonly error?: string | undefined
+  /** In a chaos run, the SQLSTATE of the error. */
+  readonly code?: string | undefined
+  /** In a chaos run, the short name of a statement that writes. */
+  readonly subject?: string | undefined
   readonly isAnswerLost?: boolean | undefined
   /** The inputs that it belongs to. */
   readonly ids?: readonly string[]

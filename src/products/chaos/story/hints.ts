@@ -2,13 +2,24 @@
 
 import { plainText } from '../../../util/quote.ts'
 import { some } from '../../../util/words.ts'
-import { ALL_ACKS, adviceOf, adviceSentence, CLOSE_AT_STOP, IDEMPOTENCE, READ_COMMITTED, type Remedy, SAME_PARTITIONER } from './advice.ts'
+import {
+  ALL_ACKS,
+  adviceOf,
+  adviceSentence,
+  CLOSE_AT_STOP,
+  IDEMPOTENCE,
+  READ_COMMITTED,
+  type Remedy,
+  SAME_PARTITIONER,
+  SKIP_BAD_RECORDS,
+} from './advice.ts'
 import { clientNameOf } from './clients.ts'
 import { type Client, type EventOf, eventsOf, type LogEvent } from './events.ts'
 import { Facts } from './life.ts'
+import type { RecordStory } from './story.ts'
 
 export interface Hint {
-  readonly name: keyof typeof HINTS
+  readonly name: keyof typeof HINTS | 'bad-record'
   /** The risk and its remedy, safe for a terminal. */
   readonly text: string
 }
@@ -76,6 +87,18 @@ export function hintsOf(logs: readonly (readonly LogEvent[])[]): Hint[] {
     const advices = [...clients.values()].map(client => adviceOf(remedy, clientNameOf(client, facts)))
     return [{ name, text: `${risk(some([...subjects], 3))} ${adviceSentence(advices.find(({ client }) => client) ?? advices[0]!)}` }]
   })
+}
+
+/** @param story  of the experiment `bad-record`, if it has done harm */
+export function badRecordHint(story: RecordStory | undefined): Hint[] {
+  if (story === undefined || !['lost', 'stuck', 'gone'].includes(story.harm)) return []
+  const risk = `A record that it cannot parse ${story.harm === 'lost' ? 'costs the records around it' : 'holds up the records behind it'}.`
+  return [
+    {
+      name: 'bad-record',
+      text: `${risk} ${adviceSentence(adviceOf(SKIP_BAD_RECORDS, undefined))} With --bad-records, the verdict covers this.`,
+    },
+  ]
 }
 
 /** Static members and Kafka Streams keep their place on purpose. A process that was killed, or met a fault, had no chance to leave. */

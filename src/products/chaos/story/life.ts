@@ -68,7 +68,8 @@ export class Facts {
 
   /** Whether the statement has changed rows for good: outside a transaction, or in one that was committed. */
   isLasting(statement: EventOf<'statement'>): boolean {
-    if (!CHANGES_ROWS.test(statement.sql) || statement.error !== undefined || statement.rowCount === 0) return false
+    const isWrite = statement.subject !== undefined || CHANGES_ROWS.test(statement.sql)
+    if (!isWrite || statement.error !== undefined || statement.rowCount === 0) return false
     const border = this.borderAfter(statement)
     return border === null || (border !== undefined && COMMITS.test(border.sql) && border.error === undefined)
   }
@@ -175,6 +176,10 @@ export function stagesOf(facts: Facts, record: HarmedRecord, outputs: readonly s
 
 export function isAt(event: Place, place: Place | undefined): boolean {
   return event.topic === place?.topic && event.partition === place.partition
+}
+
+export function hasFailed(effect: Effect): boolean {
+  return effect.type === 'call' ? (effect.status ?? 500) >= 400 : effect.error !== undefined
 }
 
 export function isAcknowledged(write: Write): boolean {

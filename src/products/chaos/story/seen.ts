@@ -2,17 +2,41 @@
 
 import { plainMessage, plainText } from '../../../util/quote.ts'
 import { counted, some } from '../../../util/words.ts'
+import type { DependencyKind } from '../dependencies/dependency.ts'
+import { effectText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import { type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { Facts } from './life.ts'
+import { Facts, hasFailed } from './life.ts'
 import { capitalized } from './story.ts'
 
 /** Clients meet these errors at every start, and go on. */
 const USUAL_ERRORS = ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS', 'UNSUPPORTED_VERSION']
 
+const UNDEFINED_TABLE = '42P01'
+
 /** Sentences that are safe for a terminal. */
-export function seenOf(events: readonly LogEvent[]): string[] {
+export function seenOf(events: readonly LogEvent[], dependencies: readonly DependencyKind[] = []): string[] {
   const facts = new Facts(events)
+  return [...brokerSentences(facts), ...dependencies.flatMap(kind => dependencySentences(facts, kind))]
+}
+
+function dependencySentences(facts: Facts, kind: DependencyKind): string[] {
+  if (kind === 'postgres' && facts.of('connection').length === 0) return ['It has not connected to the Postgres of this run.']
+  const effects = facts.of(kind === 'http' ? 'call' : 'statement')
+  const sent = [...new Set(effects.flatMap(({ subject }) => subject ?? []))]
+  const none = kind === 'http' ? 'It has called no address of --http.' : 'It has connected to Postgres, and sent no write.'
+  const failed = effects.filter(hasFailed).slice(0, 1)
+  const advice = failed.some(each => each.type === 'statement' && each.code === UNDEFINED_TABLE)
+    ? ['Make its tables with --sql FILE or --migrate COMMAND.']
+    : []
+  return [
+    sent.length === 0 ? none : `It has sent ${some(sent, 5)}.`,
+    ...failed.map(each => `${effectText(each, () => 'It')}.`),
+    ...advice,
+  ].map(plainMessage)
+}
+
+function brokerSentences(facts: Facts): string[] {
   const requests = facts.of('requests')
   const refusals = facts
     .of('unreadable')

@@ -7,7 +7,7 @@ import { CAUSE_NAMES, CAUSES, type CauseName } from './causes.ts'
 import { type Clause, clausesOf, type Naming } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import type { LogEvent } from './events.ts'
-import { Facts, type HarmedRecord, type HarmKind, isAcknowledged, type Life, stagesOf } from './life.ts'
+import { Facts, type HarmedRecord, type HarmKind, hasFailed, isAcknowledged, type Life, stagesOf } from './life.ts'
 import { recordName, stemOf } from './nouns.ts'
 import { type OutputLine, tellingOutput } from './output.ts'
 
@@ -78,8 +78,8 @@ export function storyOf(log: readonly LogEvent[] | Facts, harm: Harm, naming?: N
 }
 
 /** Errors in the output belong to a loss only if some work on the record has failed, or was never tried. */
-function hasFailures({ writes }: Life): boolean {
-  return writes.length === 0 || writes.some(write => !isAcknowledged(write))
+function hasFailures({ writes, effects }: Life): boolean {
+  return writes.length === 0 || effects.some(hasFailed) || writes.some(write => !isAcknowledged(write))
 }
 
 function namingOf(events: readonly LogEvent[]): Naming {
@@ -99,19 +99,20 @@ function explained(lives: readonly Life[], kind: HarmKind): { life: Life; cause?
   return { life: lives[0]! }
 }
 
-function adviceFor({ facts, writes, deliveries, outputs }: Life, cause: CauseName): Advice {
+function adviceFor({ facts, writes, deliveries, outputs, effects }: Life, cause: CauseName): Advice {
   const producer = (writes.at(-1) ?? facts.of('write').at(-1))?.client
   // A consumer that starts at the end may never have got a record.
   const consumer = (deliveries.at(-1) ?? facts.of('delivery').at(-1) ?? facts.of('member').findLast(({ as }) => as)?.as)?.client
   const client = CAUSES[cause].side === 'producer' ? (producer ?? consumer) : (consumer ?? producer)
-  const isElsewhere = outputs.length === 0
+  // Only the writes of a chaos run have a subject.
+  const isElsewhere = outputs.length === 0 || effects.some(({ subject }) => subject !== undefined)
   if (isElsewhere && (cause === 'work-repeated' || cause === 'zombie')) return adviceOf(SAFE_TO_REPEAT, undefined)
   const name = client && clientNameOf(client, facts)
   if (!cause.startsWith('commit-before')) return adviceOf(REMEDIES[cause], name)
   if (facts.of('commit').some(({ share }) => share !== undefined)) return adviceOf(ACKNOWLEDGE_LAST, name)
   // The promise API of this wrapper of librdkafka stores offsets itself, and refuses enable.auto.offset.store.
   const storesItself = client?.software === 'confluent-kafka-javascript'
-  return adviceOf(isElsewhere ? COMMIT_AFTER_WORK : REMEDIES[cause], storesItself ? undefined : name)
+  return adviceOf(outputs.length === 0 ? COMMIT_AFTER_WORK : REMEDIES[cause], storesItself ? undefined : name)
 }
 
 function paragraphOf(subject: string, clauses: readonly Clause[]): string {

@@ -4,7 +4,7 @@ import { counted } from '../../../util/words.ts'
 import type { DrawnStory, Lane, Mark, Timeline } from '../../operations/drawing/timeline.ts'
 import { effectText, happeningText } from './clauses.ts'
 import { type Attempt, type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { Facts } from './life.ts'
+import { Facts, hasFailed } from './life.ts'
 import { isTrouble, outputLine } from './output.ts'
 import { capitalized } from './story.ts'
 
@@ -64,10 +64,8 @@ function markOf(event: LogEvent): Pick<Mark, 'kind' | 'text' | 'isTrouble'> | un
         event,
       )
     case 'call':
-    case 'statement': {
-      const hasFailed = event.type === 'call' ? (event.status ?? 500) >= 400 : event.error !== undefined
-      return mark('work', capitalized(effectText(event, () => '').trim()), hasFailed || event.isAnswerLost)
-    }
+    case 'statement':
+      return mark('work', capitalized(effectText(event, () => '').trim()), hasFailed(event) || event.isAnswerLost)
     case 'output':
       return event.text.trim() === '' ? undefined : mark('output', outputLine(event).text, isTrouble(event.text))
     case 'member':

@@ -150,6 +150,8 @@ export class Database<P extends Peer = Peer> {
       case 'tls':
         // In a simulated process, `tls.connect` goes on without encryption.
         return void connection.peer.send(Buffer.from('S'))
+      case 'gss':
+        return void connection.peer.send(Buffer.from('N'))
       case 'invalid':
         return void this.#close(connection, errorMessage('FATAL', SQLSTATE.protocolViolation, 'invalid startup packet'))
       case 'cancel':

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { subjectOf } from '../../../../src/products/chaos/dependencies/postgres/statements.ts'
+import { statementsIn, subjectOf, writeOf } from '../../../../src/products/chaos/dependencies/postgres/statements.ts'
 
 test.each([
   ['insert into "public"."orders" (id) values ($1)', 'INSERT INTO orders'],
@@ -21,3 +21,25 @@ test.each([
   'select * from information_schema.tables',
   'update "knex_migrations_lock" set "is_locked" = $1',
 ])('%s is no step', sql => expect(subjectOf(sql)).toBeUndefined())
+
+test.each([
+  ["SELECT ';', 'it''s; so'"],
+  [String.raw`SELECT E'\';', 'a\'`],
+  ['SELECT 1 AS ";" -- ;\n + 1 /* ; /* ; */ ; */ + 1'],
+  ['DO $a$ BEGIN PERFORM $$;$$; END $a$'],
+  ['SELECT $1, a$b$, $2'],
+  ['CREATE RULE r AS ON INSERT TO t DO (NOTIFY a; NOTIFY b)'],
+  ['CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT CASE WHEN true THEN 1 END; SELECT 2; END'],
+])('%s is one statement', statement => {
+  expect(statementsIn(`; -- first\nBEGIN; ${statement}; END; -- last`).map(({ sql }) => sql)).toEqual(['BEGIN', statement, 'END'])
+})
+
+test.each([
+  ["INSERT INTO notes VALUES ('a migration')", false, 'INSERT INTO notes'],
+  ['copy "audit" ( "id" ) from stdin binary', false, 'COPY audit'],
+  ['COPY audit TO STDOUT', false, undefined],
+  ['SELECT put($1)', true, 'SELECT put'],
+  ['SELECT now()', false, undefined],
+  ['SELECT EXISTS (SELECT FROM t WHERE id = $1)', true, undefined],
+  ['SELECT * FROM t WHERE id = $1 FOR UPDATE', true, undefined],
+])('%s (with an id: %s) is the write %s', (sql, hasIds, write) => expect(writeOf(sql, hasIds)).toBe(write))

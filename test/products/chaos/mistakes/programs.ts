@@ -21,7 +21,11 @@ export interface Program {
 
 export const TOPICS = ['--in', 'orders', '--out', 'invoices']
 const ONCE = [...TOPICS, '--exactly-once']
-const FEED = ['--feed', 'curl --fail --data @- "127.0.0.1:$CHECKOUT_PORT"', '--out', 'orders', '--exactly-once']
+const CHECKOUT = ['--feed', 'curl --fail --data @- "127.0.0.1:$CHECKOUT_PORT"', '--out', 'orders']
+const FEED = [...CHECKOUT, '--exactly-once']
+const POSTGRES = ['--postgres', '--sql', join(ROOT, 'examples/chaos/stock.sql')]
+const STOCK = ['--in', 'orders', ...POSTGRES]
+const PAYMENTS = ['--in', 'orders', '--http', 'PAYMENTS_URL']
 
 const ROWS: readonly (readonly [Language, name: string, options: readonly string[], ExperimentName, cause: string])[] = [
   ['python', 'auto_commit.py', TOPICS, 'kill-while-writing', 'commit-before-acknowledgement'],
@@ -39,6 +43,19 @@ const ROWS: readonly (readonly [Language, name: string, options: readonly string
   ['go', 'reads-aborted', ONCE, 'aborted-input', 'reads-aborted'],
   ['go', 'consumes-once', TOPICS, 'brokers-restart', 'stops-consuming'],
   ['java', 'AtLeastOnceStreams', ONCE, 'kill-before-commit', 'work-repeated'],
+  ['go', 'stops-at-commit', TOPICS, 'coordinator-dies', 'stops-consuming'],
+  ['node', 'parses-blindly.mjs', [...TOPICS, '--bad-records'], 'bad-record', 'stuck-on-bad-record'],
+  ['java', 'stock.SkipsFailedInserts', STOCK, 'db-refuses-writes', 'failed-statement-skipped'],
+  ['go', 'copies-late', STOCK, 'db-write-hangs', 'commit-before-work'],
+  ['python', 'no_rollback.py', STOCK, 'db-deadlock', 'no-rollback'],
+  ['python', 'plain_insert.py', STOCK, 'db-commit-response-lost', 'stuck-on-duplicate'],
+  ['python', 'drops_its_table.py', STOCK, 'kill-before-db-commit', 'tables-emptied'],
+  ['python', 'two_transactions.py', STOCK, 'kill-after-db-commit', 'part-taken-for-whole'],
+  ['node', 'offsets-in-kafka.mjs', [...STOCK, '--exactly-once'], 'kill-after-db-commit', 'work-repeated'],
+  ['node', 'no-outbox.mjs', [...CHECKOUT, ...POSTGRES], 'kill-after-db-commit', 'no-outbox'],
+  ['node', 'one-connection.mjs', [...STOCK, '--out', 'orders-dlt'], 'db-outage', 'no-reconnect'],
+  ['node', 'ignores-the-status.mjs', PAYMENTS, 'http-unavailable', 'failed-call-skipped'],
+  ['python', 'charges_twice.py', [...PAYMENTS, '--exactly-once'], 'http-response-lost', 'call-repeated'],
 ]
 
 export const PROGRAMS: readonly Program[] = ROWS.map(([language, name, options, experiment, cause]) => ({
@@ -67,7 +84,7 @@ export const ADVISED: readonly AdvisedProgram[] = [
   { client: 'Spring Kafka', language: 'java', name: 'advice.SpringBilling' },
 ]
 
-export function sourceOf({ language, name }: AdvisedProgram): string {
+export function sourceOf({ language, name }: Pick<Program, 'language' | 'name'>): string {
   const files = { python: name, node: name, go: `${name}/main.go`, java: `src/main/java/shop/${name.replaceAll('.', '/')}.java` }
   return join(ROOT, 'examples/chaos', language, files[language])
 }

@@ -6,7 +6,7 @@ import { RequestLog } from '../../../../src/products/chaos/story/request-log.ts'
 test('the broker that an experiment kills as the leader leads all results, and coordinates no group', async () => {
   const settings = { in: ['orders'], out: ['invoices'], copies: 1 } as Partial<RunSettings> as RunSettings
   const { logger } = new RequestLog({ nowMs: () => 0, idsIn: () => [] })
-  const { cluster } = await openCluster({ settings, world: undefined, hasOneLeader: true }, { around: inner => inner, logger })
+  const { cluster } = await openCluster({ settings, world: undefined, layout: 'one leader' }, { around: inner => inner, logger })
   try {
     const leadersOf = (topic: string) => PARTITIONS.map(partition => cluster.leaderOf(topic, partition))
     expect(leadersOf('invoices')).toEqual([3, 3, 3])

@@ -1,5 +1,7 @@
 // The conversations in verdicts/. The input has the partitions a and b, and the first letter of an id names its partition.
 //   given WORD…             begins an experiment: exactly-once, ordered, no-commits, without-faults, fan-out, slow (10 s for an output)
+//                           postgres, impatient (stuck after 10 s)
+//   refused ID…, queued ID… the program has refused these inputs; they are in its outbox
 //   in ID…                  inputs are written; `aborted ID…`; `filtered ID…` are of a line that gives no output
 //   out ID…                 outputs appear in invoices; `audit ID…` and `dead ID…` in other topics; `elsewhere ID…` in another partition
 //   commit ID…              the program has committed past these
@@ -22,16 +24,23 @@ const once = (...topics: string[]): Expectation => ({
 
 function begin(given: string): Conversation {
   const has = (word: string) => given.split(' ').includes(word)
-  const promised = { exactlyOnce: has('exactly-once'), ordered: has('ordered') }
+  const promised = {
+    exactlyOnce: has('exactly-once'),
+    ordered: has('ordered'),
+    dependencies: has('postgres') ? ['postgres' as const] : [],
+    stuckMs: has('impatient') ? 10_000 : undefined,
+  }
   const usual = has('fan-out') ? once('invoices', 'audit') : once('invoices')
   const expectations = has('without-faults')
     ? undefined
     : new Map([
         ['0 orders', usual],
+        ['0 ', usual],
         ['1 orders', once()],
       ])
   const pace = { startMs: 0, latencyMs: has('slow') ? 10_000 : 0, commitMs: has('no-commits') || has('without-faults') ? undefined : 5000 }
   const [inputs, outputs, committed, forgotten] = [[] as Sent[], [] as Output[], new Set<string>(), new Set<string>()]
+  const [refused, queued] = [[] as Sent[], new Set<string>()]
   const seen = new Map<string, { firstMs: number; lastMs: number }>()
   const state: { -readonly [F in 'nowMs' | 'liftedMs' | 'absence' | 'trouble']: Facts[F] } = {
     nowMs: 0,
@@ -54,6 +63,8 @@ function begin(given: string): Conversation {
         seen,
         isCommitted,
         mayBeHeld,
+        refused,
+        isQueued: ({ id }) => queued.has(id),
       },
       promised,
     )
@@ -81,6 +92,9 @@ function begin(given: string): Conversation {
           seen.set(id, { firstMs: seen.get(id)?.firstMs ?? nowMs, lastMs: nowMs })
         }
       } else if (verb === 'commit') for (const id of words) committed.add(id)
+      else if (verb === 'refused')
+        refused.push(...words.map(id => ({ id, line: 0, sentMs: nowMs, isAborted: false, isRefused: true as const })))
+      else if (verb === 'queued') for (const id of words) queued.add(id)
       else if (verb === 'kill') for (const { id } of inputs) forgotten.add(id)
       else if (verb === 'lift') state.liftedMs = nowMs
       else if (verb === 'absent') state.absence = { text: words.join(' '), sinceMs: nowMs }

@@ -1,4 +1,5 @@
 // Chaos runs on virtual time. A program is a function on our own client, and each copy has a simulated host.
+
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { EnvError, type Net, sleep } from '../../../../src/env/env.ts'
 import { SimWorld } from '../../../../src/env/virtual/world.ts'
@@ -8,6 +9,7 @@ import type { Ending, OpenSubject, RunSettings } from '../../../../src/products/
 import { idNumbers } from '../../../../src/products/chaos/program-run/traffic/ids.ts'
 import { defaultSample, parseSample } from '../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { KafkaTraffic } from '../../../../src/products/chaos/program-run/traffic/traffic.ts'
+import { type Connection, virtualDatabase } from './virtual-database.ts'
 
 export interface Process {
   readonly kafka: Kafka
@@ -16,6 +18,8 @@ export interface Process {
   readonly number: number
   /** Outlives the process, as a database does. `--check` prints it. */
   readonly table: string[]
+  /** For a run whose `dependencies` have Postgres. */
+  connect(): Connection
   sleep(ms: number): Promise<void>
   now(): number
   print(line: string): void
@@ -45,7 +49,7 @@ export function runVirtually(
 ): Promise<RunResult> {
   const world = new SimWorld(seed)
   const env = world.env(CLUSTER)
-  const sample = text === undefined ? defaultSample('id') : parseSample(text, 'id')
+  const sample = text === undefined ? defaultSample(['id']) : parseSample(text, ['id'])
   const usual = { in: ['orders'], out: ['invoices'], hasCheck: false, copies: 1, exactlyOnce: false, ordered: false, repeat: 1 }
   const settings = { ...usual, lineCount: sample.length, ...given }
   const plan = { sample, nextNumber: idNumbers(env.random), out: settings.out, ordered: settings.ordered }
@@ -53,15 +57,17 @@ export function runVirtually(
     const table: string[] = []
     let count = 0
     let server: ((json: string) => Promise<boolean>) | undefined
-    const traffic = await KafkaTraffic.open(env, site.bootstrapServers, plan, {
+    const database = virtualDatabase({ watch: site.watch, idsIn: values => traffic.idsAmong(values) })
+    const traffic: KafkaTraffic = await KafkaTraffic.open(env, site.bootstrapServers, plan, {
       feed: async ({ json }) => server?.(json) ?? false,
       check: async () => table,
+      dependencies: settings.dependencies && [database.dependency],
     })
     return {
       traffic,
       close: () => traffic.close(),
       start(copy, print) {
-        const host = world.host(`copy-${copy}`)
+        const host = world.host(`copy-${(site.job - 1) * settings.copies + copy}`)
         const own = host.running ? host.env : host.restart()
         let end!: (ending: Ending) => void
         const ended = new Promise<Ending>(resolve => {
@@ -82,6 +88,7 @@ export function runVirtually(
           number: ++count,
           table,
           print,
+          connect: () => database.connect(own.clock, copy),
           sleep: ms => sleep(own.clock, ms),
           now: () => own.clock.now(),
           onStop: handler => (onStop = handler),

@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { adviceOf, adviceSentence, COMMIT_LAST, REMEDIES } from '../../../../src/products/chaos/story/advice.ts'
-import { ADVISED, sourceOf } from '../mistakes/programs.ts'
+import { ADVISED, PROGRAMS, sourceOf } from '../mistakes/programs.ts'
 import { storyIn } from './log-script.ts'
 
 const textOf = (path: string | URL) => readFileSync(path, 'utf8')
+const quotesIn = (source: string) => [...source.matchAll(/(?:#|\/\/) Advice: (.*)/g)].map(([, quote]) => quote!)
 const KILLED = '4 fault; 5 gets; 5.1 writes NOT_ENOUGH_REPLICAS; 7.9 commits; 8 killed; 9 start'
 const AT_THE_END = '4 position committed offset=-1; 4 position latest offset=9; 4 position fetch offset=9'
 
@@ -22,13 +23,31 @@ test.for([...ADVISED.map(each => ({ ...each, remedy: COMMIT_LAST })), HANGS])(
   '$name quotes all of its advice, and uses each name in it',
   program => {
     const [advice, source] = [program.remedy[program.client]!, textOf(sourceOf(program))]
-    const quotes = [...source.matchAll(/(?:#|\/\/) Advice: (.*)/g)].map(([, quote]) => quote!)
+    const quotes = quotesIn(source)
     expect(quotes.sort((a, b) => advice.indexOf(a) - advice.indexOf(b)).join(' ')).toBe(advice)
     const code = source.replace(/(#|\/\/) .*/g, '')
     const names = advice.match(NAMES)!
     expect(names.filter(name => !code.includes(name))).toEqual([])
   },
 )
+
+test.for([
+  ['stock.SkipsFailedInserts', 'failed-statement-skipped'],
+  ['plain_insert.py', 'failed-statement-skipped'],
+  ['plain_insert.py', 'stuck-on-duplicate'],
+  ['no_rollback.py', 'no-rollback'],
+  ['drops_its_table.py', 'tables-emptied'],
+  ['two_transactions.py', 'part-taken-for-whole'],
+  ['no-outbox.mjs', 'no-outbox'],
+  ['one-connection.mjs', 'no-reconnect'],
+  ['ignores-the-status.mjs', 'failed-call-skipped'],
+  ['parses-blindly.mjs', 'stuck-on-bad-record'],
+  ['parses-blindly.mjs', 'lost-with-bad-record'],
+] as const)('the fixed version of %s quotes the advice for %s', ([name, cause]) => {
+  const program = PROGRAMS.find(each => each.name === name)!
+  const { text } = adviceOf(REMEDIES[cause], program.language === 'java' ? 'Spring Kafka' : undefined)
+  expect(quotesIn(textOf(sourceOf(program))).join(' ')).toContain(text)
+})
 
 test('the program for Spring Kafka leaves enable-auto-commit unset', () => {
   const properties = textOf(new URL('../../../../examples/chaos/java/src/main/resources/application.properties', import.meta.url))

@@ -14,7 +14,22 @@ const AGAIN = '4 start; 5 gets; 6 writes; 7 commits'
 const AT_THE_END = '4 position committed offset=-1; 4 position latest offset=9; 4 position fetch offset=9'
 const ZOMBIE = `1 gets; 2 writes ${T}; 3 pause; 4 b gets; 5 b writes; 6 resume`
 
+const thrice = (event: string) => [5, 6, 7].map(time => `${time} ${event}`).join('; ')
+const CUT = '1 fault postgres isCut=true; 2 healed'
+
 const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: string, variant?: Variant])[] = [
+  ['failed-statement-skipped', 'lost', '1 gets; 2 fault postgres; 2 sql INSERT code=25006; 3 commits', HIDDEN],
+  ['failed-statement-skipped', 'lost', '1 gets; 1 sql BEGIN; 1 sql INSERT; 2 fault postgres; 2 sql COMMIT code=40001; 3 commits', HIDDEN],
+  ['failed-statement-skipped', 'lost', '1 gets; 2 fault postgres; 2 sql COPY subject=t code=25006; 3 commits', HIDDEN],
+  ['commit-before-work', 'lost', '1 gets; 1.5 commits; 2 fault postgres; 2 sql INSERT code=25006; 2.1 exits 1; 3 start', HIDDEN],
+  ['failed-call-skipped', 'lost', '1 gets; 2 fault http; 2 calls status=503; 3 commits', HIDDEN],
+  ['part-taken-for-whole', 'lost', '1 gets; 2 sql INSERT; 2.1 killed; 3 start; 4 gets; 5 sql SELECT rowCount=1; 6 commits', HIDDEN],
+  ['tables-emptied', 'lost', '1 gets; 2 sql INSERT subject=t; 3 commits; 4 killed; 5 start; 6 sql DROP_TABLE_t', HIDDEN],
+  ['lost-with-bad-record', 'lost', '1 bad; 1 gets; 2 commits'],
+  ['stuck-on-bad-record', 'stuck', '1 bad; 1 gets'],
+  ['stuck-on-duplicate', 'gone', `1 gets; 2 sql INSERT; ${thrice('sql INSERT code=23505')}`],
+  ['no-rollback', 'stuck', `1 gets; ${thrice('sql INSERT code=25P02')}`],
+  ['no-reconnect', 'stuck', `${CUT}; 9 gets`],
   ['starts-at-latest', 'lost', `1 gets; 2 killed; 3 start; ${AT_THE_END}`],
   ['no-group', 'lost', '3 start; 4 position latest offset=9; 4 position fetch offset=9'],
   ['weak-acks', 'lost', '1 gets; 2 writes acks=1; 3 fault leader; 4 commits'],
@@ -89,6 +104,26 @@ test('each cause has a case, and is in the reference', () => {
 })
 
 const UNEXPLAINED: readonly (readonly [why: string, kind: HarmKind, script: string, variant?: Variant])[] = [
+  [
+    'its failed statement has succeeded later',
+    'lost',
+    '1 gets; 2 fault postgres; 2 sql INSERT code=25006; 3 sql INSERT; 4 commits',
+    HIDDEN,
+  ],
+  ['its failed call has succeeded later', 'lost', '1 gets; 2 fault http; 2 calls status=503; 3 calls; 4 commits', HIDDEN],
+  [
+    'it got the record again after its statement had failed',
+    'lost',
+    '1 gets; 2 fault postgres; 2 sql INSERT code=25006; 3 gets; 4 commits',
+    HIDDEN,
+  ],
+  ['it has read its own row without a fault in between', 'lost', '1 gets; 2 sql INSERT; 3 sql SELECT rowCount=1; 4 commits', HIDDEN],
+  ['it drops another table at its start', 'lost', '1 gets; 2 sql INSERT subject=t; 3 commits; 8 killed; 9 start; 10 sql DROP_TABLE_u'],
+  ['the bad record was in another response', 'lost', '1 bad offset=9; 1 gets; 2 commits'],
+  ['the bad record stands behind it', 'stuck', '1 bad offset=6; 1 gets'],
+  ['the row that is in its way is not its own', 'stuck', `1 gets; ${thrice('sql INSERT code=23505')}`],
+  ['it has rolled back in the end', 'stuck', `1 gets; ${thrice('sql INSERT code=25P02')}; 8 sql ROLLBACK`],
+  ['it has connected again', 'stuck', `${CUT}; 3 connection; 9 gets`],
   ['it has dropped the record and gone on', 'lost', '1 gets; 2 commits; 3 writes id=8'],
   ['it was killed long after it had dropped the record', 'lost', '1 gets; 2 commits; 3 writes id=8; 9 killed; 10 start'],
   ['it was stopped long after it had dropped the record', 'lost', '1 gets; 2 commits; 9 stop; 9.1 exits; 10 start'],

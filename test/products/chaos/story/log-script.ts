@@ -37,11 +37,12 @@ const VERBS: Record<string, (word: string | undefined, fields: Record<string, un
   accepted: () => ({ type: 'accepted', id: '7' }),
   sql: word => ({
     type: 'statement',
-    sql: word,
-    ids: /COMMIT|ROLLBACK|BEGIN/.test(word!) ? [] : ['7'],
+    sql: word!.replaceAll('_', ' '),
+    ids: /COMMIT|ROLLBACK|BEGIN|DROP|COPY/.test(word!) ? [] : ['7'],
     rowCount: word === 'SELECT' ? 0 : 1,
   }),
   calls: word => ({ type: 'call', server: 'pay', method: 'POST', url: '/', status: 200, ids: ['7'], isAnswerLost: word === 'lost' }),
+  bad: () => ({ type: 'bad-record', ...PLACE, offset: 4 }),
   prints: word => ({ type: 'output', text: word!.replaceAll('_', ' ') }),
 }
 
@@ -52,7 +53,11 @@ export function logOf(script: string, client: { clientId?: string; software?: st
     const parse = (text: string) => (/^(-?\d+|true|false)$/.test(text) ? JSON.parse(text) : text)
     const pairs = words.filter(word => word.includes('=')).map(word => word.split('='))
     const given = Object.fromEntries(pairs.map(([name, value]) => [name, parse(value!)]))
-    const fields = { ...given, client: { clientId: given.clientId ?? client.clientId ?? '', software: client.software } }
+    const fields = {
+      ...given,
+      ...(given.code !== undefined && { code: String(given.code), error: 'it has failed' }),
+      client: { clientId: given.clientId ?? client.clientId ?? '', software: client.software },
+    }
     const [verb, word] = words.filter(each => !each.includes('='))
     const event = VERBS[verb!]?.(word, fields) ?? { type: verb }
     const atMs = Number(time) * 1000

@@ -1,4 +1,4 @@
-// Says which statements are steps of a program, and gives each a short name for the sentence about a fault.
+// Reads as much of SQL as aiming needs: where a statement ends, whether it is a step of a program, and a short name for it.
 
 const COMMENTS = /--[^\n]*|\/\*.*?\*\//gs
 const WORK = /^[\s(]*(select|insert|update|delete|merge|with|call|copy|commit|end)\b/i
@@ -21,4 +21,66 @@ export function subjectOf(sql: string): string | undefined {
   const read = READ.exec(text)?.[1]
   const subject = action ? `${action.toUpperCase().replace(/\s+/, ' ')} ${written}` : read ? `SELECT FROM ${read}` : verb
   return subject.replaceAll('"', '')
+}
+
+const ROUTINE = /^\s*(select|execute|do)\b\s*(?:\*\s+from\s+)?([\w".]*)(?:\s*\(|\$)/i
+const READING_ROUTINE = /^(pg_|(exists|count|max|min|sum|coalesce|set_config)$)/i
+
+/**
+ * As `subjectOf`, but undefined unless the statement may change rows.
+ * @param hasIds  true if it holds the id of an input. Only then does the call of a function count
+ */
+export function writeOf(sql: string, hasIds: boolean): string | undefined {
+  // The values must not make it look like housekeeping.
+  const subject = subjectOf(sql.replace(/'[^']*'/g, "''"))
+  if (/^(INSERT|UPDATE|DELETE|MERGE|CALL|COPY)\b/.test(subject ?? '')) return /\bto\s+stdout\b/i.test(sql) ? undefined : subject
+  const [, verb, name = ''] = (hasIds && ROUTINE.exec(sql)) || []
+  return verb === undefined || READING_ROUTINE.test(name) ? undefined : `${verb.toUpperCase()} ${name}`.trim()
+}
+
+export interface Span {
+  /** Without the comments before it, and without its semicolon. */
+  readonly sql: string
+  readonly start: number
+  /** The index at which the search for the next statement begins. */
+  readonly next: number
+}
+
+/** Source: PostgreSQL's manual, "Lexical Structure". A quote that is doubled reads as two texts in a row, which does no harm. */
+const TOKEN = /--[^\r\n]*|\/\*|[eE]'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|'[^']*'|"[^"]*"|(\$(?:[a-zA-Z_]\w*)?\$).*?\1|\w[\w$]*|\\[^\r\n]*|\S/gs
+
+/** Returns the first statement from this index on. A command of psql, which begins with a backslash, ends with its line. */
+export function nextStatement(text: string, from: number): Span | undefined {
+  const tokens = new RegExp(TOKEN)
+  let [start, brackets, blocks, previous] = [-1, 0, 0, '']
+  tokens.lastIndex = from
+  for (let found = tokens.exec(text); found !== null; found = tokens.exec(text)) {
+    const token = found[0].toLowerCase()
+    if (token === '/*') tokens.lastIndex = endOfComment(text, tokens.lastIndex)
+    if (token === '/*' || token.startsWith('--') || (token === ';' && start === -1)) continue
+    if (start === -1) start = found.index
+    if (token.startsWith('\\')) return { sql: text.slice(start, tokens.lastIndex), start, next: tokens.lastIndex }
+    if (token === ';' && brackets <= 0 && blocks === 0) return { sql: text.slice(start, found.index), start, next: tokens.lastIndex }
+    brackets += Number(token === '(') - Number(token === ')')
+    if ((previous === 'begin' && token === 'atomic') || (blocks > 0 && token === 'case')) blocks++
+    if (blocks > 0 && token === 'end') blocks--
+    previous = token
+  }
+  return start === -1 ? undefined : { sql: text.slice(start), start, next: text.length }
+}
+
+export function statementsIn(text: string): Span[] {
+  const spans: Span[] = []
+  for (let span = nextStatement(text, 0); span !== undefined; span = nextStatement(text, span.next)) spans.push(span)
+  return spans
+}
+
+/** Comments nest. */
+function endOfComment(text: string, from: number): number {
+  let depth = 1
+  for (const { 0: mark, index } of text.slice(from).matchAll(/\/\*|\*\//g)) {
+    depth += mark === '/*' ? 1 : -1
+    if (depth === 0) return from + index + mark.length
+  }
+  return text.length
 }

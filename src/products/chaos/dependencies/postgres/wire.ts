@@ -41,6 +41,8 @@ export const FROM_SERVER = {
 export const IDLE = 'I'
 const LENGTH_BYTES = 4
 const HEADER_BYTES = 1 + LENGTH_BYTES
+/** A longer message counts as invalid. */
+const MAX_MESSAGE_BYTES = 256 * 1024 * 1024
 
 /** A string is written with a zero after it, and a number as 32 bits. */
 export function message(type: string, ...fields: readonly (string | number | Uint8Array)[]): Message {
@@ -75,6 +77,22 @@ export function decode(bytes: Buffer): { readonly messages: Message[]; readonly 
     at = end
   }
   return { messages, rest: bytes.subarray(at) }
+}
+
+/** Cuts a stream into messages. A long message is copied once, when it is whole. */
+export class MessageReader {
+  #chunks: Buffer[] = []
+  #missingBytes = 0
+
+  push(chunk: Buffer): Message[] {
+    this.#chunks.push(chunk)
+    this.#missingBytes -= chunk.length
+    if (this.#missingBytes > 0) return []
+    const { messages, rest } = decode(Buffer.concat(this.#chunks))
+    this.#chunks = [rest]
+    this.#missingBytes = rest.length < HEADER_BYTES ? 0 : 1 + rest.readInt32BE(1) - rest.length
+    return this.#missingBytes > MAX_MESSAGE_BYTES ? [...messages, message('')] : messages
+  }
 }
 
 /** Reads the string at the start of the bytes. */
@@ -116,12 +134,17 @@ export function readBind(body: Buffer): { readonly portal: string; readonly name
 export type Greeting =
   | { readonly kind: 'startup'; readonly parameters: ReadonlyMap<string, string> }
   | { readonly kind: 'tls' }
+  /** A client with a ticket of Kerberos asks for that encryption first. */
+  | { readonly kind: 'gss' }
   | { readonly kind: 'cancel'; readonly id: number }
   | { readonly kind: 'invalid' }
 
 const PROTOCOL_VERSION = 3 << 16
 const CANCEL_CODE = 80_877_102
 const TLS_CODE = 80_877_103
+const GSS_CODE = 80_877_104
+/** Version 3.2 differs only in that it allows longer keys for cancellations. */
+const NEWEST_VERSION = PROTOCOL_VERSION + 2
 const MAX_GREETING_BYTES = 10_000
 
 /** Undefined if the packet is not whole yet. */
@@ -133,8 +156,9 @@ export function decodeGreeting(bytes: Buffer): { readonly greeting: Greeting; re
   if (bytes.length < length) return undefined
   const body = bytes.subarray(2 * LENGTH_BYTES, length)
   if (code === TLS_CODE) return { greeting: { kind: 'tls' }, rest }
+  if (code === GSS_CODE) return { greeting: { kind: 'gss' }, rest }
   if (code === CANCEL_CODE && body.length >= LENGTH_BYTES) return { greeting: { kind: 'cancel', id: body.readInt32BE(0) }, rest }
-  if (code !== PROTOCOL_VERSION) return { greeting: { kind: 'invalid' }, rest }
+  if (code < PROTOCOL_VERSION || code > NEWEST_VERSION) return { greeting: { kind: 'invalid' }, rest }
   const pairs = [...body.toString().matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, name, value]): [string, string] => [name!, value!])
   return { greeting: { kind: 'startup', parameters: new Map(pairs) }, rest }
 }

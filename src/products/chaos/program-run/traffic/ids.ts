@@ -7,7 +7,10 @@ import type { Random } from '../../../../env/env.ts'
 const DIGITS = 9
 /** From here on a varint has five bytes, which other bytes do not equal by chance. */
 const LEAST = 300_000_000
-const UUID = /^([\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-)[\da-f]{12}$/i
+/** A UUID, also without dashes, an ObjectId or a hash. The groups are the text before its last twelve digits, and the text behind them. */
+const HEX_ID = /^(.*[\da-f]{8}-(?:[\da-f]{4}-){3}|(?!\d+$)(?:.*[^\da-z])?[\da-f]{12,})[\da-f]{12}(\}?)$/i
+/** The group is the text before the last ten characters. */
+const ULID = /^(?!\d+$)((?:.*[^\da-z])?[0-7][\da-hjkmnp-tv-z]{15})[\da-hjkmnp-tv-z]{10}$/i
 /** Stands before the number in the last group of a UUID. */
 const IN_UUID = 'abc'
 
@@ -25,10 +28,27 @@ export function idNumbers(random: Random): () => number {
 
 /** Returns an id that looks like a text in a sample: `A-17` becomes `A-482910014`, and a UUID stays one. */
 export function textId(like: string, number: number): string {
-  const start = UUID.exec(like)?.[1]
-  if (start !== undefined) return `${start}${/[A-F]/.test(like) ? IN_UUID.toUpperCase() : IN_UUID}${number}`
+  const [, start, end] = HEX_ID.exec(like) ?? []
+  if (start !== undefined) return `${start}${/[A-F]/.test(like.slice(-24)) ? IN_UUID.toUpperCase() : IN_UUID}${number}${end}`
+  const ofUlid = ULID.exec(like)?.[1]
+  if (ofUlid !== undefined) return `${ofUlid}${/[a-z]/.test(like.slice(-26)) ? 'z' : 'Z'}${number}`
   // Digits behind a point would be taken for a fraction.
   return `${like.replace(/\d+$/, '').replace(/\d\.$/, '$&-')}${number}`
+}
+
+/**
+ * Chooses a form for ids that a schema allows: that of `textId`, or else the number in place of some part of the text.
+ * @returns undefined if there is none
+ */
+export function fittingForm(like: string, fits: (id: string) => boolean): ((number: number) => string) | undefined {
+  const forms = [(number: number) => textId(like, number)]
+  for (const { 0: digits, index } of [...like.matchAll(/\d+/g)].reverse())
+    forms.push(number => `${like.slice(0, index)}${String(number).padStart(digits.length, '0')}${like.slice(index + digits.length)}`)
+  for (let end = like.length; end >= DIGITS; end--)
+    forms.push(number => `${like.slice(0, end - DIGITS).replace(/\d+$/, digits => '0'.repeat(digits.length))}${number}${like.slice(end)}`)
+  return [...forms, String].find(form =>
+    [LEAST, 899_999_999].every(number => fits(form(number)) && numbersInText(form(number)).includes(number)),
+  )
 }
 
 /** The ids of one experiment. */
@@ -41,9 +61,12 @@ export class Ids {
 
   /** Returns each id once that the record holds in its key, its value or a header. */
   inRecord({ key, value, headers }: RecordParts): string[] {
-    const parts = [key, value, ...headers.map(header => header.value)].flatMap(part =>
-      part === null ? [] : Buffer.from(part.buffer, part.byteOffset, part.length),
-    )
+    return this.inValues([key, value, ...headers.map(header => header.value)])
+  }
+
+  /** Returns each id once that one of the values holds. */
+  inValues(values: readonly (Uint8Array | null)[]): string[] {
+    const parts = values.flatMap(part => (part === null ? [] : Buffer.from(part.buffer, part.byteOffset, part.length)))
     const found = this.#known(parts.flatMap(numbersIn))
     return found.length > 0 ? found : this.#known(parts.flatMap(hiddenNumbersIn))
   }

@@ -3,7 +3,7 @@ import type { HttpHandler } from '../../../../env/http.ts'
 import { plainMessage } from '../../../../util/quote.ts'
 import { InvalidSchemaError, type ParsedSchema, type SchemaType, UnfitDataError } from '../../../registry/formats/format.ts'
 import { FORMATS } from '../../../registry/formats/formats.ts'
-import { SampleError, type SampleLine } from './sample.ts'
+import { type IdRules, SampleError, type SampleLine } from './sample.ts'
 
 export interface InputSchema {
   /**
@@ -13,8 +13,12 @@ export interface InputSchema {
   register(registry: HttpHandler, topics: readonly string[]): Promise<(json: string) => Buffer>
 }
 
+type Keywords = Readonly<Record<string, unknown>>
+
 /** Only so many messages of a Protobuf file are tried. The index of each is then one byte. */
 const MOST_MESSAGES = 64
+/** References may form a circle. */
+const MOST_DEPTH = 16
 /** An id as large as any other. */
 const SOME_ID = 999_999_999
 
@@ -22,7 +26,8 @@ const SOME_ID = 999_999_999
  * Reads a schema of Avro, Protobuf or JSON. A Protobuf file uses its first message that all lines fit.
  * @throws SampleError if the schema is not valid, or a line does not fit it
  */
-export function inputSchema(text: string, sample: readonly SampleLine[]): InputSchema {
+export function inputSchema(saved: string, sample: readonly SampleLine[]): InputSchema {
+  const text = schemaIn(saved)
   const schemaType = typeOf(text)
   const parsed = parsedAs(schemaType, text)
   const start = startFor(parsed, schemaType, sample)
@@ -38,6 +43,65 @@ export function inputSchema(text: string, sample: readonly SampleLine[]): InputS
       }
       return json => Buffer.concat([prefix, parsed.write(json, start)])
     },
+  }
+}
+
+/** The pattern and the lengths that a JSON Schema gives a text. Other kinds of schemas have none. */
+export function idRulesOf(saved: string): IdRules {
+  const text = schemaIn(saved)
+  const root = typeOf(text) === 'JSON' ? objectIn(text) : {}
+  const allows = (schema: unknown, steps: readonly string[], id: string, depth: number): boolean => {
+    if (typeof schema !== 'object' || schema === null || depth > MOST_DEPTH) return true
+    const {
+      $ref,
+      allOf = [],
+      oneOf,
+      anyOf = oneOf,
+      properties,
+      items,
+      type,
+      pattern,
+      minLength = 0,
+      maxLength = Infinity,
+    } = schema as Keywords
+    const here = (other: unknown) => allows(other, steps, id, depth + 1)
+    const target =
+      typeof $ref === 'string'
+        ? $ref
+            .split('/')
+            .slice(1)
+            .reduce((outer, step) => Object(outer)[step], root)
+        : undefined
+    if (type === 'null' || ![target, allOf].flat().every(here) || ![anyOf].flat().some(here)) return false
+    if (steps.length > 0) return allows(Object(properties)[steps[0]!] ?? items, steps.slice(1), id, depth + 1)
+    return id.length >= Number(minLength) && id.length <= Number(maxLength) && matches(pattern, id)
+  }
+  return (steps, id) => allows(root, steps, id, 0)
+}
+
+/** A pattern that only Java knows allows everything. */
+function matches(pattern: unknown, id: string): boolean {
+  try {
+    return typeof pattern !== 'string' || new RegExp(pattern, /\\p\{/.test(pattern) ? 'u' : '').test(id)
+  } catch {
+    return true
+  }
+}
+
+/** Avro's parser for Java allows comments, and a registry responds with the schema as a text within JSON. */
+function schemaIn(saved: string): string {
+  const bare = saved.replace(/("(?:[^"\\]|\\.)*")|\/\/[^\r\n]*|\/\*.*?\*\//gs, (_, text = ' ') => text)
+  if (typeOf(bare) === 'PROTOBUF') return saved
+  const { schema, type, properties } = objectIn(bare)
+  return typeof schema === 'string' && (type ?? properties) === undefined ? schemaIn(schema) : bare
+}
+
+/** Empty if the text is no JSON, which `parsedAs` reports. */
+function objectIn(text: string): Keywords {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return {}
   }
 }
 

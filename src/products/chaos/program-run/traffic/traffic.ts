@@ -1,8 +1,10 @@
 // Writes the inputs of one experiment, and collects the outputs that hold their ids.
+
 import type { Consumer, DeliveredRecord, Producer, ProducerRecord } from '../../../../client/api.ts'
 import { Kafka } from '../../../../client/kafka.ts'
 import type { NetworkEnv } from '../../../../env/env.ts'
-import type { Input, InputOrder, Output, Traffic } from '../subject.ts'
+import type { Dependency } from '../../dependencies/dependency.ts'
+import type { Input, InputOrder, Output, Place, Traffic } from '../subject.ts'
 import { Ids, type RecordParts } from './ids.ts'
 import type { SampleLine, SampleRecord } from './sample.ts'
 
@@ -24,6 +26,7 @@ export interface SideDoors {
   readonly feed?: ((record: SampleRecord) => Promise<boolean>) | undefined
   /** Resolves with lines that hold the ids of all results so far. */
   readonly check?: (() => Promise<readonly string[]>) | undefined
+  readonly dependencies?: readonly Dependency[] | undefined
 }
 
 /** Longer than any experiment. */
@@ -31,6 +34,8 @@ const PATIENCE_MS = 3_600_000
 const POLL_MS = 200
 /** A program that writes in a circle must not fill the memory. */
 const MOST_OUTPUTS = 500_000
+/** It is no UTF-8, no JSON and no Protobuf, and lacks the first byte of a record with a schema. */
+const BAD_VALUE = Buffer.from('\xff{"a bad record of ottla chaos run', 'latin1')
 const ABORT = new Error('the transaction is aborted on purpose')
 
 export class KafkaTraffic implements Traffic {
@@ -80,22 +85,38 @@ export class KafkaTraffic implements Traffic {
     return made.map(({ id }, i) => inputOf(id, orders[i]!, stored[i]!))
   }
 
+  async writeBad({ topic, partition, line }: InputOrder): Promise<Place> {
+    const { key, headers } = this.#plan.sample[line]!.withId(this.#plan.nextNumber())
+    const { offset } = await this.#producers[0]!.send({ topic, partition, key, value: BAD_VALUE, headers })
+    return { topic, partition, offset }
+  }
+
   async feed(line: number): Promise<readonly Input[]> {
     const record = this.#withNewId(line)
     if (await this.#doors.feed?.(record)) return [{ id: record.id, line }]
+    if (this.#doors.dependencies?.length) return [{ id: record.id, line, isRefused: true }]
     this.#refused.add(record.id)
     return []
   }
 
   async outputs(): Promise<readonly Output[]> {
     const checked = (await this.#doors.check?.()) ?? []
+    const stored = await Promise.all((this.#doors.dependencies ?? []).map(each => each.outputs()))
     if (this.#readFailure !== undefined) throw this.#readFailure
     const found = checked.flatMap(line => this.#ids.inText(line).map(id => ({ id })))
-    return [...this.#read, ...found].filter(({ id }) => !this.#refused.has(id))
+    return [...this.#read, ...found, ...stored.flat()].filter(({ id }) => !this.#refused.has(id))
+  }
+
+  usedStores(): readonly string[] {
+    return (this.#doors.dependencies ?? []).flatMap(each => each.usedStores())
   }
 
   idsIn(record: RecordParts): readonly string[] {
     return this.#ids.inRecord(record)
+  }
+
+  idsAmong(values: readonly (Uint8Array | null)[]): readonly string[] {
+    return this.#ids.inValues(values)
   }
 
   /** Does not wait for brokers, which may be down. */

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest'
-import { inputSchema } from '../../../../../src/products/chaos/program-run/traffic/input-schema.ts'
+import { idRulesOf, inputSchema } from '../../../../../src/products/chaos/program-run/traffic/input-schema.ts'
 import { defaultSample, parseSample } from '../../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { FORMATS } from '../../../../../src/products/registry/formats/formats.ts'
 
 const N = 482910014
-const jsonOf = (text: string, field = 'id') => parseSample(text, field).map(line => line.withId(N).json)
-const recordOf = (text: string) => {
-  const { key, json, headers } = parseSample(text, 'id')[0]!.withId(N)
+const jsonOf = (text: string, field = 'id') => parseSample(text, [field]).map(line => line.withId(N).json)
+const recordOf = (text: string, fields = ['id']) => {
+  const { key, json, headers } = parseSample(text, fields)[0]!.withId(N)
   return { key: key?.toString() ?? null, json, headers: headers.map(({ key, value }) => `${key}=${value}`) }
 }
 
 test('without a sample, an input has only its id, which is also its key', () => {
-  expect(defaultSample('id')[0]!.withId(N)).toEqual({ id: `${N}`, key: Buffer.from(`${N}`), json: `{"id":${N}}`, headers: [] })
-  expect(defaultSample('order.number')[0]!.withId(N).json).toBe(`{"order":{"number":${N}}}`)
+  expect(defaultSample(['id'])[0]!.withId(N)).toEqual({ id: `${N}`, key: Buffer.from(`${N}`), json: `{"id":${N}}`, headers: [] })
+  expect(defaultSample(['order.number'])[0]!.withId(N).json).toBe(`{"order":{"number":${N}}}`)
 })
 
 test.each([
@@ -66,7 +66,7 @@ test.each([
   ['PROTOBUF', PROTOBUF, `{"id":"${N}","note":"a"}`],
   ['JSON', '{"type":"object"}', `{"id":${N},"note":"a"}`],
 ] as const)('an input is written with a schema of the type %s', async (type, schema, read) => {
-  const sample = parseSample('{"id":1,"note":"a"}', 'id')
+  const sample = parseSample('{"id":1,"note":"a"}', ['id'])
   const requests: unknown[] = []
   const encode = await inputSchema(schema, sample).register(
     async ({ url, body }) => {
@@ -86,5 +86,53 @@ test.each([
   [PROTOBUF, 'line 2 of the sample does not fit it'],
   ['message {', 'it is no Protobuf schema'],
 ])('a schema that cannot write the sample is refused', (schema, message) => {
-  expect(() => inputSchema(schema, parseSample('{"id":1,"note":"a"}\n{"id":2,"note":5}', 'id'))).toThrow(message)
+  expect(() => inputSchema(schema, parseSample('{"id":1,"note":"a"}\n{"id":2,"note":5}', ['id']))).toThrow(message)
+})
+
+test('each --id gets the number, also in the key and in a header; other fields that look unique are named', () => {
+  const line = '{"key":"K-1","value":{"eventId":"E-1","orderId":2,"userId":3,"paid":true},"headers":{"trace":"T-1"}}'
+  const fields = ['eventId', 'key', 'headers.trace', 'orderId']
+  expect(recordOf(line, fields)).toEqual({
+    key: `K-${N}`,
+    json: `{"eventId":"E-${N}","orderId":${N},"userId":3,"paid":true}`,
+    headers: [`trace=T-${N}`],
+  })
+  expect(parseSample(line, fields)[0]).toMatchObject({ otherIds: ['userId'] })
+  expect(recordOf('{"key":"{\\"n\\":1}","value":{}}', ['key.n']).key).toBe(`{"n":${N}}`)
+})
+
+test.each([
+  [
+    'kcat -J',
+    '{"topic":"o","partition":0,"offset":3,"tstype":"create","ts":1,"broker":1,"headers":["v","2"],"key":"7","payload":"{\\"id\\":7}"}',
+  ],
+  ['rpk', '{"topic":"o","value":"{\\"id\\":7}","headers":[{"key":"v","value":"2"}],"timestamp":1,"partition":0,"offset":3}'],
+  ['a tool with capitals', '{"Value":"{\\"id\\":7}","Offset":3,"Key":"7","Partition":0,"Headers":{"v":"2"}}'],
+  ['a topic with tombstones', '{"key":"7","value":null}\nnull\n{"key":"7","value":{"id":7},"headers":{"v":"2"}}'],
+])('records of %s are taken', (_, text) => expect(recordOf(text)).toEqual({ key: `${N}`, json: `{"id":${N}}`, headers: ['v=2'] }))
+
+test.each([
+  ['65f1c2d3e4a5b6c7d8e9f0ab', {}, `65f1c2d3e4a5abc${N}`],
+  ['3F2B8C1E9D4A4C7B8E210A1B2C3D4E5F', {}, `3F2B8C1E9D4A4C7B8E21ABC${N}`],
+  ['urn:uuid:3f2b8c1e-9d4a-4c7b-8e21-0a1b2c3d4e5f', {}, `urn:uuid:3f2b8c1e-9d4a-4c7b-8e21-abc${N}`],
+  ['ord_01ARZ3NDEKTSV4RRFFQ69G5FAV', {}, `ord_01ARZ3NDEKTSV4RRZ${N}`],
+  ['A-000000000017-EU', { pattern: '^A-\\d{12}-[A-Z]{2}$' }, `A-000${N}-EU`],
+  ['abcdefghijkl', { maxLength: 12 }, `abc${N}`],
+  ['A-17', { pattern: '^A-\\d{2}$' }, undefined],
+])('the id %s under the rules %j becomes %s', (like, rules, id) => {
+  const schema = JSON.stringify({ properties: { id: { $ref: '#/$defs/id' } }, $defs: { id: { oneOf: [{ type: 'null' }, rules] } } })
+  const [line] = parseSample(JSON.stringify({ id: like }), ['id'], idRulesOf(schema))
+  expect([line!.withId(N).id, line!.unfitIds]).toEqual(id === undefined ? [`A-${N}`, ['id']] : [id, []])
+})
+
+test.each([
+  ['["null","string"]', '{"string":"x"}', '"x"'],
+  ['{"type":"bytes","logicalType":"decimal","precision":22,"scale":2}', '12345678901234567890.50', '"12345678901234567890.50"'],
+  ['{"type":"long","logicalType":"timestamp-millis"}', '"2026-03-04T10:00:00-01:30"', '"2026-03-04T11:30:00.000Z"'],
+])("Avro's %s takes %s, also from a registry's response with a comment", async (type, given, read) => {
+  const schema = `{"type":"record","name":"O","doc":"http://a","fields":[{"name":"id","type":["null","long"]},{"name":"a","type":${type}}]}`
+  const sample = parseSample(`{"id":{"long":1},"a":${given}}`, ['id'])
+  const saved = JSON.stringify({ subject: 'orders-value', version: 1, schema: `/* licence */\n${schema}` })
+  const encode = await inputSchema(saved, sample).register(async () => ({ status: 200, headers: {}, body: '{"id":7}' }), ['orders'])
+  expect(FORMATS.AVRO.parse(schema, []).read(encode(sample[0]!.withId(N).json).subarray(5)).json).toBe(`{"id":${N},"a":${read}}`)
 })

@@ -12,7 +12,7 @@ async function open(o: { ordered?: boolean; doors?: SideDoors } = {}) {
   await kafka.admin().createTopics([{ name: 'orders', numPartitions: 2 }])
   let last = 482910000
   const plan = {
-    sample: parseSample('{"id":1}\n{"id":"A-1"}', 'id'),
+    sample: parseSample('{"id":1}\n{"id":"A-1"}', ['id']),
     nextNumber: () => ++last,
     out: ['orders'],
     ordered: o.ordered === true,

@@ -1,0 +1,119 @@
+// Turns the options for Postgres and HTTP into plans, and refuses before anything runs what cannot work.
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  ADDRESS_PARTS,
+  findPostgres,
+  type HttpPlan,
+  migrationsAmong,
+  type PostgresPlan,
+  parseSqlFile,
+  percentDecoded,
+  refuseServed,
+} from '../../../src/index/command-line/program-run.ts'
+import { UsageError, whole } from '../failure.ts'
+import { fromFile } from './given-file.ts'
+
+export interface DependencyOptions {
+  readonly postgres?: string | true
+  readonly sql?: readonly string[]
+  readonly migrate?: string
+  readonly postgresEnv?: readonly string[]
+  readonly disposableServer?: string
+  readonly http?: readonly string[]
+}
+
+const SERVER_URL = 'postgres://postgres:secret@localhost:5433'
+const OTHER_SERVER = `name a server that holds nothing of value, such as a new container: --disposable-server ${SERVER_URL}`
+const NO_BINARIES = `--postgres needs the programs initdb and postgres. Install them, or add their folder to PATH:
+  apt install postgresql
+  dnf install postgresql-server
+  brew install postgresql@17
+  conda install -c conda-forge postgresql
+Or ${OTHER_SERVER}`
+
+/** @throws UsageError */
+export async function postgresPlanOf({
+  postgres,
+  sql = [],
+  postgresEnv = [],
+  disposableServer,
+}: DependencyOptions): Promise<PostgresPlan | undefined> {
+  if (postgres === undefined) return undefined
+  if (String(postgres).includes('://'))
+    throw new UsageError(`--postgres starts a server of its own, and takes only a port. Or ${OTHER_SERVER}`)
+  const port = postgres === true ? undefined : whole('--postgres', postgres, 1, 65_535)
+  const variables = Object.fromEntries(postgresEnv.map(postgresVariable))
+  const files = sql.flatMap(sqlFilesAt).map(path => ({ path, statements: fromFile('--sql', path, parseSqlFile) }))
+  if (port !== undefined)
+    await refuseServed(port).catch(({ code }: NodeJS.ErrnoException) => {
+      const advice =
+        code === 'EACCES' ? 'Choose one from 1024 on' : 'The program would write to the server that listens there, so stop that first'
+      throw new UsageError(`--postgres: port ${port} cannot be used (${code}). ${advice}`)
+    })
+  return { server: disposableServer === undefined ? binaries() : loginOf(disposableServer), files, port, variables }
+}
+
+function binaries(): string {
+  if (process.platform === 'win32') throw new UsageError(`On Windows, --postgres cannot start a server. Use WSL, or ${OTHER_SERVER}`)
+  const folder = findPostgres()
+  if (folder === undefined) throw new UsageError(NO_BINARIES)
+  return folder
+}
+
+/** No message quotes the URL, which has a password. */
+function loginOf(text: string): PostgresPlan['server'] {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url === undefined || !/^postgres(ql)?:$/.test(url.protocol) || url.hostname === '' || url.hash !== '')
+    throw new UsageError(`--disposable-server: expected a URL such as ${SERVER_URL}, with %-escapes for signs in the password`)
+  if (!/^(\?sslmode=(disable|allow|prefer))?$/.test(url.search))
+    throw new UsageError('--disposable-server: the URL cannot have parameters. Ottla connects to this server without TLS')
+  return {
+    address: { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port || 5432) },
+    user: percentDecoded(url.username) || 'postgres',
+    password: percentDecoded(url.password) || (process.env['PGPASSWORD'] ?? ''),
+    database: percentDecoded(url.pathname.slice(1)) || 'postgres',
+  }
+}
+
+function postgresVariable(text: string): [string, string] {
+  const [name, value = '{url}'] = variableOf('--postgres-env', text)
+  const known = ADDRESS_PARTS.map(part => `{${part}}`)
+  const used: string[] = value.match(/\{\w*\}/g) ?? []
+  if (used.length === 0 || !used.every(part => known.includes(part)))
+    throw new UsageError(`--postgres-env ${name}: expected a value with some of ${known.join(', ')}, and no other word in braces`)
+  return [name, value]
+}
+
+function variableOf(option: string, text: string): [name: string, value: string | undefined] {
+  const [, name, value] = /^([\w.-]+)(?:=(.+))?$/s.exec(text) ?? []
+  if (name === undefined) throw new UsageError(`${option}: expected the name of a variable, or NAME=VALUE. Repeat ${option} for more`)
+  return [name, value]
+}
+
+function sqlFilesAt(path: string): string[] {
+  if (!existsSync(path) || !statSync(path).isDirectory()) return [path]
+  const files = migrationsAmong(readdirSync(path, { recursive: true, encoding: 'utf8' }))
+  if (files.length === 0) throw new UsageError(`--sql ${path}: the folder has no file that ends in .sql`)
+  return files.map(file => join(path, file))
+}
+
+/** @throws UsageError */
+export function httpPlansOf({ http = [] }: DependencyOptions): HttpPlan[] {
+  const variables = http.map(text => variableOf('--http', text))
+  if (new Map(variables).size < variables.length) throw new UsageError('--http names the same variable twice')
+  return variables.map(([name, value]) => ({ name, source: value === undefined ? responseOf('{}') : sourceOf(name, value) }))
+}
+
+function sourceOf(name: string, value: string): HttpPlan['source'] {
+  if (!/:\/\/|^[\w.-]+:\d+/.test(value)) return fromFile('--http', value, responseOf)
+  const url = /^https?:\/\//i.test(value) && URL.canParse(value) ? new URL(value) : undefined
+  if (url === undefined || url.username !== '' || url.password !== '')
+    throw new UsageError(`--http ${name}: expected a file, or the URL of a mock without a login, such as http://localhost:9000`)
+  return url
+}
+
+function responseOf(text: string): HttpPlan['source'] {
+  const type = /^\s*[[{]/.test(text) ? 'application/json' : /^\s*</.test(text) ? 'application/xml' : 'text/plain; charset=utf-8'
+  return { body: Buffer.from(text), contentType: type }
+}

@@ -1,0 +1,29 @@
+// The two ways to look before a run: the input that the program would get, and the topics that it uses.
+import { isUtf8 } from 'node:buffer'
+import type { Discovery, SampleLine } from '../../../src/index/command-line/program-run.ts'
+import { commandAgain } from './again.ts'
+import type { ProgramPlan } from './program-plan.ts'
+import { explanationOf } from './result-text.ts'
+
+const SHOWN_IDS = [482_910_001, 482_910_002, 482_910_003]
+
+/** Each line is a record as `--sample` takes it. */
+export function inputLines(sample: readonly SampleLine[]): string[] {
+  const shown = (bytes: Buffer | null) => bytes && (isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') })
+  return SHOWN_IDS.map((number, i) => {
+    const { key, json, headers } = sample[i % sample.length]!.withId(number)
+    const pairs = headers.length === 0 ? '' : `,"headers":${JSON.stringify(headers.map(header => [header.key, shown(header.value)]))}`
+    return `{"key":${JSON.stringify(shown(key))},"value":${json}${pairs}}`
+  })
+}
+
+export function discoveryLines(found: Discovery, { command, options, settings }: ProgramPlan): string[] {
+  const list = (topics: readonly string[]) => topics.join(', ') || 'no topic'
+  const head = `The program reads ${list(found.in)}, and has written to ${list(found.out)}. No fault was tried.`
+  if (found.in.length === 0) return [head, ...explanationOf(found), 'If its input does not come from Kafka, give it with --feed COMMAND.']
+  const hasResult = found.out.length > 0 || settings.hasCheck || settings.dependencies!.length > 0
+  const next = `Run: ${commandAgain(command, { in: found.in, out: hasResult ? found.out : ['TOPIC'], ...options }, undefined)}`
+  const advice =
+    'It may need real input from --sample FILE. For results outside Kafka, use --postgres, --http or --check in place of --out.'
+  return hasResult ? [head, next] : [head, ...explanationOf(found), advice, next]
+}

@@ -1,0 +1,24 @@
+// Notices a program that works without the database of the run. It may be writing to its real one, so the run must stop.
+import type { LogEvent } from '../story/events.ts'
+
+/** A pool may connect at its first use, and a batch may wait for that. These are its times after each sign of work, in milliseconds. */
+const CONNECTING_MS = { handled: 3000, delivered: 15_000 }
+
+export const BYPASS =
+  'it handles input without a connection to the Postgres of this run, and was stopped: it may have written to its real database. ' +
+  'Let it read DATABASE_URL, name its variables with --postgres-env, or give its fixed port to --postgres'
+
+/** @param events  of a program that has not connected */
+export function isBypassing(events: readonly LogEvent[], nowMs: number): boolean {
+  return events.some(event =>
+    event.type === 'delivery'
+      ? nowMs - event.atMs > CONNECTING_MS.delivered
+      : isHandling(event) && nowMs - event.atMs > CONNECTING_MS.handled,
+  )
+}
+
+function isHandling(event: LogEvent): boolean {
+  if (event.type === 'write') return event.records.some(({ ids }) => ids.length > 0)
+  if (event.type === 'call') return (event.ids?.length ?? 0) > 0
+  return event.type === 'accepted' || (event.type === 'commit' && event.offset > 0)
+}

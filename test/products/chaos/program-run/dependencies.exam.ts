@@ -1,0 +1,152 @@
+// Chaos runs with a database on virtual time: healthy programs, broken ones, and those that show nothing.
+import { expect, test } from 'vitest'
+import { EXPERIMENT_NAMES, type ExperimentName, type Outcome } from '../../../../src/products/chaos/program-run/result.ts'
+import { careful, invoiceOf, orderOf, subscribed } from './programs.ts'
+import type { Connection } from './virtual-database.ts'
+import { type Options, outcomesOf, type Program, runVirtually, SPARSE } from './virtual-run.ts'
+
+const STORED = { ...SPARSE, out: [], dependencies: ['postgres'], stuckMs: 20_000 } as const
+
+/** Commits after its work, and exits at an error. */
+const storing =
+  (work: (order: string, database: Connection, send: (topic: string) => Promise<unknown>) => unknown): Program =>
+  async process => {
+    const [consumer, producer, database] = [subscribed(process), process.kafka.producer(), process.connect()]
+    for (;;) {
+      const orders = await consumer.poll({ maxWaitMs: 500 })
+      for (const order of orders) await work(String(order.value), database, topic => producer.send(invoiceOf(order, topic)))
+      if (orders.length > 0) await consumer.commit()
+    }
+  }
+
+const idempotent = storing((order, { insert, rowsOf }) => rowsOf('moves').includes(order) || insert(order, 'moves', 'audit'))
+
+test('an idempotent program passes each fault of the database, with results in the order of the plan', async () => {
+  const only: ExperimentName[] = [
+    'db-refuses-writes',
+    'db-write-hangs',
+    'db-deadlock',
+    'db-cut-before-commit',
+    'db-commit-response-lost',
+    'kill-before-db-commit',
+    'kill-after-db-commit',
+    'db-outage',
+    'db-long-outage',
+  ]
+  const result = await runVirtually(idempotent, { ...STORED, exactlyOnce: true, jobs: 3, only })
+  expect(Object.entries(outcomesOf(result))).toEqual(['without-faults', ...only].map(name => [name, 'ok']))
+  expect(result).toMatchObject({ verdict: 'kept', neverFailed: [] })
+  expect(result.durationMs).toBeLessThan(result.experiments.reduce((sum, { durationMs }) => sum + durationMs, 0) * 0.7)
+})
+
+test.each<[string, Outcome, Program, Options?]>([
+  ['ignores the error', 'lost', storing((order, { insert }) => insert(order, 'moves').catch(() => {}))],
+  [
+    'ignores only that of its second write',
+    'half',
+    storing((order, { insert }) => insert(order, 'moves').then(() => insert(order, 'audit').catch(() => {}))),
+  ],
+  ['writes a dead letter', 'ok', storing((order, { insert }, send) => insert(order, 'moves').catch(() => send('dlt'))), { out: ['dlt'] }],
+  ['has a table of dead letters', 'ok', storing((order, { insert }) => insert(order, 'moves').catch(() => insert(order, 'failed')))],
+  [
+    'uses only that table from then on',
+    'stuck',
+    storing((order, { insert, rowsOf }) =>
+      rowsOf('state').length > 0
+        ? insert(order, 'failed')
+        : insert(order, 'moves').catch(() => rowsOf('state').push('broken') && insert(order, 'failed')),
+    ),
+  ],
+  [
+    'leaves the order in a table that it usually empties',
+    'lost',
+    storing(async (order, { insert, rowsOf }) => {
+      rowsOf('pending').push(order)
+      await insert(order, 'moves').then(
+        () => rowsOf('pending').pop(),
+        () => {},
+      )
+    }),
+  ],
+  [
+    'may have lost a part of a sum',
+    'undecided',
+    storing((_, { insert }, send) =>
+      insert(1, 'sums')
+        .catch(() => {})
+        .then(() => send('invoices')),
+    ),
+    { out: ['invoices'] },
+  ],
+  ['only reads', 'cannot-aim', storing((_, __, send) => send('invoices')), { out: ['invoices'] }],
+])('at a deadlock, a program that %s is %s', async (_, outcome, program, options) => {
+  const result = await runVirtually(program, { ...STORED, only: ['db-deadlock'], ...options })
+  expect(outcomesOf(result)).toEqual({ 'without-faults': 'ok', 'db-deadlock': outcome })
+  expect(result.neverFailed).toEqual(outcome === 'cannot-aim' ? ['postgres'] : [])
+})
+
+test.each<[string, Outcome, string, Program, Options?]>([
+  ['does nothing', 'does-not-work', 'no id of an input has appeared in a table', storing(() => {})],
+  ['stores only errors', 'does-not-work', 'rows in failed_orders', storing((order, { insert }) => insert(order, 'failed_orders'))],
+  ['keeps a sum', 'undecided', 'table sums, but the ids', storing((_, { insert }) => insert(1, 'sums'))],
+  [
+    'overwrites one row',
+    'undecided',
+    'table latest, but the ids',
+    storing((order, { rowsOf }) => rowsOf('latest').fill(order).length || rowsOf('latest').push(order)),
+  ],
+  ['never connects', 'undecided', 'may have written to its real database', careful(), { out: ['invoices'] }],
+  [
+    'also notes its first order',
+    'ok',
+    'each input: table firsts',
+    storing((order, { insert, rowsOf }) => insert(order, 'moves', ...(rowsOf('firsts').length === 0 ? ['firsts'] : []))),
+  ],
+])('without faults, a program that %s is %s', async (_, outcome, words, program, options) => {
+  const { experiments } = await runVirtually(program, { ...STORED, only: [], ...options })
+  expect(experiments).toMatchObject([{ outcome, detail: expect.stringContaining(words) }])
+})
+
+test('a service that is killed between its row and its record has half of a refused input', async () => {
+  const service: Program = ({ kafka, serve, connect }) => {
+    const [producer, { insert }] = [kafka.producer(), connect()]
+    serve(value => insert(value, 'moves').then(() => producer.send({ topic: 'invoices', value })))
+    return new Promise(() => {})
+  }
+  const { experiments } = await runVirtually(service, { ...STORED, in: [], out: ['invoices'], only: ['kill-after-db-commit'] })
+  const detail = expect.stringContaining('was refused, but has 1 row in moves, and 0 outputs in invoices')
+  expect(experiments[1]).toMatchObject({ outcome: 'half', detail, story: { cause: { name: 'no-outbox' } } })
+})
+
+const parsing =
+  (onError: 'exits' | 'skips the batch' | 'skips the record'): Program =>
+  async process => {
+    const consumer = subscribed(process)
+    for (;;) {
+      const orders = await consumer.poll({ maxWaitMs: 500 })
+      for (const group of onError === 'skips the record' ? orders.map(order => [order]) : [orders]) {
+        try {
+          process.table.push(...group.map(order => String(orderOf(order).id)))
+        } catch (error) {
+          if (onError === 'exits') throw error
+        }
+      }
+      if (orders.length > 0) await consumer.commit()
+    }
+  }
+const CHECKED = { ...SPARSE, out: [], hasCheck: true, stuckMs: 20_000 }
+
+test.each([
+  ['exits', 'broken', 'stuck-on-bad-record', ['bad-record']],
+  ['skips the batch', 'broken', 'lost-with-bad-record', ['bad-record']],
+  ['skips the record', 'kept', undefined, []],
+] as const)(
+  'a program that %s at a bad record is %s with --bad-records, and otherwise gets at most a hint',
+  async (onError, verdict, cause, hints) => {
+    const impossible = EXPERIMENT_NAMES.filter(name => name !== 'bad-record')
+    const judged = await runVirtually(parsing(onError), { ...CHECKED, impossible, badRecords: true })
+    expect([judged.verdict, judged.experiments[1]!.story?.cause?.name]).toEqual([verdict, cause])
+    const usual = await runVirtually(parsing(onError), { ...CHECKED, impossible })
+    expect(usual).toMatchObject({ verdict: 'kept', hints: hints.map(name => ({ name })), neverFailed: ['check'] })
+  },
+)
