@@ -10,5 +10,6 @@ INSERT = "INSERT INTO stock_moves VALUES (%s)" + (" ON CONFLICT DO NOTHING" if R
 
 database = psycopg.connect(autocommit=True)
 for order_id in order_ids():
-    # Advice: if the transaction of a record fails, try it again until it succeeds, or exit without a commit of its offset
+    # Advice: if the transaction of a record fails, try it again until it succeeds,
+    # Advice: or exit without a commit of its offset
     database.execute(INSERT, [order_id])

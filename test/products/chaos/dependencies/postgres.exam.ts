@@ -145,6 +145,12 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     expect(steps.filter(step => step.startsWith('after'))).toEqual(['after commit: INSERT INTO t, INSERT INTO parts'])
   })
 
+  test('a statement that fails while it is prepared is noted', async () => {
+    const { sql, notes } = await open()
+    await expect(sql`INSERT INTO missing VALUES (${ID})`).rejects.toMatchObject({ code: '42P01' })
+    expect(notes).toMatchObject([{ sql: 'INSERT INTO missing VALUES ($1)', code: '42P01' }])
+  })
+
   test('a write that hangs is stored only when the fault ends', async () => {
     const { session, faults, stores } = await open()
     let release!: () => void

@@ -54,7 +54,7 @@ test.each<[string, Outcome, Program, Options?]>([
     storing((order, { insert, rowsOf }) =>
       rowsOf('state').length > 0
         ? insert(order, 'failed')
-        : insert(order, 'moves').catch(() => rowsOf('state').push('broken') && insert(order, 'failed')),
+        : insert(order, 'moves').catch(() => insert(order, 'failed').then(() => void rowsOf('state').push('broken'))),
     ),
   ],
   [

@@ -46,6 +46,8 @@ export class Conversation {
   #open: readonly string[] | undefined
   /** The writes that have changed rows, and are not committed. */
   readonly #written = new Set<string>()
+  /** The text of the last Parse, until the server is ready again. Drivers that prepare first get their error there. */
+  #preparing: string | undefined
   /** A CommandComplete that waits for the next message. */
   #held: { readonly sent: Sent; readonly completion: Message } | undefined
 
@@ -63,7 +65,8 @@ export class Conversation {
     if (type === FROM_CLIENT.copyData) this.#owed.findLast(each => each !== 'ready')?.ids.push(...this.#idsIn([body]))
     if (type === FROM_CLIENT.parse) {
       const [name, rest] = readString(body)
-      this.#prepared.set(name, nextStatement(readString(rest)[0], 0)?.sql ?? '')
+      this.#preparing = nextStatement(readString(rest)[0], 0)?.sql ?? ''
+      this.#prepared.set(name, this.#preparing)
     }
     if (type === FROM_CLIENT.bind) {
       const { portal, name, parameters } = readBind(body)
@@ -83,6 +86,7 @@ export class Conversation {
     if (type === '') return CUT
     if (type === FROM_SERVER.ready) {
       const isIdle = body.toString() === IDLE
+      this.#preparing = undefined
       this.#owed.splice(0, this.#owed.indexOf('ready') + 1)
       if (this.#owed.length === 0) this.#open = isIdle ? undefined : (this.#open ?? [])
       return isIdle && this.#isCutAfterCommit() ? CUT : [...this.#release(), given]
@@ -148,6 +152,7 @@ export class Conversation {
     const shown = (fieldsOf(error)['M']?.includes(MISSING) && first?.error) || error
     const { M: text = '', C: code } = fieldsOf(shown)
     if (first !== undefined) this.#note({ ...first, ids: [first, ...skipped].flatMap(({ ids }) => ids) }, { error: text, code })
+    else if (this.#preparing !== undefined) this.#note({ sql: this.#preparing, ids: [], write: undefined }, { error: text, code })
     if (this.#open === undefined) this.#written.clear()
     return shown
   }
