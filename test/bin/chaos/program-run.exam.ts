@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -163,7 +163,8 @@ describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('o
 
   test('the tables come from a file of Windows and from a command, and each job has its own', SLOW, async () => {
     const files = { 'a.sql': Buffer.from('\ufeffCREATE TABLE größen (id bigint);\r\n', 'utf16le') }
-    const tables = ['--sql', 'a.sql', '--migrate', `"${findPostgres()}/psql" -c 'ALTER TABLE größen ADD done bool'`]
+    const psql = join(realpathSync(join(findPostgres()!, 'initdb')), '../psql')
+    const tables = ['--sql', 'a.sql', '--migrate', `"${psql}" -c 'ALTER TABLE größen ADD done bool'`]
     const only = ['--jobs', '2', '--only', 'db-deadlock,kill-after-db-commit']
     const { code, out, err } = await run([...STOCK, ...tables, ...only, '--', ...PROGRAM, 'stock'], { files })
     expect({ code, out }, err).toEqual({
