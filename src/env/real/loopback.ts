@@ -60,6 +60,11 @@ export function dial(address: SocketAddress): Socket {
   return connect({ ...address, noDelay: true })
 }
 
+/** The socket emits `timeout` after this time without traffic. 0: never. */
+export function limitSilence(socket: Socket, ms: number): Socket {
+  return socket.setTimeout(ms)
+}
+
 /** Returns a function that begins TLS as the server, with a certificate that no client knows. */
 export function tlsStarter(): (socket: Socket) => Socket {
   const secureContext = createSecureContext(ownCertificates({ directory: undefined, names: [], secret: undefined }).node)

@@ -1,4 +1,4 @@
-// The fault `rebalance`: an idle member joins the group of a program, reads nothing, and leaves again. It asks for what the program asked for
+// The fault `rebalance`: a member joins the group of a program, reads nothing, and leaves again. It asks for what the program asked for
 // when it first joined, so the group's protocol and assignor are those of the program's client.
 
 import { ask } from '../../../broker/direct-requests.ts'

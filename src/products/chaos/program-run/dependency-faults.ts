@@ -55,7 +55,7 @@ export const refuseFor =
       step: 'write',
       inject(target) {
         testbed.log.note({ type: 'fault', kind, text: `${text} ${target}` })
-        // The first turn refuses all writes, those to a table of dead letters too. Later turns must let the earlier writes of an input pass.
+        // The first turn refuses all writes, those to a table of dead letters too. Later turns let the earlier writes of an input pass.
         const isFirst = kind === 'postgres' && target === profile.targets[kind][0]
         testbed.connections.rules.set(kind, ({ step, subjects }) =>
           step === 'write' && (isFirst || subjects.includes(target)) ? fault : undefined,

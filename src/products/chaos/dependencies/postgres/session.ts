@@ -1,7 +1,7 @@
 // A connection to the real server: its login, and then either Ottla's own queries, or the messages of the program.
 import type { Socket } from 'node:net'
 import type { Random } from '../../../../env/env.ts'
-import { dial, type SocketAddress } from '../../../../env/real/loopback.ts'
+import { dial, limitSilence, type SocketAddress } from '../../../../env/real/loopback.ts'
 import { clientFirst, provesServer, replyTo } from '../../../../security/sasl/scram.ts'
 import { plainMessage } from '../../../../util/quote.ts'
 import { encode, encodeStartup, FROM_CLIENT, FROM_SERVER, fieldsOf, type Message, MessageReader, message, readValues } from './wire.ts'
@@ -47,12 +47,12 @@ export class Session {
     login: Login,
     parameters: Readonly<Record<string, string>> = { client_encoding: 'UTF8' },
   ): Promise<Session> {
-    const session = new Session(dial(login.address).setTimeout(LOGIN_MS))
+    const session = new Session(limitSilence(dial(login.address), LOGIN_MS))
     try {
       session.socket.write(encodeStartup({ ...parameters, user: login.user, database: login.database }))
       await session.#authenticate(random, login.password)
       while (session.welcome.at(-1)!.type !== FROM_SERVER.ready) session.welcome.push(await session.#nextOfLogin())
-      session.socket.setTimeout(0)
+      limitSilence(session.socket, 0)
       return session
     } catch (error) {
       session.close()
@@ -85,14 +85,14 @@ export class Session {
   async query(sql: string, data = ''): Promise<string[][]> {
     const rows: string[][] = []
     let failure: PostgresError | undefined
-    this.socket.setTimeout(QUERY_MS).write(encode([message(FROM_CLIENT.query, sql)]))
+    limitSilence(this.socket, QUERY_MS).write(encode([message(FROM_CLIENT.query, sql)]))
     for (let next = await this.#next(); next.type !== FROM_SERVER.ready; next = await this.#next()) {
       if (next.type === FROM_SERVER.row) rows.push(readValues(next.body).map(value => value?.toString() ?? ''))
       if (next.type === FROM_SERVER.error) failure ??= new PostgresError(next)
       if (next.type === FROM_SERVER.copyIn)
         this.socket.write(encode([message(FROM_CLIENT.copyData, Buffer.from(data)), message(FROM_CLIENT.copyDone)]))
     }
-    this.socket.setTimeout(0)
+    limitSilence(this.socket, 0)
     if (failure !== undefined) throw failure
     return rows
   }
