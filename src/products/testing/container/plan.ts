@@ -1,5 +1,5 @@
 // The cluster that stands in for a Kafka container of Testcontainers, in all languages.
-// The variables become settings as in Ottla's image. Of the container's listeners only the one for the tests is kept, with its name and
+// The variables become settings as in Ottla's image. Only the container's listener for the tests is kept, with its name and
 // security protocol, and it listens on the loopback.
 import { ConfigError } from '../../../config/config.ts'
 import { kafkaVariables } from '../../../config/image/variables.ts'
