@@ -43,7 +43,9 @@ test.each([
 
 test('without its outbox, the shop loses an announcement, and the message tells how', { timeout: TIMEOUT_MS }, async () => {
   const result = await simulate('mistaken.mjs', testText, { NO_OUTBOX: '1' })
-  expect(result).toEqual({ code: 1, output: expect.stringMatching(/The smallest run.*INSERT INTO "?orders/s) })
+  // The first seed that fails ends the shop either at its statement or at its request.
+  const story = /No new record came to orders.*The smallest run.*(INSERT INTO "?orders|just after it got POST \/orders)/s
+  expect(result).toEqual({ code: 1, output: expect.stringMatching(story) })
 })
 
 test('the manual begins with the test of the shop', () => {
