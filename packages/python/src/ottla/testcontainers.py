@@ -130,18 +130,18 @@ class KafkaContainer:
             self._cluster = None
 
     def get_bootstrap_server(self) -> str:
-        """Return the addresses of the brokers: "host:port,host:port"."""
-        return self.cluster.bootstrap_servers
+        """Return the address of the first broker. `cluster.bootstrap_servers` has all."""
+        return self.cluster.bootstrap_servers.split(",")[0]
 
     def get_container_host_ip(self) -> str:
         """Return the host of the first broker."""
-        return self.get_bootstrap_server().split(",")[0].rpartition(":")[0]
+        return self.get_bootstrap_server().rpartition(":")[0]
 
     def get_exposed_port(self, port: int | str) -> int:
         """Return the port of the first broker. Only the port for clients is mapped."""
         if not self._is_client_port(port):
             raise _needs_container(f"Only the port {self.port} is mapped. get_exposed_port({port})")
-        return int(self.get_bootstrap_server().split(",")[0].rpartition(":")[2])
+        return int(self.get_bootstrap_server().rpartition(":")[2])
 
     def _is_client_port(self, port: int | str) -> bool:
         return str(port).removesuffix("/tcp") == str(self.port)

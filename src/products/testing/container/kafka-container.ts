@@ -43,19 +43,19 @@ export class KafkaContainer {
   constructor(_image?: string) {}
 
   /** Sets `KAFKA_…` variables, as for Ottla's image. */
-  withEnvironment(variables: Readonly<Record<string, string>>): this {
+  withEnvironment(variables: Readonly<Record<string, string>>): KafkaContainer {
     for (const [name, value] of Object.entries(variables)) this.#variables[name] = String(value)
     return this
   }
 
   /** `{ container: 9093, host: 29092 }` gives the first node a fixed port. Other ports have no effect. */
-  withExposedPorts(...ports: ExposedPort[]): this {
+  withExposedPorts(...ports: ExposedPort[]): KafkaContainer {
     for (const port of ports) if (typeof port === 'object' && port.container === KAFKA_PORT) this.#hostPort = port.host
     return this
   }
 
   /** Sets the number of nodes. Testcontainers has no such method. Default: 1. */
-  withNodes(count: number): this {
+  withNodes(count: number): KafkaContainer {
     this.#nodes = count
     return this
   }
@@ -99,16 +99,16 @@ export class KafkaContainer {
   readonly withResourcesQuota = withoutEffect
   readonly withSharedMemorySize = withoutEffect
 
-  readonly withNetwork: (...given: unknown[]) => this = refused('withNetwork')
-  readonly withNetworkMode: (...given: unknown[]) => this = refused('withNetworkMode')
-  readonly withBindMounts: (...given: unknown[]) => this = refused('withBindMounts')
-  readonly withCommand: (...given: unknown[]) => this = refused('withCommand')
-  readonly withEntrypoint: (...given: unknown[]) => this = refused('withEntrypoint')
-  readonly withCopyFilesToContainer: (...given: unknown[]) => this = refused('withCopyFilesToContainer')
-  readonly withCopyDirectoriesToContainer: (...given: unknown[]) => this = refused('withCopyDirectoriesToContainer')
-  readonly withCopyContentToContainer: (...given: unknown[]) => this = refused('withCopyContentToContainer')
-  readonly withCopyArchivesToContainer: (...given: unknown[]) => this = refused('withCopyArchivesToContainer')
-  readonly withSaslSslListener: (...given: unknown[]) => this = refused('withSaslSslListener')
+  readonly withNetwork: (...given: unknown[]) => KafkaContainer = refused('withNetwork')
+  readonly withNetworkMode: (...given: unknown[]) => KafkaContainer = refused('withNetworkMode')
+  readonly withBindMounts: (...given: unknown[]) => KafkaContainer = refused('withBindMounts')
+  readonly withCommand: (...given: unknown[]) => KafkaContainer = refused('withCommand')
+  readonly withEntrypoint: (...given: unknown[]) => KafkaContainer = refused('withEntrypoint')
+  readonly withCopyFilesToContainer: (...given: unknown[]) => KafkaContainer = refused('withCopyFilesToContainer')
+  readonly withCopyDirectoriesToContainer: (...given: unknown[]) => KafkaContainer = refused('withCopyDirectoriesToContainer')
+  readonly withCopyContentToContainer: (...given: unknown[]) => KafkaContainer = refused('withCopyContentToContainer')
+  readonly withCopyArchivesToContainer: (...given: unknown[]) => KafkaContainer = refused('withCopyArchivesToContainer')
+  readonly withSaslSslListener: (...given: unknown[]) => KafkaContainer = refused('withSaslSslListener')
 }
 
 /** The result of `KafkaContainer.start`. The brokers end with `stop`, or with the process. */
@@ -161,7 +161,7 @@ export class StartedKafkaContainer implements AsyncDisposable {
   }
 
   /** Ends the brokers. Their data is gone. */
-  async stop(_options?: unknown): Promise<this> {
+  async stop(_options?: unknown): Promise<StartedKafkaContainer> {
     await this.#bed.close()
     return this
   }

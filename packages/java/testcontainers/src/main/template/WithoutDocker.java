@@ -80,9 +80,10 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
         return isRunning();
     }
 
+    /** Returns the first broker, because Spring Boot takes this for one address. {@link #cluster} has all of them. */
     @Override
     public String getBootstrapServers() {
-        return cluster().bootstrapServers();
+        return getHost() + ":" + getFirstMappedPort();
     }
 
     @Override

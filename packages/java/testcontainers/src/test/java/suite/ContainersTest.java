@@ -39,7 +39,7 @@ class ContainersTest {
         send(kafka.getBootstrapServers(), 1, Map.of());
         int coordinator = kafka.cluster().coordinatorOf("billing");
         kafka.cluster().kill(coordinator);
-        assertEquals(1, send(kafka.getBootstrapServers(), 1, Map.of()));
+        assertEquals(1, send(kafka.cluster().bootstrapServers(), 1, Map.of()));
         assertTrue(kafka.cluster().coordinatorOf("billing") != coordinator);
     }
 

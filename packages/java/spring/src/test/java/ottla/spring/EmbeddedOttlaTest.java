@@ -19,6 +19,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
@@ -122,6 +124,8 @@ class EmbeddedOttlaTest {
     }
 
     private static KafkaConsumer<Integer, String> consumer(String group) {
-        return new KafkaConsumer<>(KafkaTestUtils.consumerProps(broker.getBrokersAsString(), group));
+        Map<String, Object> config = Map.of("bootstrap.servers", broker.getBrokersAsString(), "group.id", group,
+                "enable.auto.commit", false, "auto.offset.reset", "earliest");
+        return new KafkaConsumer<>(config, new IntegerDeserializer(), new StringDeserializer());
     }
 }

@@ -26,10 +26,10 @@ public class KafkaContainer extends WithoutDocker<KafkaContainer> {
         this("latest");
     }
 
-    /** As in the parent, each address begins with {@code PLAINTEXT://}. */
+    /** As in the parent, the address begins with {@code PLAINTEXT://}. */
     @Override
     public String getBootstrapServers() {
-        return "PLAINTEXT://" + super.getBootstrapServers().replace(",", ",PLAINTEXT://");
+        return "PLAINTEXT://" + super.getBootstrapServers();
     }
 
     @Override
