@@ -46,12 +46,14 @@ const LATE = [
   'events',
   'fs/promises',
   'http',
+  'https',
   'readline',
   'readline/promises',
   'timers/promises',
   'tls',
   'url',
   'worker_threads',
+  'zlib',
 ]
 
 /** Modules of test runners. The script holds an empty object for each, which the entry file fills. */
