@@ -32,7 +32,7 @@ export const CONFIG_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the address that Kubernetes gives a Service is used as a port',
-    file: 'bin/commands/start/environment.ts',
+    file: 'src/config/image/kubernetes.ts',
     text: "return OF_KUBERNETES.test(name) || (name.endsWith('_PORT') && ADDRESS_OF_KUBERNETES.test(value))",
     replacement: 'return OF_KUBERNETES.test(name)',
     caughtBy: 'test/bin/start/environment.test.ts',
