@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { SideCommands } from '../../../bin/commands/chaos/side-commands.ts'
+import { cannotRun } from '../../../bin/commands/run/given-command.ts'
 import { programOf } from '../../../bin/commands/run/program.ts'
 import { Launcher } from '../../../src/env/real/processes/launcher.ts'
 import { CLI } from '../../system/compat/broker.ts'
@@ -16,7 +17,13 @@ function launched() {
   const variables = { ...process.env, WORD: word }
   const lines: string[] = []
   const start = (...command: string[]) =>
-    launcher.start({ program: programOf(command, variables), variables, mayLeaveProcesses: false, onLine: line => lines.push(line) })
+    launcher.start({
+      program: programOf(command, variables),
+      variables,
+      mayLeaveProcesses: false,
+      onLine: line => lines.push(line),
+      whyNotStarted: error => cannotRun(command[0]!, error, 'ottla chaos run'),
+    })
   return { word, survivors, launcher, lines, start, side: new SideCommands(launcher, variables) }
 }
 
