@@ -38,11 +38,13 @@ export function placeReplicas({ brokers, partitionCount, replicationFactor, rand
   const others = replicationFactor > unfenced.length ? stripe(brokers, random).filter(({ fenced }) => fenced) : []
   const start = random.integer(leaders.length)
   const shift = random.integer(leaders.length)
+  // Only a whole round with one shift gives all brokers equally many replicas. With a replica on every broker, any round does.
+  const roundOffset = replicationFactor < leaders.length ? 0 : start
   const replicaCounts = new Map<number, number>()
   return Array.from({ length: partitionCount }, (_, partition) => {
     const first = (start + partition) % leaders.length
     // Each time all brokers have led once, the followers are shifted by one.
-    const step = shift + Math.floor((start + partition) / leaders.length)
+    const step = shift + Math.floor((roundOffset + partition) / leaders.length)
     const order = [leaders[first]!]
     for (let nth = 0; nth < leaders.length - 1; nth++)
       order.push(leaders[(first + 1 + ((step + nth) % (leaders.length - 1))) % leaders.length]!)

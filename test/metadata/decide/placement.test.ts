@@ -41,6 +41,7 @@ test.each([
   [3, 1, 1],
   [3, 2, 1],
   [3, 3, 1],
+  [4, 2, 2],
   [6, 2, 3],
   [6, 3, 3],
   [5, 3, 1],
@@ -50,13 +51,13 @@ test.each([
   for (let seed = 0; seed < 20; seed++) {
     const placed = placeReplicas({
       brokers,
-      partitionCount: count * (count - 1) * 2,
+      partitionCount: count * (1 + (seed % 7)),
       replicationFactor,
       random: new SeededRandom(seed, 'even'),
     })
     if (typeof placed === 'string') throw new Error(placed)
     expect(spread(counts(placed.map(([leader]) => leader!)), brokers)).toBe(0)
-    expect(spread(counts(placed.flat()), brokers)).toBeLessThanOrEqual(placed.length / 10)
+    expect(spread(counts(placed.flat()), brokers)).toBe(0)
   }
 })
 
