@@ -16,6 +16,7 @@ interface Options extends Omit<WorkerOptions, 'classPath'> {
   readonly retry: boolean
   readonly results?: string
   readonly resume?: boolean
+  readonly skipListed?: boolean
 }
 
 const classes = readList('classes')
@@ -26,13 +27,14 @@ const command = new Command('npm run kafka-tests --')
   .addOption(new Option('--layout <controllers>', 'only this layout, for tests that have both').choices(Object.keys(LAYOUTS)))
   .option('--jobs <count>', 'classes at a time', Number, Math.min(8, availableParallelism() + 1))
   .option('--no-retry', 'do not run a failed test a second time')
+  .option('--skip-listed', 'do not run the tests of not-passing.txt')
   .option('--results <folder>', 'for the results and the log of each class')
   .option('--resume', 'keep the results in that folder that were as expected, and run the other tests')
 const options = command.parse().opts<Options>()
 if (!Number.isInteger(options.jobs) || options.jobs < 1) command.error('--jobs must be a whole number from 1')
 
-const neverRun = readList('never-run')
 const notPassing = readList('not-passing').filter(({ heading }) => options.on === 'ottla' || heading === 'kafka')
+const neverRun = [...readList('never-run'), ...(options.skipListed ? notPassing : [])]
 const folder = resolve(options.results ?? join(cacheDirectory(), 'kafka-tests', `results-${options.on}`))
 const queue = selection()
 const suites = new Map(queue.map(({ detail }) => [detail, [] as Test[]]))
@@ -82,7 +84,7 @@ async function runClass(worker: Worker, entry: Entry): Promise<Test[]> {
     const [second] = needsRetry ? await run(test.method) : []
     tests.push(second?.outcome === 'passed' ? { ...second, retriedAfter: test.cause } : test)
   }
-  if (!tests.some(isSelected))
+  if (!tests.some(isSelected) && !options.skipListed)
     tests.push(...testsOf(className, [{ method: '(class)', outcome: 'failed', cause: `no test matches ${methods}`, ms: 0 }]))
   writeFileSync(file, JSON.stringify(tests, null, 1))
   return tests.filter(isSelected)

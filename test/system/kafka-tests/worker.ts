@@ -92,6 +92,7 @@ function startJvm({ classPath, on, layout }: WorkerOptions) {
     ...CHEAP_JVM,
     '-Xmx3g',
     '-Xmn128m',
+    ...(process.platform === 'linux' ? ['-XX:+UseTransparentHugePages'] : []),
     '-XX:-PrintWarnings',
     '-Xverify:none',
     ...Object.entries(properties).map(([key, value]) => `-D${key}=${value}`),
