@@ -1,6 +1,8 @@
 // The setting initial.feature.levels: the levels of Kafka's features with which a new cluster begins. It does what `--release-version` and
 // `--feature` do for `kafka-storage format`. Facts: KIP-1022; Kafka's MetadataVersion, GroupVersion and the like.
-// We differ from Kafka: transaction.version begins at 1, because level 0 allows no transactions here. Clients behave the same at 0 and 1.
+// We differ from Kafka:
+// - transaction.version 0 is taken as 1, because level 0 allows no transactions here. Clients behave the same at both.
+// - eligible.leader.replicas.version has no effect: Ottla always keeps eligible leader replicas.
 
 const METADATA_VERSION = 'metadata.version'
 
@@ -17,6 +19,7 @@ const FEATURES: ReadonlyMap<string, Feature> = new Map([
   ['group.version', { min: 0, max: 1, since: [22] }],
   ['share.version', { min: 0, max: 2, since: [28, 31] }],
   ['streams.version', { min: 0, max: 1, since: [29] }],
+  ['eligible.leader.replicas.version', { min: 0, max: 1, since: [] }],
 ])
 
 /** Returns the level that the setting asks for; undefined if it leaves the feature at its highest level. */
@@ -39,5 +42,5 @@ export function whyNoFeatureLevels(entries: readonly string[]): string | undefin
 /** The name is '' if the entry has another form. */
 function parse(entry: string): [name: string, level: number] {
   const [, name = '', level] = /^(\S+)\s*=\s*(\d+)$/.exec(entry) ?? []
-  return [name, Number(level)]
+  return [name, name === 'transaction.version' ? Math.max(1, Number(level)) : Number(level)]
 }

@@ -81,6 +81,8 @@ function refusal(image: MetadataImage, update: FeatureUpdate, context: DecisionC
   const current = image.features.get(feature) ?? 0
   if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) return 'The controller does not support the given upgrade type.'
   if (level < 0) return 'A feature version cannot be less than 0.'
+  // Every release keeps eligible leader replicas, so there is nothing to turn on.
+  if (feature === 'eligible.leader.replicas.version' && level === 1 && upgradeType === UPGRADE) return undefined
   const unsupported = whyUnsupported(image, update, context)
   if (unsupported !== undefined) return unsupported
   if (level < current && upgradeType === UPGRADE)
