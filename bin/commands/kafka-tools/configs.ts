@@ -1,4 +1,4 @@
-// `ottla kafka-configs`: shows and changes settings of topics, brokers and groups. client-configs.ts has users and clients.
+// `ottla kafka-configs`: shows and changes settings of topics, brokers, loggers and groups. client-configs.ts has users and clients.
 import type { Admin, ConfigEntry } from '../../../src/index.ts'
 import { withAdmin } from '../connection.ts'
 import { print, visible } from '../output.ts'
@@ -18,6 +18,7 @@ const OPTIONS = {
   topic: 'value',
   broker: 'value',
   'broker-defaults': 'flag',
+  'broker-logger': 'value',
   group: 'value',
   user: 'value',
   'user-defaults': 'flag',
@@ -31,9 +32,9 @@ const OPTIONS = {
 } as const
 
 /** Options that stand for an entity type with a name, and those that also have a form with -defaults. */
-const NAMED = ['topic', 'broker', 'group', 'user', 'client', 'ip'] as const
+const NAMED = ['topic', 'broker', 'broker-logger', 'group', 'user', 'client', 'ip'] as const
 const WITH_DEFAULTS = ['broker', 'user', 'client', 'ip'] as const
-const TYPES = { topics: 'topic', brokers: 'broker', groups: 'group' } as const
+const TYPES = { topics: 'topic', brokers: 'broker', 'broker-loggers': 'brokerLogger', groups: 'group' } as const
 const SOURCES: Readonly<Record<string, string>> = {
   topic: 'DYNAMIC_TOPIC_CONFIG',
   dynamicBroker: 'DYNAMIC_BROKER_CONFIG',
@@ -99,6 +100,8 @@ function entitiesOf(given: ConfigArguments): (Entity | ClientEntity)[] {
   const known = [...Object.keys(TYPES), ...CLIENT_TYPES]
   const odd = entities.find(({ type }) => !known.includes(type))
   if (odd !== undefined) throw new ToolError(`--entity-type ${odd.type} is not supported here. These are: ${known.join(', ')}`)
+  if (entities.some(({ type, name }) => type === 'broker-loggers' && !/^\d+$/.test(name ?? '')))
+    throw new ToolError('--entity-type broker-loggers needs the id of a broker: --entity-name ID')
   const types = entities.map(({ type }) => type).sort()
   if (types.length > 1 && types.join() !== 'clients,users')
     throw new ToolError("Only 'users' and 'clients' entity types may be specified together")
@@ -146,7 +149,9 @@ async function describe(admin: Admin, { type, name }: Entity, all: boolean): Pro
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map(lineOf)
     const head =
-      each === '' ? `Default configs for ${type} in the cluster are:` : `${all ? 'All' : 'Dynamic'} configs for ${TYPES[type]} ${each} are:`
+      each === ''
+        ? `Default configs for ${type} in the cluster are:`
+        : `${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${each} are:`
     await print(`${visible(head)}\n${entries.join('')}`)
   }
 }
