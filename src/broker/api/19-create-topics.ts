@@ -63,7 +63,7 @@ function forClient(topic: TopicAnswer, context: RequestContext): TopicAnswer {
  * Refuses each topic once, as the controller would. The controller is not asked: a request of this size would keep it busy for too long.
  */
 async function refuseAll(topics: Request['topics'], slices: Slices): Promise<TopicAnswer[]> {
-  const errorMessage = `Excessively large number of partitions per request: ${topics.length} topics, at most ${MAX_NEW_PARTITIONS} partitions.`
+  const errorMessage = 'Excessively large number of partitions per request.'
   const seen = new Set<string>()
   const refused: TopicAnswer[] = []
   for (const { name } of topics) {

@@ -19,9 +19,11 @@ export const describeUserScramCredentials = handler(DescribeUserScramCredentials
     const twice = duplicatesOf(asked)
     const results = [...new Set(asked.length === 0 ? stored.keys() : asked)].map(user => {
       const refuse = (errorCode: number, errorMessage: string) => ({ user, errorCode, errorMessage, credentialInfos: [] })
-      if (twice.has(user)) return refuse(DUPLICATE_RESOURCE, `The request names the user ${user} twice.`)
+      if (twice.has(user))
+        return refuse(DUPLICATE_RESOURCE, `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`)
       const credentialInfos = stored.get(user)
-      if (credentialInfos === undefined) return refuse(RESOURCE_NOT_FOUND, `The user ${user} has no SCRAM credential.`)
+      if (credentialInfos === undefined)
+        return refuse(RESOURCE_NOT_FOUND, `Attempt to describe a user credential that does not exist: ${user}`)
       return { user, errorCode: NONE, errorMessage: null, credentialInfos }
     })
     return { errorCode: NONE, errorMessage: null, results }

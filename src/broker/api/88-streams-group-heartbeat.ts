@@ -7,8 +7,9 @@
 // - offsets of tasks are accepted, and not kept: they are for warm-up tasks, which Apache Kafka 4.4 does not assign either
 // - regular expressions do not work in Apache Kafka 4.4 either
 // We differ from Kafka: the answer to a new member waits for the internal topics, for at most half a second, and has its first tasks. In
-// Kafka it gets them with a later heartbeat.
+// Kafka, and with timing=kafka, it gets them with a later heartbeat.
 
+import { isQuick } from '../../config/config.ts'
 import { LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import { inputsOf, internalTopicsOf, type StreamsAnswer, type StreamsRequest } from '../../coordinators/group/streams/group.ts'
@@ -40,7 +41,7 @@ export const streamsGroupHeartbeat = handler(StreamsGroupHeartbeat, {
     if (reply.missing.length === 0) return reply.answer
     const problem = await create(broker, reply.missing, context)
     if (problem !== undefined) return withProblem(reply.answer, problem)
-    return body.memberEpoch === 0 ? (await ask(broker, body, context)).answer : reply.answer
+    return body.memberEpoch === 0 && isQuick(broker.config) ? (await ask(broker, body, context)).answer : reply.answer
   },
   failed: (_request, refusal) => refusedStreamsHeartbeat(refusal),
 })
@@ -63,7 +64,7 @@ async function ask(
 /** Creates internal topics, and waits for them. @returns the reason if some cannot be created */
 async function create({ topicCreation }: Broker, topics: readonly InternalTopic[], context: RequestContext): Promise<string | undefined> {
   const forbidden = context.maySilently('CREATE', 'CLUSTER') ? [] : topics.filter(({ name }) => !context.may('CREATE', 'TOPIC', name))
-  if (forbidden.length > 0) return `the client may not create ${forbidden.map(({ name }) => name).join(', ')}`
+  if (forbidden.length > 0) return `Unauthorized to CREATE on topics ${forbidden.map(({ name }) => name).join(', ')}.`
   const refused = [...(await topicCreation.make(topics))]
   if (refused.length === 0) return undefined
   const shown = refused

@@ -16,7 +16,7 @@ export const STREAMS_CASES: readonly Case[] = [
   when(['CREATE CLUSTER', 'CREATE TOPIC states'], StreamsGroupHeartbeat, 0, joining('0: open | states'), {
     ...fine,
     activeTasks: [],
-    status: [{ statusDetail: expect.stringContaining('the client may not create states') }],
+    status: [{ statusDetail: expect.stringContaining('Unauthorized to CREATE on topics states.') }],
   }),
   when(['DESCRIBE GROUP g'], StreamsGroupDescribe, 0, describing, { groups: [{ groupId: 'g', ...groupRefused }] }),
   when(['READ GROUP g'], StreamsGroupTopologyDescriptionUpdate, 0, DESCRIPTION, groupRefused),

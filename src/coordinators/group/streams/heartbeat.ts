@@ -101,8 +101,8 @@ export function decideStreamsHeartbeat(
   // At the end, so that the group is never without members.
   if (replaced !== undefined) records.push(...deletionOfMember(group, replaced.memberId))
   const hasNewTasks = body.memberEpoch === 0 || !samePartitions(before.current.assigned, current.assigned)
-  const isDelayed = known.isWaiting || targetEpoch < epoch
-  const status = statusOf({ topology, facts, resolved, isDelayed, rackTags: heartbeat.apiVersion < 1 ? [] : settings.rackTags })
+  const delay = known.isWaiting ? 'initial rebalance delay' : targetEpoch < epoch ? 'assignment interval' : undefined
+  const status = statusOf({ topology, facts, resolved, delay, rackTags: heartbeat.apiVersion < 1 ? [] : settings.rackTags })
   const tasks = hasNewTasks || !hasAll(current, owned) ? listsOf(withoutEpochs(current.assigned)) : NO_LISTS
   const { heartbeatIntervalMs } = settings
   const answer = { ...answerOf(memberId, current.memberEpoch), heartbeatIntervalMs, ...FOR_WARM_UP, status, ...tasks }
@@ -163,16 +163,18 @@ function statusOf(o: {
   readonly topology: Topology
   readonly facts: StreamsFacts
   readonly resolved: ResolvedTopology
-  readonly isDelayed: boolean
+  /** The setting that delays the assignment, in Kafka's words. */
+  readonly delay: string | undefined
   readonly rackTags: readonly string[]
 }): Status[] {
-  const { topology, facts, resolved, isDelayed, rackTags } = o
+  const { topology, facts, resolved, delay, rackTags } = o
   const status: Status[] = []
   if (facts.topologyEpoch < topology.epoch) {
     const statusDetail = `The member has the topology of epoch ${facts.topologyEpoch}, and the group that of epoch ${topology.epoch}.`
     status.push({ statusCode: STATUS.staleTopology, statusDetail })
   }
-  if (isDelayed) status.push({ statusCode: STATUS.assignmentDelayed, statusDetail: 'The group waits before it distributes its tasks.' })
+  if (delay !== undefined)
+    status.push({ statusCode: STATUS.assignmentDelayed, statusDetail: `Assignment delayed due to the configured ${delay}.` })
   if (resolved.trouble !== undefined) status.push(resolved.trouble)
   const missing = rackTags.filter(tag => valueOfTag(facts, tag) === undefined)
   if (missing.length > 0) {
