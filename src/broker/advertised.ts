@@ -70,6 +70,11 @@ export const ADVERTISED: readonly AdvertisedApi[] = [
   /* ShareAcknowledge */ { apiKey: 79, minVersion: 1, maxVersion: 2 },
   /* AddRaftVoter */ { apiKey: 80, minVersion: 0, maxVersion: 1 },
   /* RemoveRaftVoter */ { apiKey: 81, minVersion: 0, maxVersion: 0 },
+  /* InitializeShareGroupState */ { apiKey: 83, minVersion: 0, maxVersion: 0 },
+  /* ReadShareGroupState */ { apiKey: 84, minVersion: 0, maxVersion: 0 },
+  /* WriteShareGroupState */ { apiKey: 85, minVersion: 0, maxVersion: 1 },
+  /* DeleteShareGroupState */ { apiKey: 86, minVersion: 0, maxVersion: 0 },
+  /* ReadShareGroupStateSummary */ { apiKey: 87, minVersion: 0, maxVersion: 1 },
   /* StreamsGroupHeartbeat */ { apiKey: 88, minVersion: 0, maxVersion: 1 },
   /* StreamsGroupDescribe */ { apiKey: 89, minVersion: 0, maxVersion: 1 },
   /* DescribeShareGroupOffsets */ { apiKey: 90, minVersion: 0, maxVersion: 1 },
@@ -78,8 +83,13 @@ export const ADVERTISED: readonly AdvertisedApi[] = [
   /* StreamsGroupTopologyDescriptionUpdate */ { apiKey: 93, minVersion: 0, maxVersion: 0 },
 ]
 
+const INIT_PRODUCER_ID = 22
+
+/** The list under unstable.api.versions.enable. */
+export const WITH_UNSTABLE = ADVERTISED.map(api => (api.apiKey === INIT_PRODUCER_ID ? { ...api, maxVersion: 6 } : api))
+
 const CONSUMER_GROUP_APIS: readonly number[] = [68, 69]
-const SHARE_GROUP_APIS: readonly number[] = [76, 77, 78, 79, 90, 91, 92]
+const SHARE_GROUP_APIS: readonly number[] = [76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92]
 const STREAMS_GROUP_APIS: readonly number[] = [88, 89, 93]
 
 /** The APIs that the cluster allows. During an upgrade, some nodes do not know all of them. */
@@ -87,11 +97,13 @@ export function advertisedApis(o: {
   readonly allowsConsumerProtocol: boolean
   readonly allowsShareGroups: boolean
   readonly allowsStreamsGroups: boolean
+  readonly allowsUnstable: boolean
 }): readonly AdvertisedApi[] {
   const hidden = [
     ...(o.allowsConsumerProtocol ? [] : CONSUMER_GROUP_APIS),
     ...(o.allowsShareGroups ? [] : SHARE_GROUP_APIS),
     ...(o.allowsStreamsGroups ? [] : STREAMS_GROUP_APIS),
   ]
-  return hidden.length === 0 ? ADVERTISED : ADVERTISED.filter(({ apiKey }) => !hidden.includes(apiKey))
+  const all = o.allowsUnstable ? WITH_UNSTABLE : ADVERTISED
+  return hidden.length === 0 ? all : all.filter(({ apiKey }) => !hidden.includes(apiKey))
 }

@@ -61,6 +61,11 @@ import { shareFetch } from './api/78-share-fetch.ts'
 import { shareAcknowledge } from './api/79-share-acknowledge.ts'
 import { addRaftVoter } from './api/80-add-raft-voter.ts'
 import { removeRaftVoter } from './api/81-remove-raft-voter.ts'
+import { initializeShareGroupState } from './api/83-initialize-share-group-state.ts'
+import { readShareGroupState } from './api/84-read-share-group-state.ts'
+import { writeShareGroupState } from './api/85-write-share-group-state.ts'
+import { deleteShareGroupState } from './api/86-delete-share-group-state.ts'
+import { readShareGroupStateSummary } from './api/87-read-share-group-state-summary.ts'
 import { streamsGroupHeartbeat } from './api/88-streams-group-heartbeat.ts'
 import { streamsGroupDescribe } from './api/89-streams-group-describe.ts'
 import { describeShareGroupOffsets } from './api/90-describe-share-group-offsets.ts'
@@ -133,6 +138,11 @@ const ALL: readonly Handler[] = [
   shareAcknowledge,
   addRaftVoter,
   removeRaftVoter,
+  initializeShareGroupState,
+  readShareGroupState,
+  writeShareGroupState,
+  deleteShareGroupState,
+  readShareGroupStateSummary,
   streamsGroupHeartbeat,
   streamsGroupDescribe,
   describeShareGroupOffsets,

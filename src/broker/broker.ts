@@ -85,3 +85,9 @@ export interface Broker {
   /** The endpoints of all brokers that are registered and not fenced. */
   liveEndpoints(listenerName: string): readonly BrokerEndpoint[]
 }
+
+/** The parts that a controller without a broker has too. They suffice for the requests of its admin listener. */
+export type AdminNode = Pick<
+  Broker,
+  'env' | 'nodeId' | 'clusterId' | 'config' | 'startConfig' | 'image' | 'supportedFeatures' | 'controller' | 'certificates' | 'agreed'
+>

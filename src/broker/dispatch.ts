@@ -20,11 +20,19 @@ import { RefusalLog } from '../security/refusal-log.ts'
 import { isLoggedIn, type Login, type LoginAnswer, readsRaw, step } from '../security/sasl/login.ts'
 import { AssertionError } from '../util/assert.ts'
 import type { Held, Lease } from '../util/buffer-pool.ts'
-import { ADVERTISED } from './advertised.ts'
+import { ADVERTISED, type AdvertisedApi, WITH_UNSTABLE } from './advertised.ts'
 import { unsupportedApiVersions } from './api/18-api-versions.ts'
 import { HANDLERS } from './api-table.ts'
-import type { Broker } from './broker.ts'
-import { type Answer, CloseConnection, type Handler, type Interceptor, NO_RESPONSE, type RequestContext } from './handler.ts'
+import type { AdminNode, Broker } from './broker.ts'
+import {
+  type AdminHandler,
+  type Answer,
+  CloseConnection,
+  type Handler,
+  type Interceptor,
+  NO_RESPONSE,
+  type RequestContext,
+} from './handler.ts'
 import { Allowance } from './limits/allowance.ts'
 import { answerRawToken, type Logins, loginContextOf } from './logins.ts'
 import { type ClientSession, sessionOf } from './session.ts'
@@ -50,17 +58,20 @@ interface Served {
   readonly holdsBytes: boolean
 }
 
-const served: (Served | undefined)[] = []
-for (const { apiKey, minVersion, maxVersion } of ADVERTISED) {
-  const found = HANDLERS.get(apiKey)
-  if (found !== undefined)
-    served[apiKey] = {
-      handler: found,
-      minVersion: Math.max(minVersion, found.api.minVersion),
-      maxVersion,
-      holdsBytes: holdsBytes(found.api.request),
-    }
+/** By API key. */
+type ServedApis = readonly (Served | undefined)[]
+
+function servedApis(handlers: Iterable<Handler>, versions: readonly AdvertisedApi[]): ServedApis {
+  const served: Served[] = []
+  for (const handler of handlers) {
+    const { api } = handler
+    const { minVersion, maxVersion } = versions.find(({ apiKey }) => apiKey === api.key)!
+    served[api.key] = { handler, minVersion: Math.max(minVersion, api.minVersion), maxVersion, holdsBytes: holdsBytes(api.request) }
+  }
+  return served
 }
+
+const STABLE_APIS = servedApis(HANDLERS.values(), ADVERTISED)
 
 function holdsBytes(fields: Fields): boolean {
   return Object.values(fields).some(({ layout }) => layoutHoldsBytes(layout))
@@ -108,6 +119,8 @@ export interface DispatcherOptions {
   readonly logins?: Logins | undefined
   /** Receives the requests in place of their handlers. */
   readonly intercept?: Interceptor | undefined
+  /** Also serves the versions that Kafka calls unstable. */
+  readonly allowsUnstable?: boolean
 }
 
 export class Dispatcher {
@@ -117,8 +130,18 @@ export class Dispatcher {
   readonly #logins: Logins | undefined
   readonly #fail: (error: Error) => void
   readonly #intercept: Interceptor | undefined
+  #served: ServedApis
+
+  /** Serves only these handlers. */
+  static forController(node: AdminNode, handlers: readonly AdminHandler[], o: Omit<DispatcherOptions, 'intercept'>): Dispatcher {
+    // Neither the dispatcher nor these handlers use the other parts of a broker.
+    const dispatcher = new Dispatcher(node as Broker, o)
+    dispatcher.#served = servedApis(handlers, ADVERTISED)
+    return dispatcher
+  }
 
   constructor(broker: Broker, o: DispatcherOptions) {
+    this.#served = o.allowsUnstable ? servedApis(HANDLERS.values(), WITH_UNSTABLE) : STABLE_APIS
     this.#broker = broker
     this.#access = o.authorizer && { authorizer: o.authorizer, refusals: new RefusalLog(broker.env) }
     this.#quotas = o.quotas
@@ -132,7 +155,7 @@ export class Dispatcher {
       const { frame } = request
       const session = sessionOf(request.connection, this.#logins)
       if (session.login !== undefined && !this.#mayServe(request, session, session.login)) return
-      const addressed = readAddress(frame)
+      const addressed = readAddress(frame, this.#served)
       if (addressed === 'unknown version of ApiVersions') {
         request.respond(encodeResponse(ApiVersions, 0, frame.readInt32BE(4), unsupportedApiVersions()))
         return
@@ -181,7 +204,7 @@ export class Dispatcher {
   /** Answers in the form of the request's own API, and ends the connection. */
   #refuse(request: IncomingRequest, { errorCode, message: errorMessage }: Omit<Extract<LoginAnswer, { type: 'refuse' }>, 'type'>): void {
     const { frame } = request
-    const addressed = readAddress(frame)
+    const addressed = readAddress(frame, this.#served)
     if (addressed === 'unknown version of ApiVersions') {
       request.close(errorMessage)
       return
@@ -207,7 +230,7 @@ export class Dispatcher {
   #serve(work: Work): void {
     const { request, header } = work
     if (header.apiKey !== PRODUCE) request.releaseFrame()
-    if (!served[header.apiKey]!.holdsBytes) request.lease?.release()
+    if (!this.#served[header.apiKey]!.holdsBytes) request.lease?.release()
     let answer: Answer<Api> | Promise<Answer<Api>>
     const { allowance } = work.context
     const startedAt = allowance === undefined ? 0 : this.#broker.env.clock.now()
@@ -368,12 +391,12 @@ class Context implements RequestContext {
   }
 }
 
-const apiOf = (key: number): Api | undefined => served[key]?.handler.api
+const apiOf = (key: number): Api | undefined => STABLE_APIS[key]?.handler.api
 
 /** @throws ProtocolError when the header is damaged, or the API or version is not served */
-function readAddress(frame: Buffer): Pick<Work, 'handler' | 'header'> | 'unknown version of ApiVersions' {
+function readAddress(frame: Buffer, apis: ServedApis): Pick<Work, 'handler' | 'header'> | 'unknown version of ApiVersions' {
   const header = decodeRequestHeader(frame, apiOf)
-  const api = served[header.apiKey]
+  const api = apis[header.apiKey]
   if (api === undefined) {
     throw new ProtocolError(`API key ${header.apiKey} is not served`)
   }

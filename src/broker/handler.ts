@@ -4,7 +4,7 @@ import type { ServerConnection } from '../net/kafka/server.ts'
 import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { AclOperation, ResourceType } from '../security/authorizer.ts'
 import type { Held, Lease } from '../util/buffer-pool.ts'
-import type { Broker } from './broker.ts'
+import type { AdminNode, Broker } from './broker.ts'
 import type { Allowance } from './limits/allowance.ts'
 import type { ClientSession } from './session.ts'
 import type { Slices } from './slices.ts'
@@ -54,9 +54,9 @@ export interface RequestContext {
   mayOnAny(operation: AclOperation, type: ResourceType): boolean
 }
 
-export interface Handler<A extends Api = Api> {
+export interface Handler<A extends Api = Api, Parts = Broker> {
   readonly api: A
-  answer(broker: Broker, request: RequestOf<A>, context: RequestContext): Answer<A> | Promise<Answer<A>>
+  readonly answer: (broker: Parts, request: RequestOf<A>, context: RequestContext) => Answer<A> | Promise<Answer<A>>
   /** After the answer, only holders of a retained lease refer to the request's bytes, so their memory can be used again. */
   readonly keepsNothing?: true
   /** The answer when the request failed as a whole. */
@@ -77,4 +77,11 @@ export type Interceptor = (
 export function handler<A extends Api>(api: A, parts: Omit<Handler<A>, 'api'>): Handler {
   // One list holds the handlers of all APIs. The dispatcher gives each of them a request that its own codec decoded.
   return { api, ...parts } as unknown as Handler
+}
+
+export type AdminHandler = Handler<Api, AdminNode>
+
+/** A handler that controllers can use too. */
+export function adminHandler<A extends Api>(api: A, parts: Omit<Handler<A, AdminNode>, 'api'>): AdminHandler {
+  return { api, ...parts } as unknown as AdminHandler
 }

@@ -49,7 +49,7 @@ export function internalListener(
   const own = quorumVoters(config).find(({ nodeId }) => nodeId === config['node.id'])
   const controllers = new Set(config['controller.listener.names'].map(name => name.toUpperCase()))
   const listeners = parseEndpoints('listeners', config.listeners)
-  const controller = listeners.find(({ name }) => controllers.has(name))
+  const controller = listeners.find(({ name }) => controllers.has(name) && name !== config['controller.admin.listener.name']?.toUpperCase())
   const client = listeners.find(({ name }) => !controllers.has(name))
   const host = config['internal.host'] ?? controller?.host ?? client?.host ?? ''
   const port = config['internal.port'] ?? own?.port ?? prepared?.port ?? controller?.port ?? portBeside(client?.port ?? 0)

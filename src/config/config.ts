@@ -55,6 +55,7 @@ export { CONFIG_KEYS, type ConfigKey, isConfigKey, isTopicKey, KEYS, TOPIC_KEYS,
 export { listenerNameOf, listenerValue, ownListenerValue } from './listener-settings.ts'
 export { certificateUsers, isCertificateSetting, isSecretSetting, listenerTls, withCertificateSettings } from './listener-tls.ts'
 export {
+  adminListener,
   clientListeners,
   type ListenerConfig,
   type SecurityProtocol,

@@ -40,10 +40,8 @@ export interface Endpoint {
  */
 export function clientListeners(config: Config, hostName = 'localhost'): ListenerConfig[] {
   const controllers = new Set(config['controller.listener.names'].map(name => name.toUpperCase()))
-  const protocols = parseProtocolMap(config['listener.security.protocol.map'])
   const bound = parseEndpoints('listeners', config.listeners)
-  const advertised = new Map(parseEndpoints('advertised.listeners', config['advertised.listeners'] ?? []).map(each => [each.name, each]))
-  for (const { name, host } of advertised.values()) {
+  for (const { name, host } of parseEndpoints('advertised.listeners', config['advertised.listeners'] ?? [])) {
     if (!bound.some(each => each.name === name))
       throw new ConfigError('advertised.listeners', `advertised.listeners names ${name}, which listeners does not have`)
     if (isWildcard(host))
@@ -64,29 +62,45 @@ export function clientListeners(config: Config, hostName = 'localhost'): Listene
       'inter.broker.listener.name',
       `inter.broker.listener.name is ${interBroker}, which is not among the broker's listeners`,
     )
-  return client.map(({ name, host, port }) => {
-    const protocol = protocols.get(name)
-    if (protocol === undefined)
-      throw new ConfigError(
-        'listener.security.protocol.map',
-        `listener.security.protocol.map has no protocol for listener ${name}: add ${name}:PLAINTEXT`,
-      )
-    if (!isSecurityProtocol(protocol))
-      throw new ConfigError(
-        'listener.security.protocol.map',
-        `Listener ${name} has protocol ${protocol}: expected one of ${SECURITY_PROTOCOLS.join(', ')}`,
-      )
-    if (protocol.startsWith('SASL_')) loginSettings(config, name)
-    const given = advertised.get(name)
-    return {
-      name,
-      host,
-      port,
-      securityProtocol: protocol,
-      advertisedHost: given?.host ?? (isWildcard(host) ? hostName : host),
-      advertisedPort: given?.port ?? port,
-    }
-  })
+  return client.map(endpoint => listenerOf(config, endpoint, hostName))
+}
+
+/**
+ * The listener on which a controller serves Kafka's tools; undefined if it has none.
+ * @throws ConfigError
+ */
+export function adminListener(config: Config): ListenerConfig | undefined {
+  const key = 'controller.admin.listener.name'
+  const name = config[key]?.toUpperCase()
+  if (name === undefined || !config['process.roles'].includes('controller')) return undefined
+  const endpoint = parseEndpoints('listeners', config.listeners).find(each => each.name === name)
+  if (endpoint === undefined || !config['controller.listener.names'].some(each => each.toUpperCase() === name))
+    throw new ConfigError(key, `${key} is ${name}: add that listener to listeners and to controller.listener.names`)
+  return listenerOf(config, endpoint, 'localhost')
+}
+
+function listenerOf(config: Config, { name, host, port }: Endpoint, hostName: string): ListenerConfig {
+  const protocol = parseProtocolMap(config['listener.security.protocol.map']).get(name)
+  if (protocol === undefined)
+    throw new ConfigError(
+      'listener.security.protocol.map',
+      `listener.security.protocol.map has no protocol for listener ${name}: add ${name}:PLAINTEXT`,
+    )
+  if (!isSecurityProtocol(protocol))
+    throw new ConfigError(
+      'listener.security.protocol.map',
+      `Listener ${name} has protocol ${protocol}: expected one of ${SECURITY_PROTOCOLS.join(', ')}`,
+    )
+  if (protocol.startsWith('SASL_')) loginSettings(config, name)
+  const given = parseEndpoints('advertised.listeners', config['advertised.listeners'] ?? []).find(each => each.name === name)
+  return {
+    name,
+    host,
+    port,
+    securityProtocol: protocol,
+    advertisedHost: given?.host ?? (isWildcard(host) ? hostName : host),
+    advertisedPort: given?.port ?? port,
+  }
 }
 
 /** The address for clients if only a port is given. */

@@ -8,6 +8,8 @@
 // - Metadata lists a fenced broker until Kafka would have fenced it.
 // - A transaction is aborted as soon as it times out, and not at the next check, which Kafka makes every 10 s.
 // - Members of consumer, share and streams groups are told to send heartbeats sooner than configured.
+// - A member gets the topics of a new regular expression with the same heartbeat, and not with the next one.
+// - The first response to a member of a streams group already counts the internal topics that the request has created.
 // Facts: KRaftConfigs, QuorumConfig, ReplicationConfigs and GroupCoordinatorConfig of Kafka 4.
 import type { ConfigKey } from './keys.ts'
 

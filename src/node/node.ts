@@ -8,7 +8,7 @@ import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import type { OpenArchive } from '../broker/maintenance/archive.ts'
-import { type Config, clientListeners, hasRole } from '../config/config.ts'
+import { adminListener, type Config, clientListeners, hasRole } from '../config/config.ts'
 import { type Env, EnvError, type TlsKeys } from '../env/env.ts'
 import { freeSpaceToStart } from '../limits/disk-reserve.ts'
 import { DiskSpace } from '../limits/disk-space.ts'
@@ -20,6 +20,7 @@ import type { ListenerAddress } from '../net/kafka/server.ts'
 import type { RaftDriver } from '../raft/driver.ts'
 import { assert } from '../util/assert.ts'
 import type { Uuid } from '../util/uuid.ts'
+import { openAdminListener } from './admin-listener.ts'
 import { type BrokerRole, openBrokerRole } from './broker/broker-role.ts'
 import { ListenerKeys } from './broker/listener-keys.ts'
 import type { ClientTraffic } from './broker/load-meter.ts'
@@ -181,6 +182,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   lifetime.owns('flush times', async () => flushes.close())
   const { env } = flushes
   const listeners = clientListeners(config)
+  const admin = adminListener(config)
   const isUsed = await refuseForeignDirectory(env.disk, directory)
   const hasBudget = config['disk.budget'] !== null && hasRole(config, 'broker')
   const budget = hasBudget ? await readBudget(env, { config, directory, reserveBytes }) : undefined
@@ -199,6 +201,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   const gossiping = startGossip(env, options, member, lifetime)
   await catchUp(env, member)
   await waiting.close()
+  if (admin !== undefined) await openAdminListener(env, { config, listener: admin, member, lifetime, signedTokens: options.signedTokens })
   const role = hasRole(config, 'broker')
     ? await openBrokerRole(env, {
         config,

@@ -1,11 +1,12 @@
-// The settings with which a cluster offers less than it can.
+// The settings with which a cluster offers less, or more, than by default.
 import { expect, test } from 'vitest'
 import { parseConfig } from '../../src/config/config.ts'
 import { OTTLA_VERSION, THIS_RELEASE } from '../../src/metadata/image/release.ts'
 import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
+import { InitProducerId } from '../../src/protocol/api/22-init-producer-id.ts'
 import { UpdateFeatures } from '../../src/protocol/api/57-update-features.ts'
 import { ConsumerGroupHeartbeat } from '../../src/protocol/api/68-consumer-group-heartbeat.ts'
-import { UNSUPPORTED_VERSION } from '../../src/protocol/errors.ts'
+import { NONE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION } from '../../src/protocol/errors.ts'
 import { type RawClient, withNode } from '../node/test-node.ts'
 
 const LEVELS = 'initial.feature.levels'
@@ -26,6 +27,7 @@ test.each([
   [LEVELS, 'metadata.version=27,share.version=1', '27 2 1 1 0 consumer share'],
   [LEVELS, 'metadata.version=29', '29 2 1 1 1 consumer share streams'],
   [LEVELS, 'transaction.version=1', '33 1 1 2 1 consumer share streams'],
+  [LEVELS, 'transaction.version=0,eligible.leader.replicas.version=0', '33 1 1 2 1 consumer share streams'],
   [LEVELS, FEATURES.map(({ name, maxVersion }) => `${name}=${maxVersion}`).join(), '33 2 1 2 1 consumer share streams'],
   [PROTOCOLS, 'classic,consumer', '33 2 1 2 1 consumer share'],
   [PROTOCOLS, 'classic,streams', '33 2 1 2 1 share streams'],
@@ -36,7 +38,7 @@ test.each([
 test.each([
   [LEVELS, 'metadata.version=3.9', 'Expected NAME=LEVEL'],
   [LEVELS, 'ottla.version=1', 'one of these names'],
-  [LEVELS, 'transaction.version=0', 'from 1 to 2'],
+  [LEVELS, 'transaction.version=3', 'from 1 to 2'],
   [LEVELS, 'group.version=2', 'from 0 to 1'],
   [PROTOCOLS, 'consumer', "Disabling the 'classic' protocol"],
 ])('%s=%s is refused', (key, value, message) => {
@@ -62,3 +64,26 @@ test('an initial level can be raised, and a restart changes no level', () =>
     },
     { [LEVELS]: 'metadata.version=21' },
   ))
+
+test('a script may turn on eligible leader replicas, which are always on', () =>
+  withNode(async ({ connect }) => {
+    const featureUpdates = [{ feature: 'eligible.leader.replicas.version', maxVersionLevel: 1, upgradeType: 1 }]
+    expect(await (await connect()).ask(UpdateFeatures, 1, { timeoutMs: 1000, featureUpdates })).toMatchObject({ errorCode: NONE })
+  }))
+
+test.each([
+  [{ transactionalId: null }, NONE],
+  [{ enable2Pc: true }, TRANSACTIONAL_ID_AUTHORIZATION_FAILED],
+  [{ keepPreparedTxn: true }, UNSUPPORTED_VERSION],
+])('with unstable versions, InitProducerId v6 is served without two-phase commits: %j', (fields, errorCode) =>
+  withNode(
+    async ({ connect }) => {
+      const client = await connect()
+      expect((await client.ask(ApiVersions, 0, {})).apiKeys).toContainEqual({ apiKey: InitProducerId.key, minVersion: 0, maxVersion: 6 })
+      expect(await client.ask(InitProducerId, 6, { transactionalId: 't', transactionTimeoutMs: 1000, ...fields })).toMatchObject({
+        errorCode,
+      })
+    },
+    { 'unstable.api.versions.enable': 'true' },
+  ),
+)

@@ -45,12 +45,15 @@ const OTHER_DEFAULTS: Readonly<Record<string, string>> = {
   'controller.listener.names': '-',
   'listener.security.protocol.map': 'SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
 }
-/** Keys that exist only here, or were removed in Kafka 4.x. */
+/** Keys that exist only here, are internal in Kafka, or were removed in Kafka 4.x. */
 const NOT_KAFKAS = new Set([
   'inter.broker.protocol.version',
   'internal.segment.bytes',
   'internal.snapshot.entries',
   'timing',
+  'controller.admin.listener.name',
+  'unstable.api.versions.enable',
+  'group.consumer.regex.refresh.interval.ms',
   'initial.feature.levels',
   'log.dir.free.bytes.min',
   'log.set.aside.max.bytes',

@@ -1,7 +1,7 @@
 // FindCoordinator: names the broker that keeps the state of a group (type 0), a transaction (1) or a share group (2). KIP-699.
 // - groups: the leader of the group's partition of __consumer_offsets. The first request creates that topic; if this takes long:
 //   COORDINATOR_NOT_AVAILABLE
-// - share groups: the broker that keeps the state of one partition of the group, in __share_group_state. Only brokers ask for it. While the
+// - share groups: the broker that keeps the state of one partition of the group, in __share_group_state. Only tools ask for it. While the
 //   cluster allows no share groups: COORDINATOR_NOT_AVAILABLE
 // - transactions: the same with __transaction_state. While the cluster allows none: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, as from
 //   InitProducerId. initTransactions reports this code at once, and retries others until its time-out

@@ -5,11 +5,11 @@
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'
 import { ILLEGAL_SASL_STATE, NONE } from '../../protocol/errors.ts'
 import type { Login } from '../../security/sasl/login.ts'
-import type { Broker } from '../broker.ts'
-import { handler, type RequestContext } from '../handler.ts'
+import type { AdminNode } from '../broker.ts'
+import { adminHandler, type RequestContext } from '../handler.ts'
 import { takeLoginStep } from '../logins.ts'
 
-export const saslHandshake = handler(SaslHandshake, {
+export const saslHandshake = adminHandler(SaslHandshake, {
   answer(broker, { mechanism }, context) {
     const { login } = context.session
     if (login !== undefined) return chooseMechanism(broker, login, mechanism, context)
@@ -20,7 +20,7 @@ export const saslHandshake = handler(SaslHandshake, {
   failed: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
 })
 
-async function chooseMechanism(broker: Broker, { rules }: Login, mechanism: string, context: RequestContext) {
+async function chooseMechanism(broker: AdminNode, { rules }: Login, mechanism: string, context: RequestContext) {
   const answer = await takeLoginStep(broker, context, { type: 'handshake', mechanism, version: context.version })
   if (answer.type === 'refuse') context.endsBecause = answer.message
   return { errorCode: 'errorCode' in answer ? answer.errorCode : NONE, mechanisms: [...rules.mechanisms] }

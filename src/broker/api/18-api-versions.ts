@@ -7,38 +7,50 @@
 //   REBOOTSTRAP_REQUIRED. A client that still has to log in is not checked, as in Kafka
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { INVALID_REQUEST, NONE, REBOOTSTRAP_REQUIRED, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
-import type { ResponseOf } from '../../protocol/schema.ts'
-import { ADVERTISED, advertisedApis } from '../advertised.ts'
-import { handler } from '../handler.ts'
+import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
+import { ADVERTISED, type AdvertisedApi, advertisedApis } from '../advertised.ts'
+import type { AdminNode } from '../broker.ts'
+import { handler, type RequestContext } from '../handler.ts'
 
 const NO_NODE = -1
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 export const apiVersions = handler(ApiVersions, {
-  answer(broker, request, { session, version }) {
-    const { clientSoftwareName: name, clientSoftwareVersion, clusterId, nodeId } = request
-    if ((clusterId === null) !== (nodeId === NO_NODE)) return { errorCode: INVALID_REQUEST, apiKeys: [] }
-    if (version >= 3) {
-      if (!(SOFTWARE.test(name) && SOFTWARE.test(clientSoftwareVersion))) return { errorCode: INVALID_REQUEST, apiKeys: [] }
-      session.software = { name, version: clientSoftwareVersion }
-    }
-    const awaitsLogin = session.login !== undefined && session.login.session === undefined
-    const isMeant = clusterId === null || (clusterId === broker.clusterId && nodeId === broker.nodeId)
-    if (!isMeant && !awaitsLogin) return { errorCode: REBOOTSTRAP_REQUIRED, apiKeys: [] }
-    return {
-      errorCode: NONE,
-      apiKeys: advertisedApis({
-        allowsConsumerProtocol: broker.groups.allowsConsumerProtocol,
-        allowsShareGroups: broker.shares !== undefined,
-        allowsStreamsGroups: broker.groups.allowsStreamsGroups,
-      }),
-      supportedFeatures: broker.supportedFeatures.filter(({ minVersion }) => version >= 4 || minVersion > 0),
-      finalizedFeaturesEpoch: broker.image.offset,
-      finalizedFeatures: [...broker.image.features].map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
-    }
+  answer(broker, request, context) {
+    const apiKeys = advertisedApis({
+      allowsConsumerProtocol: broker.groups.allowsConsumerProtocol,
+      allowsShareGroups: broker.shares !== undefined,
+      allowsStreamsGroups: broker.groups.allowsStreamsGroups,
+      allowsUnstable: broker.config['unstable.api.versions.enable'],
+    })
+    return describeApis(broker, request, context, apiKeys)
   },
   failed: (_request, { errorCode }) => ({ errorCode, apiKeys: [] }),
 })
+
+export function describeApis(
+  broker: AdminNode,
+  request: RequestOf<typeof ApiVersions>,
+  { session, version }: RequestContext,
+  apiKeys: readonly AdvertisedApi[],
+): ResponseOf<typeof ApiVersions> {
+  const { clientSoftwareName: name, clientSoftwareVersion, clusterId, nodeId } = request
+  if ((clusterId === null) !== (nodeId === NO_NODE)) return { errorCode: INVALID_REQUEST, apiKeys: [] }
+  if (version >= 3) {
+    if (!(SOFTWARE.test(name) && SOFTWARE.test(clientSoftwareVersion))) return { errorCode: INVALID_REQUEST, apiKeys: [] }
+    session.software = { name, version: clientSoftwareVersion }
+  }
+  const awaitsLogin = session.login !== undefined && session.login.session === undefined
+  const isMeant = clusterId === null || (clusterId === broker.clusterId && nodeId === broker.nodeId)
+  if (!isMeant && !awaitsLogin) return { errorCode: REBOOTSTRAP_REQUIRED, apiKeys: [] }
+  return {
+    errorCode: NONE,
+    apiKeys,
+    supportedFeatures: broker.supportedFeatures.filter(({ minVersion }) => version >= 4 || minVersion > 0),
+    finalizedFeaturesEpoch: broker.image.offset,
+    finalizedFeatures: [...broker.image.features].map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+  }
+}
 
 /** The answer to a version that is not served. It is sent as v0. */
 export function unsupportedApiVersions(): ResponseOf<typeof ApiVersions> {

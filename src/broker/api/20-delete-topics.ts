@@ -8,8 +8,8 @@ import { INVALID_REQUEST, TOPIC_DELETION_DISABLED } from '../../protocol/errors.
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { refusalOn, sortOut } from '../authorization.ts'
-import type { Broker } from '../broker.ts'
-import { handler, type RequestContext } from '../handler.ts'
+import type { AdminNode } from '../broker.ts'
+import { adminHandler, type RequestContext } from '../handler.ts'
 import { beyondQuota } from '../limits/allowance.ts'
 
 type Target = RequestOf<typeof DeleteTopics>['topics'][number]
@@ -18,7 +18,7 @@ type TopicAnswer = ResponseOf<typeof DeleteTopics>['responses'][number]
 /** Older clients do not know THROTTLING_QUOTA_EXCEEDED. KIP-599. */
 const FIRST_VERSION_WITH_QUOTAS = 5
 
-export const deleteTopics = handler(DeleteTopics, {
+export const deleteTopics = adminHandler(DeleteTopics, {
   async answer(broker, request, context) {
     const targets = [...request.topics, ...request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))]
     const mayDelete = sortOut(targets, refusalOf(broker, targets, context))
@@ -51,7 +51,7 @@ export const deleteTopics = handler(DeleteTopics, {
 
 /** Targets that are wrong in themselves, or unknown, are left to the controller, which has errors of its own for them. */
 function refusalOf(
-  { config, image }: Broker,
+  { config, image }: AdminNode,
   targets: readonly Target[],
   context: RequestContext,
 ): (target: Target) => TopicAnswer | undefined {

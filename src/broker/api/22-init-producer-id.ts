@@ -5,6 +5,7 @@
 //   producer that goes on after an error sends its former id and epoch
 // - while the cluster allows no transactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED. The Java client and librdkafka both report this code
 //   at once; librdkafka retries others until init_transactions times out
+// - v6 is unstable. Two-phase commits (KIP-939) are refused, as by a Kafka that has them turned off
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import {
   CLUSTER_AUTHORIZATION_FAILED,
@@ -12,6 +13,7 @@ import {
   INVALID_TRANSACTION_TIMEOUT,
   NONE,
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  UNSUPPORTED_VERSION,
 } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
@@ -42,7 +44,8 @@ type TransactionalRequest = RequestOf<typeof InitProducerId> & { readonly transa
 
 async function initialize({ transactions, config }: Broker, request: TransactionalRequest, knowsFenced: boolean) {
   const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request
-  if (transactions === undefined) return refused(TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+  if (transactions === undefined || request.enable2Pc) return refused(TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+  if (request.keepPreparedTxn) return refused(UNSUPPORTED_VERSION)
   if (timeoutMs <= 0 || timeoutMs > config['transaction.max.timeout.ms']) return refused(INVALID_TRANSACTION_TIMEOUT)
   const answer = await transactions.ask(transactionalId, { type: 'initialize', producerId, producerEpoch, timeoutMs })
   return { ...answer, errorCode: fencedError(answer.errorCode, knowsFenced) }

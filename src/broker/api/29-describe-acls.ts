@@ -5,9 +5,9 @@ import { DescribeAcls } from '../../protocol/api/29-describe-acls.ts'
 import { NONE } from '../../protocol/errors.ts'
 import { type Acl, matchesFilter } from '../../security/acl/acl.ts'
 import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const describeAcls = handler(DescribeAcls, {
+export const describeAcls = adminHandler(DescribeAcls, {
   answer(broker, request, context) {
     requireOnCluster(context, 'DESCRIBE')
     requireAuthorizer(broker)

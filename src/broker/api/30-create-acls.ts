@@ -1,9 +1,9 @@
 // CreateAcls: adds ACLs. KIP-140, KIP-290. Without an authorizer: SECURITY_DISABLED. src/metadata/decide/access/acls.ts decides.
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const createAcls = handler(CreateAcls, {
+export const createAcls = adminHandler(CreateAcls, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     requireAuthorizer(broker)

@@ -2,9 +2,9 @@
 // src/metadata/decide/access/acls.ts decides.
 import { DeleteAcls } from '../../protocol/api/31-delete-acls.ts'
 import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const deleteAcls = handler(DeleteAcls, {
+export const deleteAcls = adminHandler(DeleteAcls, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     requireAuthorizer(broker)

@@ -20,8 +20,8 @@ import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { errorMessage, INVALID_REQUEST, INVALID_TOPIC_EXCEPTION, NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { refusalOfConfigs } from '../authorization.ts'
-import type { Broker } from '../broker.ts'
-import { handler } from '../handler.ts'
+import type { AdminNode } from '../broker.ts'
+import { adminHandler } from '../handler.ts'
 import { describeRootLogger, whyOtherBroker } from '../maintenance/log-level.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
@@ -30,7 +30,7 @@ type Result = ResponseOf<typeof DescribeConfigs>['results'][number]
 
 const DUPLICATE = { errorCode: INVALID_REQUEST, errorMessage: 'Each resource must appear at most once.' }
 
-export const describeConfigs = handler(DescribeConfigs, {
+export const describeConfigs = adminHandler(DescribeConfigs, {
   async answer(broker, request, context) {
     const { slices } = context
     const seen = new Set<string>()
@@ -50,7 +50,7 @@ export const describeConfigs = handler(DescribeConfigs, {
   }),
 })
 
-function describe(broker: Broker, request: Request, resource: Resource): Result {
+function describe(broker: AdminNode, request: Request, resource: Resource): Result {
   switch (resource.resourceType) {
     case TOPIC_RESOURCE:
       return describeTopic(broker, request, resource)
@@ -69,7 +69,7 @@ function describe(broker: Broker, request: Request, resource: Resource): Result 
   }
 }
 
-function describeTopic(broker: Broker, request: Request, resource: Resource): Result {
+function describeTopic(broker: AdminNode, request: Request, resource: Resource): Result {
   const name = resource.resourceName
   const wrong = topicNameError(name)
   if (wrong !== undefined) return refused(resource, INVALID_TOPIC_EXCEPTION, wrong)
@@ -78,7 +78,7 @@ function describeTopic(broker: Broker, request: Request, resource: Resource): Re
   return result(request, resource, describeTopicConfigs(broker.startConfig, layers, wantedKeys(resource)))
 }
 
-function describeBroker(broker: Broker, request: Request, resource: Resource): Result {
+function describeBroker(broker: AdminNode, request: Request, resource: Resource): Result {
   const name = resource.resourceName
   if (name === '') return result(request, resource, describeClusterConfigs(brokerLayers(broker), wantedKeys(resource)))
   const wrong = whyOtherBroker(broker, name)
@@ -87,21 +87,21 @@ function describeBroker(broker: Broker, request: Request, resource: Resource): R
   return result(request, resource, describeBrokerConfigs(broker.startConfig, layers, wantedKeys(resource)))
 }
 
-function describeLogger(broker: Broker, request: Request, resource: Resource): Result {
+function describeLogger(broker: AdminNode, request: Request, resource: Resource): Result {
   const wrong = whyOtherBroker(broker, resource.resourceName)
   if (wrong !== undefined) return refused(resource, INVALID_REQUEST, wrong)
   const root = describeRootLogger(broker)
   return result(request, resource, wantedKeys(resource)?.includes(root.name) === false ? [] : [root])
 }
 
-function describeGroup(broker: Broker, request: Request, resource: Resource): Result {
+function describeGroup(broker: AdminNode, request: Request, resource: Resource): Result {
   const { resourceName } = resource
   if (resourceName === '') return refused(resource, INVALID_REQUEST, 'Group name must not be empty')
   const layers = { ...brokerLayers(broker), group: broker.image.configs.get(groupResource(resourceName)) }
   return result(request, resource, describeGroupConfigs(broker.startConfig, layers, wantedKeys(resource)))
 }
 
-function brokerLayers({ image, nodeId }: Broker) {
+function brokerLayers({ image, nodeId }: AdminNode) {
   return { broker: image.configs.get(brokerResource(nodeId)), cluster: image.configs.get(brokerResource()) }
 }
 

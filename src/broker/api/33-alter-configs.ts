@@ -1,10 +1,10 @@
 // AlterConfigs: replaces all configs of a resource; keys that are not named return to their defaults. KIP-133. IncrementalAlterConfigs is
 // safer, but older clients know only this API. src/metadata/decide/configs.ts decides.
 import { AlterConfigs } from '../../protocol/api/33-alter-configs.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 import { changeConfigs } from '../maintenance/config-changes.ts'
 
-export const alterConfigs = handler(AlterConfigs, {
+export const alterConfigs = adminHandler(AlterConfigs, {
   answer: (broker, request, context) =>
     changeConfigs(broker, context, {
       resources: request.resources,

@@ -3,12 +3,12 @@
 // - from version 1 on, the client learns when it has to log in again
 import { SaslAuthenticate } from '../../protocol/api/36-sasl-authenticate.ts'
 import { ILLEGAL_SASL_STATE } from '../../protocol/errors.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 import { takeLoginStep } from '../logins.ts'
 
 const NOTHING = Buffer.alloc(0)
 
-export const saslAuthenticate = handler(SaslAuthenticate, {
+export const saslAuthenticate = adminHandler(SaslAuthenticate, {
   async answer(broker, { authBytes }, context) {
     if (context.session.login === undefined)
       return { errorCode: ILLEGAL_SASL_STATE, errorMessage: 'This listener has no logins', authBytes: NOTHING }

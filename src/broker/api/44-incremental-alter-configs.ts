@@ -3,11 +3,11 @@
 import { BROKER_LOGGER_RESOURCE } from '../../metadata/decide/configs.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { refusalOfConfigs } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 import { changeConfigs } from '../maintenance/config-changes.ts'
 import { changeLogLevel } from '../maintenance/log-level.ts'
 
-export const incrementalAlterConfigs = handler(IncrementalAlterConfigs, {
+export const incrementalAlterConfigs = adminHandler(IncrementalAlterConfigs, {
   async answer(broker, request, context) {
     const loggers = request.resources.filter(({ resourceType }) => resourceType === BROKER_LOGGER_RESOURCE)
     const others = request.resources.filter(({ resourceType }) => resourceType !== BROKER_LOGGER_RESOURCE)

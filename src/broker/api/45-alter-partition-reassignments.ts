@@ -3,9 +3,9 @@
 // longer names the partition.
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const alterPartitionReassignments = handler(AlterPartitionReassignments, {
+export const alterPartitionReassignments = adminHandler(AlterPartitionReassignments, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     return broker.agreed(broker.controller.alterPartitionReassignments(request))

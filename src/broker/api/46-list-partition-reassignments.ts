@@ -5,9 +5,9 @@ import type { PartitionImage, TopicImage } from '../../metadata/image/image.ts'
 import { ListPartitionReassignments } from '../../protocol/api/46-list-partition-reassignments.ts'
 import { NONE } from '../../protocol/errors.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const listPartitionReassignments = handler(ListPartitionReassignments, {
+export const listPartitionReassignments = adminHandler(ListPartitionReassignments, {
   answer({ image }, request, context) {
     requireOnCluster(context, 'DESCRIBE')
     const { topics } = image

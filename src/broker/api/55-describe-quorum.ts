@@ -2,9 +2,9 @@
 // KIP-853.
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const describeQuorum = handler(DescribeQuorum, {
+export const describeQuorum = adminHandler(DescribeQuorum, {
   answer(broker, request, context) {
     requireOnCluster(context, 'DESCRIBE')
     return broker.agreed(broker.controller.describeQuorum(request))

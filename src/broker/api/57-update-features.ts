@@ -1,9 +1,9 @@
 // UpdateFeatures: sets the levels of the cluster's features. KIP-584, KIP-778. src/metadata/decide/features.ts decides.
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const updateFeatures = handler(UpdateFeatures, {
+export const updateFeatures = adminHandler(UpdateFeatures, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     return broker.agreed(broker.controller.updateFeatures(request))

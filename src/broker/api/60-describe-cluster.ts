@@ -1,25 +1,26 @@
 // DescribeCluster: the brokers, with the endpoint of the listener that the client uses. KIP-700, KIP-919, KIP-1073. Endpoint type 1 means
-// brokers; type 2 means controllers, which clients cannot reach through a broker's listener.
+// brokers; type 2 means controllers, which only their own admin listeners describe.
 // Only in Ottla: a client can ask for the demoted brokers.
 import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
 import type { DemotionReport } from '../../metrics/node-report.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
-import { MISMATCHED_ENDPOINT_TYPE, NONE, UNSUPPORTED_ENDPOINT_TYPE } from '../../protocol/errors.ts'
-import { authorizedClusterOperations } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { MISMATCHED_ENDPOINT_TYPE, NONE, UNSUPPORTED_ENDPOINT_TYPE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
+import { authorizedClusterOperations, requireOnCluster } from '../authorization.ts'
+import type { BrokerEndpoint } from '../broker.ts'
+import { type AdminHandler, adminHandler, handler } from '../handler.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
+/** The level of metadata.version (3.7-IV0) from which Kafka describes its controllers. */
+const FIRST_LEVEL_WITH_CONTROLLERS = 15
+
+/** The controllers with an admin listener that can be reached now, and the id of the active one (-1: not known). */
+export type FindControllers = () => Promise<{ readonly activeId: number; readonly endpoints: readonly BrokerEndpoint[] }>
 
 export const describeCluster = handler(DescribeCluster, {
   answer(broker, request, context) {
     const { listenerName } = context.connection
-    if (request.endpointType === CONTROLLERS) {
-      return refused(MISMATCHED_ENDPOINT_TYPE, 'This listener serves brokers; controllers are described elsewhere.')
-    }
-    if (request.endpointType !== BROKERS) {
-      return refused(UNSUPPORTED_ENDPOINT_TYPE, `Endpoint type ${request.endpointType} is not known.`)
-    }
+    if (request.endpointType !== BROKERS) return wrongEndpoint(request.endpointType, 'BROKER')
     const brokers = broker
       .liveEndpoints(listenerName)
       .map(({ nodeId, host, port, rack }) => ({ brokerId: nodeId, host, port, rack, isFenced: false }))
@@ -41,6 +42,41 @@ export const describeCluster = handler(DescribeCluster, {
   },
   failed: (_request, { errorCode, errorMessage }) => refused(errorCode, errorMessage),
 })
+
+export function describeControllers(find: FindControllers): AdminHandler {
+  return adminHandler(DescribeCluster, {
+    async answer({ nodeId, clusterId, image }, request, context) {
+      requireOnCluster(context, 'ALTER')
+      if (request.endpointType !== CONTROLLERS) return wrongEndpoint(request.endpointType, 'CONTROLLER')
+      if ((image.features.get('metadata.version') ?? FIRST_LEVEL_WITH_CONTROLLERS) < FIRST_LEVEL_WITH_CONTROLLERS)
+        return refused(
+          UNSUPPORTED_VERSION,
+          `Controllers serve tools from metadata.version ${FIRST_LEVEL_WITH_CONTROLLERS} on. Ask a broker.`,
+        )
+      const { activeId, endpoints } = await find()
+      return {
+        errorCode: NONE,
+        endpointType: CONTROLLERS,
+        clusterId,
+        // If clients cannot reach the active controller, this one passes their requests on.
+        controllerId: endpoints.some(each => each.nodeId === activeId) ? activeId : nodeId,
+        brokers: endpoints.map(({ nodeId: brokerId, ...address }) => ({ brokerId, ...address })),
+        clusterAuthorizedOperations: authorizedClusterOperations(context, request.includeClusterAuthorizedOperations),
+      }
+    },
+    failed: (_request, { errorCode, errorMessage }) => refused(errorCode, errorMessage),
+  })
+}
+
+/** The text of a mismatch is Kafka's. */
+function wrongEndpoint(wantedType: number, own: 'BROKER' | 'CONTROLLER') {
+  const wanted = { [BROKERS]: 'BROKER', [CONTROLLERS]: 'CONTROLLER' }[wantedType]
+  if (wanted === undefined) return refused(UNSUPPORTED_ENDPOINT_TYPE, `Endpoint type ${wantedType} is not known.`)
+  return refused(
+    MISMATCHED_ENDPOINT_TYPE,
+    `The request was sent to an endpoint of type ${own}, but we wanted an endpoint of type ${wanted}`,
+  )
+}
 
 function demotionsIn({ brokers }: MetadataImage): DemotionReport[] {
   return [...brokers.values()].filter(isDemoted).map(({ brokerId: nodeId, demotion }) => {

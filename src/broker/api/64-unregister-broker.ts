@@ -1,9 +1,9 @@
 // UnregisterBroker: removes a broker that will not return, together with its replicas. src/metadata/decide/brokers.ts decides. KIP-631.
 import { UnregisterBroker } from '../../protocol/api/64-unregister-broker.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const unregisterBroker = handler(UnregisterBroker, {
+export const unregisterBroker = adminHandler(UnregisterBroker, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     return broker.agreed(broker.controller.unregisterBroker(request))

@@ -3,6 +3,7 @@
 // - v0: the broker makes the id of a new member. v1: the client makes it (KIP-1082), and may subscribe to a regular expression
 // - a member may only name topics that it may describe, and a regular expression finds only those
 
+import { isQuick } from '../../config/config.ts'
 import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import type { HeartbeatRequest, ResolvedExpression } from '../../coordinators/group/consumer/types.ts'
@@ -94,8 +95,9 @@ type Resolved = ReadonlyMap<string, ResolvedExpression>
 async function resolve(broker: Broker, request: HeartbeatRequest, context: RequestContext): Promise<Resolved | Refusal> {
   const { groups, env } = broker
   const timestampMs = env.clock.wallTime()
+  const refreshMs = broker.config['group.consumer.regex.refresh.interval.ms']
   const expressions = groups.read<readonly string[]>(request.groupId, {
-    read: shard => shard.assigned.consumers.expressionsToResolve(request, timestampMs),
+    read: shard => shard.assigned.consumers.expressionsToResolve(request, { wallTime: timestampMs, refreshMs }),
     refused: () => [],
   })
   const resolved = new Map<string, ResolvedExpression>()
@@ -105,7 +107,14 @@ async function resolve(broker: Broker, request: HeartbeatRequest, context: Reque
     if (!('errorCode' in topicNames)) resolved.set(expression, { topicNames, version, timestampMs })
     else if (expression === request.subscribedTopicRegex) return topicNames
   }
+  if (resolved.size > 0 && !isQuick(broker.config) && bringsExpression(broker, request)) resolved.delete(request.subscribedTopicRegex!)
   return resolved
+}
+
+/** Kafka looks up the topics of a member's new expression after its response, so they count from the next heartbeat on. */
+function bringsExpression({ groups }: Broker, request: HeartbeatRequest): boolean {
+  const before = groups.read(request.groupId, { read: shard => shard.assigned.consumers.expressionOf(request), refused: () => '' })
+  return request.subscribedTopicRegex !== null && request.subscribedTopicRegex !== before
 }
 
 /** An expression that an earlier release has accepted for the group, and that is refused now, keeps its topics and finds no new ones. */

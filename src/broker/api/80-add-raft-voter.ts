@@ -2,9 +2,9 @@
 // KIP-853.
 import { AddRaftVoter } from '../../protocol/api/80-add-raft-voter.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const addRaftVoter = handler(AddRaftVoter, {
+export const addRaftVoter = adminHandler(AddRaftVoter, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     return broker.agreed(broker.controller.addVoter(request))

@@ -1,9 +1,9 @@
 // RemoveRaftVoter: a node is no voter of the metadata quorum any more. If it leads, another node takes over first. KIP-853.
 import { RemoveRaftVoter } from '../../protocol/api/81-remove-raft-voter.ts'
 import { requireOnCluster } from '../authorization.ts'
-import { handler } from '../handler.ts'
+import { adminHandler } from '../handler.ts'
 
-export const removeRaftVoter = handler(RemoveRaftVoter, {
+export const removeRaftVoter = adminHandler(RemoveRaftVoter, {
   answer(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     return broker.agreed(broker.controller.removeVoter(request))

@@ -5,7 +5,7 @@ import { isCertificateSetting } from '../../config/config.ts'
 import { BROKER_RESOURCE } from '../../metadata/decide/configs.ts'
 import { brokerResource } from '../../metadata/image/image.ts'
 import { INVALID_REQUEST } from '../../protocol/errors.ts'
-import type { Broker } from '../broker.ts'
+import type { AdminNode } from '../broker.ts'
 
 export interface Certificates {
   /**
@@ -44,7 +44,7 @@ const DELETE = 1
  * @param replacesAll  settings that the request does not contain are removed
  */
 export async function prepareCertificates<R extends Changed>(
-  broker: Broker,
+  broker: AdminNode,
   resources: readonly R[],
   { replacesAll }: { readonly replacesAll: boolean },
 ): Promise<{ readonly ready: R[]; readonly refused: readonly Refused[] }> {
@@ -59,7 +59,7 @@ export async function prepareCertificates<R extends Changed>(
   return { ready, refused }
 }
 
-async function prepareOne<R extends Changed>(broker: Broker, resource: R, replacesAll: boolean): Promise<R | string> {
+async function prepareOne<R extends Changed>(broker: AdminNode, resource: R, replacesAll: boolean): Promise<R | string> {
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== BROKER_RESOURCE || !/^\d{1,10}$/.test(resourceName)) return resource
   const id = Number(resourceName)

@@ -2,7 +2,7 @@
 
 import type { Answer } from '../../metadata/controller/controller.ts'
 import { sortOutResources } from '../authorization.ts'
-import type { Broker } from '../broker.ts'
+import type { AdminNode } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
 import { type Changed, prepareCertificates, type Refused } from './certificate-settings.ts'
 
@@ -16,7 +16,7 @@ interface Changes<R, A> {
 
 /** Settles when the controller has decided, and the listeners use their new certificates. */
 export async function changeConfigs<R extends Changed, A>(
-  broker: Broker,
+  broker: AdminNode,
   context: RequestContext,
   { resources, replacesAll, alter }: Changes<R, A>,
 ): Promise<{ responses: (A | Refused)[] }> {

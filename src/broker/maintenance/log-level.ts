@@ -7,7 +7,7 @@ import { type ApiError, apiError, duplicatesOf, SUCCESS } from '../../metadata/d
 import type { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { INVALID_CONFIG, INVALID_REQUEST } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
-import type { Broker } from '../broker.ts'
+import type { AdminNode } from '../broker.ts'
 
 type Resource = RequestOf<typeof IncrementalAlterConfigs>['resources'][number]
 
@@ -22,7 +22,7 @@ const LEVELS: ReadonlyMap<string | null, LogLevel> = new Map([
 ])
 
 /** A logger without a threshold gets all lines. */
-export function describeRootLogger({ env }: Broker): DescribedConfig {
+export function describeRootLogger({ env }: AdminNode): DescribedConfig {
   const value = (env.logger.threshold?.level ?? 'debug').toUpperCase()
   return {
     name: ROOT,
@@ -36,7 +36,7 @@ export function describeRootLogger({ env }: Broker): DescribedConfig {
   }
 }
 
-export function changeLogLevel(broker: Broker, { resourceName, configs }: Resource, o: { readonly validateOnly: boolean }): ApiError {
+export function changeLogLevel(broker: AdminNode, { resourceName, configs }: Resource, o: { readonly validateOnly: boolean }): ApiError {
   const { logger } = broker.env
   const wrong = whyOtherBroker(broker, resourceName)
   if (wrong !== undefined) return apiError(INVALID_REQUEST, wrong)
@@ -58,7 +58,7 @@ export function changeLogLevel(broker: Broker, { resourceName, configs }: Resour
 }
 
 /** Returns the error message if the name of a resource is not the id of this broker. */
-export function whyOtherBroker({ nodeId }: Broker, name: string): string | undefined {
+export function whyOtherBroker({ nodeId }: AdminNode, name: string): string | undefined {
   if (!/^\d+$/.test(name)) return `Broker id must be a number, but it is: ${name}`
   return Number(name) === nodeId ? undefined : `Unexpected broker id, expected ${nodeId} but received ${name}`
 }

@@ -8,8 +8,9 @@ import type { Asks } from '../../net/rpc/broker-message.ts'
 import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
 import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import type { ShareQuestion } from './between-brokers.ts'
-import { SHARE_TOPIC, textOf } from './records.ts'
-import { type ShareAnswer, ShareShard } from './shard.ts'
+import { SHARE_TOPIC, type ShareKey, textOf } from './records.ts'
+import { type ShareAnswer, type ShareRequest, ShareShard } from './shard.ts'
+import type { ToolRequest } from './tool-requests.ts'
 
 /** The feature with which a cluster allows share groups. */
 export const SHARE_VERSION = 'share.version'
@@ -103,7 +104,7 @@ export class ShareCoordinator {
   }
 
   /** Answers for the states that this broker keeps. */
-  answer(questions: readonly ShareQuestion[]): Promise<ShareAnswer[]> {
+  answer(questions: readonly { readonly key: ShareKey; readonly what: ShareRequest | ToolRequest }[]): Promise<ShareAnswer[]> {
     const count = this.#image().topics.get(SHARE_TOPIC)?.partitions.length
     const answers = questions.map(({ key, what }) =>
       this.runtime.ask<ShareAnswer>(count === undefined ? undefined : partitionOfKey(textOf(key), count), {

@@ -7,6 +7,7 @@ import { appendErrorToClient } from '../runtime/append-errors.ts'
 import { Appends } from '../runtime/appends.ts'
 import type { Shard as CoordinatorShard, Effect, Instant, RequestToken } from '../runtime/shard.ts'
 import { encodeShareRecords, readShareRecords, roughBytes, type ShareKey, type ShareRecord, type ShareState, textOf } from './records.ts'
+import { decideToolRequest, type ToolRequest } from './tool-requests.ts'
 
 export type ShareRequest =
   /** An administrator sets the start offset. */
@@ -34,7 +35,7 @@ const EPOCHS_SINCE_MS = Date.UTC(2020, 0)
  * @param wallTime  milliseconds since 1970
  * @returns the new state; null: there is none any more. Or the error code
  */
-export function decide(before: ShareState | null, request: ShareRequest, wallTime: number): ShareState | null | number {
+export function decide(before: ShareState | null, request: ShareRequest | ToolRequest, wallTime: number): ShareState | null | number {
   switch (request.type) {
     case 'read':
       return before
@@ -53,6 +54,8 @@ export function decide(before: ShareState | null, request: ShareRequest, wallTim
       if (before === null) return GROUP_ID_NOT_FOUND
       if (before.leaderEpoch > request.state.leaderEpoch) return FENCED_LEADER_EPOCH
       return before.stateEpoch > request.state.stateEpoch ? FENCED_STATE_EPOCH : request.state
+    default:
+      return decideToolRequest(before, request)
   }
 }
 
@@ -84,7 +87,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord> {
   }
 
   /** Answers with a `ShareAnswer`. */
-  request(o: { request: RequestToken; key: ShareKey; what: ShareRequest }, at: Instant): readonly ShareEffect[] {
+  request(o: { request: RequestToken; key: ShareKey; what: ShareRequest | ToolRequest }, at: Instant): readonly ShareEffect[] {
     const { request, key, what } = o
     const before = this.#records.get(textOf(key))?.value ?? null
     const decided = decide(before, what, at.wallTime)

@@ -15,3 +15,5 @@ export const RPC_CLUSTER_INFO = 7
 export const RPC_GOSSIP = 8
 /** Request without an effect, whose round trip is measured (src/node/health/waits.ts). */
 export const RPC_ROUND_TRIP = 19
+/** Request: the address of a controller's admin listener, as HOST:PORT (src/node/admin-listener.ts). */
+export const RPC_ADMIN_ADDRESS = 23

@@ -67,7 +67,7 @@ import { Registration, untilAnswered } from './registration.ts'
 import { followerSettings, replicationWorld } from './replication-links.ts'
 
 /** API key, version and correlation id. No request is shorter. */
-const LEAST_HEADER_BYTES = 8
+export const LEAST_HEADER_BYTES = 8
 
 export interface BrokerRole {
   readonly broker: Broker
@@ -341,7 +341,8 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
   const authorizer = openAuthorizer(env, { config, publisher: member.publisher })
   const logins = await openLogins(env, o)
   const quotas = openQuotas(member.publisher)
-  const dispatcher = new Dispatcher(broker, { fail: lifetime.fail, intercept, authorizer, quotas, logins })
+  const allowsUnstable = config['unstable.api.versions.enable']
+  const dispatcher = new Dispatcher(broker, { fail: lifetime.fail, intercept, authorizer, quotas, logins, allowsUnstable })
   const gate = new Gate(env, request => dispatcher.receive(request))
   const idleTimeoutMs = config['connections.max.idle.ms']
   const server = await Server.open(env, {

@@ -72,15 +72,25 @@ export class ConsumerGroups {
   /**
    * Regular expressions whose topics have to be looked up before a heartbeat is decided: one that is new in the group, or all if there are
    * new topics.
+   * @param o.refreshMs  after this time they are looked up in any case, because permissions may have changed
    */
-  expressionsToResolve({ groupId, subscribedTopicRegex: wanted }: HeartbeatRequest, wallTime: number): readonly string[] {
-    const known = this.held.get(groupId)?.expressions
-    const isNew = wanted !== null && wanted !== '' && known?.has(wanted) !== true
+  expressionsToResolve(
+    request: HeartbeatRequest,
+    { wallTime, refreshMs }: { readonly wallTime: number; readonly refreshMs: number },
+  ): readonly string[] {
+    const known = this.held.get(request.groupId)?.expressions
+    const wanted = request.subscribedTopicRegex ?? this.expressionOf(request)
+    const isNew = wanted !== '' && known?.has(wanted) !== true
     const { version } = this.#world.topics()
     const isOld = (each: { version: number; timestampMs: number }) =>
-      each.version !== version && Math.abs(wallTime - each.timestampMs) >= LOOK_UP_MS
+      Math.abs(wallTime - each.timestampMs) >= (each.version === version ? refreshMs : LOOK_UP_MS)
     const old = [...(known ?? [])].filter(([, value]) => isOld(value)).map(([expression]) => expression)
     return isNew ? [wanted, ...old] : old
+  }
+
+  /** The regular expression that the member had before this heartbeat; '' if it had none. */
+  expressionOf({ groupId, memberId }: HeartbeatRequest): string {
+    return this.held.get(groupId)?.members.get(memberId)?.facts.expression ?? ''
   }
 
   /** The topics that were found last for a regular expression. Undefined: no member of the group has this expression. */

@@ -34,7 +34,10 @@ export function updateMember(
   const member = { ...before, facts }
   const records: ConsumerRecord[] = replaced === undefined ? [] : deletionOfMember(group, replaced.memberId)
   if (isResized || facts !== before.facts || replaced !== undefined) records.push({ kind, groupId, type: 'member', memberId, value: facts })
-  const isResubscribed = !isSameList(before.facts.topicNames, facts.topicNames) || before.facts.expression !== facts.expression
+  // A first regular expression changes nothing until its topics are looked up.
+  const isPending = before.facts.expression === '' && !resolved.has(facts.expression) && !group.expressions.has(facts.expression)
+  const hasOtherExpression = before.facts.expression !== facts.expression && !isPending
+  const isResubscribed = !isSameList(before.facts.topicNames, facts.topicNames) || hasOtherExpression
   // A new member without topics changes nothing for the others. Two members that become one leave partitions behind.
   const hasChanged = isResubscribed || (isResized && replaced !== undefined)
   const mayRise = hasChanged || resolved.size > 0 || situation.areTopicsNew

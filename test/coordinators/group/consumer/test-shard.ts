@@ -82,7 +82,7 @@ export class TestShard {
       ...o,
     }
     const resolved = new Map<string, ResolvedExpression>()
-    for (const expression of this.shard.assigned.consumers.expressionsToResolve(body, this.now)) {
+    for (const expression of this.shard.assigned.consumers.expressionsToResolve(body, { wallTime: this.now, refreshMs: 600_000 })) {
       const pattern = compilePattern(expression)
       const topicNames = [...this.topics.keys()].filter(name => pattern.matches(name)).sort()
       resolved.set(expression, { topicNames, version: this.#topicsVersion, timestampMs: this.now })

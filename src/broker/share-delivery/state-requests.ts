@@ -1,0 +1,77 @@
+// The common part of the APIs 83 to 87, by which a tool reads or repairs the stored states of a share group. They need CLUSTER_ACTION, and
+// go to the broker that FindCoordinator names. Brokers use a message of their own (src/coordinators/share-state/between-brokers.ts).
+import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
+import type { ToolRequest } from '../../coordinators/share-state/tool-requests.ts'
+import {
+  errorMessage,
+  INVALID_REQUEST,
+  KafkaError,
+  NONE,
+  UNKNOWN_LEADER_EPOCH,
+  UNKNOWN_TOPIC_OR_PARTITION,
+  UNSUPPORTED_VERSION,
+} from '../../protocol/errors.ts'
+import type { Uuid } from '../../util/uuid.ts'
+import { requireOnCluster } from '../authorization.ts'
+import type { Broker } from '../broker.ts'
+import type { RequestContext } from '../handler.ts'
+
+interface Partition {
+  readonly partition: number
+  readonly leaderEpoch?: number
+}
+
+interface Request<P> {
+  readonly groupId: string
+  readonly topics: readonly { readonly topicId: Uuid; readonly partitions: readonly P[] }[]
+}
+
+export async function answerStates<P extends Partition>(
+  broker: Broker,
+  { groupId, topics }: Request<P>,
+  context: RequestContext,
+  questionOf: (partition: P) => ShareRequest | ToolRequest,
+) {
+  requireOnCluster(context, 'CLUSTER_ACTION')
+  if (new Set(topics.map(({ topicId }) => topicId)).size < topics.length) throw new KafkaError(INVALID_REQUEST, 'A topic is named twice.')
+  const results = []
+  for (const { topicId, partitions } of topics) {
+    const answers = []
+    for (const asked of new Map(partitions.map(each => [each.partition, each])).values()) {
+      const key = { groupId, topicId, partition: asked.partition }
+      const errorCode = groupId === '' ? INVALID_REQUEST : check(broker, topicId, asked)
+      const [answer] = errorCode === NONE ? await broker.shares!.states.answer([{ key, what: questionOf(asked) }]) : []
+      answers.push(resultOf(asked, answer ?? { errorCode, state: null }))
+      if (context.slices.isOver(1 + (answer?.state?.runs.length ?? 0))) await context.slices.next()
+    }
+    results.push({ topicId, partitions: answers })
+  }
+  return { results }
+}
+
+export function refuseStates({ topics }: Request<Partition>, { errorCode }: { readonly errorCode: number }) {
+  const refused = (asked: Partition) => resultOf(asked, { errorCode, state: null })
+  return { results: topics.map(({ topicId, partitions }) => ({ topicId, partitions: partitions.map(refused) })) }
+}
+
+function check({ shares, image }: Broker, topicId: Uuid, { partition, leaderEpoch = -1 }: Partition): number {
+  if (shares === undefined) return UNSUPPORTED_VERSION
+  const known = image.topicsById.get(topicId)?.partitions[partition]
+  if (known === undefined) return UNKNOWN_TOPIC_OR_PARTITION
+  // A stored epoch that no leader has had would fence the real leader.
+  return leaderEpoch > known.leaderEpoch ? UNKNOWN_LEADER_EPOCH : NONE
+}
+
+/** Each API sends some of these fields. */
+function resultOf({ partition }: Partition, { errorCode, state }: ShareAnswer) {
+  return {
+    partition,
+    errorCode,
+    errorMessage: errorCode === NONE ? null : errorMessage(errorCode),
+    stateEpoch: state?.stateEpoch ?? 0,
+    leaderEpoch: state?.leaderEpoch ?? 0,
+    startOffset: state?.startOffset ?? -1,
+    deliveryCompleteCount: state?.doneCount ?? -1,
+    stateBatches: state?.runs ?? [],
+  }
+}
