@@ -10,6 +10,7 @@ import { COORDINATOR_RUNTIME } from './planted/coordinator-runtime.ts'
 import { COPIES } from './planted/copies.ts'
 import { DEMOTION_MUTANTS } from './planted/demotions.ts'
 import { GROUPS } from './planted/groups.ts'
+import { KAFKA_TEST_MUTANTS } from './planted/kafka-tests.ts'
 import { KV_MUTANTS } from './planted/kv.ts'
 import { LIVENESS_MUTANTS } from './planted/liveness.ts'
 import { LOG_MUTANTS } from './planted/log.ts'
@@ -30,7 +31,7 @@ export interface Mutant extends Change {
   readonly name: string
   /** Further changes, for a bug that the code prevents in several places. */
   readonly also?: readonly Change[]
-  /** The test file that must fail, or the simulation of which a seed must (simulations.ts). */
+  /** The test file or the class of Kafka's tests that must fail, or the simulation of which a seed must (simulations.ts). */
   readonly caughtBy: string
   /** Seeds of whole clusters that also catch it. They are tried before all others. */
   readonly clusterSeeds?: readonly number[]
@@ -550,6 +551,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CONFIG_MUTANTS,
   ...CONTROLLER_MUTANTS,
   ...DEMOTION_MUTANTS,
+  ...KAFKA_TEST_MUTANTS,
   ...KV_MUTANTS,
   ...LOG_MUTANTS,
   ...PERMISSION_MUTANTS,

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT } from '../compat/root.ts'
 import { MUTANTS, type Mutant } from './mutants.ts'
+import { KAFKA_CLASS } from './planted/kafka-tests.ts'
 import { SIMULATIONS } from './simulations.ts'
 
 const HELP = `npm run mutate [-- options]
@@ -68,12 +69,23 @@ class Copy {
     return /^ *FAIL +(?:\S+ +)?\S+ > (.*)$/m.exec(output)?.[1] ?? (status === null ? 'it hangs' : 'the file does not run')
   }
 
+  /** @returns the first of Kafka's tests in the class that failed twice, with its cause; undefined if all passed */
+  failingKafkaTest(className: string): string | undefined {
+    this.#build()
+    const args = ['--part', 'ci', '--only', className, '--layout', 'separate', '--results', 'results']
+    const { status, output } = this.#run('dist/test/system/kafka-tests/run.js', args, SEEDS_MS)
+    if (status === 0) return undefined
+    const failure = /^FAILED \S+#(\w+)\n +(.{0,120})/m.exec(output)
+    if (failure === null) throw new Error(`Kafka's tests could not be run (status ${status}):\n${output.slice(-2000)}`)
+    return `${failure[1]} (${failure[2]})`
+  }
+
   /**
    * @param o.known  seeds that are tried before all others
    * @returns the first seed that failed; 0 if all passed; 'late' if the time was over before
    */
   failingSeed(count: number, { simulation, known }: { readonly simulation: string; readonly known: readonly number[] }): number | 'late' {
-    this.#run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json'], CHECK_MS)
+    this.#build()
     for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation, ['--steady-layout']) === seed) return seed
     return this.#failingSeedIn(1, count, simulation)
   }
@@ -91,6 +103,10 @@ class Copy {
     rmSync(this.folder, { recursive: true, force: true })
   }
 
+  #build(): void {
+    this.#run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json'], CHECK_MS)
+  }
+
   #run(script: string, args: readonly string[], timeout: number): { status: number | null; output: string } {
     const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
     const options = { cwd: this.folder, env, encoding: 'utf8', timeout, killSignal: 'SIGKILL', maxBuffer: 1 << 28 } as const
@@ -102,6 +118,8 @@ class Copy {
 function tryOut(copy: Copy, mutant: Mutant): Outcome {
   return copy.with(mutant, () => {
     const { caughtBy, clusterSeeds: known = [] } = mutant
+    if (caughtBy.startsWith(KAFKA_CLASS))
+      return { mutant, test: copy.failingKafkaTest(caughtBy.slice(KAFKA_CLASS.length)), seed: undefined }
     const test = caughtBy in SIMULATIONS ? undefined : copy.failingTest(caughtBy)
     const simulation = known.length > 0 ? 'cluster seeds' : caughtBy in SIMULATIONS ? caughtBy : 'seeds'
     const seed = test === undefined || values.both ? copy.failingSeed(Number(values.seeds), { simulation, known }) : undefined

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.test.api.ClusterTemplate;
 import org.apache.kafka.common.test.api.ClusterTest;
 import org.apache.kafka.common.test.api.ClusterTests;
+import org.apache.kafka.common.utils.Exit;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 import org.junit.platform.engine.FilterResult;
@@ -51,6 +52,7 @@ public final class Main {
             try (PrintStream log = new PrintStream(new FileOutputStream(job.log(), true), true)) {
                 System.setOut(log);
                 System.setErr(log);
+                forbidExit();
                 run(Class.forName(job.name(), false, Main.class.getClassLoader()), new Results(out, log));
             }
             Thread.interrupted();
@@ -58,6 +60,14 @@ public final class Main {
             out.println(JSON.writeValueAsString(Map.of("isClean", isClean)));
         }
         Runtime.getRuntime().halt(0);
+    }
+
+    /** A tool that fails would end the JVM, and with it the other tests of its class. */
+    public static void forbidExit() {
+        Exit.setExitProcedure((status, message) -> {
+            Results.fail("a tool has exited with status " + status);
+            throw new Error("exit with status " + status);
+        });
     }
 
     private static void run(Class<?> type, Results results) {

@@ -80,7 +80,7 @@ final class OttlaNode {
     /** Takes the port that Kafka's harness holds for this listener, or a free one. */
     int port(String listener) {
         return ports.computeIfAbsent(listener, name -> {
-            int wanted = CollectionConverters.asJava(config().listeners()).stream()
+            int wanted = listeners().stream()
                 .filter(endpoint -> endpoint.listener().equals(name)).mapToInt(Endpoint::port).findAny().orElse(0);
             try (ServerSocketChannel held = shared.socketFactory().openServerSocket(name, new InetSocketAddress(wanted), -1, -1)) {
                 return held.socket().getLocalPort();
@@ -91,7 +91,16 @@ final class OttlaNode {
     }
 
     int internalPort() {
-        return port(config().controllerListenerNames().get(0));
+        return port("between nodes");
+    }
+
+    /** Kafka's controller listener, which becomes Ottla's admin listener. */
+    String adminListener() {
+        return config().controllerListenerNames().get(0);
+    }
+
+    List<Endpoint> listeners() {
+        return CollectionConverters.asJava(config().listeners());
     }
 
     List<Endpoint> clientListeners() {

@@ -11,6 +11,7 @@ import static net.bytebuddy.matcher.ElementMatchers.not;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.security.KeyPair;
 import java.util.Set;
 import kafka.server.BrokerServer;
 import kafka.server.ControllerServer;
@@ -26,8 +27,10 @@ import net.bytebuddy.matcher.ElementMatcher;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.test.api.ClusterConfig;
 import org.apache.kafka.common.test.api.Type;
+import org.apache.kafka.common.utils.Exit;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.ServerSocketFactory;
+import org.apache.kafka.test.TestSslUtils;
 
 /**
  * Writes changed copies of a few classes of Kafka's servers and harness, which go first on the class path. No test class is changed.
@@ -45,11 +48,13 @@ public final class Patches {
         save(both, advised(ServerSocketFactory.INSTANCE.getClass(), named("openServerSocket"), Listen.class));
         save(both, advised(Selector.class, named("doConnect"), Connect.class));
         save(both, advised(ClusterConfig.class, named("clusterTypes"), Layouts.class));
+        save(both, advised(Exit.class, named("resetExitProcedure"), NoExit.class));
         // A JVM runs many classes. A client's thread that one failed test leaves behind must not fail the later ones.
         save(both, new ByteBuddy().redefine(QuorumTestHarness$.class)
             .method(named("verifyNoUnexpectedThreads")).intercept(StubMethod.INSTANCE));
 
         File ottla = new File(args[0], "ottla");
+        save(ottla, advised(TestSslUtils.class, named("generateKeyPair"), NewKey.class));
         save(ottla, redirected(BrokerServer.class));
         save(ottla, redirected(ControllerServer.class).visit(Advice.to(NewController.class).on(isConstructor())));
     }
@@ -88,6 +93,25 @@ public final class Patches {
             if (types.size() > 1 && System.getProperty("shim.layout") != null) {
                 types = Set.of(Type.valueOf(System.getProperty("shim.layout")));
             }
+        }
+    }
+
+    static final class NoExit {
+        @Advice.OnMethodExit
+        static void exit() {
+            Main.forbidExit();
+        }
+    }
+
+    static final class NewKey {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static KeyPair enter(@Advice.Argument(0) String algorithm) throws Exception {
+            return "RSA".equals(algorithm) ? RsaKeys.generate() : null;
+        }
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Enter KeyPair made, @Advice.Return(readOnly = false) KeyPair result) {
+            result = made == null ? result : made;
         }
     }
 

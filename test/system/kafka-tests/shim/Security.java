@@ -37,7 +37,7 @@ final class Security {
                 convertStore(settings, key.substring(0, key.lastIndexOf('.')));
             }
         }
-        for (Endpoint listener : node.clientListeners()) {
+        for (Endpoint listener : node.listeners()) {
             if (listener.securityProtocol().name.startsWith("SASL")) {
                 putLogins(settings, listener.listener().toLowerCase(Locale.ROOT));
             }

@@ -109,10 +109,11 @@ public final class Servers {
         return new StandIn()
             .does("startup", () -> {
                 node.start();
-                server.socketServerFirstBoundPortFuture().complete(node.internalPort());
+                server.socketServerFirstBoundPortFuture().complete(node.port(node.adminListener()));
             })
             .does("shutdown", node::stop)
             .does("awaitShutdown", node::awaitStop)
+            .on("socketServer", args -> new StandIn().on("boundPort", name -> node.port(((ListenerName) name[0]).value())))
             .on("raftManager", args -> server.sharedServer().raftManager())
             .on("authorizerPlugin", args -> new AclView(node).plugin())
             .on("controller", args -> new MetadataView(node).controller());

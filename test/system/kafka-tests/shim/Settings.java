@@ -10,14 +10,14 @@ import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.common.Feature;
-import org.apache.kafka.server.common.MetadataVersion;
 
 /** The settings of a node: those of the test, with the shim's addresses. All other keys keep Ottla's defaults. */
 final class Settings {
     private static final String REPLACED = "(advertised\\.)?listeners|log\\.dirs?|metadata\\.log\\.dir"
         + "|controller\\.quorum\\.bootstrap\\.servers";
     /** A test of a plug-in must not pass merely because Ottla ignores the plug-in. */
-    private static final String PLUG_INS = ".*\\.policy\\.class\\.name|client\\.quota\\.callback\\.class|remote\\.log\\..*\\.class\\.name";
+    private static final String PLUG_INS = ".*\\.policy\\.class\\.name|client\\.quota\\.callback\\.class|remote\\.log\\..*\\.class\\.name"
+        + "|listener\\.name\\..*\\.principal\\.builder\\.class";
 
     private Settings() { }
 
@@ -44,35 +44,30 @@ final class Settings {
         settings.put("internal.port", String.valueOf(node.internalPort()));
         settings.put("controller.quorum.voters", Servers.clusterOf(node).filter(OttlaNode::isController)
             .map(voter -> voter.config().nodeId() + "@127.0.0.1:" + voter.internalPort()).sorted().collect(Collectors.joining(",")));
-        settings.computeIfPresent("listener.security.protocol.map", (key, map) -> map.replaceAll(",$", ""));
-        if (node.isBroker()) {
-            settings.put("listeners", listeners(node, "127.0.0.1"));
-            settings.put("advertised.listeners", listeners(node, "localhost"));
-        }
+        settings.put("listener.security.protocol.map", node.listeners().stream()
+            .map(each -> each.listener() + ":" + each.securityProtocol()).collect(Collectors.joining(",")));
+        settings.put("listeners", listeners(node, "127.0.0.1"));
+        settings.put("advertised.listeners", listeners(node, "localhost"));
+        settings.put("controller.admin.listener.name", node.adminListener());
     }
 
     private static String listeners(OttlaNode node, String host) {
-        return node.clientListeners().stream().map(Endpoint::listener)
+        return node.listeners().stream().map(Endpoint::listener)
             .map(name -> name + "://" + host + ":" + node.port(name)).collect(Collectors.joining(","));
     }
 
-    /** Passes on only the levels that a test has lowered. Ottla's transaction.version 1 stands for Kafka's 0 too. */
+    /** The levels with which the harness has formatted the cluster. */
     private static void putFeatureLevels(Map<String, String> settings, BootstrapMetadata bootstrap) {
         List<String> levels = new ArrayList<>();
-        boolean isOlder = bootstrap.metadataVersion() != MetadataVersion.latestTesting();
-        if (isOlder) {
-            levels.add("metadata.version=" + bootstrap.metadataVersion().featureLevel());
-        }
+        levels.add("metadata.version=" + bootstrap.metadataVersion().featureLevel());
         for (Feature feature : List.of(Feature.TRANSACTION_VERSION, Feature.GROUP_VERSION, Feature.SHARE_VERSION,
             Feature.STREAMS_VERSION)) {
             int level = bootstrap.featureLevel(feature.featureName());
             if (level != feature.defaultLevel(bootstrap.metadataVersion())) {
-                levels.add(feature.featureName() + "=" + Math.max(level, feature == Feature.TRANSACTION_VERSION ? 1 : 0));
+                levels.add(feature.featureName() + "=" + level);
             }
         }
-        if (!levels.isEmpty()) {
-            settings.put("initial.feature.levels", String.join(",", levels));
-        }
+        settings.put("initial.feature.levels", String.join(",", levels));
     }
 
     private static String textOf(Object value) {
