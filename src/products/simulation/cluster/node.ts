@@ -64,6 +64,8 @@ export class ClusterNode {
   #node: Node | undefined
   readonly #upWaiters: (() => void)[] = []
   #closing: Promise<void> | undefined
+  /** Ends the wait for `#closing`, which never settles in a process that was killed. */
+  #abandonClosing: (() => void) | undefined
   /** Set if the disk will fail, so that the node is expected to stop. The value is the time until it starts again. */
   #expectedDownMs: number | undefined
   /** The last process that found the disk full. */
@@ -214,6 +216,7 @@ export class ClusterNode {
     if (!this.host.running) return
     this.#node = undefined
     this.#closing = undefined
+    this.#abandonClosing?.()
     // After a failed flush, the page cache contains data that is not on the disk and that no later flush will write.
     // Only a power loss ends this state.
     const power = o.power || this.#expectedDownMs !== undefined
@@ -261,7 +264,7 @@ export class ClusterNode {
     if (node === undefined || this.#closing !== undefined) return false
     this.#closing = node.close()
     try {
-      await this.#closing
+      await Promise.race([this.#closing, new Promise<void>(resolve => (this.#abandonClosing = resolve))])
     } catch (error) {
       this.#o.fail(`${this.name}: the node did not close: ${(error as Error).stack}`)
     }
