@@ -17,6 +17,7 @@ function details(message: RaftMessage): string[] {
     case 'vote':
       return [`last=${message.lastEpoch}@${message.endOffset}`]
     case 'preVoteAnswer':
+      return [message.granted ? 'granted' : 'refused', ...leader(message.leaderId), ...(message.isVoting === true ? ['voting'] : [])]
     case 'voteAnswer':
       return [message.granted ? 'granted' : 'refused', ...leader(message.leaderId)]
     case 'beginQuorumEpoch':

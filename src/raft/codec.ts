@@ -58,6 +58,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
     case 'vote':
       return [m.lastEpoch, m.endOffset, m.voterDirectoryId, ...trailing([m.voterHadOffset, 0], [packHistory(m.history), null])]
     case 'preVoteAnswer':
+      return [m.granted, m.leaderId, ...trailing([m.isVoting, false])]
     case 'voteAnswer':
       return [m.granted, m.leaderId]
     case 'beginQuorumEpoch':
@@ -99,7 +100,7 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
     case NUMBERS.vote:
       return { type: 'vote', ...envelope, ...logAndVoter(f) }
     case NUMBERS.preVoteAnswer:
-      return { type: 'preVoteAnswer', ...envelope, granted: f.flag(), leaderId: f.id() }
+      return { type: 'preVoteAnswer', ...envelope, granted: f.flag(), leaderId: f.id(), ...(f.isOver ? {} : { isVoting: f.flag() }) }
     case NUMBERS.voteAnswer:
       return { type: 'voteAnswer', ...envelope, granted: f.flag(), leaderId: f.id() }
     case NUMBERS.beginQuorumEpoch:

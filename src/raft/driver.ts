@@ -6,7 +6,7 @@ import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
-import { isMajoritySilent, majorityFollowedAt } from './core/leading.ts'
+import { isMajoritySilent, isOftenCutOff, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
 import {
@@ -190,6 +190,9 @@ export class RaftDriver implements Quorum {
   }
   get isMajoritySilent(): boolean {
     return isMajoritySilent(this.#state, this.#env.clock.now())
+  }
+  get isOftenCutOff(): boolean {
+    return isOftenCutOff(this.#state, this.#env.clock.now())
   }
   /** The delay with which this node's timers and its leader's answers have come repeatedly, in milliseconds (src/env/lateness.ts). */
   get delayMs(): number {

@@ -47,6 +47,8 @@ export interface PreVoteAnswer extends Envelope {
   readonly granted: boolean
   /** Leader of `epoch`; -1 if unknown. */
   readonly leaderId: number
+  /** True if the sender refuses because its vote in `epoch` is on its way to the disk. */
+  readonly isVoting?: boolean
 }
 
 /** "Vote for me in this epoch." Sent after the candidate's own vote is on disk. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { clusterPlanOf } from '../../fuzz/cluster/cluster-plan.ts'
+import { livenessPlanOf } from '../../fuzz/liveness/liveness-plan.ts'
 import type { Plan, Trouble } from '../../fuzz/plan.ts'
 import { reasonsOf, shrinkTroubles, withTroubles } from '../../fuzz/shrink.ts'
 import { simulate } from '../../fuzz/simulation.ts'
@@ -24,6 +25,16 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(failures).toEqual([])
     expect(anomalies).toEqual([])
     expect(counts.acked).toBeGreaterThan(0)
+  })
+
+  test.each([
+    [7142, 'a leader that is deaf again and again'],
+    [7422, 'a former leader that returns during a slow vote'],
+    [7721, 'a kill during a rolling restart'],
+    [7794, 'a separate controller that is cut off most of the time'],
+    [8571, 'a distant controller whose successor would need a fenced voter'],
+  ])('liveness seed %d, with %s', async seed => {
+    expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
 
   test('a seed gives the same result twice', async () => {

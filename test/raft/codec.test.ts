@@ -67,6 +67,7 @@ const LONGER: readonly RaftMessage[] = [
     usedOffset: 38,
     split: { commonOffset: 30, mustYield: true },
   },
+  { type: 'preVoteAnswer', ...envelope, granted: false, leaderId: -1, isVoting: true },
 ]
 
 test.each([...MESSAGES, ...LONGER].map(message => [message.type, message] as const))(

@@ -52,6 +52,8 @@ export interface ControllerOptions {
     readonly delayMs?: number
     /** Missing: false. */
     readonly isMajoritySilent?: boolean
+    /** Missing: false. */
+    readonly isOftenCutOff?: boolean
   }
   readonly publisher: MetadataPublisher
   /** The configuration that this node was started with. */
@@ -300,7 +302,7 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
-    this.#context.limps = new LimpWatch(this.#env, { nodeId: quorum.nodeId, outages: this.#outages, resign: () => this.#makeWay() })
+    this.#context.limps = new LimpWatch(this.#env, { quorum, outages: this.#outages, resign: unfitIds => this.#makeWay(unfitIds) })
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],
@@ -337,11 +339,12 @@ export class Controller {
    * Lets another voter lead, because this node limps.
    * @returns false if every majority needs this node anyway, or if it was elected again
    */
-  #makeWay(): boolean {
+  #makeWay(unfitIds: readonly number[]): boolean {
     const { quorum } = this.#options
     const { clock } = this.#env
     const { voters } = quorum.describe()
-    const others = voters.filter(({ nodeId, lastFetchMs }) => nodeId !== quorum.nodeId && lastFetchMs > clock.wallTime() - PRESENT_MS)
+    const present = voters.filter(({ lastFetchMs }) => lastFetchMs > clock.wallTime() - PRESENT_MS)
+    const others = present.filter(({ nodeId }) => nodeId !== quorum.nodeId && !unfitIds.includes(nodeId))
     if (others.length <= voters.length / 2 || clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS) return false
     this.#madeWayMs = clock.now()
     // Not from within a decision.

@@ -1,7 +1,7 @@
 // Looks for limping brokers at each heartbeat, for the active controller. The rules are in limping.ts.
 import type { Env } from '../../env/env.ts'
 import type { DecisionContext } from '../decide/decision.ts'
-import { demotesBrokers } from '../decide/demotions.ts'
+import { demotesBrokers, type Limp } from '../decide/demotions.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import {
@@ -16,13 +16,16 @@ import {
   stalls,
   type Wait,
 } from './limping.ts'
-import { flappingIds, noteOutage, type Outages } from './outages.ts'
+import { failedIds, flappingIds, noteOutage, type Outages } from './outages.ts'
+
+/** A controller that is only slow leaves the quorum to no voter that has failed within this time. */
+const PROVEN_MS = 10_000
 
 export interface LimpWatchOptions {
-  readonly nodeId: number
+  readonly quorum: { readonly nodeId: number; readonly isOftenCutOff?: boolean }
   readonly outages: Outages
-  /** Lets another voter lead the quorum. @returns false if this node stays the controller */
-  readonly resign: () => boolean
+  /** Lets another voter lead, if a majority is left without these. @returns false if this node stays the controller */
+  readonly resign: (unfitIds: readonly number[]) => boolean
 }
 
 /** Lives as long as the controller is active. */
@@ -52,17 +55,32 @@ export class LimpWatch {
    * @param lapsedId  the broker whose heartbeat this is, if it came after the end of its lease; else -1
    */
   review(image: MetadataImage, context: DecisionContext, lapsedId: number): readonly MetadataRecord[] {
-    const { clock, logger } = this.#env
+    const { clock } = this.#env
     const now = clock.now()
     if (lapsedId !== -1) noteOutage(this.#o.outages, lapsedId, now)
     const flapping = flappingIds(this.#o.outages, now)
     // A broker that is only slow serves better than one that flaps.
     const found = findLimps(this.#limps, now).filter(limp => stalls(limp) || !isAnotherFlapping(flapping, image, limp.brokerId))
-    const own = found.find(({ brokerId }) => brokerId === this.#o.nodeId)
-    if (own === undefined || !demotesBrokers(image, context) || !this.#o.resign())
-      return review(this.#limps, image, { found, flapping, lapsedId, context, now, wallTimeMs: clock.wallTime() })
+    if (demotesBrokers(image, context) && this.#maybeResign(image, found)) return []
+    return review(this.#limps, image, { found, flapping, lapsedId, context, now, wallTimeMs: clock.wallTime() })
+  }
+
+  /** Brokers report only their links to brokers, so a separate controller judges its links itself. */
+  #maybeResign(image: MetadataImage, found: readonly Limp[]): boolean {
+    const { clock, logger } = this.#env
+    const { quorum, outages, resign } = this.#o
+    if (!image.brokers.has(quorum.nodeId) && quorum.isOftenCutOff === true && resign([])) {
+      logger.log('warn', 'resigned as active controller: this node is cut off again and again', { nodeId: quorum.nodeId })
+      return true
+    }
+    const own = found.find(({ brokerId }) => brokerId === quorum.nodeId)
+    if (own === undefined) return false
+    const fencedIds = [...image.brokers.values()].filter(({ fenced }) => fenced).map(({ brokerId }) => brokerId)
+    // Links that stall let the leases of healthy brokers end too.
+    const doubtedIds = stalls(own) ? [] : failedIds(outages, { now: clock.now(), withinMs: PROVEN_MS })
+    if (!resign([...fencedIds, ...doubtedIds])) return false
     const { brokerId: nodeId, ...cause } = own
     logger.log('warn', 'resigned as active controller: this node is far slower than the others', { nodeId, ...cause })
-    return []
+    return true
   }
 }

@@ -25,6 +25,11 @@ export function noteOutage(outages: Outages, brokerId: number, now: number): voi
   if (now - lastMs >= APART_MS) outages.set(brokerId, [now, lastMs])
 }
 
+/** The brokers that have failed within `withinMs`. */
+export function failedIds(outages: Outages, { now, withinMs }: { readonly now: number; readonly withinMs: number }): number[] {
+  return [...outages].filter(([, [lastMs]]) => now - lastMs < withinMs).map(([brokerId]) => brokerId)
+}
+
 /** A broker flaps from its second failure within `REMEMBERED_MS`, until it has had none for that long. */
 export function flappingIds(outages: Outages, now: number): number[] {
   return [...outages]

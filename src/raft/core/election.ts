@@ -79,7 +79,8 @@ export function onPreVote(step: Step, request: PreVote): void {
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && voteIsSaved(state)
   const granted = isEligible && isFit && !prefersOthers(step, from)
-  send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId })
+  const isVoting = state.votedFor !== -1 && !voteIsSaved(state)
+  send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
   if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
@@ -87,7 +88,7 @@ export function onPreVote(step: Step, request: PreVote): void {
 
 /**
  * A node that fails again and again would win every election, because a former leader has the longest log. So the other voters have one
- * fetch timeout to elect one of themselves, unless they are known to be too few.
+ * fetch timeout to elect one of themselves, unless they are known to be too few. They have longer while one of them writes its vote.
  */
 function prefersOthers({ state, now }: Step, candidateId: number): boolean {
   const { voters, gone } = state
@@ -108,10 +109,12 @@ function giveWay(step: Step, to: number): void {
   state.electionAt = now + electionWait(step)
 }
 
-export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId }: PreVoteAnswer): void {
-  const { state } = step
+export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, isVoting }: PreVoteAnswer): void {
+  const { state, now } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   state.gaveWayTo.delete(from)
+  if (isVoting === true && now < state.savingSince + SLOWER_VOTE.mostMs)
+    state.prefersOthersUntil = Math.max(state.prefersOthersUntil, now + state.electionTimeoutMs + state.fetchTimeoutMs)
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return

@@ -1,6 +1,6 @@
 // The rules for leaders. They track the progress of each replica, answer fetch requests, advance the high watermark,
 // and resign if a majority is silent. KIP-595; Raft §5.3, §5.4.2; check-quorum: thesis §6.2.
-import { noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
+import { newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { Fetch, FetchAnswer, FetchSnapshot, FlushReport } from '../messages.ts'
 import type { ReplicaProgress } from '../types.ts'
@@ -26,6 +26,7 @@ export function becomeLeader(step: Step): void {
   state.leaderId = state.nodeId
   endElections(state)
   state.silenceCountsFrom = now
+  state.silences = newLateness()
   state.replicas.clear()
   for (const voter of peersOf(state)) progressOf(state, voter).isVoter = true
   for (const replica of state.replicas.values()) replica.followedAt = now
@@ -84,6 +85,7 @@ export function onFetch(step: Step, fetch: Fetch): void {
   const replica = senderOf(state, fetch)
   replica.parked = undefined
   const verdict = compare(state, fetch)
+  noteSilence(step)
   noteFetch(step, replica, fetchOffset)
   // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
   if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = replica.releasedAt
@@ -190,6 +192,22 @@ export function majorityFollowedAt(state: RaftState): number {
 /** True if this node leads, and the fetch requests of a majority are overdue. */
 export function isMajoritySilent(state: RaftState, now: number): boolean {
   return state.role === 'leader' && now - timeOfMajority(state, voter => Math.min(now, silentSince(voter))) > state.fetchTimeoutMs / 2
+}
+
+/**
+ * True if this leader has heard no node at all again and again, although its own process ran. No distance explains that, because a
+ * follower repeats its request after half of the fetch timeout.
+ */
+export function isOftenCutOff(state: RaftState, now: number): boolean {
+  return (
+    state.role === 'leader' && repeatedDelayMs(state.silences, now) > stretched(0.7 * state.fetchTimeoutMs, { delayMs: delayOf(state) })
+  )
+}
+
+function noteSilence({ state, now }: Step): void {
+  let heardAt = state.silenceCountsFrom
+  for (const { lastFetchAt } of state.replicas.values()) heardAt = Math.max(heardAt, lastFetchAt)
+  noteLate(state.silences, { lateMs: now - heardAt, limitMs: state.fetchTimeoutMs }, now)
 }
 
 /** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */

@@ -42,7 +42,17 @@ import {
 } from './leading.ts'
 import { moveStart } from './log-index.ts'
 import { changeVoters } from './membership.ts'
-import { awaitLeader, becomeFollower, electionWait, enterEpoch, leaderIsGone, leaderIsSilent, send, tellLeadership } from './roles.ts'
+import {
+  askNamedLeader,
+  awaitLeader,
+  becomeFollower,
+  electionWait,
+  enterEpoch,
+  leaderIsGone,
+  leaderIsSilent,
+  send,
+  tellLeadership,
+} from './roles.ts'
 import type { RaftState, Step } from './state.ts'
 
 export { createRaft, type RaftState } from './state.ts'
@@ -209,6 +219,8 @@ function receiveOther(at: Step, message: Other): void {
       if (message.epoch !== state.epoch) return
       // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
+      // A leader that can send but not receive would end every round of pre-votes. So a lost leader must answer a request.
+      else if (state.leaderId === -1 && state.lastLeaderId === message.from) askNamedLeader(at, message.from)
       else becomeFollower(at, message.from)
       return
     case 'endQuorumEpoch':

@@ -117,6 +117,8 @@ export interface RaftState {
   silenceCountsFrom: number
   /** Leader: time of the last `probe` event. */
   probedAt: number
+  /** Leader: the recent times in which no node fetched. */
+  silences: Lateness
 
   /** The content of the last `leaderChanged` effect. */
   announced: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
@@ -203,6 +205,7 @@ export function createRaft(o: RaftOptions): RaftState {
     announceAt: Number.POSITIVE_INFINITY,
     silenceCountsFrom: 0,
     probedAt: Number.NEGATIVE_INFINITY,
+    silences: newLateness(),
     announced: { epoch: -1, leaderId: -1, isLeader: false },
   }
 }

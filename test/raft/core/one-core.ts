@@ -187,6 +187,7 @@ function parseMessage(route: string, words: readonly string[]): RaftMessage {
     flushedOffset: number('flushed', 0),
     highWatermark: number('hw', 0),
     granted: plain.includes('granted'),
+    isVoting: plain.includes('voting'),
     leaderId: number('leader'),
     voterDirectoryId: named.get('for') ?? `d${route[2]}`,
     ...(named.has('had') ? { voterHadOffset: number('had'), acknowledged: [hadOf(route, number('had'))] } : {}),
