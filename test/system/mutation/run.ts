@@ -12,6 +12,7 @@ import { SIMULATIONS } from './simulations.ts'
 
 const HELP = `npm run mutate [-- options]
   --only WORD   the mutants whose name contains it
+  --part I/N    every Nth mutant, beginning with the Ith
   --seeds N     at most N seeds of the simulation, where no test catches one (default 300)
   --both        the seeds also where a test does; first those that are known to catch the bug
 `
@@ -32,6 +33,7 @@ const isCaught = ({ test, seed }: Outcome): boolean => test !== undefined || (ty
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
+    part: { type: 'string', default: '1/1' },
     seeds: { type: 'string', default: '300' },
     both: { type: 'boolean', default: false },
     help: { type: 'boolean', short: 'h', default: false },
@@ -40,6 +42,7 @@ const { values } = parseArgs({
 
 class Copy {
   readonly folder = mkdtempSync(join(tmpdir(), 'ottla-mutants-'))
+  readonly #passing = new Set<string>()
 
   constructor() {
     for (const name of COPIED) cpSync(join(ROOT, name), join(this.folder, name), { recursive: true })
@@ -60,6 +63,13 @@ class Copy {
     } finally {
       writeFileSync(path, sound)
     }
+  }
+
+  /** A test file that fails without the bug would catch every bug. */
+  assertPasses(file: string): void {
+    const test = this.#passing.has(file) ? undefined : this.failingTest(file)
+    if (test !== undefined) throw new Error(`${file} fails without a planted bug: ${test}`)
+    this.#passing.add(file)
   }
 
   /** @returns the name of the first test that failed; undefined if all passed */
@@ -104,7 +114,12 @@ class Copy {
   }
 
   #build(): void {
-    this.#run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json'], CHECK_MS)
+    const { status, output } = this.#run(
+      'node_modules/typescript/bin/tsc',
+      ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'],
+      SEEDS_MS,
+    )
+    if (status !== 0) throw new Error(`The copy could not be built (status ${status}):\n${output.slice(-2000)}`)
   }
 
   #run(script: string, args: readonly string[], timeout: number): { status: number | null; output: string } {
@@ -116,8 +131,9 @@ class Copy {
 }
 
 function tryOut(copy: Copy, mutant: Mutant): Outcome {
+  const { caughtBy, clusterSeeds: known = [] } = mutant
+  if (!(caughtBy in SIMULATIONS || caughtBy.startsWith(KAFKA_CLASS))) copy.assertPasses(caughtBy)
   return copy.with(mutant, () => {
-    const { caughtBy, clusterSeeds: known = [] } = mutant
     if (caughtBy.startsWith(KAFKA_CLASS))
       return { mutant, test: copy.failingKafkaTest(caughtBy.slice(KAFKA_CLASS.length)), seed: undefined }
     const test = caughtBy in SIMULATIONS ? undefined : copy.failingTest(caughtBy)
@@ -139,7 +155,9 @@ if (values.help) {
   process.stdout.write(HELP)
   process.exit(0)
 }
-const chosen = MUTANTS.filter(({ name }) => name.includes(values.only))
+const [part = 0, parts = 0] = values.part.split('/').map(Number)
+const chosen = MUTANTS.filter(({ name }, i) => name.includes(values.only) && i % parts === part - 1)
+if (chosen.length === 0) throw new Error('--only and --part choose no mutant')
 const copy = new Copy()
 let missed = 0
 try {
