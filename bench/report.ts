@@ -1,8 +1,6 @@
 // Writes the saved figures into the manual's page and its picture, the README, and bench/README.md. Text outside the markers stays.
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { filled, markdown } from '../build/generated-blocks.ts'
 import { KAFKA_VERSION } from '../test/system/compat/kafka-local.ts'
-import { ROOT } from '../test/system/compat/root.ts'
 import { clientTable, savedClients } from './clients/table.ts'
 import { fastestTable } from './fastest/table.ts'
 import { amount, type ManualFigure, manualFigures, manualTable } from './manual.ts'
@@ -10,32 +8,24 @@ import { picture } from './picture.ts'
 import { type Figure, goalText, type Origin, ratioText, spread } from './results.ts'
 import { savedFigures } from './saved.ts'
 
+const COMMAND = 'npm run bench -- --report'
+
 /** @returns the new text of each file, by its path from the root */
 export function report(): Map<string, string> {
   const [ofManual, all, clients] = [savedFigures('manual'), savedFigures('all'), savedClients()]
   const manual = manualFigures(ofManual)
   return new Map([
-    filled('README.md', { figures: readmeTable(manual) }),
-    filled('docs/operate/performance.md', { figures: `${markdown(manualTable(manual), '---|--:|--:|---')}\n\n${origins(ofManual)}` }),
+    filled('README.md', COMMAND, { figures: readmeTable(manual) }),
+    filled('docs/operate/performance.md', COMMAND, {
+      figures: `${markdown(manualTable(manual), '---|--:|--:|---')}\n\n${origins(ofManual)}`,
+    }),
     ['docs/screens/performance.svg', picture(manual)],
-    filled('bench/README.md', {
+    filled('bench/README.md', COMMAND, {
       fastest: fastestTable(all),
       figures: `${allRows(all)}\n\n${origins(all)}`,
       clients: clients === undefined ? '' : `${clientTable(clients.clients)}\n\n${origins([{ origin: clients }])}`,
     }),
   ])
-}
-
-/** Replaces the text between the markers of each block. */
-function filled(path: string, blocks: Readonly<Record<string, string>>): [path: string, text: string] {
-  let page = readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n')
-  for (const [name, text] of Object.entries(blocks)) {
-    const [beginning, ending] = [`<!-- ${name}: written by npm run bench -- --report -->`, `<!-- end of ${name} -->`]
-    const [begin, end] = [page.indexOf(beginning), page.indexOf(ending)]
-    if (begin < 0 || end < begin) throw new Error(`${path} has no place for the figures: "${beginning}" … "${ending}"`)
-    page = `${page.slice(0, begin + beginning.length)}\n${text}\n${page.slice(end)}`
-  }
-  return [path, page]
 }
 
 function readmeTable(figures: readonly ManualFigure[]): string {
@@ -56,11 +46,6 @@ function allRows(figures: readonly Figure[]): string {
     return [what, row.unit, spread(values.ottla), spread(values.kafka), ratioText(figure), goalText(figure)]
   })
   return markdown([['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal'], ...rows], '---|---|--:|--:|--:|--:')
-}
-
-function markdown(rows: readonly (readonly string[])[], alignment: string): string {
-  const [headings, ...lines] = rows.map(cells => `| ${cells.join(' | ')} |`)
-  return [headings, `|${alignment}|`, ...lines].join('\n')
 }
 
 /** Describes when and where the figures were measured. */

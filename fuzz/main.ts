@@ -18,7 +18,7 @@ import { type SimulationResult, simulate } from './simulation.ts'
 import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
 
 const USAGE =
-  'npm run sim -- [--cluster | --limping | --liveness] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] | --minutes M [--ledger] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
+  'npm run sim -- [--cluster | --limping | --liveness] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] [--minutes M] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
 
 /** The plans of seeds, by the argument that chooses them. */
 const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf, '--liveness': livenessPlanOf } as const
@@ -161,8 +161,7 @@ async function main(): Promise<number> {
   const startedAt = performance.now()
   const sum: Sum = {}
   const failed: number[] = []
-  let seed = o.first
-  for (; seed <= o.last && performance.now() - startedAt < o.minutes * 60_000; seed++) {
+  for (let seed = o.first; seed <= o.last && performance.now() - startedAt < o.minutes * 60_000; seed++) {
     if (o.share !== undefined && (seed - o.first) % o.share.count !== o.share.index) continue
     const hasTransactions = planOf(seed, o).transactions !== undefined
     if (o.transactions && !hasTransactions) continue
@@ -177,7 +176,7 @@ async function main(): Promise<number> {
   }
   add(sum, { cpuMs: process.cpuUsage().user / 1000 })
   const seconds = (performance.now() - startedAt) / 1000
-  console.log(o.share === undefined ? summary(sum, seconds, failed) : `share ${JSON.stringify({ sum, failed, next: seed })}`)
+  console.log(o.share === undefined ? summary(sum, seconds, failed) : `share ${JSON.stringify({ sum, failed })}`)
   return failed.length === 0 ? 0 : 1
 }
 

@@ -4,6 +4,8 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { Command, Option } from 'commander'
+import { CHECKS } from '../../test/system/prove/checks.ts'
+import { unproven } from '../../test/system/prove/results.ts'
 import { writeArchives } from './archives.ts'
 import { writeJars } from './jars.ts'
 import type { Job } from './job.ts'
@@ -23,12 +25,20 @@ type Part = keyof typeof PARTS
 
 const CHECKSUMS = 'SHA256SUMS'
 
-const { only, platform, out } = new Command('npm run dist --')
+const command = new Command('npm run dist --')
   .addOption(new Option('--only <part...>', 'build only these parts').choices(Object.keys(PARTS)))
   .addOption(new Option('--platform <platform...>', 'pack Node only for these platforms').choices(PLATFORMS))
   .option('--out <folder>', 'write to this folder instead of release/')
-  .parse()
-  .opts<{ only?: Part[]; platform?: Platform[]; out?: string }>()
+  .option('--release', 'refuse unless all checks of `npm run prove` have passed on this source')
+const options = command.parse().opts<{ only?: Part[]; platform?: Platform[]; out?: string; release?: boolean }>()
+const { only, platform, out } = options
+
+const unprovenCount = unproven(ROOT, CHECKS).length
+if (unprovenCount > 0) {
+  const text = `${unprovenCount} of ${CHECKS.length} checks are stale, have failed or have not run. See \`npm run prove -- --status\`.`
+  if (options.release) command.error(`error: ${text}`)
+  process.stderr.write(`warning: ${text}\n`)
+}
 
 const release = resolve(out ?? join(ROOT, 'release'))
 // A whole release has no files of an earlier one.

@@ -20,6 +20,8 @@ export interface NodesOptions {
   readonly folder: string
   /** Additional settings for all nodes. */
   readonly settings: readonly string[]
+  /** Options of Node for all nodes. */
+  readonly nodeOptions?: readonly string[] | undefined
   /** Directory with Apache Kafka's jars. Undefined: run Ottla. */
   readonly kafka: string | undefined
 }
@@ -138,6 +140,7 @@ export class Nodes {
     ]
     return [
       process.execPath,
+      ...(this.#o.nodeOptions ?? []),
       CLI,
       'start',
       '--json',

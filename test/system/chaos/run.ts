@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { cacheDirectory } from '../compat/install.ts'
-import { addRun, type Ledger, readLedger, table, writeLedger } from './ledger.ts'
+import { gapsTable } from './gaps.ts'
 import { runOperations, type StepReport } from './operations.ts'
 import { KINDS, type Kind, type RoundReport, runChaos } from './rounds.ts'
 import { runStorm } from './storm.ts'
@@ -25,8 +25,6 @@ const HELP = `npm run chaos [-- options]
   --kafka DIR      instead of Ottla: Apache Kafka, whose jars are in this folder
   --jars DIR       the jars of Apache Kafka's tools for the Java producer (default: --kafka, or those of npm run compat)
   -X key=value     a setting of every node; repeatable
-  --ledger NAME    add the run to test/system/chaos/ledger.json, under this name
-  --table          print what the ledger amounts to, and do nothing else
 Cuts need the right to make network namespaces (Linux, root). librdkafka's Node binding comes with: npm run compat -- --install
 `
 const DEFAULT_ROUNDS = 'kill-leader=4,kill-leader-controller=2,kill-controller=2,pause=2,cut=2,cut-internal=1,roll=1'
@@ -44,17 +42,11 @@ const { values } = parseArgs({
     kafka: { type: 'string' },
     jars: { type: 'string' },
     set: { type: 'string', short: 'X', multiple: true, default: [] },
-    ledger: { type: 'string' },
-    table: { type: 'boolean', default: false },
     help: { type: 'boolean', short: 'h', default: false },
   },
 })
 if (values.help) {
   process.stdout.write(HELP)
-  process.exit(0)
-}
-if (values.table) {
-  process.stdout.write(`${table(readLedger())}\n`)
   process.exit(0)
 }
 
@@ -107,15 +99,7 @@ try {
 } catch (error) {
   failures.push((error as Error).message)
 }
-const run = { rounds, verdicts: verdicts.values(), failures }
-const only: Ledger = {}
-addRun(only, values.kafka === undefined ? 'Ottla' : 'Apache Kafka', { ...run, verdicts: [...verdicts.values()] })
-process.stdout.write(`${table(only)}\n`)
-if (values.ledger !== undefined) {
-  const ledger = readLedger()
-  addRun(ledger, values.ledger, run)
-  writeLedger(ledger)
-}
+process.stdout.write(`${gapsTable(rounds)}\n\n${countsText([...verdicts.values()])}\n`)
 for (const failure of failures) process.stdout.write(`${failure}\n`)
 process.stdout.write(`${rounds.length} rounds, ${failures.length} failures\n`)
 process.exit(failures.length === 0 ? 0 : 1)

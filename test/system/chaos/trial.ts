@@ -28,6 +28,8 @@ export interface TrialOptions {
   readonly load: readonly Part[]
   /** Additional settings for all nodes. */
   readonly settings: readonly string[]
+  /** Options of Node for all nodes. */
+  readonly nodeOptions?: readonly string[] | undefined
   /** Directory with Apache Kafka's jars, to run the test against it. */
   readonly kafka: string | undefined
   readonly packages: string
@@ -53,7 +55,15 @@ export async function underLoad(o: TrialOptions, play: (trial: Trial) => Promise
   const ids = Array.from({ length: o.nodes + o.spareNodes + o.controllers }, (_, i) => i + 1)
   const controllers = ids.slice(o.nodes + o.spareNodes)
   const network = o.loopbackPort === undefined ? openNetwork(ids, BASE_PORT) : new Loopback(o.loopbackPort)
-  const nodes = new Nodes({ count: o.nodes, controllers, network, folder, settings: o.settings, kafka: o.kafka })
+  const nodes = new Nodes({
+    count: o.nodes,
+    controllers,
+    network,
+    folder,
+    settings: o.settings,
+    nodeOptions: o.nodeOptions,
+    kafka: o.kafka,
+  })
   const trial = new Trial(o, { folder, network, nodes })
   let clean = false
   // Network namespaces outlive the process that created them, so they are removed here.

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { outcomesOf } from './outcomes.ts'
+
+const GO = '=== RUN   TestA\n=== RUN   TestA/b\n--- PASS: TestA (0.1s)\n    --- PASS: TestA/b (0.1s)\n'
+const WHOLE = 'the run as a whole'
+
+test.each([
+  ['a healthy run of Go', GO, 0, { passed: ['TestA'], failed: [] }],
+  ['a listed failure', `${GO}--- FAIL: TestKnown (1s)`, 1, { failed: [], leftOut: ['TestKnown'] }],
+  ['another failure', `${GO}--- FAIL: TestB (1s)`, 1, { failed: ['TestB'] }],
+  ['a test that never ends', `${GO}=== RUN   TestB\n`, 0, { failed: ['TestB'] }],
+  ['a panic in a listed test', `${GO}--- FAIL: TestKnown (1s)\npanic: nil`, 0, { failed: [WHOLE] }],
+  [
+    'a run of pytest',
+    'PASSED a.py::x\nSKIPPED a.py::y - no\nFAILED a.py::z - 1',
+    1,
+    { passed: ['a.py::x'], failed: ['a.py::z'], leftOut: ['a.py::y'] },
+  ],
+  ['a failed teardown', 'PASSED a.py::x\nERROR a.py::x', 1, { passed: [], failed: ['a.py::x', WHOLE] }],
+  ['a run that skips all', 'SKIPPED a.py::y', 0, { failed: [WHOLE] }],
+])('the outcomes of %s', (_, output, code, expected) => {
+  expect(outcomesOf({ output, code }, { TestKnown: 'Kafka too' })).toMatchObject(expected)
+})

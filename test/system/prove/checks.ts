@@ -1,0 +1,150 @@
+// The checks that a release must pass beside CI. Each calls harnesses that also run alone (docs/internals/testing.md).
+import { SUITES } from '../foreign/suites.ts'
+
+export interface Check {
+  readonly name: string
+  /** The page that shows its result. */
+  readonly page: 'reliability' | 'conformance'
+  /** For that page. */
+  readonly what: string
+  /** Lines for `sh`, run in order in the project's root. `$SEED` is the first seed, which differs for each state of the source. */
+  readonly commands: readonly string[]
+  /** By unit: a pattern of the output. Each match adds its first group, or else 1. The first count must not be 0. */
+  readonly counts: Readonly<Record<string, RegExp>>
+  /** Time limit. Missing: 45. */
+  readonly minutes?: number
+}
+
+const seeds = (count: number) => `--seeds $SEED..$((SEED + ${count - 1}))`
+const system = (name: string, args = '') => `node dist/test/system/${name}/run.js ${args}`.trim()
+const PASSED = /^(\d+) passed, /gm
+const INSTALL_CLIENTS = system('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
+const CHAOS_PROGRAMS = '.ci/with-tools node dist/test/products/chaos/mistakes/run.js'
+const MUTANT_PARTS = 2
+
+function simulator(name: string, what: string, command: string): Check {
+  return { name: `sim-${name}`, page: 'reliability', what, commands: [command], counts: { seeds: /^(\d+) seeds\b/gm } }
+}
+
+const nodes = (args: string) => `node dist/test/fuzz/run.js ${args} --jobs 2 --twice 25`
+const part = (name: string, count: number) => `node dist/fuzz/${name}/main.js ${seeds(count)}`
+
+export const CHECKS: readonly Check[] = [
+  simulator('raft', 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks', `${part('raft', 2000)} --twice 20`),
+  simulator('node', 'one simulated node: power cuts, I/O errors, flipped bits', nodes(seeds(200))),
+  simulator('cluster', 'simulated clusters: the same, with network faults, moves and upgrades', nodes(`--cluster ${seeds(150)}`)),
+  simulator('limping', 'simulated slow disks and lossy links', nodes(`--limping ${seeds(50)}`)),
+  simulator('liveness', 'simulated faults that never end, and a slow majority', nodes(`--liveness ${seeds(300)}`)),
+  simulator('budget', 'simulated disk budgets', part('budget', 10)),
+  simulator('archive', 'simulated restores from a faulty store', part('archive', 20)),
+  simulator('tiered', 'simulated tiered storage', part('tiered', 20)),
+  {
+    name: 'crash',
+    page: 'reliability',
+    what: 'SIGKILL of real processes under load, also with groups and full disks',
+    commands: [
+      INSTALL_CLIENTS,
+      ...['--rounds 20', '--groups --rounds 5', '--disk --rounds 2 --seed $SEED'].map(args => system('crash', args)),
+    ],
+    counts: { rounds: PASSED },
+  },
+  {
+    name: 'chaos',
+    page: 'reliability',
+    what: 'real clusters: nodes are killed, paused, cut off, added and removed',
+    commands: [INSTALL_CLIENTS, ...['--controllers 0', '--controllers 3', '--operations'].map(args => system('chaos', args))],
+    counts: { records: /(\d+) acked, /g, rounds: /^(\d+) rounds, /gm },
+  },
+  {
+    name: 'hour',
+    page: 'reliability',
+    what: 'an hour under load with a fault every minute; memory, files, timers and latency must not grow',
+    commands: [INSTALL_CLIENTS, system('soak')],
+    counts: { records: /(\d+) acknowledged records/g, faults: /(\d+) faults/g },
+    minutes: 75,
+  },
+  {
+    name: 'disasters',
+    page: 'reliability',
+    what: 'all disks are lost, and the cluster is restored from a folder, moto and gofakes3',
+    commands: [`.ci/with-tools ${system('disasters')}`],
+    counts: { restores: /(\d+) restores, no anomaly/g },
+  },
+  {
+    name: 'attack',
+    page: 'reliability',
+    what: 'hostile requests beside a normal client',
+    commands: [system('attack')],
+    counts: { attacks: /^(\d+) attacks;/gm },
+  },
+  ...Array.from(
+    { length: MUTANT_PARTS },
+    (_, i): Check => ({
+      name: `mutants-${i + 1}`,
+      page: 'reliability',
+      what: 'bugs planted in Ottla, which its tests must catch',
+      commands: [system('mutation', `--part ${i + 1}/${MUTANT_PARTS}`)],
+      counts: { bugs: /^(\d+) caught, /gm },
+    }),
+  ),
+  {
+    name: 'bugs-simulation',
+    page: 'reliability',
+    what: '`ottla/simulation` finds the bugs of example programs, and passes their fixed versions',
+    commands: ['node dist/test/products/simulation/mistakes/run.js --pass 50'],
+    counts: { bugs: /: found by seed /g },
+  },
+  {
+    name: 'bugs-chaos',
+    page: 'reliability',
+    what: '`ottla chaos run` does the same',
+    commands: [`${CHAOS_PROGRAMS} --jobs 4`],
+    counts: { verdicts: /^right /gm },
+  },
+  {
+    name: 'advice',
+    page: 'reliability',
+    what: 'programs that follow the advice of a chaos run pass it',
+    commands: [`${CHAOS_PROGRAMS} --advice --jobs 4`],
+    counts: { verdicts: /^right /gm },
+  },
+  {
+    name: 'differential',
+    page: 'conformance',
+    what: 'the same requests go to Apache Kafka and to Ottla',
+    commands: [system('compat/differential')],
+    counts: { responses: /^(\d+) \w+ compared/gm },
+  },
+  {
+    name: 'compat',
+    page: 'conformance',
+    what: "our checks with other people's clients, and with Kafka's tools",
+    commands: [system('compat'), system('compat/migration'), system('compat/registry')],
+    counts: { checks: PASSED },
+  },
+  {
+    name: 'runners',
+    page: 'conformance',
+    what: 'the packed package in Jest, Vitest and node:test',
+    commands: [system('runners', '--node 26')],
+    counts: { tests: /^(\d+) of \d+ passed$/gm },
+  },
+  ...['clients', 'broker', 'tools', 'streams', 'connect', 'mirror'].map(
+    (name): Check => ({
+      name: `kafka-${name}`,
+      page: 'conformance',
+      what: `Apache Kafka's own tests, part \`${name}\``,
+      commands: [system('kafka-tests', `--part ${name}`)],
+      counts: { tests: PASSED },
+    }),
+  ),
+  ...SUITES.map(
+    ({ name, version }): Check => ({
+      name: `suite-${name}`,
+      page: 'conformance',
+      what: `the tests of ${name} ${version}`,
+      commands: [system('foreign', name)],
+      counts: { tests: PASSED, 'left out': /, (\d+) left out$/gm },
+    }),
+  ),
+]

@@ -1,0 +1,75 @@
+// Runs the commands of one check, and judges them. An exit code of 0 is not enough: the check must have counted something, and skipped nothing.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs'
+import type { Check } from './checks.ts'
+import type { Result } from './results.ts'
+
+const LIMIT_MINUTES = 45
+/** Time for a harness to remove its namespaces and mounts after SIGTERM. */
+const GRACE_MS = 20_000
+/** The lines with which harnesses say that a tool or a client is missing. */
+const SKIPPED = /^.*(: skipped, because|: not run, it|: left out, because|not at hand, | failed, [1-9]\d* skipped$).*$/m
+
+export interface Execution {
+  readonly root: string
+  /** The file that gets all output. */
+  readonly log: string
+  readonly seed: number
+  /** Ends the check. Its result is then of no use. */
+  readonly signal: AbortSignal
+}
+
+export async function execute(check: Check, o: Execution): Promise<Pick<Result, 'outcome' | 'counts' | 'seconds' | 'reason'>> {
+  const beganMs = performance.now()
+  const failure = await runCommands(check, o)
+  const output = readFileSync(o.log, 'utf8')
+  const countOf = (pattern: RegExp) => [...output.matchAll(pattern)].reduce((sum, [, count = 1]) => sum + Number(count), 0)
+  const counts = Object.entries(check.counts).map(([unit, pattern]) => [unit, countOf(pattern)] as const)
+  const [unit, count] = counts[0]!
+  const reason = failure ?? (SKIPPED.test(output) ? 'a part was skipped' : count === 0 ? `it counted no ${unit}` : undefined)
+  const measured = { counts: Object.fromEntries(counts), seconds: Math.round((performance.now() - beganMs) / 1000) }
+  return reason === undefined ? { outcome: 'passed', ...measured } : { outcome: 'failed', ...measured, reason }
+}
+
+/** @returns the cause of the first failure */
+async function runCommands({ commands, minutes = LIMIT_MINUTES }: Check, o: Execution): Promise<string | undefined> {
+  const timeout = AbortSignal.timeout(minutes * 60_000)
+  const log = openSync(o.log, 'w')
+  try {
+    for (const command of commands) {
+      appendFileSync(log, `$ SEED=${o.seed}; ${command}\n`)
+      const ending = await runCommand(command, log, { ...o, signal: AbortSignal.any([o.signal, timeout]) })
+      if (timeout.aborted) return `it took longer than ${minutes} minutes`
+      if (ending !== 0 || o.signal.aborted) return `"${command}" ended with ${ending}`
+    }
+    return undefined
+  } finally {
+    closeSync(log)
+  }
+}
+
+/** The command gets its own process group, so that none of its processes disturbs the next check. @returns its exit code or signal */
+async function runCommand(command: string, log: number, { root, seed, signal }: Execution): Promise<number | string> {
+  const env = { ...process.env, SEED: String(seed), NO_COLOR: '1' }
+  const child = spawn('sh', ['-c', `exec ${command}`], { cwd: root, env, detached: true, stdio: ['ignore', log, log] })
+  let grace: NodeJS.Timeout | undefined
+  const stop = () => {
+    killGroup(child.pid!, 'SIGTERM')
+    grace = setTimeout(() => killGroup(child.pid!, 'SIGKILL'), GRACE_MS)
+  }
+  signal.addEventListener('abort', stop)
+  const [code, killedBy] = (await once(child, 'exit')) as [number | null, string]
+  signal.removeEventListener('abort', stop)
+  clearTimeout(grace)
+  killGroup(child.pid!, 'SIGKILL')
+  return code ?? killedBy
+}
+
+function killGroup(id: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(-id, signal)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+  }
+}

@@ -1,0 +1,142 @@
+// The workloads of `npm run soak` beside the plain writers. Each runs until the end, checks its own outcome, and returns its counts.
+import assert from 'node:assert/strict'
+import { type Kafka, KafkaError } from '../../../src/index.ts'
+import { pause } from '../chaos/trial.ts'
+
+export interface Load {
+  readonly kafka: Kafka
+  readonly isOver: () => boolean
+}
+
+const POLL = { maxWaitMs: 200 }
+const SHORT_SEGMENTS = { 'segment.ms': '20000' }
+const KEYS = 50
+const LARGE_BYTES = 200_000
+
+export const WORKLOADS: readonly ((load: Load) => Promise<string>)[] = [transact, comeAndGo, compact, fillBudget]
+
+/** Every fifth transaction is aborted, and each transactional id is used for 20. */
+async function transact({ kafka, isOver }: Load): Promise<string> {
+  const topic = await create(kafka, 'transacted', { numPartitions: 2 })
+  const committed: string[] = []
+  const abort = new Error('aborted on purpose')
+  for (let id = 0; !isOver(); id++) {
+    const producer = kafka.producer({ transactionalId: `soak-${id}` })
+    for (let i = 0; i < 20; i++, await pause(200)) {
+      const value = `${id}.${i}`
+      try {
+        await producer.transaction(async transaction => {
+          await Promise.all([0, 1].map(partition => transaction.send({ topic, partition, value })))
+          if (i % 5 === 0) throw abort
+        })
+        committed.push(value)
+      } catch (error) {
+        if (error !== abort) throw error
+      }
+    }
+    await producer.close()
+  }
+  for (const partition of [0, 1]) assert.deepEqual(await valuesOf(kafka, { topic, partition }), committed)
+  return `${committed.length} transactions`
+}
+
+async function comeAndGo({ kafka, isOver }: Load): Promise<string> {
+  const admin = kafka.admin()
+  let count = 0
+  for (; !isOver(); count++, await pause(3000)) {
+    const topic = await create(kafka, `short-lived-${count}`)
+    const producer = kafka.producer()
+    await producer.send({ topic, value: topic })
+    await producer.close()
+    const consumer = kafka.consumer({ groupId: topic, autoOffsetReset: 'earliest' })
+    consumer.subscribe([topic])
+    let values: string[] = []
+    while (values.length === 0) values = (await consumer.poll(POLL)).map(({ value }) => String(value))
+    assert.deepEqual(values, [topic])
+    await consumer.close()
+    // A group whose member could not leave expires instead.
+    await admin.deleteGroups([topic]).catch(unless('GROUP_ID_NOT_FOUND', 'NON_EMPTY_GROUP'))
+    await admin.deleteTopics([topic]).catch(unless('UNKNOWN_TOPIC_OR_PARTITION'))
+  }
+  return `${count} topics and groups that came and went`
+}
+
+async function compact({ kafka, isOver }: Load): Promise<string> {
+  const topic = await create(kafka, 'compacted', { configs: { ...SHORT_SEGMENTS, 'cleanup.policy': 'compact' } })
+  const producer = kafka.producer()
+  const written: string[] = []
+  for (let i = 0; !isOver(); i++, await pause(200)) {
+    await producer.send({ topic, key: String(i % KEYS), value: String(i) })
+    written.push(String(i))
+  }
+  const left = await valuesOf(kafka, { topic, partition: 0 })
+  assert.deepEqual(left.slice(-KEYS), written.slice(-KEYS))
+  assert(left.length < written.length, 'nothing was compacted')
+  return `${written.length - left.length} compacted records`
+}
+
+/** A group reads large records, so the disk budget may delete them. */
+async function fillBudget({ kafka, isOver }: Load): Promise<string> {
+  const topic = await create(kafka, 'large')
+  const producer = kafka.producer()
+  const consumer = kafka.consumer({ groupId: topic, autoOffsetReset: 'earliest' })
+  consumer.subscribe([topic])
+  for (let i = 0, readCount = 0; !isOver(); i++, await pause(500)) {
+    assert.equal((await producer.send({ topic, key: String(i), value: Buffer.alloc(LARGE_BYTES, i) })).offset, i)
+    while (readCount <= i) {
+      for (const { offset, key } of await consumer.poll(POLL)) {
+        assert(offset <= readCount && String(key) === String(offset), `offset ${offset} has key ${key}, after ${readCount} records`)
+        readCount = Math.max(readCount, offset + 1)
+      }
+    }
+  }
+  return `${await deletedOf(kafka, topic)} records deleted for the budget`
+}
+
+/** Writes to a topic with a short retention. @param note  gets the time at which each write began and ended */
+export async function timeWrites({ kafka, isOver }: Load, note: (sentMs: number, ackedMs: number) => void): Promise<string> {
+  const topic = await create(kafka, 'retained', { numPartitions: 3, configs: { ...SHORT_SEGMENTS, 'retention.ms': '60000' } })
+  const producer = kafka.producer()
+  for (let i = 0; !isOver(); i++, await pause(100)) {
+    const sentMs = performance.now()
+    await producer.send({ topic, partition: i % 3, value: 'a' })
+    note(sentMs, performance.now())
+  }
+  return `${await deletedOf(kafka, topic)} expired records`
+}
+
+async function create(
+  kafka: Kafka,
+  name: string,
+  more: { numPartitions?: number; configs?: Record<string, string> } = {},
+): Promise<string> {
+  const assignments = Array.from({ length: more.numPartitions ?? 1 }, (_, partition) => [0, 1, 2].map(i => ((partition + i) % 3) + 1))
+  await kafka
+    .admin()
+    .createTopics([{ name, assignments, configs: more.configs ?? {} }])
+    .catch(unless('TOPIC_ALREADY_EXISTS'))
+  return name
+}
+
+/** A request that is repeated after a fault may find its work done. */
+function unless(...codeNames: string[]): (error: unknown) => void {
+  return error => {
+    if (!(error instanceof KafkaError && codeNames.includes(error.codeName))) throw error
+  }
+}
+
+async function deletedOf(kafka: Kafka, topic: string): Promise<number> {
+  const { offset } = (await kafka.admin().listOffsets([{ topic, partition: 0, spec: 'earliest' }]))[0]!
+  assert(offset > 0, `no record of ${topic} was deleted`)
+  return offset
+}
+
+/** All committed values. It writes a last record to find the end. */
+async function valuesOf(kafka: Kafka, place: { topic: string; partition: number }): Promise<string[]> {
+  await kafka.producer().send({ ...place, key: 'end', value: 'end' })
+  const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
+  consumer.assign([{ ...place, position: { offset: 0 } }])
+  const values: string[] = []
+  while (values.at(-1) !== 'end') for (const { value } of await consumer.poll(POLL)) values.push(String(value))
+  return values.slice(0, -1)
+}
