@@ -1,4 +1,4 @@
-// Runs the commands of one check, and judges them. An exit code of 0 is not enough: the check must have counted something, and skipped nothing.
+// Runs the commands of one check. To pass, they must exit with 0, count something, and skip nothing.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs'
