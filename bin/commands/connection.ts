@@ -90,7 +90,7 @@ export async function clusterOf(
 async function whyUnreachable(bootstrapServers: string, security: ClientSecurity, cause: Error): Promise<Error> {
   const { noneServes, waitingNodes } = await import('../../src/index/command-line/waiting-nodes.ts')
   const waiting = await waitingNodes(bootstrapServers.split(/[,\s]+/), security)
-  if (waiting.length === 0) return new Error(`no broker answers at ${bootstrapServers}`, { cause })
+  if (waiting.length === 0) return new Error(`no broker responds at ${bootstrapServers}`, { cause })
   return Object.assign(new Error(`no broker serves at ${bootstrapServers}.\n${noneServes(waiting)}`), { exitCode: UNREACHABLE })
 }
 
@@ -123,7 +123,7 @@ function withPorts(servers: string): string {
 }
 
 function tell(connectivity: Connectivity): void {
-  warn(connectivity.connected ? 'connected again' : `no broker answers: ${connectivity.reason}; waiting for one`)
+  warn(connectivity.connected ? 'connected again' : `no broker responds: ${connectivity.reason}; waiting for one`)
 }
 
 /** Turns errors about the given addresses into usage errors. */

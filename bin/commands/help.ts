@@ -30,7 +30,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
   'Find and repair trouble:': {
     cluster: 'show or watch the cluster; upgrade its formats',
     console: 'show any Kafka cluster in a browser',
-    why: 'say why a group stands still',
+    why: 'say why a group is stalled',
     redrive: 'send dead letters back',
     'set-aside': 'show what a node has set aside after damage',
   },
@@ -57,7 +57,7 @@ Kafka's tools work too, with their names, options and output:
   kafka-consumer-groups, kafka-get-offsets, kafka-broker-api-versions,
   kafka-storage, kafka-acls
 
-Exit codes: 0 done · 1 refused or failed · 2 wrong usage · 3 no broker answers
+Exit codes: 0 done · 1 refused or failed · 2 wrong usage · 3 no broker responds
 
 Environment: OTTLA_BOOTSTRAP_SERVER is the default of -b, OTTLA_DATA the default of --data. For start, OTTLA_PORT is the default of
 --port, and other variables are settings: OTTLA_LOG_RETENTION_MS=1000 has the effect of -X log.retention.ms=1000.

@@ -194,7 +194,7 @@ function addNode(ottla: Command): void {
   const actions = [
     ['kill', 'Kill nodes, as in a crash (SIGKILL).'],
     ['stop', 'Stop nodes in order: other nodes take over their leaderships first.'],
-    ['pause', 'Freeze nodes (SIGSTOP): their connections stay open, but they do not answer.'],
+    ['pause', 'Freeze nodes (SIGSTOP): their connections stay open, but they do not respond.'],
     ['resume', 'Resume paused nodes.'],
     ['start', 'Start nodes that were killed or stopped, or that failed.'],
   ] as const

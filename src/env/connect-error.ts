@@ -17,5 +17,5 @@ export function connectError(code: string, address: Address, o: { readonly detai
 }
 
 export function connectTimeout(address: Address, timeoutMs: number): EnvError {
-  return new EnvError('ETIMEDOUT', `${formatAddress(address)} did not answer within ${timeoutMs} ms`)
+  return new EnvError('ETIMEDOUT', `${formatAddress(address)} did not respond within ${timeoutMs} ms`)
 }

@@ -11,7 +11,7 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Let the groups read and commit, delete groups or records that nobody needs, or raise --max-disk.',
   },
   unknown: {
-    cause: 'a coordinator or leader does not answer, so no records can be deleted as read',
+    cause: 'a coordinator or leader does not respond, so no records can be deleted as read',
     advice: 'Start the brokers that are down, and upgrade those that run 0.2.0.',
   },
   kept: {
@@ -47,7 +47,7 @@ export function causeText({ full, fullAt: [at] }: Pick<DiskBudgetReport, 'full' 
 }
 
 export function nextText({ next: [next], arePositionsKnown }: DiskBudgetReport): string {
-  if (next === undefined) return arePositionsKnown ? 'nothing' : 'nothing: a coordinator does not answer'
+  if (next === undefined) return arePositionsKnown ? 'nothing' : 'nothing: a coordinator does not respond'
   return `${next.topic}-${next.partition} before ${grouped(next.endOffset)} (${next.isRead ? 'read' : 'unread'})`
 }
 

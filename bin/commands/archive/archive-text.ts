@@ -42,7 +42,7 @@ export function resultText(result: VerifyResult | RepairResult): string {
   const repaired = result.repaired.length === 0 ? '' : `Repaired:${faultsText(result.repaired)}\n`
   if (result.faults.length === 0) return repaired + found
   const cause = result.lacksCluster
-    ? 'No running cluster has answered, and only its disks may have the rest.'
+    ? 'No running cluster has responded, and only its disks may have the rest.'
     : 'No disk has the rest as it was stored.'
   return `${repaired}${found}\n${cause} \`ottla restore --skip-damaged\` brings back all that is intact.\n`
 }

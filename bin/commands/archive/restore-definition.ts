@@ -7,7 +7,7 @@ Examples:
   ottla restore s3://bucket/shop --data ./again -n 3 --execute        then: ottla start --data ./again -n 3
   ottla restore /mnt/backup --prefix restored. -t 'orders*' --at 2h   topics as they were two hours ago, into a running cluster
 
-The exit code is 4 if the store answers and has no backup at that address, and 1 if it does not answer.`
+The exit code is 4 if the store responds and has no backup at that address, and 1 if it does not respond.`
 
 /** @param client  adds the options of commands that talk to a broker */
 export function addRestore(ottla: Command, client: (command: Command) => Command): void {

@@ -28,7 +28,7 @@ async function call<T>(method: string, url: URL): Promise<T> {
         .catch(reject),
     )
     asked.on('error', reject).end()
-  }).catch(cause => Promise.reject(new Error(`no control API answers at ${url.origin}: ${cause.message}`, { cause })))
+  }).catch(cause => Promise.reject(new Error(`no control API responds at ${url.origin}: ${cause.message}`, { cause })))
   if (!isDone) throw new Error(answer.error)
   return answer
 }

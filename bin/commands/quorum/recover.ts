@@ -78,7 +78,7 @@ function nodesText({
     ...lostVoters.map(({ nodeId: id, addresses }) =>
       addresses.length === 0
         ? `Voter ${id} was not asked, because its address is not known. Make sure that it does not run.`
-        : `Voter ${id} does not answer with its data at ${addresses.join(', ')}.`,
+        : `Voter ${id} does not respond with its data at ${addresses.join(', ')}.`,
     ),
     ...(lostBrokers.length === 0
       ? []

@@ -6,7 +6,7 @@ type AsClient = (command: Command) => Command
 
 export function addWhy(ottla: Command, client: AsClient): void {
   client(ottla.command('why <group>'))
-    .description('Say why a group stands still, and how to repair it. Changes nothing.')
+    .description('Say why a group is stalled, and how to fix it. Changes nothing.')
     .option('--watch <time>', 'if one poll does not tell, watch the group for at most this time', '12s')
     .action(async (id, options) => (await import('./why.ts')).why(id, options))
 }

@@ -55,7 +55,7 @@ function quorumLine({ quorum, quorumError }: ClusterStatus): string {
   return `Quorum: ${facts.join(', ')}\n`
 }
 
-const NOT_WHOLE: Readonly<Record<string, string>> = { unknown: 'state unknown, because it has not answered', damaged: 'DAMAGED' }
+const NOT_WHOLE: Readonly<Record<string, string>> = { unknown: 'state unknown, because it has not responded', damaged: 'DAMAGED' }
 
 function archiveLine({ archive }: ClusterStatus): string {
   if (archive === undefined) return ''

@@ -86,7 +86,7 @@ async function shorten(
   // The warning comes first, so that no crash can suppress it.
   const losses = lossesOf(read.positions, { fromOffset: log.nextLogStartOffset, endOffset })
   for (const { groupId, recordCount } of losses) {
-    const group = groupId ?? (positions === undefined ? '(not known: a coordinator does not answer)' : '(none has committed an offset)')
+    const group = groupId ?? (positions === undefined ? '(not known: a coordinator does not respond)' : '(none has committed an offset)')
     logger.log('warn', 'deleted unread records for a disk budget', {
       group,
       topic,

@@ -68,7 +68,7 @@ async function askToReassign(
   )
   return reassignments.map(({ topic, partition }) => {
     const name = `${topic}-${partition}`
-    const { errorCode, errorMessage } = found.get(name) ?? { errorCode: INVALID_REQUEST, errorMessage: 'the broker did not answer for it' }
+    const { errorCode, errorMessage } = found.get(name) ?? { errorCode: INVALID_REQUEST, errorMessage: 'the broker did not respond for it' }
     return { topic, partition, error: errorCode === NONE ? undefined : refusal(errorCode, name, errorMessage).about({ topic, partition }) }
   })
 }

@@ -138,7 +138,7 @@ export class SimStore {
     const { faults, random } = this
     this.requests[operation]++
     if (random.chance(faults.refusalChance)) return new EnvError('EIO', `${this.address} refused a ${operation}: it is not available`)
-    const timeout = (): EnvError => new EnvError('ETIMEDOUT', `${this.address} did not answer a ${operation}`)
+    const timeout = (): EnvError => new EnvError('ETIMEDOUT', `${this.address} did not respond to a ${operation}`)
     if ((operation === 'put' || operation === 'delete') && random.chance(faults.lateEffectChance)) {
       this.#world.schedule(random.between(0, LATE_MS), `store: late ${operation}`, () => void perform())
       return timeout()

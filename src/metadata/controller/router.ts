@@ -106,7 +106,7 @@ export class ControllerRouter {
     for (;;) {
       if (this.#closed) throw new KafkaError(NOT_CONTROLLER, 'The node is closing.')
       const leftMs = deadline - this.#env.clock.now()
-      if (leftMs <= 0) throw new KafkaError(REQUEST_TIMED_OUT, 'No active controller answered in time.')
+      if (leftMs <= 0) throw new KafkaError(REQUEST_TIMED_OUT, 'No active controller responded in time.')
       const { isLeader, leaderId } = this.#o.quorum
       const outcome = await this.#try(name, request, leftMs)
       if ('answer' in outcome) return outcome.answer

@@ -389,7 +389,7 @@ export class Connection {
     const now = this.#env.clock.now()
     const late = this.#pending.find(pending => pending.deadlineMs <= now)
     if (late !== undefined) {
-      const message = `${formatAddress(this)} did not answer ${late.name} within ${late.timeoutMs} ms`
+      const message = `${formatAddress(this)} did not respond to ${late.name} within ${late.timeoutMs} ms`
       this.#break(new KafkaError(REQUEST_TIMED_OUT, message))
     } else if (this.#pending.length > 0) {
       const deadlineMs = this.#pending.reduce((earliest, pending) => Math.min(earliest, pending.deadlineMs), Number.POSITIVE_INFINITY)

@@ -322,7 +322,7 @@ export class DialledPeer implements RpcSender {
         continue
       }
       this.#pending.delete(id)
-      reject(new KafkaError(REQUEST_TIMED_OUT, `${this.#name()} did not answer method ${method} within ${timeoutMs} ms`))
+      reject(new KafkaError(REQUEST_TIMED_OUT, `${this.#name()} did not respond to method ${method} within ${timeoutMs} ms`))
     }
     if (next < Number.POSITIVE_INFINITY) this.#watch(next)
   }

@@ -198,12 +198,12 @@ async function ask(peers: Peers, { nodeId, address }: Question, answers: Map<num
 }
 
 function unanswered(failures: ReadonlyMap<string, Error>): string {
-  return failures.size === 0 ? '' : `; no node answers at ${[...failures.keys()].sort().join(', ')}`
+  return failures.size === 0 ? '' : `; no node responds at ${[...failures.keys()].sort().join(', ')}`
 }
 
 const ALL_ARE_BLANK = 'only nodes that are in their controller.quorum.voters form a new cluster'
 const NOBODY_TO_JOIN =
-  'no node answers at the address to join. It must be the internal port of a running node, by default its client port + 1000. ' +
+  'no node responds at the address to join. It must be the internal port of a running node, by default its client port + 1000. ' +
   'A node that was started as plain `ottla start` has no internal port: start it again with --cluster-secret-file and the same secret'
 
 function waitingFor(

@@ -178,7 +178,7 @@ async function askOthers(env: Env, survivor: Survivor): Promise<number[]> {
   for (const [i, { id, address }] of questions.entries()) {
     const [answer, where] = [answers[i]!, formatAddress(address)]
     if (answer === 'silent' && voters.some(({ nodeId }) => nodeId === id))
-      throw refusal(`Voter ${id} may still run: ${where} accepts connections, but does not answer. Resume that process, or end it.`)
+      throw refusal(`Voter ${id} may still run: ${where} accepts connections, but does not respond. Resume that process, or end it.`)
     if (typeof answer === 'string' || answer.clusterId !== identity.clusterId) continue
     const { nodeId, directoryId, recovery } = answer
     if (isLater(recovery, undefined) && recovery!.id !== mark?.recovery.id && !isLater(mark?.recovery, recovery))

@@ -92,7 +92,7 @@ describe("Kafka's tools", () => {
     ])
     expect([silent.code, silent.out]).toEqual([
       1,
-      expect.stringMatching(/^Error while executing topic command : no broker answers at 127\.0\.0\.1:1/),
+      expect.stringMatching(/^Error while executing topic command : no broker responds at 127\.0\.0\.1:1/),
     ])
     expect([unknown.code, unknown.err]).toEqual([1, 'kafka-console-consumer: enable-systest-events is not a recognized option\n'])
     expect([strange.code, strange.err]).toEqual([1, expect.stringContaining('partitioner.class=com.example.Own is not supported')])

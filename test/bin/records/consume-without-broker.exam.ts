@@ -26,7 +26,7 @@ test.each([[[]], [['-g', 'group']]])(
     await ottla(['produce', topic, ...server], { stdin: 'before\n' })
     await consuming.prints('before')
     await broker.stop()
-    await says(`no broker answers: ${broker.bootstrap} refused the connection; waiting for one\n`)
+    await says(`no broker responds: ${broker.bootstrap} refused the connection; waiting for one\n`)
     const again = await startBroker(['--port', broker.bootstrap.split(':')[1]!, '--data', directory])
     await says('connected again\n')
     await ottla(['produce', topic, ...server], { stdin: 'after\n' })

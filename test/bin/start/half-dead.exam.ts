@@ -15,7 +15,7 @@ test('topic describe shows the available data if some leaders do not answer', as
     expect([code, err]).toEqual([0, ''])
     expect(out).toMatch(/^ +0 +1 +1 +1 +0 +0$/m)
     expect(out).toMatch(/^ +1 +2 +2 +2$/m)
-    expect(out).toMatch(/^Offsets of partitions led by broker 2 are not known: .*did not answer/m)
+    expect(out).toMatch(/^Offsets of partitions led by broker 2 are not known: .*did not respond/m)
     await Promise.all([cluster.resume(2), cluster.resume(3)])
   } finally {
     await cluster.close()

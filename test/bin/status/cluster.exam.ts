@@ -43,7 +43,7 @@ describe('status', () => {
 
   test('reports that no broker answers, with advice', async () => {
     const { code, err } = await ottla(['cluster', 'status', '-b', '127.0.0.1:1'])
-    expect(err).toMatch(/no broker answers at 127\.0\.0\.1:1: nothing listens there\.\nTo start a broker/)
+    expect(err).toMatch(/no broker responds at 127\.0\.0\.1:1: nothing listens there\.\nTo start a broker/)
     expect(code).toBe(3)
   })
 })

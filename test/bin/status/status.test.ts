@@ -53,7 +53,7 @@ orders           2         3  6/6      1:1 2:1
 
   test('shows the brokers, the reason and the way out if the quorum does not answer', () => {
     const edits = [...BROKEN['no-quorum']![0], broker(2, { isSilent: true }), broker(3, { isSilent: true })]
-    expect(text(...edits)).toMatch(/Quorum: not known\. No answer came in time\.\n\nNODE.*ottla quorum recover/s)
+    expect(text(...edits)).toMatch(/Quorum: not known\. No response came in time\.\n\nNODE.*ottla quorum recover/s)
   })
 
   test('suggests no recovery of the quorum while a majority of the voters is up', () => {

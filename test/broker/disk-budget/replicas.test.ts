@@ -70,7 +70,7 @@ test('nothing counts as read while a coordinator is away', () =>
       const away = lab.cluster.partition('__consumer_offsets', 1 - broker.groups.partitionOf('g')!)!.leader
       expect(away).not.toBe(1)
       lab.cluster.kill(away)
-      expect((await lab.fill('orders')).error.message).toContain('a coordinator or leader does not answer')
+      expect((await lab.fill('orders')).error.message).toContain('a coordinator or leader does not respond')
       expect([lab.startOf('orders'), (await lab.report()).arePositionsKnown]).toEqual([0, false])
       await lab.cluster.start(away)
       await lab.write('orders', 10)

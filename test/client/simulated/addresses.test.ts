@@ -7,7 +7,7 @@ import { SimWorld } from '../../../src/env/virtual/world.ts'
 import { withNode } from '../../node/test-node.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 
-const UNRESOLVED = 'broker1:9092 answers, but advertises broker.invalid:9092, which this machine cannot resolve: see advertised.listeners'
+const UNRESOLVED = 'broker1:9092 responds, but advertises broker.invalid:9092, which this machine cannot resolve: see advertised.listeners'
 
 async function play(body: (world: SimWorld, cluster: FakeCluster, kafka: Kafka) => Promise<void>): Promise<void> {
   const world = new SimWorld(1)
@@ -68,7 +68,7 @@ test('a consumer of one partition throws after 3 s if none of several brokers ca
     })()
     const reason = 'which refuses connections from this machine'
     const addresses = [1, 2, 3].map(nodeId => `inside${nodeId}:9092, ${reason}`)
-    await expect(polling).rejects.toThrow(`broker1:9092 answers, but advertises ${addresses.join('; ')}: see advertised.listeners`)
+    await expect(polling).rejects.toThrow(`broker1:9092 responds, but advertises ${addresses.join('; ')}: see advertised.listeners`)
     expect(world.now - startedAt).toBeLessThan(3500)
     await kafka.close()
   })
@@ -85,7 +85,7 @@ test('a member of a group reports it too', () =>
         (async () => {
           for await (const _ of consumer);
         })(),
-      ).rejects.toThrow(/broker:9092 answers, but advertises broker.invalid:9092, which this machine cannot resolve/)
+      ).rejects.toThrow(/broker:9092 responds, but advertises broker.invalid:9092, which this machine cannot resolve/)
       expect(world.now - startedAt).toBeLessThan(5000)
       await kafka.close()
     },
@@ -96,7 +96,7 @@ test('a record for brokers that refuse connections fails with the address and th
   play(async (world, _cluster, kafka) => {
     world.env('broker1')
     await expect(kafka.producer({ metadataTimeoutMs: 3000 }).send({ topic: 't', value: 'x' })).rejects.toThrow(
-      "no broker answered for topic 't' within 3000 ms: broker1:9092 refused the connection",
+      "no broker responded for topic 't' within 3000 ms: broker1:9092 refused the connection",
     )
   }))
 

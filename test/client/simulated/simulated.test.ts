@@ -337,7 +337,7 @@ describe('failures', () => {
     world.env('broker1')
     await world.run(async () => {
       await using kafka = new Kafka(world.env('client'), { bootstrapServers: 'broker1:9092' })
-      await expect(kafka.producer({ metadataTimeoutMs: 2000 }).send({ topic: 't', value: 'v' })).rejects.toThrow(/no broker answered/)
+      await expect(kafka.producer({ metadataTimeoutMs: 2000 }).send({ topic: 't', value: 'v' })).rejects.toThrow(/no broker responded/)
       await expect(kafka.admin({ timeoutMs: 2000 }).listTopics()).rejects.toThrow(/broker1:9092/)
       await expect(kafka.admin({ timeoutMs: 2000 }).createTopics([{ name: 't' }])).rejects.toThrow(
         /the controller was not found.*broker1:9092/,

@@ -59,7 +59,7 @@ export class TieredLab extends Lab {
 
   async #answer<T>(value: T): Promise<T> {
     await sleep(this.env.clock, this.latencyMs)
-    if (this.source === 'away') throw new EnvError('ETIMEDOUT', 'the store does not answer')
+    if (this.source === 'away') throw new EnvError('ETIMEDOUT', 'the store does not respond')
     return value
   }
 }

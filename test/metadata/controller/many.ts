@@ -177,7 +177,7 @@ export class TestNode {
     if (many.gone.has(to)) throw new EnvError('ECONNREFUSED', `node ${to} is gone`)
     if (!many.reachable(this.id) || !many.reachable(to)) {
       await sleep(clock, timeoutMs)
-      throw new EnvError('ETIMEDOUT', `node ${to} does not answer`)
+      throw new EnvError('ETIMEDOUT', `node ${to} does not respond`)
     }
     // In a separate event, because a paused node answers later.
     await sleep(many.world.env(`node-${to}`).clock, 0)

@@ -229,7 +229,7 @@ describe('requests', () => {
     answerMetadata(socket, first!.correlationId, 'x')
     await long
     world.clock.advance(100)
-    await expect(short).rejects.toThrow(/did not answer Metadata within 100 ms/)
+    await expect(short).rejects.toThrow(/did not respond to Metadata within 100 ms/)
   })
 
   test('invalid bytes reject all waiting requests and end the connection', async () => {

@@ -138,7 +138,7 @@ test('a bare majority whose link loses 10 % of its packets keeps its controller'
   }))
 
 test.each([
-  ['runs and cannot elect', false, 'No active controller answers although 2 of 3 voters are up', 'although a majority of the voters runs'],
+  ['runs and cannot elect', false, 'No active controller responds although 2 of 3 voters are up', 'although a majority of the voters runs'],
   ['is down', true, 'Only 1 of 3 voters is up', 'a majority of the voters is missing'],
 ])('status and log say that the majority %s', (_, isDown, sentence, event) =>
   withCluster(async cluster => {

@@ -106,7 +106,7 @@ test('a node that joins one without an internal port names that cause, and joins
       const address = `${hostOf(1)}:${INTERNAL_PORT}`
       const joining = cluster.start(2, { 'controller.quorum.voters': '', 'controller.quorum.bootstrap.servers': address })
       await cluster.until('it says why', () => linesWith(cluster, 2, 'plain `ottla start` has no internal port').length > 0)
-      expect(await whyWaits(cluster, 2)).toContain(`no node answers at ${address}`)
+      expect(await whyWaits(cluster, 2)).toContain(`no node responds at ${address}`)
       await cluster.stop(1)
       await Promise.all([cluster.start(1), joining])
     },

@@ -6,7 +6,7 @@ import { withoutSecrets } from '../../../src/util/input/secrets.ts'
 test.each([
   "-b: 'kafka://ann:<p@s/s>@host:9092' is not host:port",
   "-b: 'ann:<pass>@host:9092' is not host:port",
-  'https://:<pass>@registry.example does not answer',
+  'https://:<pass>@registry.example does not respond',
   "unknown option '--password=<two words>'",
   "unknown option '--users=<ann:pass>'",
   "-X is 'ssl.key.password:<pass>': expected key=value",
@@ -22,7 +22,7 @@ test.each([
 
 test.each([
   'User:ann@example.com may not read orders',
-  'http://localhost:8081/subjects/a@b does not answer',
+  'http://localhost:8081/subjects/a@b does not respond',
   'controller.quorum.voters is 1@one:9093,2@two:9093',
   'voters are PLAINTEXT://one:9093,2@two:9093',
   'expected a URL such as https://NAME:SECRET@registry.example',

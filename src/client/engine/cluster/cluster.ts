@@ -297,7 +297,7 @@ export class Cluster {
   inTime<T>(deadline: Deadline, attempt: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.env.clock.setTimer(deadline.leftMs + LAST_ATTEMPT_MS, () => {
-        reject(new KafkaError(REQUEST_TIMED_OUT, this.unreachable('no answer came in time').message))
+        reject(new KafkaError(REQUEST_TIMED_OUT, this.unreachable('no response came in time').message))
       })
       attempt.finally(() => timer.cancel()).then(resolve, reject)
     })
@@ -441,6 +441,6 @@ export class Cluster {
         if (this.#closed) break
       }
     }
-    throw failure ?? this.unreachable('no broker answered')
+    throw failure ?? this.unreachable('no broker responded')
   }
 }

@@ -222,7 +222,7 @@ export class Connections {
     for (const { address, giveUp, connection } of slots) {
       const name = formatAddress(address)
       if (!gone.has(name) || listed.has(name)) continue
-      const error = new EnvError('ECONNRESET', `${name} does not answer, and the other brokers do not list it any more`)
+      const error = new EnvError('ECONNRESET', `${name} does not respond, and the other brokers do not list it any more`)
       giveUp?.(error)
       connection?.abandon(error)
     }

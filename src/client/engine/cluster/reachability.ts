@@ -85,7 +85,7 @@ export class Reachability {
     const unusable = noneWorks ? [name, ...names.filter(other => other !== name)] : [name]
     const reasons = unusable.slice(0, MOST_NAMED).map(each => `${each}, which ${inability(this.#failing.get(each)!.error)}`)
     if (unusable.length > MOST_NAMED) reasons.push(`${unusable.length - MOST_NAMED} more that do not work either`)
-    return `${formatAddress(answeredBy)} answers, but advertises ${reasons.join('; ')}: see advertised.listeners`
+    return `${formatAddress(answeredBy)} responds, but advertises ${reasons.join('; ')}: see advertised.listeners`
   }
 
   /**
@@ -123,6 +123,6 @@ function inability(error: Error): string {
   const code = codeNameOf(error)
   if (UNKNOWN_NAME.has(code)) return 'this machine cannot resolve'
   if (code === 'ECONNREFUSED') return 'refuses connections from this machine'
-  if (code === 'ETIMEDOUT' || code === 'REQUEST_TIMED_OUT') return 'does not answer this machine'
+  if (code === 'ETIMEDOUT' || code === 'REQUEST_TIMED_OUT') return 'does not respond to this machine'
   return `does not work from this machine (${error.message})`
 }

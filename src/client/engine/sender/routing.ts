@@ -194,5 +194,5 @@ function whyUnrouted(state: SenderState, item: SendItem): Failure {
     return { code: refusal.errorCode, message: `topic '${item.topic}': ${refusal.reason}`, recordErrors: [] }
   }
   const why = state.metadata.failure === undefined ? '' : `: ${state.metadata.failure}`
-  return { code: errors.REQUEST_TIMED_OUT, message: `no broker answered for topic '${item.topic}' ${waited}${why}`, recordErrors: [] }
+  return { code: errors.REQUEST_TIMED_OUT, message: `no broker responded for topic '${item.topic}' ${waited}${why}`, recordErrors: [] }
 }

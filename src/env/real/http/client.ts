@@ -26,7 +26,9 @@ export function httpClient(base: URL): (request: HttpRequest) => Promise<HttpAns
       return { status: response.status, headers: Object.fromEntries(response.headers), body: await textOf(response) }
     } catch (error) {
       const { message, cause } = error as Error
-      throw new EnvError('ECONNREFUSED', `${prefix} does not answer: ${cause instanceof Error ? cause.message : message}`, { cause: error })
+      throw new EnvError('ECONNREFUSED', `${prefix} does not respond: ${cause instanceof Error ? cause.message : message}`, {
+        cause: error,
+      })
     }
   }
 }

@@ -208,7 +208,7 @@ function failureOf(error: unknown): Refusal {
     return { code: 'ENXIO', reason: 'the server does not speak TLS. Begin AWS_ENDPOINT_URL with http://', isTransient: false }
   if (code.startsWith('HPE_'))
     return { code: 'ENXIO', reason: 'the server does not speak HTTP. Check AWS_ENDPOINT_URL', isTransient: false }
-  return { code, reason: `no answer from the server: ${message}`, isTransient: true }
+  return { code, reason: `no response from the server: ${message}`, isTransient: true }
 }
 
 /** Percent-encodes as the signature does. */

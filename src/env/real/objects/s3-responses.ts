@@ -101,7 +101,7 @@ export function refusalOf(
   if (status === 507 || /Quota|StorageFull/.test(error ?? '') || /storage cap exceeded/i.test(message ?? ''))
     return lasting('ENOSPC', `the store is full (${said})`)
   if (TRANSIENT.has(error) || status === 408 || status === 429 || (status >= 500 && status !== 501))
-    return { code: 'EIO', reason: `the server answered ${said}`, isTransient: true }
+    return { code: 'EIO', reason: `the server responded with ${said}`, isTransient: true }
   const [, cause] = OTHER_CAUSES.find(([pattern]) => pattern.test(`${error}: ${message}`)) ?? []
   if (cause !== undefined) return lasting('EACCES', `${cause} (${said})`)
   if (status === 401 || status === 403) {
@@ -109,7 +109,7 @@ export function refusalOf(
     return lasting('EACCES', `${who} from ${credentials} do not allow it (${said})`)
   }
   if (error === 'AuthorizationHeaderMalformed' || error === 'PermanentRedirect')
-    return lasting('EIO', `the server answered ${said}. Check AWS_REGION and AWS_ENDPOINT_URL`)
-  if (error === undefined) return lasting('ENXIO', `the server answered ${said}, and not as S3 does. Check AWS_ENDPOINT_URL`)
-  return lasting('EIO', `the server answered ${said}`)
+    return lasting('EIO', `the server responded with ${said}. Check AWS_REGION and AWS_ENDPOINT_URL`)
+  if (error === undefined) return lasting('ENXIO', `the server responded with ${said}, and not as S3 does. Check AWS_ENDPOINT_URL`)
+  return lasting('EIO', `the server responded with ${said}`)
 }

@@ -184,7 +184,7 @@ class S3Store implements ObjectStore {
   }
 
   #notS3(doing: string): EnvError {
-    return this.#bucket.error({ doing }, { code: 'ENXIO', reason: 'the server does not answer as S3 does. Check AWS_ENDPOINT_URL' })
+    return this.#bucket.error({ doing }, { code: 'ENXIO', reason: 'the server does not respond as S3 does. Check AWS_ENDPOINT_URL' })
   }
 }
 

@@ -279,7 +279,7 @@ export const CONTRACT = {
     answer: drawnPage(answers.GROUP_ROW),
   }),
   describeGroup: read('GET', '/api/group/describe', {
-    summary: 'A group with its members and partitions, and why they stand still',
+    summary: 'A group with its members and partitions, and why they are stalled',
     request: { group, ...PAGE },
     answer: answers.GROUP_DETAILS,
     needs: [['DESCRIBE', 'group']],

@@ -71,7 +71,7 @@ export class Schemas {
     if (status === 200 && answer !== undefined) return answer as T
     const reason = (answer as { message?: unknown } | null | undefined)?.message
     const message =
-      typeof reason === 'string' ? plainMessage(reason) : `the schema registry has answered with status ${status}, and no reason`
+      typeof reason === 'string' ? plainMessage(reason) : `the schema registry has responded with status ${status}, and no reason`
     throw new OperationError(KINDS_OF_STATUSES[status] ?? 'unreachable', sentence(message))
   }
 

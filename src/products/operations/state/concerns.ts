@@ -71,7 +71,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       const { nodeId, changedAt, isSilent } = node
       const since = changedAt === null ? undefined : `has been down for ${duration(Math.max(1000, builtAt - changedAt))}`
       return {
-        ...aboutNode(node, sentence(`${nodeName(node)} ${since ?? (isSilent ? 'does not answer' : 'is down')}`)),
+        ...aboutNode(node, sentence(`${nodeName(node)} ${since ?? (isSilent ? 'does not respond' : 'is down')}`)),
         id: `node ${nodeId}`,
         repairs: [{ sentence: `Start ${nodeName(node)}.`, command: ['node', 'start', String(nodeId)], action: null }],
       }
@@ -306,7 +306,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
         subject: { type: 'dead-letters', topic },
         sentence: `${counted(waiting!, 'dead letter')} ${verb(waiting!, 'waits', 'wait')} in ${topic}${age}.`,
         repairs: [
-          { sentence: 'When their error is mended, send them back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
+          { sentence: 'When their error is fixed, send them back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
         ],
       }
     },
@@ -435,7 +435,7 @@ function aboutNoQuorum(known: Cluster['nodes'], { reports }: Cluster) {
   const up = `${reachedCount(voters)} of ${counted(voters.length, 'voter')} ${verb(reachedCount(voters), 'is', 'are')} up`
   const hasMajority = isMajorityReached(voters)
   const reason =
-    voters.length === 0 ? 'No active controller answers' : hasMajority ? `No active controller answers although ${up}` : `Only ${up}`
+    voters.length === 0 ? 'No active controller responds' : hasMajority ? `No active controller responds although ${up}` : `Only ${up}`
   // The advice is for Ottla, and only its brokers send reports.
   const repairs = [STATUS, ...(reports.length === 0 ? [] : advice(hasMajority ? MAJORITY_RUNS_ADVICE : WITHOUT_MAJORITY))]
   return { id: 'no-quorum', subject: CLUSTER, sentence: `${reason}, so no leader can be elected and no topic can be changed.`, repairs }

@@ -23,7 +23,7 @@ export function nodeName({ nodeId, isBroker }: { readonly nodeId: number; readon
 
 /** "its disk is slow" */
 export function slownessText(reason: string): string {
-  return reason === 'disk' ? 'its disk is slow' : 'it answers slowly'
+  return reason === 'disk' ? 'its disk is slow' : 'it responds slowly'
 }
 
 /** Makes a sentence of a clause. */

@@ -122,7 +122,7 @@ function slowPoll(group: GroupEvidence, { finding: { departures }, partitions }:
   const suspects = departures.length > 1 && partitions.length === 1 ? partitions : []
   const limit = `its max.poll.interval.ms of ${duration(maxPollIntervalMs)}`
   return {
-    sentence: `stands still in ${names(partitions)} because ${cause}: ${plainText(clientId)} left the group when ${limit} was over`,
+    sentence: `is stalled in ${names(partitions)} because ${cause}: ${plainText(clientId)} left the group when ${limit} was over`,
     evidence: [
       `That was ${duration(group.now - leftAt)} ago${departures.length > 1 ? `, and it has happened ${counted(departures.length, 'time')}` : ''}.`,
       'Records waited for the member all that time, and it committed none. The next member begins with the same records.',
@@ -148,7 +148,7 @@ function otherProgram(group: GroupEvidence, { finding: { sign, others }, partiti
   }[sign]()
   const effect =
     partitions.length === 0
-      ? 'No partition stands still because of it at the moment, but each start or stop of one program makes the other one rebalance.'
+      ? 'No partition is stalled because of it at the moment, but each start or stop of one program makes the other one rebalance.'
       : `${waitingIn(partitions)} in ${names(partitions)}.`
   return {
     sentence: `${sign === 'client-ids' || partitions.length === 0 ? 'most likely has' : 'has'} another program in the same group: ${seen}`,
@@ -172,7 +172,7 @@ function rebalancing(group: GroupEvidence, { finding: { count, firstAt, visits }
     sentence: `${often}: ${listed(names)} ${verb(names.length, 'joins and leaves', 'join and leave')}`,
     evidence: [
       `${counted(visits.length, 'member')} came and went, one after the other. The last one stayed for ${duration(last.leftAt - last.joinedAt)}.`,
-      'Each time, partitions stand still until they are handed over.',
+      'Each time, partitions stall until they are handed over.',
     ],
     repairs: [advice(`Read the log of ${names.at(-1)}: it ends, or loses its session, again and again.`)],
   }
@@ -261,7 +261,7 @@ function notCommitting(group: GroupEvidence, { finding, partitions, standingMs }
   const work = partitions.length === 1 ? `offset ${offsetOf(first)}` : 'their records'
   return {
     sentence: isOverdue
-      ? `stands still in ${names(partitions)}: ${memberName(member)} is in the group, but has ${done} there for ${rest}`
+      ? `is stalled in ${names(partitions)}: ${memberName(member)} is in the group, but has ${done} there for ${rest}`
       : `has ${done} in ${names(partitions)} for ${rest}: ${memberName(member)} may still be working on ${work}, or commit later`,
     evidence,
     repairs: [advice(`Read the log of ${memberName(member)}.`), showRecord(first)],

@@ -27,11 +27,11 @@ describe('an address that brokers advertise and that was never reached', () => {
     ['ENOTFOUND', 5, 'which this machine cannot resolve'],
     ['EAI_AGAIN', 5, 'which this machine cannot resolve'],
     ['ECONNREFUSED', 20, 'which refuses connections from this machine'],
-    ['ETIMEDOUT', 20, 'which does not answer this machine'],
+    ['ETIMEDOUT', 20, 'which does not respond to this machine'],
     ['ECONNRESET', 20, 'which does not work from this machine (it failed)'],
   ])('with %s is given up after %i s if other addresses may work', (code, seconds, words) => {
     expect(judge(one, code, [0, seconds - 1])).toBe(undefined)
-    expect(judge(one, code, [0, seconds])).toBe(`boot:9092 answers, but advertises one:9092, ${words}: see advertised.listeners`)
+    expect(judge(one, code, [0, seconds])).toBe(`boot:9092 responds, but advertises one:9092, ${words}: see advertised.listeners`)
   })
 
   test('is given up after 2.5 s if no address works, because one of them belongs to the broker that answers', () => {

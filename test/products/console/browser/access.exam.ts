@@ -125,7 +125,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
       await page.goto('/')
       await sees(main(page), 'The broker is up')
     })
-    await sees(page!.getByRole('banner'), 'The console does not answer')
+    await sees(page!.getByRole('banner'), 'The console does not respond')
     await sees(page!.getByRole('heading', { level: 1 }), 'It is not known how the cluster is doing')
   })
 })

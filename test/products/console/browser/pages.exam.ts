@@ -128,7 +128,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     await keyboard.press('Enter')
     await tabTo(page, page.getByRole('listitem').filter({ hasText: 'billing' }).getByRole('link', { name: 'See why' }))
     await keyboard.press('Enter')
-    await sees(page.getByRole('region', { name: 'Why it stands still' }), /billing.*first record/)
+    await sees(page.getByRole('region', { name: 'Why it is stalled' }), /billing.*first record/)
     await tabTo(page, page.getByRole('button', { name: 'Repair' }).first())
     await keyboard.press('Enter')
     await sees(topDialog(page), /What will happen.*ottla group reset-offsets billing/)

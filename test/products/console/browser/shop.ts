@@ -64,7 +64,7 @@ const PAYMENT_SCHEMAS = [PAYMENT_FIELDS, [...PAYMENT_FIELDS, { name: 'currency',
 const FAILURES = [
   ['CardDeclined', 'The bank refused the card'],
   ['CardDeclined', 'The bank refused the card'],
-  ['TimeoutError', 'The tax service did not answer within 5 s'],
+  ['TimeoutError', 'The tax service did not respond within 5 s'],
 ] as const
 
 /**

@@ -102,7 +102,7 @@ export function demoted(reason: string, own: Partial<DemotionReport> = {}): Edit
 }
 
 export function quorumFails(kind: 'unreachable' | 'denied' | 'unsupported'): Edit {
-  const problem = { kind, sentence: 'No answer came in time.', permission: null }
+  const problem = { kind, sentence: 'No response came in time.', permission: null }
   return facts => Object.assign(facts.parts, { quorum: { updatedAt: NOW - 5000, triedAt: NOW, problem } })
 }
 
@@ -146,7 +146,7 @@ const single = { replicas: [1], isr: [1], leaderId: 1 }
 
 /** By the name of the row: the edits that make it hold, and a part of its sentence. */
 export const BROKEN: Readonly<Record<string, readonly [readonly Edit[], string]>> = {
-  'no-quorum': [[quorumFails('unreachable')], 'No active controller answers'],
+  'no-quorum': [[quorumFails('unreachable')], 'No active controller responds'],
   'node-down': [[broker(3, { isFenced: true })], 'Broker 3 is down.'],
   'node-waiting': [[broker(3, { isFenced: true, waiting: WAITING })], '127.0.0.1:9094 runs, but does not serve: node 3 waits.'],
   'partitions-offline': [[partition(0, { leaderId: -1 })], '1 partition has no leader: orders-0.'],

@@ -58,7 +58,7 @@ test.each<[string, Edit[][], ClusterChange[], string[]]>([
       { event: 'quorumLeader', from: 1, to: -1, epoch: -1 },
       { event: 'leader', from: 1, to: -1, partitions: ['orders-0'] },
     ],
-    ['No active controller answers.', 'Leaders have changed: orders-0 has no leader.'],
+    ['No active controller responds.', 'Leaders have changed: orders-0 has no leader.'],
   ],
   [
     'a copy is moved away',
@@ -73,10 +73,10 @@ test.each<[string, Edit[][], ClusterChange[], string[]]>([
     ['Topic orders was deleted.'],
   ],
   [
-    'a broker fails while the cluster does not answer',
+    'a broker fails while the cluster does not respond',
     [[], [away], [broker(3, { isFenced: true })]],
     [{ event: 'brokerDown', node: 3 }],
-    ['Nobody answers.', 'The cluster answers again.', 'Broker 3 is down.'],
+    ['Nobody answers.', 'The cluster responds again.', 'Broker 3 is down.'],
   ],
 ])('changes and events between two polls: %s', (_, polls, changes, events) => {
   const { state } = polled(...polls)

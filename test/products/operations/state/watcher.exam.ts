@@ -69,9 +69,9 @@ test('the state says that a cluster is away, and follows it when it is back', SL
   await cluster.kill(1)
   await seen
     .sees(({ summary }) => summary)
-    .toEqual({ severity: 'critical', sentence: expect.stringMatching(/^The cluster does not answer: /) })
+    .toEqual({ severity: 'critical', sentence: expect.stringMatching(/^The cluster does not respond: /) })
   await cluster.restart(1)
-  await seen.sees(sentences).toContain('The cluster answers again.')
+  await seen.sees(sentences).toContain('The cluster responds again.')
   await seen.sees(({ nodes }) => nodes).toMatchObject([{ nodeId: 1, status: 'up' }])
 })
 

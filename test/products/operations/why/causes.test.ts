@@ -104,12 +104,12 @@ describe('the first sentence names the cause', () => {
     [
       'a member that left when its poll interval was over',
       empty(LONG_WAIT, [left(322, 20)]),
-      'stands still in orders-0 because a poll takes too long: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
+      'is stalled in orders-0 because a poll takes too long: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
     ],
     [
       'a member that left when both its poll interval and its session were over',
       empty(LONG_WAIT, [left(322, 20, { sessionTimeoutMs: 300_000 })]),
-      'stands still in orders-0 because a poll takes too long, or its member has died: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
+      'is stalled in orders-0 because a poll takes too long, or its member has died: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
     ],
     [
       'three members in a row that ended at the same offset',
@@ -129,7 +129,7 @@ describe('the first sentence names the cause', () => {
     [
       'a member that polls and gets nowhere, as when its database is down',
       one(LONG_WAIT),
-      'stands still in orders-0: billing-1 on 10.0.0.7 is in the group, but has committed nothing there for 33 min.',
+      'is stalled in orders-0: billing-1 on 10.0.0.7 is in the group, but has committed nothing there for 33 min.',
     ],
     [
       'a member that comes and goes while another one stays',

@@ -188,7 +188,7 @@ describe.each(Object.entries(READERS))('%s', (name, reader) => {
     const rows = rowsOf(healthy, name)
     const sentences = rows.flatMap(({ sentence, causes }) => [sentence, ...causes.map(cause => cause.sentence)])
     expect(
-      sentences.filter(sentence => /stands still|stuck|fails|another program|falls behind|rebalanced|every 2 min/.test(sentence)),
+      sentences.filter(sentence => /is stalled|stuck|fails|another program|falls behind|rebalanced|every 2 min/.test(sentence)),
     ).toEqual([])
     expect(sentences).toContainEqual(expect.stringMatching(reader.healthy))
   })

@@ -234,7 +234,7 @@ export const ALLOWED: readonly Allowed[] = [
   described(
     'broker\\.(heartbeat\\.interval|session\\.timeout)\\.ms|controller\\.quorum\\.(election|fetch)\\.timeout\\.ms|replica\\.lag\\.time\\.max\\.ms',
     {
-      reason: 'Timeouts are only for brokers that do not answer, and should cost seconds instead of half a minute.',
+      reason: 'Timeouts are only for brokers that do not respond, and should cost seconds instead of half a minute.',
     },
   ),
   {

@@ -205,7 +205,7 @@ class Wire {
   exchange(chunks: readonly Uint8Array[]): Promise<Buffer | undefined> {
     if (this.closed) return Promise.resolve(undefined)
     return new Promise((resolve, reject) => {
-      const timer = this.#env.clock.setTimer(ANSWER_TIMEOUT_MS, () => reject(new Error('no answer in time')))
+      const timer = this.#env.clock.setTimer(ANSWER_TIMEOUT_MS, () => reject(new Error('no response in time')))
       this.#arrived = frame => {
         this.#arrived = undefined
         timer.cancel()

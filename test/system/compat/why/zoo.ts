@@ -38,7 +38,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   'zoo-bursts': { isFed: second => second % 150 < 10, saidWithinSeconds: 30 },
   'zoo-job': { isFed: second => second < 10 || second >= HEALTHY_SECONDS, saidWithinSeconds: 30 },
 }
-const TROUBLE = /has committed nothing|finished no record|stands still|has no member for|has rebalanced/
+const TROUBLE = /has committed nothing|finished no record|is stalled|has no member for|has rebalanced/
 const BLAME = /takes too long|stuck on a record|another program/
 const PROJECT = join(ROOT, 'test/system/compat/why/zoo')
 const JAVA = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m', '-cp', `target/classes${delimiter}target/libs/*`, 'zoo.Zoo']

@@ -44,7 +44,7 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
       )}
       {demotion !== null && (
         <p class="small">
-          Demoted since <Time at={demotion.demotedAt} />: {demotion.reason === 'disk' ? 'slow disk' : 'slow answers'}
+          Demoted since <Time at={demotion.demotedAt} />: {demotion.reason === 'disk' ? 'slow disk' : 'slow responses'}
         </p>
       )}
       <div class="row controls">{nodeControls?.(nodeId)}</div>

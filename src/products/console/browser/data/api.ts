@@ -20,7 +20,7 @@ type Gets = Reads & Streams
 
 export const DISCONNECTED: CallFailure = {
   kind: 'disconnected',
-  error: 'The console does not answer. Is the program that serves it running?',
+  error: 'The console does not respond. Is the program that serves it running?',
 }
 
 /** The event on `window` that says that the server asks for a login. */
@@ -85,7 +85,9 @@ async function call<Answer>(url: string, options: Options): Promise<Outcome<Answ
     if (response.ok) return { answer: body as Answer }
     const failure = body as Partial<Failure>
     if (failure.kind === 'login') dispatchEvent(new Event(LOGIN_NEEDED))
-    return { failure: { kind: failure.kind ?? 'internal', error: failure.error ?? `The console answered with status ${response.status}.` } }
+    return {
+      failure: { kind: failure.kind ?? 'internal', error: failure.error ?? `The console responded with status ${response.status}.` },
+    }
   } catch {
     // The connection failed, the call was aborted, or a proxy answered with a page of its own.
     return { failure: DISCONNECTED }

@@ -45,7 +45,7 @@ function serverLink(show: Show): Link {
       if (!isVisible) return
       views = new EventSource('views')
       views.onmessage = ({ data }) => show({ view: JSON.parse(data) })
-      views.onerror = () => show({ notice: 'The brokers do not answer. Is “ottla learn” still running?' })
+      views.onerror = () => show({ notice: 'The brokers do not respond. Is “ottla learn” still running?' })
     },
   }
 }

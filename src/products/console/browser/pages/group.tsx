@@ -66,7 +66,7 @@ function Group({ details: { group, causes, lags, members, partitions } }: { read
   return (
     <>
       {causes[0]?.sentence === sentence ? (
-        <section aria-label={severity === 'ok' ? 'What was seen' : 'Why it stands still'}>
+        <section aria-label={severity === 'ok' ? 'What was seen' : 'Why it is stalled'}>
           <Causes causes={causes} />
         </section>
       ) : (

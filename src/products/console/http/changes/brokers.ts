@@ -109,7 +109,7 @@ export function killNode(context: Context, { node }: RequestOf<'startNode'>): Pr
 }
 
 export function pauseNode(context: Context, { node }: RequestOf<'startNode'>): Promise<Plan> {
-  return takeAway(context, { action: 'pause', node, text: `Broker ${node} stands still until it is resumed. Its connections stay open.` })
+  return takeAway(context, { action: 'pause', node, text: `Broker ${node} is paused until it is resumed. Its connections stay open.` })
 }
 
 export async function resumeNode(context: Context, { node }: RequestOf<'startNode'>): Promise<Plan> {

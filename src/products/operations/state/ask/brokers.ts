@@ -63,7 +63,7 @@ export class Brokers {
   async ask<T>(nodeId: number, request: Request<T>, lane: Lane = 'main'): Promise<T> {
     const { leastMs, mostMs, sharesLanes } = this.#patience
     const link = this.#link(nodeId, lane)
-    const late = () => new KafkaError(REQUEST_TIMED_OUT, 'no answer came in time')
+    const late = () => new KafkaError(REQUEST_TIMED_OUT, 'no response came in time')
     if (link.overdueCount > 0) throw late()
     const startedMs = this.#clock.now()
     const answer = this.#connect(nodeId, sharesLanes && lane !== 'join' ? 'main' : lane).then(connection =>

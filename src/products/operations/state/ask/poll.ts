@@ -68,7 +68,7 @@ export function problemOf(error: Error, who: string): Problem {
   if (code === errors.CLUSTER_AUTHORIZATION_FAILED) return denied({ operation: 'describe', resourceType: 'cluster', name: null })
   const kind = isUnreachable(error) ? 'unreachable' : code === errors.UNSUPPORTED_VERSION ? 'unsupported' : 'failed'
   const reason = plainMessage(error.message).replace(/\.$/, '')
-  return { kind, sentence: `${who} ${kind === 'unreachable' ? 'does not answer' : 'cannot tell'}: ${reason}.`, permission: null }
+  return { kind, sentence: `${who} ${kind === 'unreachable' ? 'does not respond' : 'cannot tell'}: ${reason}.`, permission: null }
 }
 
 export function denied(permission: Permission): Problem {

@@ -78,7 +78,7 @@ async function awaitQuorum(clock: Clock, poll: Poll): Promise<void> {
     if (poll.outcomes.delete('quorum')) await sleep(clock, QUORUM_MS.pause)
     await within(clock, Math.max(QUORUM_MS.pause, endMs - clock.now()), askQuorum(poll))
   } while (poll.outcomes.get('quorum')?.problem?.kind === 'failed' && clock.now() < endMs)
-  if (!poll.outcomes.has('quorum')) failed(poll, 'quorum', { kind: 'unreachable', sentence: 'No answer came in time.', permission: null })
+  if (!poll.outcomes.has('quorum')) failed(poll, 'quorum', { kind: 'unreachable', sentence: 'No response came in time.', permission: null })
 }
 
 function beginPoll(brokers: Brokers, facts: Facts, { at, isAfterPause }: Pick<RoundOptions, 'at' | 'isAfterPause'>): Poll {

@@ -28,7 +28,7 @@ export function eventsBetween(before: Rows, after: Rows, { answered, changes, to
   const [was, is] = [before.parts.nodes.problem, after.parts.nodes.problem]
   if (is !== null) return was === null ? [{ kind: 'cluster', severity: 'critical', subject: CLUSTER, sentence: is.sentence }] : []
   return [
-    ...(was === null ? [] : [{ kind: 'cluster', severity: 'ok', subject: CLUSTER, sentence: 'The cluster answers again.' } as const]),
+    ...(was === null ? [] : [{ kind: 'cluster', severity: 'ok', subject: CLUSTER, sentence: 'The cluster responds again.' } as const]),
     ...changes.flatMap(change => eventOf(change, answered, after, changes)),
     ...topicEvents(topics, changes),
     ...groupEvents(groups),
@@ -81,7 +81,7 @@ function eventOf(change: ClusterChange, before: Members, after: Members, all: re
     case 'brokerGone':
       return aboutNode('node', 'ok', change.node, 'is no longer part of the cluster')
     case 'quorumLeader':
-      if (change.to < 0) return [{ kind: 'controller', severity: 'warning', subject: CLUSTER, sentence: 'No active controller answers.' }]
+      if (change.to < 0) return [{ kind: 'controller', severity: 'warning', subject: CLUSTER, sentence: 'No active controller responds.' }]
       return aboutNode('controller', 'ok', change.to, `is the active controller, in epoch ${change.epoch}`)
     case 'leader': {
       // All moves that the failure of a node does not explain are one event.
