@@ -44,7 +44,8 @@ export interface ChaosReport {
   readonly failures: readonly string[]
 }
 
-export const BASE_PORT = 44_010
+/** Below the ports that Linux gives to outgoing connections, which could take the port of a node that is down. */
+export const BASE_PORT = 24_010
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const WHOLE_MS = 180_000
 const ACK_MS = 120_000
