@@ -24,14 +24,20 @@ async function transact({ kafka, isOver }: Load): Promise<string> {
     const producer = kafka.producer({ transactionalId: `soak-${id}` })
     for (let i = 0; i < 20; i++, await pause(200)) {
       const value = `${id}.${i}`
+      let hasBegun = false
       try {
         await producer.transaction(async transaction => {
+          hasBegun = true
           await Promise.all([0, 1].map(partition => transaction.send({ topic, partition, value })))
           if (i % 5 === 0) throw abort
         })
         committed.push(value)
       } catch (error) {
-        if (error !== abort) throw error
+        if (error === abort) continue
+        if (hasBegun) throw error
+        // A new coordinator does not recognise a repeated InitProducerId request (docs/operate/reliability.md).
+        unless('PRODUCER_FENCED')(error)
+        break
       }
     }
     await producer.close()
