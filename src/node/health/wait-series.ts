@@ -9,6 +9,8 @@ const COUNTED_MS = 500
 const WINDOW_MS = 6000
 const LEAST_WAITS = 10
 const OLDEST_MS = 30_000
+/** Four very long waits hardly fit into the window. So they stay longer, and three of them make a series slow. */
+const STALLS = { leastMs: 1000, keptMs: 8000, count: 3 }
 
 /** Oldest first. */
 export type WaitSeries = { readonly endedMs: number; readonly waitMs: number }[]
@@ -27,7 +29,8 @@ export function summaryOf(series: WaitSeries, waitingMs: number, now: number): O
   const waits = [...series.map(({ waitMs }) => waitMs), ...(waitingMs >= LONG_WAIT_MS ? [waitingMs] : [])]
   if (waits.length === 0) return undefined
   const long = waits.filter(ms => ms >= LONG_WAIT_MS)
-  const isSlow = long.reduce((sum, ms) => sum + Math.min(ms, COUNTED_MS), 0) >= SLOW_TOTAL_MS
+  const stalls = long.filter(ms => ms >= STALLS.leastMs).length >= STALLS.count
+  const isSlow = stalls || long.reduce((sum, ms) => sum + Math.min(ms, COUNTED_MS), 0) >= SLOW_TOTAL_MS
   return { meanMs: meanOf(waits), slowMs: isSlow ? meanOf(long) : 0 }
 }
 
@@ -40,5 +43,11 @@ function meanOf(values: readonly number[]): number {
 }
 
 function forgetOld(series: WaitSeries, now: number): void {
-  while (series.length > 0 && now - series[0]!.endedMs > (series.length > LEAST_WAITS ? WINDOW_MS : OLDEST_MS)) series.shift()
+  for (let at = 0; at < series.length; ) {
+    const { endedMs, waitMs } = series[at]!
+    if (now - endedMs <= (series.length > LEAST_WAITS ? WINDOW_MS : OLDEST_MS)) return
+    if (waitMs >= STALLS.leastMs && now - endedMs <= STALLS.keptMs) at++
+    else if (at === 0) series.shift()
+    else series.splice(at, 1)
+  }
 }

@@ -36,6 +36,8 @@ interface Link {
   readonly series: WaitSeries
   /** The time at which the request under way was sent. */
   sentMs: number | undefined
+  /** The longest time for which a request has waited in vain since the last response. */
+  lostMs: number
   pause: Timer | undefined
 }
 
@@ -115,7 +117,7 @@ export class Waits {
     }
     for (const brokerId of isWanted ? brokers.keys() : []) {
       if (brokerId === this.#o.nodeId || this.#links.has(brokerId)) continue
-      const link: Link = { series: [], sentMs: undefined, pause: undefined }
+      const link: Link = { series: [], sentMs: undefined, lostMs: 0, pause: undefined }
       this.#links.set(brokerId, link)
       void this.#measure(brokerId, link)
     }
@@ -126,14 +128,16 @@ export class Waits {
     const sentMs = clock.now()
     link.sentMs = sentMs
     const request = [Uint8Array.of(sentMs < this.#waitedMs.here + MEASURED_MS ? PARTITIONS_WAIT : 0)]
-    // A broker that cannot be reached does not limp: it is fenced.
+    // A broker that cannot be reached does not limp: it is fenced. So failed requests count only when it responds again.
     const isAnswered = await this.#o.network.peers.request(brokerId, 'control', RPC_ROUND_TRIP, request, { timeoutMs: TIMEOUT_MS }).then(
       () => true,
       () => false,
     )
     link.sentMs = undefined
     if (this.#links.get(brokerId) !== link) return
+    if (isAnswered && link.lostMs >= LONG_WAIT_MS) noteWait(link.series, link.lostMs, clock.now())
     if (isAnswered) noteWait(link.series, clock.now() - sentMs, clock.now())
+    link.lostMs = isAnswered ? 0 : Math.max(link.lostMs, clock.now() - sentMs)
     const pauseMs = PAUSE_MS[!isAnswered ? 'unreachable' : hasLongWait(link.series) ? 'suspect' : 'usual']
     link.pause = clock.setTimer(pauseMs, () => void this.#measure(brokerId, link))
   }

@@ -16,6 +16,7 @@ test.each([
   ['a disk that takes 5 s', times(4, 5000), {}],
   ['a slow disk with a write every 3 s', times(10, 400), { everyMs: 3000 }],
   ['a link that delays every third packet', times(10, 1, 1, 200), { everyMs: 20 }],
+  ['a link that works only for moments', times(3, 3000, ...times(8, 1)), { everyMs: 20 }],
   ['three long waits, and a fourth that has not ended', times(3, 600), { waitingMs: 600 }],
 ])('slow: %s', (_, waitsMs, options) => {
   expect(summarise(waitsMs, options)?.slowMs).toBe(Math.max(...waitsMs))
