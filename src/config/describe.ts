@@ -85,7 +85,9 @@ export function describeBrokerConfigs(
   layers: Omit<ConfigLayers, 'topic'>,
   keys: readonly string[] | null,
 ): DescribedConfig[] {
-  const known = wanted(CONFIG_KEYS, keys).map((name): DescribedConfig => {
+  const isSet = (name: string) => [config.properties, layers.broker, layers.cluster].some(values => values?.has(name))
+  const names = wanted(CONFIG_KEYS, keys).filter(name => keys !== null || !definitionOf(name).listedIfSet || isSet(name))
+  const known = names.map((name): DescribedConfig => {
     const definition = definitionOf(name)
     const others = definition.scope === 'both' ? [] : definition.synonyms.map(({ key }) => key)
     const synonyms = fromName(name, synonymsOf([name, ...others], config, layers))

@@ -33,7 +33,7 @@ export interface KeyDefinition<V extends ConfigValue = ConfigValue, S extends Sc
   readonly fixed: boolean
   /** True if the key is not listed, except for a topic that sets it. For tests. */
   readonly hidden: boolean
-  /** True for a topic key that Kafka lacks. Tools copy all listed settings of a topic, and Kafka would refuse this one. */
+  /** True for a key that Kafka does not list by default. Tools copy all listed settings of a topic, and Kafka would refuse ours. */
   readonly listedIfSet?: boolean
   /**
    * For a topic key: the broker keys that supply its value if it is not set, the strongest first. For a broker key:

@@ -65,11 +65,12 @@ test('an initial level can be raised, and a restart changes no level', () =>
     { [LEVELS]: 'metadata.version=21' },
   ))
 
-test('a script may turn on eligible leader replicas, which are always on', () =>
+test.each(['kraft.version', 'eligible.leader.replicas.version'])('a tool may turn on %s, which is always on', feature =>
   withNode(async ({ connect }) => {
-    const featureUpdates = [{ feature: 'eligible.leader.replicas.version', maxVersionLevel: 1, upgradeType: 1 }]
+    const featureUpdates = [{ feature, maxVersionLevel: 1, upgradeType: 1 }]
     expect(await (await connect()).ask(UpdateFeatures, 1, { timeoutMs: 1000, featureUpdates })).toMatchObject({ errorCode: NONE })
-  }))
+  }),
+)
 
 test.each([
   [{ transactionalId: null }, NONE],

@@ -143,3 +143,10 @@ test('a hidden key is described for a topic that sets it', () => {
   const described = describeTopicConfigs(parseConfig({}), { topic: new Map([['internal.segment.bytes', '2000']]) }, null)
   expect(described.find(({ name }) => name === 'internal.segment.bytes')?.value).toBe('2000')
 })
+
+test('a broker lists a replication throttle only while it is set, because tools take any value for a throttle', () => {
+  const rate = 'leader.replication.throttled.rate'
+  const listed = (layers = {}) => describeBrokerConfigs(parseConfig({}), layers, null).find(({ name }) => name === rate)?.value
+  const values = new Map([[rate, '5']])
+  expect([listed(), listed({ broker: values }), listed({ cluster: values })]).toEqual([undefined, '5', '5'])
+})

@@ -221,6 +221,9 @@ function whyNotLocalRetention(config: Config, layers: ConfigLayers, unit: 'ms' |
   return `${invalid}: with remote.log.copy.disable no segment leaves the disk early, so it must be -2 or equal retention.${unit} (${total})`
 }
 
+/** Kafka reads these only at its start. If they were stored, an operator could believe that they protect the traffic between nodes. */
+const PROTOCOL_BETWEEN_NODES = /^(security\.inter\.broker|sasl\.mechanism\.controller)\.protocol$/
+
 const COMPACTION_LAGS = ['min.compaction.lag.ms', 'max.compaction.lag.ms'] as const
 
 function decideEach<R extends Resource>(
@@ -338,7 +341,8 @@ function checkBrokerValues(image: MetadataImage, values: Values, forAll: boolean
   return firstRefusal(values, (name, value) => {
     if (isCertificateSetting(name)) return checkCertificateSetting(name, value, forAll)
     if (!isConfigKey(name)) {
-      if (isSetting(name)) throw new ConfigError(name, `Cannot update these configs dynamically: [${name}]`)
+      if (isSetting(name) || PROTOCOL_BETWEEN_NODES.test(name))
+        throw new ConfigError(name, `Cannot update these configs dynamically: [${name}]`)
       return
     }
     checkLevel(image, name, value)

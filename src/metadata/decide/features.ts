@@ -30,6 +30,9 @@ const OTHER_FEATURES: readonly string[] = [
   'streams.version',
 ]
 
+/** Ottla always does what level 1 of these turns on. `kafka-features upgrade --release-version` asks for it, and nothing is stored. */
+const ALWAYS_ON: readonly string[] = ['kraft.version', 'eligible.leader.replicas.version']
+
 const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const UNSAFE_DOWNGRADE = 3
@@ -81,9 +84,7 @@ function refusal(image: MetadataImage, update: FeatureUpdate, context: DecisionC
   const current = image.features.get(feature) ?? 0
   if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) return 'The controller does not support the given upgrade type.'
   if (level < 0) return 'A feature version cannot be less than 0.'
-  // Every release keeps eligible leader replicas, so there is nothing to turn on.
-  if (feature === 'eligible.leader.replicas.version' && level === 1 && upgradeType === UPGRADE) return undefined
-  const unsupported = whyUnsupported(image, update, context)
+  const unsupported = ALWAYS_ON.includes(feature) && level === 1 ? undefined : whyUnsupported(image, update, context)
   if (unsupported !== undefined) return unsupported
   if (level < current && upgradeType === UPGRADE)
     return "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade."
