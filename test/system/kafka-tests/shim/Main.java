@@ -65,8 +65,7 @@ public final class Main {
     /** A tool that fails would end the JVM, and with it the other tests of its class. */
     public static void forbidExit() {
         Exit.setExitProcedure((status, message) -> {
-            Results.fail("a tool has exited with status " + status);
-            throw new Error("exit with status " + status);
+            throw new IllegalStateException("a tool has exited with status " + status);
         });
     }
 
