@@ -93,7 +93,7 @@ function resolve(subtopologies: readonly Subtopology[], existing: CountOf): Reso
   if (taskCount > MAX_TASKS) refuse(`The topology has ${taskCount} tasks, and at most ${MAX_TASKS} are possible.`)
   const missing = missingOf(subtopologies, partitionCounts, existing)
   const names = missing.map(({ name }) => name)
-  const statusDetail = `Internal topics do not exist yet: ${listed(names)}`
+  const statusDetail = `Internal topics are missing: ${listed(names)}`
   const trouble = missing.length === 0 ? undefined : { statusCode: STATUS.missingInternalTopics, statusDetail }
   return { taskCounts, partitionCounts, missing, trouble }
 }
