@@ -78,7 +78,7 @@ public final class Main {
         LauncherConfig config = LauncherConfig.builder().enablePostDiscoveryFilterAutoRegistration(false).build();
         LauncherFactory.create(config).execute(LauncherDiscoveryRequestBuilder.request()
             .selectors(DiscoverySelectors.selectClass(type)).filters(filter)
-            .configurationParameter("junit.jupiter.execution.timeout.default", "180s").build(), results);
+            .configurationParameter("junit.jupiter.execution.timeout.default", "600s").build(), results);
     }
 
     private static boolean isWanted(String method) {

@@ -28,6 +28,8 @@ import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.test.api.ClusterConfig;
 import org.apache.kafka.common.test.api.Type;
 import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.connect.runtime.WorkerConfig;
+import org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.ServerSocketFactory;
 import org.apache.kafka.test.TestSslUtils;
@@ -49,6 +51,8 @@ public final class Patches {
         save(both, advised(Selector.class, named("doConnect"), Connect.class));
         save(both, advised(ClusterConfig.class, named("clusterTypes"), Layouts.class));
         save(both, advised(Exit.class, named("resetExitProcedure"), NoExit.class));
+        // Otherwise each worker of Connect scans all jars for plug-ins, which takes longer than most tests.
+        save(both, advised(WorkerConfig.class, named("pluginDiscovery"), NoScan.class));
         // A JVM runs many classes. A client's thread that one failed test leaves behind must not fail the later ones.
         save(both, new ByteBuddy().redefine(QuorumTestHarness$.class)
             .method(named("verifyNoUnexpectedThreads")).intercept(StubMethod.INSTANCE));
@@ -103,10 +107,17 @@ public final class Patches {
         }
     }
 
+    static final class NoScan {
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return(readOnly = false) PluginDiscoveryMode mode) {
+            mode = PluginDiscoveryMode.SERVICE_LOAD;
+        }
+    }
+
     static final class NewKey {
         @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
         static KeyPair enter(@Advice.Argument(0) String algorithm) throws Exception {
-            return "RSA".equals(algorithm) ? RsaKeys.generate() : null;
+            return "RSA".equals(algorithm) ? RsaKeys.next() : null;
         }
 
         @Advice.OnMethodExit

@@ -37,6 +37,7 @@ record ReplicaView(OttlaNode node) {
         return ifHeld(at, Partition.class, new StandIn()
             .on("isLeader", args -> replica(at).path("isLeader").asBoolean())
             .on("leaderLogIfLocal", args -> replica(at).path("isLeader").asBoolean() ? log(at) : Option.empty())
+            .on("leaderIdIfLocal", args -> Option.when(replica(at).path("isLeader").asBoolean(), node.config()::nodeId))
             .on("log", args -> log(at))
             .on("localLogOrException", args -> log(at).get())
             .on("getLeaderEpoch", args -> replica(at).get("leaderEpoch").asInt())
