@@ -4,6 +4,7 @@ import { Metadata } from '../../src/protocol/api/03-metadata.ts'
 import { SaslHandshake } from '../../src/protocol/api/17-sasl-handshake.ts'
 import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
 import { SaslAuthenticate } from '../../src/protocol/api/36-sasl-authenticate.ts'
+import { IncrementalAlterConfigs } from '../../src/protocol/api/44-incremental-alter-configs.ts'
 import { DescribeQuorum } from '../../src/protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../src/protocol/api/60-describe-cluster.ts'
 import { errorName } from '../../src/protocol/errors.ts'
@@ -19,7 +20,7 @@ const ADMIN = {
 const COMBINED = { ...ADMIN, listeners: `PLAINTEXT://broker:9092,ADMIN://broker:${PORT}` }
 const CONTROLLERS = { includeClusterAuthorizedOperations: false, endpointType: 2 }
 
-test('controllers without any broker describe the quorum, and those of them that a tool can reach', () =>
+test('controllers without any broker describe the quorum, take settings, and list those of them that a tool can reach', () =>
   withCluster(
     async cluster => {
       const start = (id: number) =>
@@ -32,6 +33,10 @@ test('controllers without any broker describe the quorum, and those of them that
         topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
       })
       expect(topics[0]!.partitions[0]!.leaderId).toBe(cluster.controllerId)
+      const configs = [{ name: 'max.connections', configOperation: 0, value: '50' }]
+      const resources = ['2', '9'].map(resourceName => ({ resourceType: 4, resourceName, configs }))
+      const { responses } = await client.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+      expect(responses.map(({ errorCode }) => errorName(errorCode))).toEqual(['NONE', 'BROKER_ID_NOT_REGISTERED'])
       cluster.kill(3)
       expect(await endpoints()).toEqual(['node-1:9094', 'node-2:9094'])
       await cluster.start(3, { 'process.roles': 'controller', 'controller.listener.names': 'PLAINTEXT' })

@@ -257,7 +257,7 @@ function decideOne<R extends Resource>(
   context: DecisionContext,
   change: (resource: R, before: Values, scope: Scope) => Values | ApiError,
 ): { readonly records: ConfigChange[] } | ApiError {
-  const found = findResource(image, resource)
+  const found = findResource(image, resource, context)
   if ('errorCode' in found) return found
   const before: Values = image.configs.get(found.resource) ?? new Map()
   const after = change(resource, before, found.scope)
@@ -289,7 +289,11 @@ function noLongerChosen(image: MetadataImage, { configs }: Resource): ConfigChan
     .map(({ name: key }) => ({ type: 'configChanged', resource: CHOSEN, key, value: null }))
 }
 
-function findResource(image: MetadataImage, r: Resource): { readonly resource: string; readonly scope: Scope } | ApiError {
+function findResource(
+  image: MetadataImage,
+  r: Resource,
+  context: DecisionContext,
+): { readonly resource: string; readonly scope: Scope } | ApiError {
   if (r.resourceType === TOPIC_RESOURCE) {
     if (r.resourceName === '') return apiError(INVALID_REQUEST, 'There are no defaults of all topics here; set those of the brokers.')
     const wrong = topicNameError(r.resourceName)
@@ -305,7 +309,8 @@ function findResource(image: MetadataImage, r: Resource): { readonly resource: s
   if (r.resourceName === '') return { resource: brokerResource(), scope: 'broker' }
   if (!/^\d{1,10}$/.test(r.resourceName)) return apiError(INVALID_REQUEST, `Node id must be an integer, but it is: ${r.resourceName}`)
   const brokerId = Number(r.resourceName)
-  if (!image.brokers.has(brokerId)) return apiError(BROKER_ID_NOT_REGISTERED, `No broker with id ${brokerId} found.`)
+  const isKnown = image.brokers.has(brokerId) || context.quorum?.().voters.some(({ nodeId }) => nodeId === brokerId)
+  if (!isKnown) return apiError(BROKER_ID_NOT_REGISTERED, `No broker with id ${brokerId} found.`)
   return { resource: brokerResource(brokerId), scope: 'broker' }
 }
 

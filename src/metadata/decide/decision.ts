@@ -21,6 +21,8 @@ export interface DecisionContext {
   /** Node id of the controller. */
   readonly nodeId: number
   readonly random: Random
+  /** Missing: only the brokers are known. */
+  readonly quorum?: () => { readonly voters: readonly { readonly nodeId: number }[] }
 }
 
 /** The error fields that most responses have. */
