@@ -116,3 +116,12 @@ test.each([
 ])('the %s with the logical type %s refuses %s', (type, logicalType, json) => {
   expect(() => schemaOf({ type, logicalType }).write(json)).toThrow(`value must be ${type}`)
 })
+
+test.each([
+  [{ type: 'bytes', ...decimal }, '12.5', '"12.50"', 'double'],
+  [{ type: 'long', logicalType: 'timestamp-millis' }, '"2026-01-31T13:00:00+01:00"', '"2026-01-31T12:00:00.000Z"', 'string'],
+  [record({ a: ['null', 'int'] }), '{"a":{"int":1}}', '{"a":1}', { type: 'map', values: { type: 'map', values: 'int' } }],
+])('%j takes %s for %s, unless a later branch fits it as it is', (type, json, usual, later) => {
+  expect(schemaOf([type, 'null']).write(json)).toEqual(schemaOf([type, 'null']).write(usual))
+  expect(schemaOf([type, later]).write(json)).toEqual(schemaOf(['null', later]).write(json))
+})

@@ -39,12 +39,9 @@ export function timeText(type: Typed, value: bigint): string | undefined {
   return `${whole.slice(form === 'time' ? 11 : 0, 19)}.${String(fraction).padStart(digits, '0')}${form === 'utc' ? 'Z' : ''}`
 }
 
-/** The reverse of `timeText`. The fraction of a second may be shorter, and an offset such as +01:00 may stand for Z. */
+/** The reverse of `timeText`. The fraction of a second may be shorter. */
 export function timeValue(type: Typed, text: string): bigint | undefined {
   const { digits = 0, form } = timeTypeOf(type) ?? {}
-  const [, local, sign, hours, minutes] = (form === 'utc' && /^(.+T.+)([+-])([01]\d):?([0-5]\d)$/.exec(text)) || []
-  const asUtc = local === undefined ? undefined : timeValue(type, `${local}Z`)
-  if (asUtc !== undefined) return asUtc - BigInt(`${sign}${Number(hours) * 3600 + Number(minutes) * 60}`) * 10n ** BigInt(digits)
   const [, start = '', fraction = '', zone = ''] = /^([\d:T-]+)(?:\.(\d+))?(Z?)$/.exec(text) ?? []
   const ms = Date.parse(form === 'date' ? start : `${form === 'time' ? '1970-01-01T' : ''}${start}Z`)
   if (form === undefined || Number.isNaN(ms) || fraction.length > digits) return undefined
@@ -57,4 +54,12 @@ export function timeValue(type: Typed, text: string): bigint | undefined {
 function timeTypeOf({ kind, attributes }: Typed): TimeType | undefined {
   const found = attributes.length === 0 ? undefined : TIME_TYPES.get(attributes.find(([name]) => name === 'logicalType')?.[1])
   return found?.kind === kind ? found : undefined
+}
+
+/** As `timeValue`, but an offset such as +01:00 may stand for Z. */
+export function offsetTimeValue(type: Typed, text: string): bigint | undefined {
+  const [, local, sign, hours, minutes] = /^(.+T.+)([+-])([01]\d):?([0-5]\d)$/.exec(text) ?? []
+  const asUtc = local === undefined ? undefined : timeValue(type, `${local}Z`)
+  if (asUtc === undefined) return timeValue(type, text)
+  return asUtc - BigInt(`${sign}${Number(hours) * 3600 + Number(minutes) * 60}`) * 10n ** BigInt(timeTypeOf(type)?.digits ?? 0)
 }

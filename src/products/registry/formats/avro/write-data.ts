@@ -2,11 +2,12 @@
 // - A value whose JSON is unchanged keeps its bytes. JSON does not show the branch of a union, blocks, or bytes that are no UTF-8.
 // - A union takes the record that "@type" names, else the branch that it had if that fits, else the first one that fits.
 // - Forms of other tools are taken too: a union as Avro's own JSON has it, a decimal as a number, and a time with an offset.
+//   They count only if the value does not fit without them, so they never change the branch of a value in the usual form.
 import { UnfitDataError, unlessUnfit } from '../format.ts'
 import { sourcesOf } from '../list-edit.ts'
 import { isObject, type Json, JsonNumber, type JsonObject, jsonText, parseJson, sortedJson } from './json.ts'
 import { BRANCH_NAME, DataReader, MOST_DEPTH, type Piece, readData, scaleOf } from './read-data.ts'
-import { timeValue } from './times.ts'
+import { offsetTimeValue, timeValue } from './times.ts'
 import { type AvroType, nameOf, type RecordType, type UnionType } from './types.ts'
 
 /** Unions within unions could make the search for branches endless. */
@@ -18,7 +19,7 @@ interface Place {
   readonly path: string
   readonly depth: number
   /** Shared by all places of one value. */
-  readonly search: { misfitCount: number }
+  readonly search: { misfitCount: number; readonly takesOtherForms: boolean }
   /** The value that stood here before the edit. */
   readonly before: Piece | undefined
 }
@@ -31,7 +32,9 @@ const STRING: AvroType = { kind: 'string', attributes: [] }
  */
 export function writeData(type: AvroType, value: Json, like: Buffer | undefined): Buffer {
   const before = like && unlessUnfit(() => ({ json: readData(type, like), bytes: like }))
-  return write(type, value, { path: 'value', depth: 0, search: { misfitCount: 0 }, before })
+  const attempt = (takesOtherForms: boolean) =>
+    write(type, value, { path: 'value', depth: 0, search: { misfitCount: 0, takesOtherForms }, before })
+  return unlessUnfit(() => attempt(false)) ?? attempt(true)
 }
 
 function write(type: AvroType, value: Json, place: Place): Buffer {
@@ -45,6 +48,7 @@ function write(type: AvroType, value: Json, place: Place): Buffer {
 
 /** Returns undefined if the value is of another type. */
 function bytesOf(type: AvroType, value: Json, place: Place): Buffer | undefined {
+  const { takesOtherForms } = place.search
   switch (type.kind) {
     case 'null':
       return value === null ? Buffer.alloc(0) : undefined
@@ -52,7 +56,7 @@ function bytesOf(type: AvroType, value: Json, place: Place): Buffer | undefined 
       return typeof value === 'boolean' ? Buffer.of(Number(value)) : undefined
     case 'int':
     case 'long': {
-      const time = typeof value === 'string' ? timeValue(type, value) : undefined
+      const time = typeof value === 'string' ? (takesOtherForms ? offsetTimeValue : timeValue)(type, value) : undefined
       const number = time === undefined ? value : new JsonNumber(String(time))
       return number instanceof JsonNumber && number.fits(type.kind === 'int' ? 32 : 64) ? long(BigInt(number.text)) : undefined
     }
@@ -63,7 +67,7 @@ function bytesOf(type: AvroType, value: Json, place: Place): Buffer | undefined 
       return typeof value === 'string' ? sized(Buffer.from(value)) : undefined
     case 'bytes':
     case 'fixed': {
-      const text = value instanceof JsonNumber && scaleOf(type) !== undefined ? value.literal : value
+      const text = takesOtherForms && value instanceof JsonNumber && scaleOf(type) !== undefined ? value.literal : value
       const bytes = typeof text === 'string' ? rawBytes(text, scaleOf(type), type.kind === 'fixed' ? type.size : undefined) : undefined
       return bytes !== undefined && type.kind === 'bytes' ? sized(bytes) : bytes
     }
@@ -159,7 +163,7 @@ function branchOf({ branches }: UnionType, value: Json, place: Place): Buffer {
     }
   }
   const wrapping = branches.find(branch => nameOf(branch) === Object.keys(fields).join())
-  if (wrapping !== undefined)
+  if (wrapping !== undefined && place.search.takesOtherForms)
     return Buffer.concat([long(branches.indexOf(wrapping)), write(wrapping, fields[nameOf(wrapping)]!, inside(place, '', undefined))])
   throw inner ?? new UnfitDataError(`${place.path} must be ${branches.map(nameOf).join(' or ')}`)
 }
