@@ -11,7 +11,7 @@ import {
   type Verdict,
   WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
-import { UsageError } from '../failure.ts'
+import { USAGE, UsageError } from '../failure.ts'
 import { outliveOutput, print, printJson, remarkInPlace, visible, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
@@ -84,8 +84,9 @@ function repeatedFields({ name, outcome }: ExperimentResult, sample: ProgramPlan
   return [`the inputs repeat the values of ${fields.join(', ')}. Add --id for each field that must be unique`]
 }
 
+/** The command line lacks its topics, so the exit code is that of wrong usage. */
 async function reportTopics(found: Discovery, plan: ProgramPlan): Promise<void> {
-  process.exitCode = EXIT_CODES.undecided
+  process.exitCode = USAGE
   await (plan.options.json ? printJson({ verdict: 'undecided', ...found }) : show(discoveryLines(found, plan)))
 }
 

@@ -155,7 +155,7 @@ test('--show-input prints three inputs, and needs no program', async () => {
 
 test('without topics, a run names them and the command to use', SLOW, async () => {
   const { code, out } = await run(['--', ...PROGRAM, 'plain'])
-  expect({ code, out }).toEqual({ code: 5, out: expect.stringContaining('Run: ottla chaos run --in orders --out invoices -- ') })
+  expect({ code, out }).toEqual({ code: 2, out: expect.stringContaining('Run: ottla chaos run --in orders --out invoices -- ') })
 })
 
 describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('on Linux, where Postgres is installed', () => {
