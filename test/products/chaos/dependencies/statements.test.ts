@@ -37,6 +37,9 @@ test.each([
 test.each([
   ["INSERT INTO notes VALUES ('a migration')", false, 'INSERT INTO notes'],
   ['copy "audit" ( "id" ) from stdin binary', false, 'COPY audit'],
+  ['INSERT INTO immigration_cases VALUES ($1)', true, 'INSERT INTO immigration_cases'],
+  ['INSERT INTO t VALUES ($1::pg_catalog.int8)', true, 'INSERT INTO t'],
+  ['INSERT INTO schema_migrations VALUES ($1)', false, undefined],
   ['COPY audit TO STDOUT', false, undefined],
   ['SELECT put($1)', true, 'SELECT put'],
   ['SELECT now()', false, undefined],

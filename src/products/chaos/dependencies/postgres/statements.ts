@@ -12,11 +12,14 @@ const WRITE = new RegExp(
 )
 const READ = new RegExp(String.raw`\bfrom\s+${TABLE}`, 'i')
 
-/** Such as `INSERT INTO orders`. Undefined if the statement is no step. */
-export function subjectOf(sql: string): string | undefined {
+/**
+ * Such as `INSERT INTO orders`. Undefined if the statement is no step.
+ * @param hasIds  true if it holds the id of an input. Then it is no housekeeping, whichever words it has
+ */
+export function subjectOf(sql: string, hasIds = false): string | undefined {
   const text = sql.replace(COMMENTS, ' ').replace(/^\s*begin\b[^;]*;/i, '')
   const verb = WORK.exec(text)?.[1]?.toUpperCase()
-  if (verb === undefined || HOUSEKEEPING.test(text)) return undefined
+  if (verb === undefined || (!hasIds && HOUSEKEEPING.test(text))) return undefined
   const [, action, written] = (verb === 'SELECT' ? undefined : WRITE.exec(text)) ?? []
   const read = READ.exec(text)?.[1]
   const subject = action ? `${action.toUpperCase().replace(/\s+/, ' ')} ${written}` : read ? `SELECT FROM ${read}` : verb
@@ -32,7 +35,7 @@ const READING_ROUTINE = /^(pg_|(exists|count|max|min|sum|coalesce|set_config)$)/
  */
 export function writeOf(sql: string, hasIds: boolean): string | undefined {
   // The values must not make it look like housekeeping.
-  const subject = subjectOf(sql.replace(/'[^']*'/g, "''"))
+  const subject = subjectOf(sql.replace(/'[^']*'/g, "''"), hasIds)
   if (/^(INSERT|UPDATE|DELETE|MERGE|CALL|COPY)\b/.test(subject ?? '')) return /\bto\s+stdout\b/i.test(sql) ? undefined : subject
   const [, verb, name = ''] = (hasIds && ROUTINE.exec(sql)) || []
   return verb === undefined || READING_ROUTINE.test(name) ? undefined : `${verb.toUpperCase()} ${name}`.trim()
