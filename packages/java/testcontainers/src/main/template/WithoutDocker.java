@@ -174,9 +174,43 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
         return (S) super.withLabels(labels);
     }
 
+    // A network is refused only together with an alias. The parent's constructor may call these, before there is a stand-in.
+
+    @Override
+    public S withNetwork(Network network) {
+        setNetwork(network);
+        return self();
+    }
+
+    @Override
+    public void setNetwork(Network network) {
+        if (standIn != null) {
+            standIn.joinNetwork();
+        }
+    }
+
     @Override
     public S withNetworkAliases(String... aliases) {
+        useAlias();
         return (S) super.withNetworkAliases(aliases);
+    }
+
+    @Override
+    public void setNetworkAliases(List<String> aliases) {
+        useAlias();
+        super.setNetworkAliases(aliases);
+    }
+
+    @Override
+    public List<String> getNetworkAliases() {
+        useAlias();
+        return super.getNetworkAliases();
+    }
+
+    private void useAlias() {
+        if (standIn != null) {
+            standIn.useAlias();
+        }
     }
 
     // These only concern Docker, and have no effect.
@@ -265,16 +299,6 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
         }
         // The parent's constructor has called.
         return self();
-    }
-
-    @Override
-    public S withNetwork(Network network) {
-        throw StandIn.refusal();
-    }
-
-    @Override
-    public void setNetwork(Network network) {
-        throw StandIn.refusal();
     }
 
     @Override

@@ -64,7 +64,7 @@ class ContainersTest {
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
-        var old = new ottla.testcontainers.containers.KafkaContainer("7.4.0").withKraft().withReuse(true);
+        var old = new ottla.testcontainers.containers.KafkaContainer("7.4.0").withKraft().withReuse(true).withNetwork(Network.SHARED);
         old.setPortBindings(List.of(port + ":9093"));
         old.start();
         assertEquals("PLAINTEXT://127.0.0.1:" + port, old.getBootstrapServers());
@@ -75,13 +75,24 @@ class ContainersTest {
 
     @Test
     void callsThatNeedAContainerAreRefusedByName() {
-        Map<String, Executable> calls = Map.of("withNetwork", () -> kafka.withNetwork(Network.SHARED), "getLogs", () -> kafka.getLogs(),
+        Map<String, Executable> calls = Map.of("withNetworkMode", () -> kafka.withNetworkMode("host"), "getLogs", () -> kafka.getLogs(),
                 "execInContainer", () -> kafka.execInContainer("ls"), "withFileSystemBind", () -> kafka.withFileSystemBind("a", "b"),
                 "copyFileFromContainer", () -> kafka.copyFileFromContainer("a", "b"), "withCommand", () -> kafka.withCommand("a", "b"));
         calls.forEach((name, call) -> {
             String message = assertThrows(UnsupportedOperationException.class, call).getMessage();
             assertTrue(message.matches(name + " needs a real container.*Ottla's image.*"), message);
         });
+    }
+
+    @Test
+    void aNetworkIsRefusedIfAnotherContainerCouldUseIt() {
+        List<Executable> calls = List.of(() -> new KafkaContainer("apache/kafka").withNetwork(Network.SHARED).withNetworkAliases("kafka"),
+                () -> new KafkaContainer("apache/kafka").withNetworkAliases("kafka").withNetwork(Network.SHARED),
+                () -> new KafkaContainer("apache/kafka").withNetwork(Network.SHARED).getNetworkAliases());
+        for (Executable call : calls) {
+            String message = assertThrows(UnsupportedOperationException.class, call).getMessage();
+            assertTrue(message.startsWith("withNetwork together with a network alias needs a real container"), message);
+        }
     }
 
     /** Otherwise a chain of calls could not be assigned to a field of Ottla's class. */

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.Network;
 import ottla.testcontainers.ConfluentKafkaContainer;
 import ottla.testcontainers.KafkaContainer;
 
@@ -66,7 +67,7 @@ class WithoutDockerTest {
             List<GenericContainer<?>> all = List.of(new KafkaContainer("apache/kafka"), new ConfluentKafkaContainer("any/image:1"),
                     new ottla.testcontainers.containers.KafkaContainer());
             for (GenericContainer<?> each : all) {
-                each.start();
+                each.withNetwork(Network.newNetwork()).start();
                 System.out.println(each + each.getDockerImageName() + each.getHost() + each.getFirstMappedPort() + each.isRunning());
                 each.close();
             }

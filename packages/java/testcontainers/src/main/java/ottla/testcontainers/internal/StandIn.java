@@ -15,6 +15,10 @@ public final class StandIn {
     private final Map<String, String> defaults;
     private int nodes = 1;
     private Cluster cluster;
+    private boolean hasNetwork;
+    private boolean hasAlias;
+    /** True while Testcontainers configures the container, and reads the alias for its own listeners. */
+    private boolean isConfiguring;
 
     /** Takes the port for clients, and the variables of a container that the test has not changed yet. */
     public StandIn(int port, Map<String, String> defaults) {
@@ -34,13 +38,30 @@ public final class StandIn {
         nodes = count;
     }
 
+    /** Notes that the test has given the container a network. */
+    public synchronized void joinNetwork() {
+        hasNetwork = true;
+        refuseSharedNetwork();
+    }
+
+    /** Notes that the test has set or read the container's name in its network. */
+    public synchronized void useAlias() {
+        hasAlias |= !isConfiguring;
+        refuseSharedNetwork();
+    }
+
     /** Starts the container's dependencies, and then the cluster. Returns false if it runs already. */
     public synchronized boolean start(GenericContainer<?> container, Runnable configure) {
         if (cluster != null) {
             return false;
         }
         Startables.deepStart(container.getDependencies()).join();
-        configure.run();
+        isConfiguring = true;
+        try {
+            configure.run();
+        } finally {
+            isConfiguring = false;
+        }
         Map<String, String> variables = new HashMap<>(container.getEnvMap());
         variables.values().removeIf(value -> value == null);
         variables.entrySet().removeIf(each -> each.getKey().startsWith("KAFKA_") && each.getValue().equals(defaults.get(each.getKey())));
@@ -83,6 +104,13 @@ public final class StandIn {
             throw needsContainer("Only the port " + port + " is mapped. getMappedPort(" + inside + ")");
         }
         return Integer.parseInt(firstAddress().replaceFirst(".*:", ""));
+    }
+
+    /** Many suites have a network with nothing else in it. Another container can reach the broker only by its alias. */
+    private void refuseSharedNetwork() {
+        if (hasNetwork && hasAlias) {
+            throw needsContainer("withNetwork together with a network alias");
+        }
     }
 
     private String firstAddress() {
