@@ -18,6 +18,12 @@ def docker(monkeypatch):
             server.accept()
 
 
+def test_choices_can_be_read_back():
+    container = KafkaContainer(port=9888, listener_name="OUTER", security_protocol="SASL_PLAINTEXT")
+    assert (container.port, container.listener_name, container.security_protocol) == (9888, "OUTER", "SASL_PLAINTEXT")
+    assert [container.kraft_enabled, container.with_kraft().kraft_enabled] == [False, True]
+
+
 def test_variables_nodes_and_faults():
     with KafkaContainer("apache/kafka").with_kraft().with_env("KAFKA_NUM_PARTITIONS", 2).with_nodes(3) as container:
         producer = Producer(

@@ -56,6 +56,9 @@ class KafkaContainer:
     ) -> None:
         self.image = image
         self.port = int(kwargs.get("port_to_expose", port))
+        self.listener_name = listener_name
+        self.security_protocol = security_protocol
+        self.kraft_enabled = False
         self.env: dict[str, object] = {
             **(kwargs.get("env") or {}),
             "KAFKA_LISTENERS": f"{listener_name}://:{self.port}",
@@ -97,6 +100,11 @@ class KafkaContainer:
     def with_envs(self, **variables: object) -> Self:
         """Set several variables."""
         self.env |= variables
+        return self
+
+    def with_kraft(self) -> Self:
+        """Set `kraft_enabled`. The brokers are the same without it."""
+        self.kraft_enabled = True
         return self
 
     def with_cluster_id(self, cluster_id: str) -> Self:
@@ -149,7 +157,7 @@ class KafkaContainer:
     def _without_effect(self, *_: object, **__: object) -> Self:
         return self
 
-    with_kraft = with_name = with_exposed_ports = with_network_aliases = with_tmpfs_mount = _without_effect
+    with_name = with_exposed_ports = with_network_aliases = with_tmpfs_mount = _without_effect
     maybe_emulate_amd64 = waiting_for = reload = _without_effect
 
     with_network = _refused("with_network")
