@@ -61,6 +61,11 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
     }
 
     @Override
+    protected void containerIsStarted(InspectContainerResponse info) {
+        // Some releases of the parent run a command in the container here.
+    }
+
+    @Override
     public void stop() {
         standIn.stop();
     }
@@ -174,7 +179,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
         return (S) super.withLabels(labels);
     }
 
-    // A network is refused only together with an alias. The parent's constructor may call these, before there is a stand-in.
+    // A network is refused only together with an alias.
 
     @Override
     public S withNetwork(Network network) {
@@ -184,7 +189,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
 
     @Override
     public void setNetwork(Network network) {
-        if (standIn != null) {
+        if (!StandIn.isCalledByParent()) {
             standIn.joinNetwork();
         }
     }
@@ -208,7 +213,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
     }
 
     private void useAlias() {
-        if (standIn != null) {
+        if (!StandIn.isCalledByParent()) {
             standIn.useAlias();
         }
     }
@@ -294,11 +299,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
 
     @Override
     public S withCommand(String... command) {
-        if (standIn != null) {
-            throw StandIn.refusal();
-        }
-        // The parent's constructor has called.
-        return self();
+        return refuseUnlessFromParent();
     }
 
     @Override
@@ -313,7 +314,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
 
     @Override
     public S withCreateContainerCmdModifier(Consumer<CreateContainerCmd> modifier) {
-        throw StandIn.refusal();
+        return refuseUnlessFromParent();
     }
 
     @Override
@@ -364,5 +365,12 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
     @Override
     public DockerClient getDockerClient() {
         throw StandIn.refusal();
+    }
+
+    private S refuseUnlessFromParent() {
+        if (!StandIn.isCalledByParent()) {
+            throw StandIn.refusal();
+        }
+        return self();
     }
 }

@@ -17,8 +17,6 @@ public final class StandIn {
     private Cluster cluster;
     private boolean hasNetwork;
     private boolean hasAlias;
-    /** True while Testcontainers configures the container, and reads the alias for its own listeners. */
-    private boolean isConfiguring;
 
     /** Takes the port for clients, and the variables of a container that the test has not changed yet. */
     public StandIn(int port, Map<String, String> defaults) {
@@ -31,6 +29,12 @@ public final class StandIn {
         return needsContainer(StackWalker.getInstance().walk(frames -> frames
                 .takeWhile(frame -> frame.getClassName().matches("(org\\.testcontainers\\.containers|ottla\\.testcontainers)\\..*"))
                 .reduce((inner, outer) -> outer).orElseThrow().getMethodName()));
+    }
+
+    /** Returns true if Testcontainers itself has called, to set up its container. The time of these calls differs between its releases. */
+    public static boolean isCalledByParent() {
+        return StackWalker.getInstance().walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                .filter(name -> !name.startsWith("ottla.testcontainers.")).findFirst().orElse("").startsWith("org.testcontainers."));
     }
 
     /** Sets the number of nodes for the next start. */
@@ -46,7 +50,7 @@ public final class StandIn {
 
     /** Notes that the test has set or read the container's name in its network. */
     public synchronized void useAlias() {
-        hasAlias |= !isConfiguring;
+        hasAlias = true;
         refuseSharedNetwork();
     }
 
@@ -56,12 +60,7 @@ public final class StandIn {
             return false;
         }
         Startables.deepStart(container.getDependencies()).join();
-        isConfiguring = true;
-        try {
-            configure.run();
-        } finally {
-            isConfiguring = false;
-        }
+        configure.run();
         Map<String, String> variables = new HashMap<>(container.getEnvMap());
         variables.values().removeIf(value -> value == null);
         variables.entrySet().removeIf(each -> each.getKey().startsWith("KAFKA_") && each.getValue().equals(defaults.get(each.getKey())));
