@@ -22,13 +22,13 @@ database. A value of --postgres-env can hold {url}, {host}, {port},
 
 --feed, --check and --reset are lines for the shell, with the same variables.
 --feed runs once for each input. It gets the id in $OTTLA_ID, and the JSON on
-standard input. Exit code 0 means accepted; another one, or no end within 10 s,
+standard input. Exit code 0 means accepted; another one, or no exit within 10 s,
 means not accepted:
   --feed 'curl --fail --json @- localhost:8080/orders'
 --check prints an id once for each of its results:
   --check 'sqlite3 shop.db "select order_id from invoices"'
 
-Exit codes with a command: 0 the promise is kept · 1 it is broken · 2 wrong
+Exit codes with a command: 0 the guarantee holds · 1 it is violated · 2 wrong
 usage · 4 the program does not work without faults · 5 undecided
 Without a command, the exit code is 0 only if the check finds no anomaly and no
 node ended by itself. It is 5 if no fault was caused, or if no write was
@@ -54,8 +54,8 @@ export function addChaos(ottla: Command): void {
     .option('--schema <file>', 'write the input with this schema of Avro, Protobuf or JSON, and serve a schema registry')
     .option('--schema-registry <[host:]port>', 'serve a schema registry, named in SCHEMA_REGISTRY_URL; 0 takes any free port')
     .option('--postgres [port]', 'give the program a throw-away Postgres that fails, and count its rows (default: any free port)')
-    .option('--sql <path>', 'make its tables from this file, or folder of migrations; repeatable', collect)
-    .option('--migrate <command>', 'makes its tables, once for the run')
+    .option('--sql <path>', 'create its tables from this file, or folder of migrations; repeatable', collect)
+    .option('--migrate <command>', 'creates its tables, once for the run')
     .option('--postgres-env <name[=value]>', 'also put the address of the database into this variable; repeatable', collect)
     .option('--disposable-server <url>', 'create the databases on this Postgres, in place of starting one')
     .option(
@@ -66,8 +66,8 @@ export function addChaos(ottla: Command): void {
     .option('--feed <command>', 'gives the program one input, in place of --in')
     .option('--check <command>', 'prints the ids of results outside Kafka, one a line')
     .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')
-    .option('--exactly-once', 'doubles, and results of aborted input, break the promise')
-    .option('--ordered', 'results out of the order of their input partition break the promise')
+    .option('--exactly-once', 'duplicates, and results of aborted input, violate the guarantee')
+    .option('--ordered', 'results out of the order of their input partition violate the guarantee')
     .option('--bad-records', 'a record that cannot be parsed must not block or cost other records')
     .option('--only <name,…>', 'run only these experiments, after the run without faults', collect)
     .option('--repeat <n>', 'run each experiment this many times (default: 1)')

@@ -142,7 +142,7 @@ export async function planOf(command: readonly string[], options: ProgramOptions
   await refuseBusy('--schema-registry', registry?.port)
   for (const name of ['junit', 'report'] as const) if (options[name] !== undefined) refuseUnwritable(`--${name}`, options[name])
   if (/\bcurl\b/.test(options.feed ?? '') && !/\s(--fail|-[a-zA-Z]*f)|http_code|\|/.test(options.feed!))
-    throw new UsageError('--feed: add --fail to curl. Without it, an input counts as accepted when the program answers with an error')
+    throw new UsageError('--feed: add --fail to curl. Without it, an input counts as accepted when the program responds with an error')
   return { command, options, settings, sample, schema, registry, postgres, http }
 }
 

@@ -47,7 +47,7 @@ export async function run(command: readonly string[], options: ProgramOptions): 
   if (typeof outcome === 'string') return endInterrupted(outcome)
   if (outcome instanceof UsageError) throw outcome
   if (!(outcome instanceof Error)) return 'verdict' in outcome ? report(outcome, plan) : reportTopics(outcome, plan)
-  // The usual exit code of a failure would say that the promise is broken.
+  // The usual exit code of a failure would say that the guarantee is violated.
   warn(`ottla: undecided: ${outcome.message}`)
   process.exitCode = EXIT_CODES.undecided
 }

@@ -14,7 +14,7 @@ import {
   WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
 
-/** The word before each result. It has capitals if the result breaks the promise. */
+/** The word before each result. It has capitals if the result violates the guarantee. */
 const LABELS: Readonly<Record<Outcome, string>> = {
   ok: 'ok',
   lost: 'lost',
@@ -107,7 +107,7 @@ function lastRound(lines: readonly string[]): readonly string[] {
   return lines.slice(-(lines.findIndex((_, i) => repeatsAfter(i + 1)) + 1))
 }
 
-/** The results that need an explanation: the first of each cause that breaks the promise, else those without a verdict. */
+/** The results that need an explanation: the first of each cause that violates the guarantee, else those without a verdict. */
 export function toExplain({ experiments }: RunResult): ExperimentResult[] {
   const broken = experiments.filter(({ breaksPromise, outcome }) => breaksPromise || outcome === 'does-not-work')
   const chosen = broken.length > 0 ? broken : experiments.filter(({ outcome }) => outcome === 'undecided')
@@ -139,10 +139,10 @@ export function verdictOf({ verdict, experiments }: RunResult): string {
   const broken = faulty.filter(({ breaksPromise }) => breaksPromise).length
   if (verdict === 'does-not-work') return 'The program does not work without faults, so no fault was tried.'
   const ofAll = (part: number) => (part === faulty.length ? all : `${part} of ${all}`)
-  if (verdict === 'broken') return `The promise is broken ${broken === 0 ? 'without faults' : `in ${ofAll(broken)}`}.${unaimed}`
+  if (verdict === 'broken') return `The guarantee is violated ${broken === 0 ? 'without faults' : `in ${ofAll(broken)}`}.${unaimed}`
   if (faulty.length === 0) return verdict === 'kept' ? 'The program works without faults.' : 'Undecided: no fault was tried.'
   if (verdict === 'undecided') return `Undecided: ${ofAll(count('undecided') + count('cannot-aim'))} gave no verdict.`
-  return `The promise is kept in ${ofAll(faulty.length - count('cannot-aim'))}.${unaimed}`
+  return `The guarantee holds in ${ofAll(faulty.length - count('cannot-aim'))}.${unaimed}`
 }
 
 function capitalized(text: string): string {

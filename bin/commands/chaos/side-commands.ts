@@ -92,14 +92,14 @@ export class SideCommands {
         else (isError ? errors : lines).push(text)
       },
     })
-    const timer = setTimeout(giveUp, LIMITS_MS[name], `has not ended within ${duration(LIMITS_MS[name])}`)
+    const timer = setTimeout(giveUp, LIMITS_MS[name], `has not exited within ${duration(LIMITS_MS[name])}`)
     const onClose = () => giveUp('was killed at the end of the experiment')
     signal.addEventListener('abort', onClose)
     const { code, signal: killer } = await running.ended
     clearTimeout(timer)
     signal.removeEventListener('abort', onClose)
     signal.throwIfAborted()
-    if (code !== 0) reason ??= code === null ? `was killed by ${killer}` : `has ended with exit code ${code}`
+    if (code !== 0) reason ??= code === null ? `was killed by ${killer}` : `has exited with code ${code}`
     const said = (errors.length > 0 ? errors : lines).slice(-QUOTED_LINES).map(text => text.trim().slice(0, 300))
     const failure = reason && `the command of --${name} ${reason}${said.length === 0 ? '' : `: ${said.join(' / ')}`}`
     if (failure === undefined) this.#succeeded.add(name)

@@ -119,13 +119,13 @@ describe.skipIf(process.platform !== 'linux')('on Linux, where /proc shows what 
     const { side, survivors } = launched()
     const feed = (line: string) => side.feed(line, { id: 'A-1', json: '{"id":"A-1"}', key: null, headers: [] })
     expect(await feed('echo refused >&2; exit 22')).toBe(false)
-    expect(side.failures.get('feed')).toBe('the command of --feed has ended with exit code 22: refused')
+    expect(side.failures.get('feed')).toBe('the command of --feed has exited with code 22: refused')
     expect(await feed('sleep 600; true')).toBe(false)
-    expect(side.failures.get('feed')).toBe('the command of --feed has not ended within 10 s')
+    expect(side.failures.get('feed')).toBe('the command of --feed has not exited within 10 s')
     expect(survivors()).toEqual([])
     expect(await feed('grep -q "$OTTLA_ID"')).toBe(true)
     expect(side.failures.size).toBe(0)
-    await expect(feed('no-such-command')).rejects.toThrow(/--feed has ended with exit code 127: .*no-such-command/)
+    await expect(feed('no-such-command')).rejects.toThrow(/--feed has exited with code 127: .*no-such-command/)
   })
 
   test('a check that fails finds nothing at first, keeps its result while the program is down, and else is repeated', async () => {

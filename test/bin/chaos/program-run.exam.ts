@@ -94,11 +94,13 @@ describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, w
   test('loses orders, and the run says why: as text, in XML and on a page', ALONE, async () => {
     const files = ['--junit', 'run.xml', '--report', 'run.html']
     const { code, out, cwd } = await run([...args, ...files, '--', 'python3', EXAMPLE])
-    expect(out).toMatch(/^ {2}ok {5}without faults: (\d+) orders, \1 invoices\n {2}LOST {3}killed while its writes wait: \d+ of \d+ orders/)
+    expect(out).toMatch(
+      /^ {2}ok {5}without faults: (\d+) orders, \1 invoices\n {2}LOST {3}killed while its writes are in flight: \d+ of \d+ orders/,
+    )
     expect(out).toContain('enable.auto.offset.store=false')
     expect(out).toContain('\nAgain: ottla chaos run --in orders --out invoices --only kill-while-writing -- python3 ')
     expect(readFileSync(join(cwd, 'run.xml'), 'utf8')).toContain('tests="2" failures="1" errors="0"')
-    expect(readFileSync(join(cwd, 'run.html'), 'utf8')).toContain('killed while its writes wait')
+    expect(readFileSync(join(cwd, 'run.html'), 'utf8')).toContain('killed while its writes are in flight')
     expect(code).toBe(1)
   })
 
@@ -169,7 +171,7 @@ describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('o
     const { code, out, err } = await run([...STOCK, ...tables, ...only, '--', ...PROGRAM, 'stock'], { files })
     expect({ code, out }, err).toEqual({
       code: 0,
-      out: expect.stringMatching(/(\d+) orders, \1 rows in "größen".*two rows.*kept in 2 exp/s),
+      out: expect.stringMatching(/(\d+) orders, \1 rows in "größen".*two rows.*holds in 2 exp/s),
     })
   })
 
@@ -199,7 +201,7 @@ describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('o
 
 test('a failure of --reset is named, and gives no verdict', SLOW, async () => {
   const { code, out, err } = await run([...TOPICS, '--reset', 'echo no such table >&2; exit 9', '--', ...PROGRAM, 'plain'])
-  expect(out + err).toContain('the command of --reset has ended with exit code 9: no such table')
+  expect(out + err).toContain('the command of --reset has exited with code 9: no such table')
   expect(code).toBe(5)
 })
 

@@ -19,7 +19,7 @@ const SETTINGS: RunSettings = {
 }
 const ids = (count: number) => Array.from({ length: count }, (_, i) => String(i))
 const result = (given: Partial<ExperimentResult>): ExperimentResult => ({
-  ...{ name: 'stop', title: 'it is asked to stop', round: 1, outcome: 'ok', breaksPromise: false, detail: '', durationMs: 1500 },
+  ...{ name: 'stop', title: 'it gets SIGTERM', round: 1, outcome: 'ok', breaksPromise: false, detail: '', durationMs: 1500 },
   ...{
     inputs: 49,
     outputs: 49,
@@ -43,24 +43,24 @@ const runOf = (verdict: RunResult['verdict'], ...experiments: ExperimentResult[]
 })
 
 test.each<[Partial<ExperimentResult>, string]>([
-  [{}, 'ok     it is asked to stop: 49 orders, 49 invoices'],
-  [{ outputsByTopic: { invoices: 1, trash: 48 } }, 'ok     it is asked to stop: 49 orders, 1 invoice, 48 in trash'],
-  [{ outcome: 'lost', breaksPromise: true, missing: ids(36) }, 'LOST   it is asked to stop: 36 of 49 orders have no invoice'],
-  [{ outcome: 'twice', twice: ids(11) }, 'twice  it is asked to stop: 11 orders have two invoices (allowed without --exactly-once)'],
-  [{ outcome: 'twice', breaksPromise: true, twice: ids(1) }, 'TWICE  it is asked to stop: 1 order has two invoices'],
-  [{ outcome: 'aborted', breaksPromise: true, aborted: ids(3) }, 'EXTRA  it is asked to stop: 3 aborted orders have an invoice'],
-  [{ outcome: 'cannot-aim', detail: 'it never commits' }, 'n/a    it is asked to stop: cannot aim: it never commits'],
+  [{}, 'ok     it gets SIGTERM: 49 orders, 49 invoices'],
+  [{ outputsByTopic: { invoices: 1, trash: 48 } }, 'ok     it gets SIGTERM: 49 orders, 1 invoice, 48 in trash'],
+  [{ outcome: 'lost', breaksPromise: true, missing: ids(36) }, 'LOST   it gets SIGTERM: 36 of 49 orders have no invoice'],
+  [{ outcome: 'twice', twice: ids(11) }, 'twice  it gets SIGTERM: 11 orders have two invoices (allowed without --exactly-once)'],
+  [{ outcome: 'twice', breaksPromise: true, twice: ids(1) }, 'TWICE  it gets SIGTERM: 1 order has two invoices'],
+  [{ outcome: 'aborted', breaksPromise: true, aborted: ids(3) }, 'EXTRA  it gets SIGTERM: 3 aborted orders have an invoice'],
+  [{ outcome: 'cannot-aim', detail: 'it never commits' }, 'n/a    it gets SIGTERM: cannot aim: it never commits'],
 ])('%j is shown as "%s"', (given, line) => {
   expect(rowOf(result(given), SETTINGS)).toBe(`  ${line}`)
 })
 
 test('experiments that pass share a row, which is broken between words, and one that cannot aim does not count', () => {
-  const titles = ['the leader dies', 'an answer is lost', 'a member joins']
+  const titles = ['the leader dies', 'a response is lost', 'a member joins']
   const run = runOf('kept', ...titles.map(title => result({ title })), result({ outcome: 'cannot-aim' }))
-  expect(wrapped(endOf(run, SETTINGS).join('\n'), 46)).toBe(`  ok     the leader dies · an answer is lost ·
+  expect(wrapped(endOf(run, SETTINGS).join('\n'), 47)).toBe(`  ok     the leader dies · a response is lost ·
          a member joins
 
-The promise is kept in 3 of 4 experiments. 1
+The guarantee holds in 3 of 4 experiments. 1
 could not aim at this program.`)
 })
 
@@ -116,7 +116,7 @@ test('rows and calls are counted by their stores', () => {
 })
 
 test('the last line names the dependency that never failed', () => {
-  expect(endOf({ ...runOf('kept', result({})), neverFailed: ['check'] }, SETTINGS).at(-1)).toMatch(/is kept .* --check reads never failed/)
+  expect(endOf({ ...runOf('kept', result({})), neverFailed: ['check'] }, SETTINGS).at(-1)).toMatch(/holds .* --check reads never failed/)
 })
 
 test('the command that repeats a run has no password', () => {

@@ -65,7 +65,9 @@ const each =
 
 test('a lost record is told with its commit, its cause and the advice for its client', async () => {
   const message = await messageOf(killedAtOrder4(each((producer, order) => void wait(800).then(() => invoice(producer, { order })))))
-  expect(message).toMatch(/Order 4 is lost:\n.*it was delivered to billing-1\n.*billing-1 committed past it.*\n.*billing-1 was killed\n/)
+  expect(message).toMatch(
+    /Order 4 is lost:\n.*it was delivered to billing-1\n.*billing-1 committed a later offset.*\n.*billing-1 was killed\n/,
+  )
   expect(message).toMatch('So it commits before its work is done.\nWith kafkajs: await the work')
 })
 
@@ -106,7 +108,9 @@ test('a call that is made twice is told', async () => {
     simulation.serve('payments.example', () => Response.json({ paid: true }))
     await killedAtOrder4(each((_, id) => pay(id)))(simulation)
   })
-  expect(message).toMatch(/Order 4 was handled twice:\n.*\n.*billing-1 called POST \S*\/orders\/4\/payment.*answered 200\n.*was killed/)
+  expect(message).toMatch(
+    /Order 4 was handled twice:\n.*\n.*billing-1 called POST \S*\/orders\/4\/payment.*responded with 200\n.*was killed/,
+  )
   expect(message).toMatch('idempotency key')
 })
 

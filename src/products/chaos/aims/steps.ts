@@ -9,7 +9,7 @@ export interface StepRow {
 
 const TABLE = {
   'before write': { moment: (sender, topic) => `as ${sender} writes to ${topic}`, loss: 'lostRequest' },
-  'after write': { moment: (sender, topic) => `after ${sender} wrote to ${topic}, before the answer`, loss: 'lostAnswer' },
+  'after write': { moment: (sender, topic) => `after ${sender} wrote to ${topic}, before the response`, loss: 'lostAnswer' },
   'after fetch': { moment: (sender, topic) => `just after ${sender} got records of ${topic}` },
   'before commit': { moment: (sender, what) => `just before ${sender} commits ${what}`, loss: 'lostRequest' },
   'after commit': { moment: (sender, what) => `just after ${sender} committed ${what}`, loss: 'lostAnswer' },
@@ -17,7 +17,7 @@ const TABLE = {
   'after request': { moment: (sender, request) => `just after ${sender} got ${request}` },
   'after answer': { moment: (sender, request) => `just after ${sender} answered ${request}` },
   'before call': { moment: (sender, request) => `as ${sender} calls ${request}`, loss: 'lostRequest' },
-  'after call': { moment: (sender, request) => `after ${sender} called ${request}, before the answer`, loss: 'lostAnswer' },
+  'after call': { moment: (sender, request) => `after ${sender} called ${request}, before the response`, loss: 'lostAnswer' },
   'before statement': { moment: (sender, sql) => `just before ${sender} runs ${sql}`, loss: 'lostRequest' },
   'after statement': { moment: (sender, sql) => `just after ${sender} ran ${sql}`, loss: 'lostAnswer' },
   'after database commit': { moment: (sender, sql) => `just after ${sender} committed ${sql} to the database`, loss: 'lostAnswer' },

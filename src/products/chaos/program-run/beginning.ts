@@ -93,5 +93,5 @@ export function crashLoopOf({ supervisor }: Testbed): string | undefined {
 /** @param ended  at least one process */
 export function endsOf(ended: readonly Supervised[]): string {
   const { code, signal } = ended.at(-1)!.ending!
-  return `it has ended ${counted(ended.length, 'time')}, the last time ${code === null ? `by ${signal}` : `with exit code ${code}`}`
+  return `it has exited ${counted(ended.length, 'time')}, the last time ${code === null ? `by ${signal}` : `with exit code ${code}`}`
 }

@@ -77,7 +77,7 @@ const NEEDS = {
   commits: ({ commitMs }) => commitMs === undefined && 'it commits no offsets',
   group: ({ hasGroup }) => !hasGroup && 'it joins no group',
   answers: ({ writesGetAnswers, commitMs }) =>
-    !writesGetAnswers && commitMs === undefined && 'it sends no write or commit that gets an answer',
+    !writesGetAnswers && commitMs === undefined && 'it sends no write or commit that gets a response',
   brokers: ({ writes }, settings) => writes.length + settings.in.length === 0 && 'it neither reads from Kafka nor writes to it',
   rows: ({ targets }) => targets.postgres.length === 0 && 'it writes nothing to Postgres',
   calls: ({ targets }) => targets.http.length === 0 && 'it makes no successful call to an address of --http',
@@ -107,7 +107,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'http-unavailable': { title: 'calls get 503 for 3 s', ...OF_CALLS, run: refuseFor(3000, UNAVAILABLE) },
   'http-no-response': { title: 'calls get no response', ...OF_CALLS, run: leaveWithoutResponse },
   'http-response-lost': { title: 'a call succeeds, and its response is lost', ...OF_CALLS, run: cutAt('http', 'after commit') },
-  'kill-while-writing': { title: 'killed while its writes wait', needs: ['writes'], run: killWhileWriting },
+  'kill-while-writing': { title: 'killed while its writes are in flight', needs: ['writes'], run: killWhileWriting },
   'one-partition-waits': {
     title: 'killed while one output partition waits',
     needs: ['writes', 'partitions'],
@@ -122,7 +122,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
     isFor: ({ hasCheck }) => hasCheck,
     run: killAfterCommit,
   },
-  'lost-answer': { title: 'an answer is lost', needs: ['answers'], run: atMainTopics(loseAnswers) },
+  'lost-answer': { title: 'a response is lost', needs: ['answers'], run: atMainTopics(loseAnswers) },
   'leader-dies': {
     title: 'the leader dies before its followers have the record',
     needs: ['writes'],
@@ -132,8 +132,8 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'no-leader': { title: 'no leader for as long as Kafka takes', needs: ['brokers'], layout: 'one leader', run: leaveWithoutLeader },
   'write-refused': { title: 'a write is refused for good', needs: ['writes'], run: atMainTopics(refuseForGood) },
   'member-joins': { title: 'a member joins in the middle of the work', needs: ['group'], begins: 'one copy short', run: addMember },
-  pause: { title: 'it stands still beyond its session, and wakes up', needs: ['group'], run: pauseBeyondSession },
-  stop: { title: 'it is asked to stop', needs: ['brokers'], run: askToStop },
+  pause: { title: 'it is paused beyond its session, and resumes', needs: ['group'], run: pauseBeyondSession },
+  stop: { title: 'it gets SIGTERM', needs: ['brokers'], run: askToStop },
   'aborted-input': { title: 'the input has aborted records', needs: ['reads'], run: abortInput },
   'brokers-restart': { title: 'all brokers restart', needs: ['brokers'], run: restartAllBrokers },
   'coordinator-dies': { title: "only the group's coordinator dies", needs: ['group'], layout: 'one coordinator', run: killCoordinator },
@@ -288,7 +288,7 @@ async function askToStop(testbed: Testbed, profile: Profile): Promise<string | u
   held?.lift()
   if (await testbed.until('its end', GRACE_MS, () => isGone(sender))) return undefined
   testbed.supervisor.kill(sender)
-  return `it had not ended ${GRACE_MS / 1000} s after SIGTERM, and was killed`
+  return `it had not exited ${GRACE_MS / 1000} s after SIGTERM, and was killed`
 }
 
 // ------------------------------------------------------------------------------------------------------------------------- requests fail
@@ -334,7 +334,7 @@ async function refuseForGood(testbed: Testbed, profile: Profile, topic: string):
     return testbed.flow.tally.inputs.some(input => ids.has(input.id) && testbed.isCommitted(input))
   }
   const limitMs = settings.in.length === 0 ? REFUSED_MS / 3 : Math.max(REFUSED_MS, commitWaitMs(profile))
-  await testbed.until('its answer to the refusal', limitMs, () => isGone(first) || (!profile.hasStages && hasMovedOn()))
+  await testbed.until('its reaction to the refusal', limitMs, () => isGone(first) || (!profile.hasStages && hasMovedOn()))
   refused.lift()
   if (!profile.isStreams) return undefined
   const liftedMs = nowMs()

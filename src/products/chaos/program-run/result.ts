@@ -42,7 +42,7 @@ export const WITHOUT_FAULTS = 'without-faults'
 
 /**
  * The worst thing that an experiment has found.
- * - `lost`, `stuck` and `does-not-come-back` break the promise.
+ * - `lost`, `stuck` and `does-not-come-back` violate the guarantee.
  * - So does `half`: each input that lacks an output has another one. A run without dependencies calls that `lost`.
  * - `twice` and `aborted` (an aborted input has an output) break it with `exactlyOnce`, `out-of-order` with `ordered`.
  * - `cannot-aim`: the program does nothing that this fault could hit, such as a commit.
@@ -84,7 +84,7 @@ export interface Findings {
 
 export interface ExperimentResult extends Findings {
   readonly name: ExperimentName | typeof WITHOUT_FAULTS
-  /** Such as 'killed while its writes wait'. */
+  /** Such as 'killed while its writes are in flight'. */
   readonly title: string
   /** Counts the repetitions, from 1. */
   readonly round: number

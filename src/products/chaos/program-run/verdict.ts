@@ -6,7 +6,7 @@
 // Otherwise a program would pass that takes its error path for ever.
 // An input is lost only if all this holds:
 // - a later input of each partition has come out
-// - the program has committed past it, if it commits at all. Otherwise its next start would read it again
+// - the program has committed a later offset, if it commits at all. Otherwise its next start would read it again
 // - no judged input has got an output for a quiet time, and an input from after that time has come out. So a busy machine, on which the
 //   program stands still, makes the wait longer
 import { duration, some } from '../../../util/words.ts'
@@ -199,7 +199,7 @@ function quietMs(facts: Facts, o: Pick<Decision, 'judged' | 'expectations'> & { 
   return o.judged.some(input => countOf(input) === 0) ? slackMs + QUIET_MS.filtered : QUIET_MS.whole
 }
 
-/** A finding that breaks the promise comes before one that is allowed. */
+/** A finding that violates the guarantee comes before one that is allowed. */
 function worstOf({ aborted, twice, outOfOrder }: Findings, promised: Promised): Outcome {
   const found = (
     [

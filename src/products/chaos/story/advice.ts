@@ -290,7 +290,7 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'reordered-by-program': { any: 'work on the records of one key one after the other' },
   'stuck-on-record': { any: 'after some attempts, send such a record to a topic of dead letters' },
   'does-not-start': { any: 'look in its output for what a start needs, such as a lock or a file that the last process has left' },
-  'exits-for-good': { any: 'end with a code other than 0 after an error' },
+  'exits-for-good': { any: 'exit with a code other than 0 after an error' },
   'transaction-left-open': { any: 'keep the transactional id across restarts, so that the successor aborts the transaction at once' },
   'hangs-in-transaction': {
     any: 'let a timer end the process when a transaction takes too long',
@@ -301,9 +301,9 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
       'because send_offsets_to_transaction can hang in spite of its timeout',
   },
   'stops-consuming': {
-    any: 'start the consumer again after an error, or end the process',
-    'Kafka Streams': 'end the process when the state becomes ERROR',
-    kafkajs: 'end the process on the event consumer.events.CRASH if its payload has restart: false',
+    any: 'start the consumer again after an error, or exit',
+    'Kafka Streams': 'exit when the state becomes ERROR',
+    kafkajs: 'exit on the event consumer.events.CRASH if its payload has restart: false',
     sarama: 'call Consume in a loop: it returns at each rebalance, and after errors',
   },
 }

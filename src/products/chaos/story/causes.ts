@@ -131,7 +131,7 @@ const TABLE = {
   },
   'producer-gives-up': {
     harms: ['lost'],
-    text: 'So it gives a write up while Kafka recovers, and commits past it.',
+    text: 'So it gives a write up while Kafka recovers, and commits a later offset.',
     side: 'producer',
     holds: life => {
       const { facts, commit, outputs } = life
@@ -154,7 +154,7 @@ const TABLE = {
   },
   'unfinished-at-stop': {
     harms: ['lost'],
-    text: 'So when it is asked to stop, it commits records whose work it does not finish.',
+    text: 'So after SIGTERM, it commits records whose work it does not finish.',
     side: 'consumer',
     holds: life => {
       const end = life.commit && life.facts.endAfter(life.commit)
@@ -195,7 +195,7 @@ const TABLE = {
   },
   'call-repeated': {
     harms: ['twice'],
-    text: 'So it repeats a call whose answer it did not get, and the other side carries it out again.',
+    text: 'So it repeats a call whose response it did not get, and the other side carries it out again.',
     side: 'consumer',
     holds: life =>
       life.effects.some((first, index) => {
@@ -237,7 +237,7 @@ const TABLE = {
   },
   'no-commit-at-stop': {
     harms: ['twice'],
-    text: 'So when it is asked to stop, it does not commit the work that it has done.',
+    text: 'So after SIGTERM, it does not commit the work that it has done.',
     side: 'consumer',
     holds: life => {
       const end = repeatOf(life)?.end
@@ -325,7 +325,7 @@ const TABLE = {
   },
   'does-not-start': {
     harms: ['stuck', 'gone'],
-    text: 'So it ends by itself at each start.',
+    text: 'So it exits by itself at each start.',
     side: 'consumer',
     holds: ({ facts }) => {
       const lastWorkMs = facts.of('write').findLast(isAcknowledged)?.atMs ?? 0
@@ -334,7 +334,7 @@ const TABLE = {
   },
   'exits-for-good': {
     harms: ['stuck', 'gone'],
-    text: 'So it ends as if its work were done, and nothing starts it again.',
+    text: 'So it exits as if its work were done, and nothing starts it again.',
     side: 'consumer',
     holds: ({ facts }) => {
       const last = facts.of('start', 'end').at(-1)

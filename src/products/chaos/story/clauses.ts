@@ -120,17 +120,17 @@ const isError = (answer: string | undefined): answer is string => answer !== und
 
 function outcomeOf({ acks, answer, isDone, transactionalId }: EventOf<'write'>, stored: string, times: number): string {
   const often = times === 1 ? '' : ` ${counted(times, 'time')}`
-  if (acks === 0) return `was sent${often} with acks=0, which asks for no answer`
+  if (acks === 0) return `was sent${often} with acks=0, which asks for no response`
   if (answer === OK && acks === 1) return `was ${stored} and acknowledged by the leader alone (acks=1)`
   if (answer === OK) return transactionalId === undefined ? `was ${stored} and acknowledged` : `was ${stored} in a transaction`
-  if (isDone) return `was ${stored}, but the answer ${isError(answer) ? `was ${answer}` : 'did not arrive'}`
-  return isError(answer) ? `was refused${often} (${answer})` : `was sent${often} and got no answer`
+  if (isDone) return `was ${stored}, but the response ${isError(answer) ? `was ${answer}` : 'did not arrive'}`
+  return isError(answer) ? `was refused${often} (${answer})` : `was sent${often} and got no response`
 }
 
 export function effectText(effect: Effect, name: Naming): string {
-  const lost = effect.isAnswerLost ? ', but the answer did not arrive' : ''
+  const lost = effect.isAnswerLost ? ', but the response did not arrive' : ''
   if (effect.type === 'call') {
-    const outcome = effect.status === undefined ? 'got no answer' : `${effect.server} answered ${effect.status}${lost}`
+    const outcome = effect.status === undefined ? 'got no response' : `${effect.server} responded with ${effect.status}${lost}`
     return `${name(effect.process)} called ${effect.method} ${quoted(effect.url)}, and ${outcome}`
   }
   const { sql, parameters = [], error, rowCount } = effect
@@ -177,7 +177,7 @@ function commitClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
   // The commit that ends a story of doubles or of order explains nothing.
   const isLast = commit !== undefined && deliveries.every(({ atMs }) => atMs <= commit.atMs)
   if (commit === undefined || (harm !== 'lost' && isLast) || skippingStart(life) !== undefined) return clauses
-  const verb = commit.share === undefined ? 'committed past it' : `${commit.share.verb}ed it`
+  const verb = commit.share === undefined ? 'committed a later offset' : `${commit.share.verb}ed it`
   const isUntried = life.outputs.length > 0 && life.writes.length === 0
   const note = isUntried ? `, though ${life.outputs.length === 1 ? outputName(life.outputs[0]!) : 'its output'} never reached a broker` : ''
   return [...clauses, clauseOf(commit, `${name(commit.process)} ${verb}${note}`), ...(harm === 'twice' ? stepBack(life, name) : [])]
@@ -241,7 +241,7 @@ export function happeningText(event: LogEvent, name: Naming): string | undefined
     case 'start':
       return `${name(event.process)} started`
     case 'stop':
-      return `${name(event.process)} was asked to stop`
+      return `${name(event.process)} got SIGTERM`
     case 'pause':
       return `${name(event.process)} was paused`
     case 'resume':
@@ -249,7 +249,7 @@ export function happeningText(event: LogEvent, name: Naming): string | undefined
     case 'end':
       if (event.how === 'killed') return `${name(event.process)} was killed`
       if (event.error !== undefined) return `${name(event.process)} crashed: ${quoted(event.error)}`
-      return `${name(event.process)} ended${event.code ? ` with code ${event.code}` : ''}`
+      return `${name(event.process)} exited${event.code ? ` with code ${event.code}` : ''}`
     case 'member':
       if (event.change === 'removed') return `${name(event.process)} learned that it had lost its place in the group`
       return event.change === 'rebalance' ? `${name(event.process)} learned of a rebalance` : undefined

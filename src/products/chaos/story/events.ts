@@ -3,7 +3,7 @@
 
 /** An event that the brokers cannot see, so the run must tell it. */
 export type NotedEvent =
-  /** `stop`: it is asked to stop. */
+  /** `stop`: it gets SIGTERM. */
   | { readonly type: 'start' | 'stop' | 'pause' | 'resume'; readonly process: string }
   /** `killed`: by the run. `error`: the first line of the error that it crashed with. */
   | { readonly type: 'end'; readonly process: string; readonly how: 'killed' | 'exited'; readonly code?: number; readonly error?: string }
@@ -89,7 +89,7 @@ export interface Attempt {
 }
 
 export const OK = 'NONE'
-export const NO_ANSWER = 'no answer'
+export const NO_ANSWER = 'no response'
 
 /** One batch of a produce request. */
 export interface Write extends Attempt, Place {

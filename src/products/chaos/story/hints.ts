@@ -53,7 +53,7 @@ const HINTS = {
   'no-idempotence': {
     // Without answers there are no retries.
     find: facts => writes(facts, ({ sequence, acks }) => sequence === undefined && acks !== 0),
-    risk: topics => `It writes to ${topics} without idempotence, so a retry can store a record twice.`,
+    risk: topics => `It writes to ${topics} without idempotence, so a retry can store a duplicate.`,
     remedy: IDEMPOTENCE,
   },
   'reads-aborted': {

@@ -104,7 +104,7 @@ test('a run in which no experiment could aim is undecided', async () => {
 
 test('a program that crashes at its start does not work, and its output is shown', async () => {
   const result = await runVirtually(() => Promise.reject(new Error('no such table')))
-  const detail = 'it has ended 3 times, the last time with exit code 1'
+  const detail = 'it has exited 3 times, the last time with exit code 1'
   expect(result).toMatchObject({ verdict: 'does-not-work', experiments: [{ outcome: 'does-not-work', detail }] })
   expect(result.experiments[0]!.output).toContain('Error: no such table')
 })

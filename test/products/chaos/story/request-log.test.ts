@@ -45,7 +45,7 @@ test('the log tells a write that is refused from one whose answer is lost', asyn
   const writes = of('write').slice(before)
   expect(writes.map(({ isDone, answer }) => [isDone, answer])).toEqual([
     [false, 'NOT_ENOUGH_REPLICAS'],
-    [true, 'no answer'],
+    [true, 'no response'],
     [true, 'NONE'],
   ])
   expect(new Set(writes.map(({ sequence }) => sequence)).size).toBe(1)
@@ -63,8 +63,8 @@ test('a late request belongs to the process that has ended, also when its succes
   const facts = new Facts(log.events)
   const writes = of('write').slice(-3)
   expect(writes.map(write => [facts.endAfter(write)?.how, write.answer])).toEqual([
-    ['killed', 'no answer'],
-    ['killed', 'no answer'],
+    ['killed', 'no response'],
+    ['killed', 'no response'],
     [undefined, 'NONE'],
   ])
 })

@@ -12,7 +12,7 @@ const told = (...all: Parameters<typeof storyIn>) => tell(storyIn(...all), Numbe
 test('a short story is a paragraph with its cause, and the advice for its client', () => {
   expect(told('lost', KILLED, { client: { software: 'confluent-kafka-python' } })).toEqual([
     'Order 7 was delivered at 5.0 s. At 5.1 s its invoice was refused 2 times (NOT_ENOUGH_REPLICAS). ' +
-      'At 7.9 s the program committed past it. At 8.0 s the program was killed. So it commits before its writes are acknowledged.',
+      'At 7.9 s the program committed a later offset. At 8.0 s the program was killed. So it commits before its writes are acknowledged.',
     `With librdkafka: ${COMMIT_LAST.librdkafka}.`,
   ])
 })

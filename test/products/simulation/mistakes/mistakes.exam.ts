@@ -14,7 +14,7 @@ test.each([
   ['05-retry-reorders.mjs', /The next version.*The smallest run.*pricing-1 is cut off/s],
   ['10-variable-of-a-module.mjs', /to have no duplicates.*mailer-1 starts again/s],
   ['11-database-and-kafka-without-an-outbox.mjs', /came to orders.*The smallest run.*shop-1/s],
-  ['12-answer-before-the-acknowledgement.mjs', /shop-1 answered 201.*before its write is acknowledged/s],
+  ['12-answer-before-the-acknowledgement.mjs', /shop-1 responded with 201.*before its write is acknowledged/s],
   ['13-select-then-insert.mjs', /Orders with points.*stands still.*SELECT FROM points/s],
   ['14-payment-without-an-idempotency-key.mjs', /Charged orders.*called POST \/charges/s],
 ])('the mistake of %s is found, and the repaired program passes', { timeout: TIMEOUT_MS }, async (program, story) => {
