@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"log"
 	"os/signal"
 	"syscall"
@@ -31,6 +32,9 @@ func bill(ctx context.Context) error {
 	for {
 		order, err := reader.FetchMessage(ctx)
 		shop.Check(err)
+		if !json.Valid(order.Value) {
+			continue // the Reader also returns the markers that end transactions
+		}
 		shop.Check(writer.WriteMessages(ctx, kafka.Message{Value: shop.InvoiceFor(order.Value)}))
 		if err := reader.CommitMessages(ctx, order); err != nil {
 			return err
