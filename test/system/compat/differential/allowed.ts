@@ -228,8 +228,13 @@ export const ALLOWED: readonly Allowed[] = [
   },
   {
     step: /^describe configs: a broker v/,
-    path: /^keys\.(leader|follower)\.replication\.throttled\.rate$/,
-    reason: 'Throttles are listed with their default. Kafka omits them until they are set.',
+    path: /^keys\.(unstable\.api\.versions\.enable|group\.consumer\.regex\.refresh\.interval\.ms)$/,
+    reason: 'These keys are listed with their default. In Kafka they are internal, and omitted until they are set.',
+  },
+  {
+    step: /^describe configs: a broker v/,
+    path: /^keys\.controller\.admin\.listener\.name$/,
+    reason: 'Only in Ottla does a controller serve tools on a separate listener.',
   },
   described(
     'broker\\.(heartbeat\\.interval|session\\.timeout)\\.ms|controller\\.quorum\\.(election|fetch)\\.timeout\\.ms|replica\\.lag\\.time\\.max\\.ms',

@@ -83,7 +83,8 @@ public final class Servers {
             .does("shutdown", () -> stopBroker(node))
             .does("awaitShutdown", node::awaitStop)
             .on("isShutdown", args -> !node.runs())
-            .on("brokerState", args -> node.runs() ? BrokerState.RUNNING : BrokerState.NOT_RUNNING)
+            .on("brokerState", args -> node.runs() ? BrokerState.RUNNING
+                : node.hasStarted() ? BrokerState.SHUTTING_DOWN : BrokerState.NOT_RUNNING)
             .on("boundPort", port)
             .on("socketServer", args -> new StandIn().on("boundPort", port))
             .on("metadataCache", args -> new MetadataView(node).cache())
