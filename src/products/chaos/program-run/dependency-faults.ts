@@ -5,7 +5,7 @@ import type { DependencyKind, Fault, Operation } from '../dependencies/dependenc
 import { beginBacklog, commitWaitMs, killWhileHeld, patienceMs, type Refused, returnsToWork } from './aiming.ts'
 import { CUT, type Rule } from './connections.ts'
 import type { Profile } from './profile.ts'
-import type { Supervised } from './supervisor.ts'
+import { isGone, type Supervised } from './supervisor.ts'
 import type { Testbed } from './testbed.ts'
 
 type Run = (testbed: Testbed, profile: Profile) => Promise<string | undefined>
@@ -37,6 +37,9 @@ const MOST_TURNS = 4
 const NEXT_TARGET_MS = 5000
 /** Time after which a call without a response is cut, as a gateway would do. */
 const NO_RESPONSE_MS = 10_000
+/** Number of attempts that a refusal outlasts. Spring Kafka skips a record after ten. */
+const ATTEMPTS = 10
+const LONGEST_REFUSAL_MS = 60_000
 
 interface Aim {
   readonly kind: DependencyKind
@@ -47,23 +50,36 @@ interface Aim {
   lift?(): Promise<void>
 }
 
+/** The refusal lasts longer than `ms` for a slow program, which would otherwise pass only because it had attempts left. */
 export const refuseFor =
   (ms: number, { kind, fault, text }: Refusal): Run =>
-  (testbed, profile) =>
-    atEachTarget(testbed, profile, {
+  (testbed, profile) => {
+    let refused: Supervised[] = []
+    return atEachTarget(testbed, profile, {
       kind,
       step: 'write',
-      inject(target) {
+      inject(target, first) {
         testbed.log.note({ type: 'fault', kind, text: `${text} ${target}` })
+        refused = [first]
         // The first turn refuses all writes, those to a table of dead letters too. Later turns let the earlier writes of an input pass.
         const isFirst = kind === 'postgres' && target === profile.targets[kind][0]
-        testbed.connections.rules.set(kind, ({ step, subjects }) =>
-          step === 'write' && (isFirst || subjects.includes(target)) ? fault : undefined,
-        )
+        testbed.connections.rules.set(kind, ({ step, subjects }, sender) => {
+          if (step !== 'write' || !(isFirst || subjects.includes(target))) return undefined
+          refused.push(sender)
+          return fault
+        })
         return fault
       },
-      lift: () => healAfter(testbed, kind, ms),
+      async lift() {
+        await testbed.wait('the end of the fault', ms)
+        const limitMs = Math.min(ATTEMPTS * profile.latencyMs, LONGEST_REFUSAL_MS) - ms
+        // A consumer may retry the records of its partitions in turn.
+        const count = ATTEMPTS * testbed.flow.partitions.length
+        await testbed.until('its further attempts', limitMs, () => refused.length >= count || isGone(refused[0]!))
+        heal(testbed, kind)
+      },
     })
+  }
 
 export const deadlock: Run = (testbed, profile) =>
   atEachTarget(testbed, profile, {
@@ -115,7 +131,8 @@ export const stopDatabase =
     if (target === undefined) inject()
     else
       await testbed.must(`its next ${target}`, patienceMs(profile), setRule(testbed, target, { kind: 'postgres', step: 'write', inject }))
-    await healAfter(testbed, 'postgres', ms)
+    await testbed.wait('the end of the fault', ms)
+    heal(testbed, 'postgres')
     return undefined
   }
 
@@ -194,11 +211,6 @@ function setRule({ connections }: Testbed, target: string, { kind, step, inject 
   }
   connections.rules.set(kind, rule)
   return () => hit
-}
-
-async function healAfter(testbed: Testbed, kind: DependencyKind, ms: number): Promise<void> {
-  await testbed.wait('the end of the fault', ms)
-  heal(testbed, kind)
 }
 
 function heal({ connections, log }: Testbed, kind: DependencyKind): void {

@@ -94,7 +94,7 @@ const OF_DATABASE = { dependency: 'postgres', needs: [] } as const
 const OF_CALLS = { dependency: 'http', needs: ['calls'] } as const
 
 export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
-  'db-refuses-writes': { title: 'the database refuses writes for 3 s', ...OF_ROWS, run: refuseFor(3000, READ_ONLY) },
+  'db-refuses-writes': { title: 'the database refuses writes for a while', ...OF_ROWS, run: refuseFor(3000, READ_ONLY) },
   'db-write-hangs': { title: 'killed while a database write hangs', ...OF_ROWS, run: killWhileWriteHangs },
   'db-deadlock': { title: 'a write meets a deadlock', ...OF_ROWS, run: deadlock },
   'db-cut-before-commit': { title: 'the database connection is cut before COMMIT', ...OF_ROWS, run: cutAt('postgres', 'before commit') },
@@ -104,7 +104,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'db-outage': { title: 'the database is down for 5 s', ...OF_DATABASE, run: stopDatabase(5000) },
   // HikariCP and SQLAlchemy wait 30 s for a connection of their pool.
   'db-long-outage': { title: 'the database is down for 35 s', ...OF_DATABASE, isFor: () => false, run: stopDatabase(35_000) },
-  'http-unavailable': { title: 'calls get 503 for 3 s', ...OF_CALLS, run: refuseFor(3000, UNAVAILABLE) },
+  'http-unavailable': { title: 'calls get 503 for a while', ...OF_CALLS, run: refuseFor(3000, UNAVAILABLE) },
   'http-no-response': { title: 'calls get no response', ...OF_CALLS, run: leaveWithoutResponse },
   'http-response-lost': { title: 'a call succeeds, and its response is lost', ...OF_CALLS, run: cutAt('http', 'after commit') },
   'kill-while-writing': { title: 'killed while its writes are in flight', needs: ['writes'], run: killWhileWriting },

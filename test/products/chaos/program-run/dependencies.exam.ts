@@ -39,6 +39,19 @@ test('an idempotent program passes each fault of the database, with results in t
   expect(result.durationMs).toBeLessThan(result.experiments.reduce((sum, { durationMs }) => sum + durationMs, 0) * 0.7)
 })
 
+test('refused writes outlast the ten attempts of a slow program', async () => {
+  const program: Program = process =>
+    storing(async (order, { insert, rowsOf }) => {
+      for (let left = 10; left > 0 && !rowsOf('moves').includes(order); left--) {
+        // It is slow at its first order, as a JVM is, and after each error.
+        if (rowsOf('moves').length === 0) await process.sleep(1000)
+        await insert(order, 'moves').catch(() => process.sleep(500))
+      }
+    })(process)
+  const result = await runVirtually(program, { ...STORED, only: ['db-refuses-writes'] })
+  expect(outcomesOf(result)).toEqual({ 'without-faults': 'ok', 'db-refuses-writes': 'lost' })
+})
+
 test.each<[string, Outcome, Program, Options?]>([
   ['ignores the error', 'lost', storing((order, { insert }) => insert(order, 'moves').catch(() => {}))],
   [
