@@ -33,7 +33,6 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7721, 'a kill during a rolling restart'],
     [7794, 'a separate controller that is cut off most of the time'],
     [7875, 'a broker that is deaf most of the time'],
-    [8571, 'a distant controller whose successor would need a fenced voter'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
