@@ -75,7 +75,7 @@ test('a member learns why an internal topic cannot be created', () =>
     topology.subtopologies[1]!.stateChangelogTopics[0]!.topicConfigs = [{ key: 'cleanup.policy', value: 'burn' }]
     const { status, tasks } = await beat(client, 'a', 0, { topology })
     expect(tasks).toEqual([])
-    expect(status?.join()).toMatch(/counts.*do not exist|do not exist.*counts/)
+    expect(status?.join()).toMatch(/Internal topics are missing.*counts/)
     expect(status?.join()).toMatch(/burn/)
   }))
 
