@@ -62,7 +62,7 @@ test('reset leaves an empty cluster whose nodes all run, and whose clients go on
   member.subscribe(['invoices'])
   await cluster.waitFor('the group has a member', async () => {
     await member.poll({ maxWaitMs: 50 })
-    return (await kafka.admin().describeGroups(['billing']))[0]!.members.length === 1
+    return member.assignment.length > 0
   })
   await ask('POST /nodes/2/kill')
   await ask('POST /nodes/3/pause')
