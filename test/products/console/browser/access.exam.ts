@@ -116,7 +116,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
       await sees(records(page), 'before')
       await sees(page.getByRole('banner'), 'Live')
       await cluster.kill(1)
-      await sees(page.getByRole('banner'), /answer.*Not live, \d+ s old/)
+      await sees(page.getByRole('banner'), /respon.*Not live, \d+ s old/)
       await sees(records(page), 'before')
       await cluster.restart(1)
       await write('after')
