@@ -4,6 +4,7 @@
 // More rules let slow disks elect, however short the election timeout is:
 // - A node whose epoch or vote is on its way to the disk neither starts nor supports another election.
 // - After that write, it allows for the time that the other voters need for theirs.
+// - A candidate supports no other election while it can still win its own.
 // - A vote counts whenever it arrives within its epoch.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
@@ -78,7 +79,8 @@ export function onPreVote(step: Step, request: PreVote): void {
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && voteIsSaved(state)
-  const granted = isEligible && isFit && !prefersOthers(step, from)
+  const canWin = state.role === 'candidate' && !isRoundLost(step)
+  const granted = isEligible && isFit && !canWin && !prefersOthers(step, from)
   const isVoting = state.votedFor !== -1 && !voteIsSaved(state)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
@@ -204,14 +206,19 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
   return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
 }
 
-/** If too many voters refused or are gone, plans the next round: soon if the leader is known to be gone, else after an election timeout. */
-function backOffWhenLost(step: Step): void {
-  const { state, now, random } = step
+/** True if too many voters have refused or are gone. */
+function isRoundLost({ state, now }: Step): boolean {
   const { voters, granted, refused, gone } = state
   // Voters that are gone count only at the beginning of an election, or rounds would follow closely during a whole outage.
   const isGone = (nodeId: number) => gone.has(nodeId) && now < state.prefersOthersUntil
   const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
-  if (possible.length >= majorityOf(voters)) return
+  return possible.length < majorityOf(voters)
+}
+
+/** Plans the next round: soon if the leader is known to be gone, else after an election timeout. */
+function backOffWhenLost(step: Step): void {
+  const { state, now, random } = step
+  if (!isRoundLost(step)) return
   const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
   state.electionAt = now + (state.isHasty ? soon : electionWait(step))
   state.resendAt = Number.POSITIVE_INFINITY
