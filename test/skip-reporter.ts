@@ -1,7 +1,7 @@
-// A reporter of Vitest for .ci/run. It adds each skipped test to the list that fails the run (.ci/steps).
+// A reporter of Vitest for .ci/run. It adds each skipped and each failed test to the lists at the end of the run (.ci/steps).
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Reporter, TestModule } from 'vitest/node'
+import type { Reporter, TestCase, TestModule } from 'vitest/node'
 
 /** These words in a name mark a test that no installation could make run, such as one for another release of Node. */
 const BY_NATURE = 'does not apply'
@@ -14,5 +14,13 @@ export default class SkipReporter implements Reporter {
         .map(({ fullName }) => `${relativeModuleId} > ${fullName}\n`),
     )
     appendFileSync(join(process.env['CI_WORK']!, 'skipped'), lines.join(''))
+    const failed = modules.flatMap(({ children, relativeModuleId }) =>
+      [...children.allTests('failed')].map(test => `${relativeModuleId} > ${test.fullName}: ${firstErrorOf(test)}\n`),
+    )
+    appendFileSync(join(process.env['CI_WORK']!, 'failed'), failed.join(''))
   }
+}
+
+function firstErrorOf(test: TestCase): string {
+  return (test.result().errors?.[0]?.message ?? '').replace(/\s+/g, ' ').slice(0, 300)
 }
