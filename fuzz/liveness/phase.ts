@@ -108,12 +108,16 @@ export class LivenessPhase {
     const beganMs = clock.now()
     const limit = `${Math.round(this.#limitMs)} ms`
     let reign: Reign | undefined
+    let wasLeaderless = false
     for (; ; await sleep(clock, POLL_MS)) {
       const now = clock.now()
       const stopped = majority.find(({ serves }) => !serves)
       if (stopped !== undefined) return `${stopped.name} of the majority has stopped`
       const elected = newestEpoch(majority)
-      if (majority.every(({ node }) => node!.quorum.leaderId === -1)) reign = undefined
+      // A follower that asks its leader again has none for a moment.
+      const isLeaderless = majority.every(({ node }) => node!.quorum.leaderId === -1)
+      if (isLeaderless && wasLeaderless) reign = undefined
+      wasLeaderless = isLeaderless
       if (elected !== reign?.epoch) {
         if (now > beganMs + this.#limitMs) return `no controller was elected and stayed within ${limit}`
         reign = isFollowed(majority, elected) ? { epoch: elected, sinceMs: now } : undefined

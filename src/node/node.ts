@@ -197,7 +197,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
     throw await whyUnusable(env.disk, directory, error)
   })
   lifetime.owns('meta', () => meta.close())
-  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskSpace, release, waits: waiting.waits })
+  const member = await openMember(env, { config, directory, meta, lifetime, addresses, diskSpace, flushes, release, waits: waiting.waits })
   const gossiping = startGossip(env, options, member, lifetime)
   await catchUp(env, member)
   await waiting.close()

@@ -33,6 +33,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7721, 'a kill during a rolling restart'],
     [7794, 'a separate controller that is cut off most of the time'],
     [7875, 'a broker that is deaf most of the time'],
+    [7346, 'a pre-vote that a candidate gets just before it wins'],
+    [8571, 'a distant controller among slow disks'],
+    [8843, 'a split vote'],
+    [8913, 'a follower that fails each time it has rejoined'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

@@ -23,7 +23,7 @@ import { ClockComparison } from './clocks.ts'
 import type { ControllerContext } from './context.ts'
 import type { HeartbeatAnswer, HeartbeatRequest } from './heartbeats.ts'
 import { LeaderBalance } from './leader-balance.ts'
-import { LimpWatch } from './limp-watch.ts'
+import { LimpWatch, type LimpWatchOptions } from './limp-watch.ts'
 import {
   type Answer,
   type ControllerOperations,
@@ -73,6 +73,7 @@ export interface ControllerOptions {
   readonly incarnationId?: Uuid
   /** The disk of this node, which must have space for a change. Missing: no operation is refused for a full disk. */
   readonly diskSpace?: Pick<DiskSpace, 'require'>
+  readonly flushes?: LimpWatchOptions['flushes']
   /** Called with an internal error. The node must stop then. */
   readonly fail: (error: Error) => void
 }
@@ -302,7 +303,12 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
-    this.#context.limps = new LimpWatch(this.#env, { quorum, outages: this.#outages, resign: unfitIds => this.#makeWay(unfitIds) })
+    this.#context.limps = new LimpWatch(this.#env, {
+      quorum,
+      flushes: this.#options.flushes,
+      outages: this.#outages,
+      resign: unfitIds => this.#makeWay(unfitIds),
+    })
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],

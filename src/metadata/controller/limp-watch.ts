@@ -7,6 +7,7 @@ import type { MetadataRecord } from '../image/records.ts'
 import {
   findLimps,
   hasLimped,
+  hasSlowestDisk,
   isAnotherFlapping,
   type Limps,
   newLimps,
@@ -20,10 +21,14 @@ import { failedIds, flappingIds, noteOutage, type Outages } from './outages.ts'
 
 /** A controller that is only slow leaves the quorum to no voter that has failed within this time. */
 const PROVEN_MS = 10_000
+/** A node with too little CPU time measures shorter flushes than this on a healthy disk. */
+const SLOW_FLUSH_MS = 900
 
 export interface LimpWatchOptions {
   readonly quorum: { readonly nodeId: number; readonly isOftenCutOff?: boolean }
   readonly outages: Outages
+  /** The longest recent flush of this node. Undefined: 0. */
+  readonly flushes: { readonly recentMs: number } | undefined
   /** Lets another voter lead, if a majority is left without these. @returns false if this node stays the controller */
   readonly resign: (unfitIds: readonly number[]) => boolean
 }
@@ -68,13 +73,16 @@ export class LimpWatch {
   /** Brokers report only their links to brokers, so a separate controller judges its links itself. */
   #maybeResign(image: MetadataImage, found: readonly Limp[]): boolean {
     const { clock, logger } = this.#env
-    const { quorum, outages, resign } = this.#o
+    const { quorum, outages, flushes, resign } = this.#o
     if (!image.brokers.has(quorum.nodeId) && quorum.isOftenCutOff === true && resign([])) {
       logger.log('warn', 'resigned as active controller: this node is cut off again and again', { nodeId: quorum.nodeId })
       return true
     }
     const own = found.find(({ brokerId }) => brokerId === quorum.nodeId)
     if (own === undefined) return false
+    // An election takes several flushes, and so costs more than links that are faster than one.
+    if (own.reason === 'network' && (flushes?.recentMs ?? 0) > Math.max(own.waitMs, SLOW_FLUSH_MS) && !hasSlowestDisk(this.#limps, own))
+      return false
     const fencedIds = [...image.brokers.values()].filter(({ fenced }) => fenced).map(({ brokerId }) => brokerId)
     // Links that stall let the leases of healthy brokers end too.
     const doubtedIds = stalls(own) ? [] : failedIds(outages, { now: clock.now(), withinMs: PROVEN_MS })

@@ -79,7 +79,7 @@ export function findLimps(limps: Limps, now: number): Limp[] {
   if (!isAnySlow) return []
   // A link keeps no partition waiting while most disks are slower still.
   const diskMs = disksOf(limps)
-    .map(({ slowMs }) => slowMs)
+    .map(({ meanMs, slowMs }) => Math.max(meanMs, slowMs))
     .sort((a, b) => a - b)
   const usualDiskMs = diskMs[(diskMs.length - 1) >> 1] ?? 0
   const slow = limpingLinks(limps, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs)
@@ -102,6 +102,10 @@ export function stalls({ reason, waitMs }: Pick<Demotion, 'reason' | 'waitMs'>):
 /** True if the broker has limped of late, whether it is demoted or not. */
 export function hasLimped({ limpedMs }: Limps, brokerId: number, now: number): boolean {
   return now - (limpedMs.get(brokerId) ?? Number.NEGATIVE_INFINITY) < HEALED_MS
+}
+
+export function hasSlowestDisk(limps: Limps, { brokerId }: Limp): boolean {
+  return limpingDisks(limps).some(limp => limp.brokerId === brokerId)
 }
 
 export function reportsSlowness({ reports }: Limps, brokerId: number): boolean {
@@ -215,7 +219,8 @@ function ifFarSlower(
   const ownMs = sorted(o.own)[(o.own.length - 1) >> 1] ?? 0
   const peersWaitMs = sorted(o.peers)[o.peers.length >> 1]!
   if (!(ownMs > measure.times * peersWaitMs)) return []
-  // The mean would tell an operator little: it includes the waits from before the trouble.
-  const waitMs = Math.max(...o.own.map(({ slowMs }) => slowMs))
+  // The mean would tell an operator little: it includes the waits from before the trouble. The worst link may be the peer's fault.
+  const longMs = o.own.filter(isSlow).map(({ slowMs }) => slowMs)
+  const waitMs = longMs.sort((a, b) => a - b)[longMs.length >> 1] ?? 0
   return [{ brokerId: o.brokerId, reason: o.reason, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs) }]
 }

@@ -214,6 +214,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     addressOf: id => others?.book.all().find(({ nodeId }) => nodeId === id),
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),
     diskSpace,
+    flushes: o.flushes,
     fail: lifetime.fail,
   })
   const router = new ControllerRouter(env, {

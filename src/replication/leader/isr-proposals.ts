@@ -1,5 +1,6 @@
-// Sends the in-sync sets that leaders of this broker propose to the controller. All proposals of one turn go into one request, and one
-// request is under way at a time. An answer can only say that a proposal was refused: a change that was made arrives with the metadata log.
+// Sends the in-sync sets that leaders of this broker propose to the controller. All proposals of one turn go into one request.
+// Each partition is in one request at a time. Unlike in Kafka, other partitions do not wait for it: on slow disks it takes seconds.
+// An answer can only say that a proposal was refused: a change that was made arrives with the metadata log.
 // Until one of the two happens the proposal may be in force, and it is repeated.
 // Facts: kafka.server.AlterPartitionManager, kafka.cluster.Partition.handleAlterPartitionError.
 
@@ -19,6 +20,7 @@ interface Proposal extends ProposeIsr {
 
 const FIRST_RETRY_MS = 50
 const LAST_RETRY_MS = 1000
+const MAX_REQUESTS = 3
 /** With these errors the controller says that it knows the partition epoch and has not made the change. */
 const REFUSALS: ReadonlySet<number> = new Set([INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED, INVALID_REQUEST])
 
@@ -31,7 +33,8 @@ export class IsrProposals {
   /** Replicas whose proposals the next request contains. */
   readonly #unsent = new Set<LocalReplica>()
   readonly #sending: OncePerTurn
-  #isUnderWay = false
+  /** The replicas of each request that is under way. */
+  readonly #underWay = new Set<readonly LocalReplica[]>()
   readonly #retryPause = new GrowingPause({ firstMs: FIRST_RETRY_MS, longestMs: LAST_RETRY_MS })
   #timer: Timer | undefined
   #closed = false
@@ -60,15 +63,17 @@ export class IsrProposals {
   }
 
   #sendSoon(): void {
-    if (!this.#isUnderWay) this.#sending.request()
+    if (this.#underWay.size < MAX_REQUESTS) this.#sending.request()
   }
 
   #send(): void {
-    if (this.#closed || this.#isUnderWay) return
-    const sent = [...this.#unsent].filter(replica => this.#isOpen(replica))
-    this.#unsent.clear()
+    if (this.#closed || this.#underWay.size >= MAX_REQUESTS) return
+    const waiting = new Set([...this.#underWay].flat())
+    const due = [...this.#unsent].filter(replica => !waiting.has(replica))
+    for (const replica of due) this.#unsent.delete(replica)
+    const sent = due.filter(replica => this.#isOpen(replica))
     if (sent.length === 0) return
-    this.#isUnderWay = true
+    this.#underWay.add(sent)
     this.#world.alterPartition(this.#requestFor(sent)).then(
       answer => this.#answered(sent, answer),
       () => this.#answered(sent, undefined),
@@ -101,7 +106,7 @@ export class IsrProposals {
   }
 
   #answered(sent: readonly LocalReplica[], answer: IsrAnswer | undefined): void {
-    this.#isUnderWay = false
+    this.#underWay.delete(sent)
     if (this.#closed) return
     const codes = new Map<string, number>()
     for (const { topicId, partitions } of answer?.errorCode === NONE ? answer.topics : []) {

@@ -9,6 +9,7 @@
 //   validated in this epoch. The in-sync set shrinks and grows by these offsets.
 // - A follower may lag for longer while it, or this node, is slow (lag.ts).
 // - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts).
+// - So does a follower that has just failed, while this disk is slow: if it fails again, writes wait for several flushes.
 // - Nothing is acknowledged while the lease on this broker's registration is over.
 // - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
 //   refused.
@@ -54,6 +55,8 @@ export interface LeaderReplica {
   /** Set while this log may be an old copy. */
   witnesses: Witnesses | undefined
   lastTickMs: number
+  /** The longest recent flush of this node, as of the last tick. */
+  flushMs: number
   /** Bytes that the high watermark has passed since this leadership began. Parked fetches use it to count how much they could read. */
   visibleBytes: number
   /** Appended batches, the oldest first. Those before `firstUnseen` are below the high watermark, and are removed from time to time. */
@@ -70,6 +73,8 @@ export interface Follower {
   /** Registered and not fenced. */
   isLive: boolean
   isDemoted: boolean
+  /** The last time at which it was fenced, or was to leave the in-sync set. */
+  failedMs: number
   /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
   fetchOffset: number
   /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
@@ -171,6 +176,7 @@ export function becomeLeader(
     followers: new Map(),
     witnesses: o.witnesses,
     lastTickMs: now,
+    flushMs: 0,
     visibleBytes: 0,
     unseen: [],
     firstUnseen: 0,
@@ -234,6 +240,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       if (replica.witnesses !== undefined) replica.witnesses = { ...replica.witnesses, standIns: undefined }
       return NOTHING
     case 'tick':
+      replica.flushMs = event.flushMs ?? 0
       if (replica.witnesses !== undefined && isConfirmedByStandIn(replica.witnesses, replica.followers, now)) replica.witnesses = undefined
       return both(shrink(replica, event, now), expand(replica, now))
   }
@@ -273,6 +280,8 @@ export function ackableOffsetOf({ fetchOffset, promisedOffset }: Follower): numb
 const UNKNOWN_SIZE_BYTES = 2 ** 31
 const FORGOTTEN_AT_ONCE = 256
 const REFUSED_REST_MS = 200
+/** If flushes take `leastMs` or longer, a follower that has failed stays out for this many of them, and `mostMs` at most. */
+const PROBATION = { leastMs: 500, flushes: 10, mostMs: 20_000 }
 const UNKNOWN_OFFSET = -1
 
 const NOTHING: readonly ReplicaEffect[] = []
@@ -402,6 +411,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         registeredEpoch: -1,
         isLive: false,
         isDemoted: false,
+        failedMs: broker.isLive ? Number.NEGATIVE_INFINITY : now,
         fetchOffset: UNKNOWN_OFFSET,
         promisedOffset: UNKNOWN_OFFSET,
         logStartOffset: UNKNOWN_OFFSET,
@@ -418,6 +428,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
 
 function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerState, now: number): void {
   follower.registeredEpoch = broker.brokerEpoch
+  if (follower.isLive && !broker.isLive) follower.failedMs = now
   follower.isLive = broker.isLive
   follower.isDemoted = broker.isDemoted === true
   if (broker.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, broker.brokerEpoch, now)
@@ -448,7 +459,10 @@ function shrink(replica: LeaderReplica, slowness: Slowness, now: number): readon
     const follower = replica.followers.get(brokerId)
     return follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset ? undefined : follower
   })
-  return left.length === replica.isr.length ? NOTHING : propose(replica, left, 'lagging')
+  if (left.length === replica.isr.length) return NOTHING
+  for (const [brokerId, follower] of replica.followers)
+    if (replica.isr.includes(brokerId) && !left.includes(brokerId)) follower.failedMs = now
+  return propose(replica, left, 'lagging')
 }
 
 /** Proposes a set with the replicas that have all acknowledged records. They count from now on. */
@@ -462,9 +476,10 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
 }
 
 function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): boolean {
-  const { witnesses } = replica
+  const { witnesses, flushMs } = replica
   if (witnesses !== undefined && now < witnesses.awaitedUntilMs && !witnesses.brokerIds.includes(brokerId)) return false
-  if (follower.isDemoted && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr)) return false
+  const hasJustFailed = flushMs >= PROBATION.leastMs && now < follower.failedMs + Math.min(PROBATION.flushes * flushMs, PROBATION.mostMs)
+  if ((follower.isDemoted || hasJustFailed) && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr)) return false
   const { isLive, brokerEpoch, registeredEpoch } = follower
   const offset = ackableOffsetOf(follower)
   return isLive && brokerEpoch === registeredEpoch && offset >= replica.highWatermark && offset >= replica.epochStartOffset
