@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
 import { adminListener, internalListener, parseConfig } from '../../src/config/config.ts'
+import { realNetworkEnv } from '../../src/env/real/network-env.ts'
+import { certify, makeAuthority } from '../../src/env/real/tls/authority.ts'
+import { startNode } from '../../src/index.ts'
 import { Metadata } from '../../src/protocol/api/03-metadata.ts'
 import { SaslHandshake } from '../../src/protocol/api/17-sasl-handshake.ts'
 import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
@@ -8,6 +11,7 @@ import { IncrementalAlterConfigs } from '../../src/protocol/api/44-incremental-a
 import { DescribeQuorum } from '../../src/protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../src/protocol/api/60-describe-cluster.ts'
 import { errorName } from '../../src/protocol/errors.ts'
+import { freePorts } from '../system/compat/kafka-local.ts'
 import { hostOf, withCluster } from './cluster/test-cluster.ts'
 import { RawClient, withNode } from './test-node.ts'
 
@@ -77,6 +81,33 @@ test.each([
     },
   ),
 )
+
+test('an admin listener with TLS knows its clients by their certificates', async () => {
+  const validity = { now: Date.now(), days: 1 }
+  const authority = makeAuthority({ name: 'test', ...validity })
+  const keysOf = (name: string) => certify(authority, { name, names: ['127.0.0.1'], ...validity })
+  const [own, port] = [keysOf('node'), (await freePorts(1))[0]!]
+  const config = {
+    ...ADMIN,
+    listeners: `PLAINTEXT://127.0.0.1:0,ADMIN://127.0.0.1:${port}`,
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,ADMIN:SSL',
+    'ssl.keystore.key': own.key,
+    'ssl.keystore.certificate.chain': own.cert,
+    'ssl.truststore.certificates': authority.cert,
+    'ssl.client.auth': 'required',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:CN=root',
+  }
+  await using _node = await startNode({ memory: true, config })
+  const askWith = async (keys?: object) => {
+    const client = await RawClient.connect(realNetworkEnv(), port, '127.0.0.1', keys && { ca: authority.cert, ...keys })
+    return errorName((await client.ask(DescribeCluster, 1, CONTROLLERS)).errorCode)
+  }
+  expect(await askWith(keysOf('root'))).toBe('NONE')
+  expect(await askWith(keysOf('guest'))).toBe('CLUSTER_AUTHORIZATION_FAILED')
+  await expect(askWith({})).rejects.toThrow()
+  await expect(askWith()).rejects.toThrow()
+})
 
 test('an admin listener must be asked for, with its protocol, and is never the internal listener', () => {
   const { 'controller.admin.listener.name': _, ...without } = COMBINED

@@ -2,7 +2,7 @@
 // Tests run on virtual time, without a wall clock and without sleeps.
 
 import { parseConfig } from '../../src/config/config.ts'
-import type { Env, Socket } from '../../src/env/env.ts'
+import type { ClientTls, Env, Socket } from '../../src/env/env.ts'
 import type { SimEnv } from '../../src/env/virtual/host.ts'
 import type { SimStorage } from '../../src/env/virtual/storage.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
@@ -76,8 +76,8 @@ export class RawClient {
   #announceClosed!: () => void
   clientId: string | null = 'test'
 
-  static async connect(env: Env, port: number, host = 'broker'): Promise<RawClient> {
-    return new RawClient(await env.net.connect({ host, port, timeoutMs: 10_000 }))
+  static async connect(env: Pick<Env, 'net'>, port: number, host = 'broker', tls?: ClientTls): Promise<RawClient> {
+    return new RawClient(await env.net.connect({ host, port, tls, timeoutMs: 10_000 }))
   }
 
   private constructor(socket: Socket) {
