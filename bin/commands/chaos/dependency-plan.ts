@@ -45,6 +45,8 @@ export async function postgresPlanOf({
   const port = postgres === true ? undefined : whole('--postgres', postgres, 1, 65_535)
   const variables = Object.fromEntries(postgresEnv.map(postgresVariable))
   const files = sql.flatMap(sqlFilesAt).map(path => ({ path, statements: fromFile('--sql', path, parseSqlFile) }))
+  if (files.length > 0 && files.every(({ statements }) => statements.length === 0))
+    throw new UsageError('--sql: the files are empty, or only create roles and databases. Leave it out if the program creates its tables')
   if (port !== undefined)
     await refuseServed(port).catch(({ code }: NodeJS.ErrnoException) => {
       const advice =

@@ -58,6 +58,7 @@ describe('wrong usage is refused before anything runs', () => {
     [[...TOPICS, '--jobs', '2', '--reset', 'true', ...touch], '--jobs cannot be used'],
     [[...TOPICS, '--jobs', '2', '--postgres', '5433', ...touch], 'would share the fixed port of --postgres'],
     [[...TOPICS, '--sql', 'a.sql', ...touch], '--sql needs --postgres'],
+    [[...TOPICS, '--postgres', '--sql', '/dev/null', ...touch], 'the files are empty'],
     [[...TOPICS, '--only', 'db-outage', ...touch], '--only db-outage needs --postgres'],
     [[...TOPICS, '--postgres', 'postgres://localhost/shop', ...touch], 'takes only a port'],
     [[...TOPICS, '--postgres', '--postgres-env', 'DB={hots}', ...touch], 'expected a value with some of {url}'],
