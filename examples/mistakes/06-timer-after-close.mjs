@@ -17,7 +17,7 @@ async function startWorker(bootstrapServers, online) {
   await consumer.run({ each: () => undefined })
 }
 
-// A process that is killed cannot sign off, and neither can one that stands still while it is stopped.
+// A process that is killed cannot sign off, and neither can one that is paused while it is stopped.
 const faults = ['stop', 'cut', 'slowLink', 'lostRequest', 'lostAnswer', 'rebalance']
 
 simulationTest('only running workers are online', { ...OPTIONS, faults }, async ({ run, kafka, sleep, expect }) => {

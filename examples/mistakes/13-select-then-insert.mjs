@@ -1,4 +1,4 @@
-// The check for a duplicate is safe against kills. It is not safe against a member that stands still after it for longer than its session.
+// The check for a duplicate is safe against kills. It is not safe against a member that is paused after it for longer than its session.
 import { Kafka } from 'kafkajs'
 import { simulationTest } from 'ottla/simulation'
 import { connectPostgres, consumeOrders, isRepaired, OPTIONS, sendOrders } from './shop.mjs'

@@ -28,7 +28,7 @@ function textOf({ severity, sentence, evidence, repairs }: Cause, options: Clien
     `  ${repair.sentence}`,
     ...(repair.command === null ? [] : [`    ${commandOf(repair, options)}`]),
   ])
-  return `${[sentence, ...evidence.map(line => `  ${line}`), '', severity === 'ok' ? 'If that is not expected:' : 'To repair it:', ...steps].join('\n')}\n`
+  return `${[sentence, ...evidence.map(line => `  ${line}`), '', severity === 'ok' ? 'If that is not expected:' : 'To fix it:', ...steps].join('\n')}\n`
 }
 
 /** A line for a shell, for the same cluster. A login is left out, because it has a secret. */

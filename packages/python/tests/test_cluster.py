@@ -41,7 +41,7 @@ def test_a_mistyped_key_is_a_warning():
 def test_a_closed_cluster_says_that_it_has_ended():
     with ottla.Cluster() as cluster:
         pass
-    with pytest.raises(RuntimeError, match="Has it ended"):
+    with pytest.raises(RuntimeError, match="Has it exited"):
         cluster.status()
 
 

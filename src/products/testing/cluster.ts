@@ -292,7 +292,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Lets requests of clients fail: with an error of Kafka, without an answer, or late.
+   * Lets requests of clients fail: with an error of Kafka, without a response, or late.
    * @param api  name of the API, such as 'Produce', 'Fetch' or 'OffsetCommit'
    * @param fault  which requests fail, and how
    * @returns the fault, to count its requests and to end it

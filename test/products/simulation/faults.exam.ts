@@ -284,7 +284,7 @@ describe('the default faults', () => {
       await sleep(1000)
       expect(rows).toHaveNoDuplicates()
     }
-    await expect(play(body, { seeds: 30 })).rejects.toThrow(/no duplicates.*stands still for 16 s/s)
+    await expect(play(body, { seeds: 30 })).rejects.toThrow(/no duplicates.*is paused for 16 s/s)
   })
 
   const shop =

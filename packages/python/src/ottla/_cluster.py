@@ -209,7 +209,7 @@ class Cluster:
         self._on_node(node, "restart")
 
     def pause(self, node: int) -> None:
-        """Let a node stand still with its connections open, as SIGSTOP does."""
+        """Pause a node with its connections open, as SIGSTOP does."""
         self._on_node(node, "pause")
 
     def resume(self, node: int) -> None:
@@ -278,7 +278,7 @@ class Cluster:
         """Let requests of one of Kafka's APIs fail, such as "Produce": `times` of them, or all until `undo()`.
 
         `error` refuses them with this error of Kafka. `lose_answer` ends the connection after the request is done, and
-        `close` before. `delay` holds the answer back, in seconds. The other arguments choose the requests.
+        `close` before. `delay` delays the response, in seconds. The other arguments choose the requests.
         """
         effect = {"error": error, "loseAnswer": lose_answer or None, "close": close or None}
         filters = {"api": api, "topic": topic, "partition": partition, "group": group, "clientId": client_id}

@@ -59,7 +59,7 @@ class Control:
             response = self._exchange(f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data, limit)
             status, answer = int(response[9:12]), json.loads(response.partition(b"\r\n\r\n")[2])
         except (OSError, ValueError) as error:
-            message = f"Ottla does not answer at {self._address} ({error}). Has it ended?\n{self._read_log()}"
+            message = f"Ottla does not respond at {self._address} ({error}). Has it exited?\n{self._read_log()}"
             raise RuntimeError(message.strip()) from None
         if status >= 400:
             raise error_of(answer)

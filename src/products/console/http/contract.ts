@@ -148,7 +148,7 @@ export const CONTRACT = {
   startNode: change('/api/node/start', { ...ON_NODE, summary: 'Start a node of the cluster on this machine' }),
   stopNode: change('/api/node/stop', { ...ON_NODE, summary: 'Stop a node of the cluster on this machine' }),
   killNode: change('/api/node/kill', { ...ON_NODE, summary: 'Kill a node of the cluster on this machine, with SIGKILL' }),
-  pauseNode: change('/api/node/pause', { ...ON_NODE, summary: 'Make a node of the cluster on this machine stand still' }),
+  pauseNode: change('/api/node/pause', { ...ON_NODE, summary: 'Pause a node of the cluster on this machine' }),
   resumeNode: change('/api/node/resume', { ...ON_NODE, summary: 'Let a paused node go on' }),
   drainNode: change('/api/node/drain', { ...ON_NODE, summary: 'Begin to move all copies off a broker' }),
 

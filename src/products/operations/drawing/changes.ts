@@ -11,7 +11,7 @@ const BECAME: Readonly<Record<Condition, Change>> = {
   starting: ['ok', 'starts'],
   killed: ['critical', 'is dead'],
   down: ['critical', 'is down'],
-  paused: ['warning', 'stands still'],
+  paused: ['warning', 'is paused'],
   cut: ['warning', 'is cut off from the other brokers'],
   slow: ['warning', 'has a slow disk'],
   impaired: ['warning', 'has a fault'],

@@ -143,7 +143,7 @@ export class PostgresServer {
     const { stage, injector, timeoutMs } = this.#parts
     const { world, story, sandbox } = stage
     const { host } = holder.peer
-    if (world.host(host).pausedUntil > world.now) return void this.#break(holder, 'it stands still')
+    if (world.host(host).pausedUntil > world.now) return void this.#break(holder, 'it is paused')
     if (world.network.isCut(host, this.#host)) return void this.#break(holder, 'it is cut off')
     const waiters = this.#database.waiting.map(({ peer }) => peer.host)
     if (waiters.length === 0 || holder.state === 'sleeping') return

@@ -77,7 +77,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/scopes/{id}',
-    summary: 'Ends a scope: undoes all faults, removes what is younger than the scope, and answers when the cluster is at rest',
+    summary: 'Ends a scope: undoes all faults, removes what is younger than the scope, and responds when the cluster is at rest',
     answer: fields({ strays: flag('A client that was left open may create a topic again: give the next test another cluster') }, []),
     async act({ bed, scopes, faults, path }) {
       if (await scopes.end(path['id']!)) faults.clear()
@@ -105,7 +105,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
     act: (kafka, { topics }) => kafka.createListed(topics).then(() => ({})),
   }),
   inScope<Sent>('send', {
-    summary: 'Writes a record, and answers when all in-sync replicas have it. A topic that does not exist is created',
+    summary: 'Writes a record, and responds when all in-sync replicas have it. A topic that does not exist is created',
     body: fields(
       { topic: TOPIC, value: DATA, key: DATA, headers: HEADERS, partition: whole('Default: chosen by the key'), timestamp: TIMESTAMP },
       ['topic', 'value'],

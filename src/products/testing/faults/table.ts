@@ -53,19 +53,19 @@ export const FAULT_TABLE = {
   stop: {
     target: 'process',
     summary: 'Stops a node in order',
-    sentence: target => `${target} is asked to stop`,
+    sentence: target => `${target} gets SIGTERM`,
     in: { cluster: 'stop', simulation: 'stop' },
   },
   restart: {
     target: 'process',
-    summary: 'Starts a node that is down, with its data; answers when it serves',
+    summary: 'Starts a node that is down, with its data; responds when it serves',
     sentence: target => `${target} starts again`,
     in: { cluster: 'restart', learn: 'start' },
   },
   pause: {
     target: 'process',
     summary: 'Pauses a node, as SIGSTOP does',
-    sentence: (target, amount) => `${target} stands still ${amount}`,
+    sentence: (target, amount) => `${target} is paused ${amount}`,
     in: { cluster: 'pause', chaos: 'pause', simulation: 'pause', learn: 'pause' },
   },
   resume: {
@@ -124,7 +124,7 @@ export const FAULT_TABLE = {
   },
   fail: {
     target: 'requests',
-    summary: 'Lets requests of clients fail: with an error of Kafka, without an answer, or late',
+    summary: 'Lets requests of clients fail: with an error of Kafka, without a response, or late',
     arguments: fields(
       {
         api: text("Name of Kafka's API, such as Produce, Fetch or OffsetCommit"),
@@ -155,7 +155,7 @@ export const FAULT_TABLE = {
   },
   throttle: {
     target: 'requests',
-    summary: 'Throttles clients as a quota does: each answer names a time, and the connection rests for that time',
+    summary: 'Throttles clients as a quota does: each response names a time, and the connection rests for that time',
     arguments: fields(
       {
         throttleMs: whole('The time in milliseconds', 1),

@@ -53,7 +53,7 @@ export const REQUEST_FAULT = {
 export interface RequestFault extends RequestFilter, Given<typeof REQUEST_FAULT> {}
 
 export const THROTTLE = {
-  /** Time in milliseconds that each answer names, and for which the connection then rests. */
+  /** Time in milliseconds that each response names, and for which the connection then rests. */
   throttleMs: required(whole(1, 3_600_000)),
   /** Only requests of this API. Default: Produce, Fetch and ShareFetch. */
   api: optionNotNull(name),

@@ -10,12 +10,12 @@ const REPAIRED_SEEDS = 10
 const TIMEOUT_MS = 300_000
 
 test.each([
-  ['02-retry-without-idempotence.mjs', /more than one of.*(killed|loses a connection|cut off|stands still)/s],
+  ['02-retry-without-idempotence.mjs', /more than one of.*(killed|loses a connection|cut off|is paused)/s],
   ['05-retry-reorders.mjs', /The next version.*The smallest run.*pricing-1 is cut off/s],
   ['10-variable-of-a-module.mjs', /to have no duplicates.*mailer-1 starts again/s],
   ['11-database-and-kafka-without-an-outbox.mjs', /came to orders.*The smallest run.*shop-1/s],
   ['12-answer-before-the-acknowledgement.mjs', /shop-1 responded with 201.*before its write is acknowledged/s],
-  ['13-select-then-insert.mjs', /Orders with points.*stands still.*SELECT FROM points/s],
+  ['13-select-then-insert.mjs', /Orders with points.*is paused.*SELECT FROM points/s],
   ['14-payment-without-an-idempotency-key.mjs', /Charged orders.*called POST \/charges/s],
 ])('the mistake of %s is found, and the repaired program passes', { timeout: TIMEOUT_MS }, async (program, story) => {
   const { output, seed = 0 } = await attempt(program, { isRepaired: false, seeds: SEEDS })

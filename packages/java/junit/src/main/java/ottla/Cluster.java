@@ -222,12 +222,12 @@ public final class Cluster implements AutoCloseable {
         return members.stream().map(String.class::cast).toList();
     }
 
-    /** Answers the requests with one of Kafka's errors, such as {@code NOT_ENOUGH_REPLICAS}, without doing them. */
+    /** Fails the requests with one of Kafka's errors, such as {@code NOT_ENOUGH_REPLICAS}, without doing them. */
     public Fault fail(Requests requests, String error) {
         return fault("/faults", requests.with("error", error));
     }
 
-    /** Does the requests, but ends the connection in place of the answer. */
+    /** Does the requests, but ends the connection in place of the response. */
     public Fault loseAnswer(Requests requests) {
         return fault("/faults", requests.with("loseAnswer", true));
     }
@@ -237,7 +237,7 @@ public final class Cluster implements AutoCloseable {
         return fault("/faults", requests.with("close", true));
     }
 
-    /** Answers the requests late. */
+    /** Delays the responses. */
     public Fault delay(Requests requests, Duration delay) {
         return fault("/faults", requests.with("delayMs", delay.toMillis()));
     }
@@ -307,7 +307,7 @@ public final class Cluster implements AutoCloseable {
     /**
      * A request that a client has sent.
      *
-     * @param error  the first error in the answer, or null
+     * @param error  the first error in the response, or null
      */
     public record Request(String api, String clientId, int node, String error) {
     }

@@ -50,12 +50,12 @@ record Control(URI address) {
             }
             String response = new String(Channels.newInputStream(channel).readAllBytes(), UTF_8);
             if (response.isEmpty()) {
-                throw new IOException("The connection ended without an answer.");
+                throw new IOException("The connection ended without a response.");
             }
             return response;
         } catch (IOException e) {
             String cause = Thread.currentThread().isInterrupted() ? "the thread was interrupted" : "its process has ended";
-            throw new UncheckedIOException("Ottla did not answer " + method + " " + path + ": " + cause + ".", e);
+            throw new UncheckedIOException("Ottla did not respond to " + method + " " + path + ": " + cause + ".", e);
         }
     }
 }
