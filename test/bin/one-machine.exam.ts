@@ -152,7 +152,7 @@ test.skipIf(reason !== undefined)(
     await old.type(blocksOf('Start')[0]!)
     await old.type(['ottla produce orders'], 'one\ntwo\nthree\n')
     await old.type(['ottla group reset-offsets billing --topic orders --to-offset 1 --execute'])
-    const seen = await old.type(blocksOf('Look after it')[0]!)
+    const seen = await old.type(blocksOf('Monitor it')[0]!)
     expect(seen).toMatch(/DISK BUDGET.*\n +1 +[\d.]+ [MG]B/)
     expect(seen).toMatch(/billing +orders +2 /)
     expect(seen).toContain('started node')
