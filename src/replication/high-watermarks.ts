@@ -11,20 +11,24 @@ const SOON_MS = 20
 /** At most one synced write is made in this time, which is longer by REST_PER_PARTITION_MS for each partition of the last write. */
 const REST_MS = 500
 const REST_PER_PARTITION_MS = 0.2
+/** Votes and metadata wait behind these writes. So if a flush takes `leastMs` or longer, the rest lasts this many flushes. */
+const SLOW_DISK_REST = { leastMs: 300, flushes: 4 }
 
 export class HighWatermarks {
   readonly #clock: Clock
   readonly #store: LogStore
   readonly #intervalMs: number
+  readonly #flushMs: () => number
   /** Replicas whose high watermark moved since the last write. */
   readonly #moved = new Set<LocalReplica>()
   #timer: Timer | undefined
   #restsUntil = 0
 
-  constructor(clock: Clock, o: { readonly store: LogStore; readonly intervalMs: number }) {
+  constructor(clock: Clock, o: { readonly store: LogStore; readonly intervalMs: number; readonly flushMs: () => number }) {
     this.#clock = clock
     this.#store = o.store
     this.#intervalMs = o.intervalMs
+    this.#flushMs = o.flushMs
   }
 
   moved(replica: LocalReplica): void {
@@ -47,7 +51,9 @@ export class HighWatermarks {
     this.#timer = undefined
     const moved = [...this.#moved]
     this.#moved.clear()
-    this.#restsUntil = this.#clock.now() + Math.min(this.#intervalMs, REST_MS + REST_PER_PARTITION_MS * moved.length)
+    const flushMs = this.#flushMs()
+    const restMs = flushMs < SLOW_DISK_REST.leastMs ? REST_MS : SLOW_DISK_REST.flushes * flushMs
+    this.#restsUntil = this.#clock.now() + Math.min(this.#intervalMs, restMs + REST_PER_PARTITION_MS * moved.length)
     this.#store.rememberHighWatermarks(moved)
   }
 }

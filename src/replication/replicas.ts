@@ -120,7 +120,11 @@ export class Replicas {
       isThrottled: isThrottled('follower'),
     })
     this.#proposals = new IsrProposals(env, { world, self })
-    this.#highWatermarks = new HighWatermarks(env.clock, { store: options.store, intervalMs: settings.highWatermarkCheckpointMs })
+    this.#highWatermarks = new HighWatermarks(env.clock, {
+      store: options.store,
+      intervalMs: settings.highWatermarkCheckpointMs,
+      flushMs: () => world.slowness?.().flushMs ?? 0,
+    })
     this.#world = {
       clock: env.clock,
       diskSpace: options.diskSpace,
