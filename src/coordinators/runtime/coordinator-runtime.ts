@@ -211,7 +211,7 @@ export class CoordinatorRuntime<S extends Shard> {
   readAll<T>(read: (shard: S) => readonly T[]): T[] | number {
     const found: T[] = []
     for (const partition of this.#partitions.values()) {
-      if (partition.errorCode === COORDINATOR_LOAD_IN_PROGRESS) return COORDINATOR_LOAD_IN_PROGRESS
+      if (partition.isLoading) return COORDINATOR_LOAD_IN_PROGRESS
       if (partition.errorCode === NONE) for (const each of read(partition.shard)) found.push(each)
     }
     return found

@@ -101,7 +101,8 @@ export class LedPartition<S extends Shard> {
   /** The error for requests that arrive now; NONE: the shard may be used. */
   get errorCode(): number {
     if (this.#state === 'active') return NONE
-    return this.#state === 'loading' ? COORDINATOR_LOAD_IN_PROGRESS : NOT_COORDINATOR
+    // A leader that is cut off never finishes loading, and its clients would wait for ever.
+    return this.#state === 'loading' && !this.#lease.isLongOver ? COORDINATOR_LOAD_IN_PROGRESS : NOT_COORDINATOR
   }
 
   /** Another broker may be the coordinator, and know more than this shard. */
@@ -112,6 +113,10 @@ export class LedPartition<S extends Shard> {
   /** Clients must look for their coordinator: the lease ended a while ago. */
   get isLeaseLongOver(): boolean {
     return this.#lease.isLongOver
+  }
+
+  get isLoading(): boolean {
+    return this.#state === 'loading'
   }
 
   leaseEnded(): void {

@@ -135,6 +135,19 @@ test('the end of a leadership answers all requests that wait, and the next leade
     expect(await next.add(8)).toBe(15)
   }))
 
+test('a coordinator that is still loading sends its clients away when its lease is long over', () =>
+  inLab({ brokers: 2 }, async lab => {
+    await lab.createTopic([[1, 2]])
+    const first = await start(lab)
+    await first.add(1)
+    first.runtime.close()
+    const broker = lab.broker(1)
+    const second = new Counter(broker)
+    expect(second.read()).toBe('COORDINATOR_LOAD_IN_PROGRESS')
+    broker.leaseUntil = broker.env.clock.now() - 2100
+    expect(second.read()).toBe('NOT_COORDINATOR')
+  }))
+
 test('clients wait for two seconds after the end of the lease, and then look for their coordinator until it is renewed', () =>
   inLab({ brokers: 2 }, async lab => {
     await lab.createTopic([[1, 2]])
