@@ -21,6 +21,8 @@ const PASSED = /^(\d+) passed, /gm
 const INSTALL_CLIENTS = system('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
 const CHAOS_PROGRAMS = '.ci/with-tools node dist/test/products/chaos/mistakes/run.js'
 const MUTANT_PARTS = 2
+/** Classes at a time, by part of Kafka's tests. Those of Streams and MirrorMaker mostly wait. */
+const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
 function simulator(name: string, what: string, command: string): Check {
   return { name: `sim-${name}`, page: 'reliability', what, commands: [command], counts: { seeds: /^(\d+) seeds\b/gm } }
@@ -129,12 +131,12 @@ export const CHECKS: readonly Check[] = [
     commands: [system('runners', '--node 26')],
     counts: { tests: /^(\d+) of \d+ passed$/gm },
   },
-  ...['clients', 'broker', 'tools', 'streams', 'connect', 'mirror'].map(
-    (name): Check => ({
+  ...Object.entries(KAFKA_JOBS).map(
+    ([name, jobs]): Check => ({
       name: `kafka-${name}`,
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
-      commands: [system('kafka-tests', `--part ${name}`)],
+      commands: [system('kafka-tests', `--part ${name} --jobs ${jobs}`)],
       counts: { tests: PASSED },
     }),
   ),
