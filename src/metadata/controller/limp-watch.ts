@@ -38,6 +38,7 @@ export class LimpWatch {
   readonly #env: Env
   readonly #o: LimpWatchOptions
   readonly #limps: Limps
+  readonly #heardIds = new Set<number>()
 
   constructor(env: Env, options: LimpWatchOptions) {
     this.#env = env
@@ -46,6 +47,7 @@ export class LimpWatch {
   }
 
   heard(brokerId: number, waits: readonly Wait[]): void {
+    this.#heardIds.add(brokerId)
     noteReport(this.#limps, brokerId, waits, this.#env.clock.now())
   }
 
@@ -83,6 +85,9 @@ export class LimpWatch {
     // An election takes several flushes, and so costs more than links that are faster than one.
     if (own.reason === 'network' && (flushes?.recentMs ?? 0) > Math.max(own.waitMs, SLOW_FLUSH_MS) && !hasSlowestDisk(this.#limps, own))
       return false
+    // A silent broker is fenced first, because each successor would give it a whole session again.
+    const isAnySilent = [...image.brokers.values()].some(({ brokerId, fenced }) => !fenced && !this.#heardIds.has(brokerId))
+    if (isAnySilent && !stalls(own)) return false
     const fencedIds = [...image.brokers.values()].filter(({ fenced }) => fenced).map(({ brokerId }) => brokerId)
     // Links that stall let the leases of healthy brokers end too.
     const doubtedIds = stalls(own) ? [] : failedIds(outages, { now: clock.now(), withinMs: PROVEN_MS })
