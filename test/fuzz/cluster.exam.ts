@@ -39,6 +39,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [8913, 'a follower that fails each time it has rejoined'],
     [9161, 'a coordinator that is cut off while it loads'],
     [11567, 'controllers that resign before they have fenced a broker'],
+    [12777, 'a broker that is cut off again and again for just under its session'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

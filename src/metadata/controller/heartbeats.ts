@@ -75,6 +75,7 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   // With slow disks other decisions take longer than a lease lasts, so a broker that just goes on serving does not wait for them.
   const goesOn = !response.isFenced && !request.wantsShutdown
   const lapsedId = goesOn && session.hasLapsed ? request.brokerId : -1
+  if (goesOn && session.wasSpared) limps?.flaps(request.brokerId)
   const reviewed = limps?.review(image, context, lapsedId) ?? []
   // The broker must learn which partitions it loses before it gets a lease again.
   if (lapsedId !== -1 && reviewed.length > 0) session.unfencedOffset = image.offset + reviewed.length

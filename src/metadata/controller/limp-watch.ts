@@ -51,6 +51,12 @@ export class LimpWatch {
     noteReport(this.#limps, brokerId, waits, this.#env.clock.now())
   }
 
+  /** Counts as two failures. */
+  flaps(brokerId: number): void {
+    const now = this.#env.clock.now()
+    this.#o.outages.set(brokerId, [now, now])
+  }
+
   /** A broker whose demotion has lapsed may have too few peers left to be compared with. Then its own report counts. */
   hasLimped(image: MetadataImage, brokerId: number): boolean {
     const isStillSlow = image.brokers.get(brokerId)?.demotion !== undefined && reportsSlowness(this.#limps, brokerId)
