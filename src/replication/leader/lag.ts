@@ -11,6 +11,8 @@ const LONGEST_LAG_MS = 30_000
 const LAG_ROUND_TRIPS = 200
 /** And by this many flushes of the leader: a lag spans two goals, and each waits for up to two flushes on either side. */
 const LAG_FLUSHES = 8
+/** If flushes take `leastMs` or longer, a follower that has failed stays out for this many of them, and `mostMs` at most. */
+const PROBATION = { leastMs: 500, flushes: 10, mostMs: 20_000 }
 
 /** The times that this broker has measured. A missing one counts as 0, and a follower without a pace as silent. */
 export interface Slowness {
@@ -54,6 +56,11 @@ export function withoutLagging(
   if (inTime.length >= effectiveMinIsr) return inTime
   const alive = isr.filter(brokerId => standing(brokerId) !== 'given up')
   return alive.length >= effectiveMinIsr ? alive : inTime
+}
+
+/** True if the follower should not rejoin yet: if it failed again, writes would wait for several slow flushes. */
+export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flushMs = 0 }: Slowness, now: number): boolean {
+  return flushMs >= PROBATION.leastMs && now < failedMs + Math.min(PROBATION.flushes * flushMs, PROBATION.mostMs)
 }
 
 function standingOf(

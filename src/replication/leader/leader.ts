@@ -8,8 +8,7 @@
 // - A follower reports its ackable offset in a promise, not with its fetches. A promise counts up to the last fetch offset that was
 //   validated in this epoch. The in-sync set shrinks and grows by these offsets.
 // - A follower may lag for longer while it, or this node, is slow (lag.ts).
-// - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts).
-// - So does a follower that has just failed, while this disk is slow: if it fails again, writes wait for several flushes.
+// - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts). So does one on probation (lag.ts).
 // - Nothing is acknowledged while the lease on this broker's registration is over.
 // - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
 //   refused.
@@ -19,7 +18,7 @@ import { leastIsrOf } from '../../metadata/decide/moves.ts'
 import { STALE_BROKER_EPOCH } from '../../protocol/errors.ts'
 import { assert } from '../../util/assert.ts'
 import type { IsrMember } from '../replication-world.ts'
-import { type Slowness, withoutLagging } from './lag.ts'
+import { isOnProbation, type Slowness, withoutLagging } from './lag.ts'
 import { isConfirmedByStandIn, type Witnesses } from './witnesses.ts'
 
 export interface LeaderReplica {
@@ -280,8 +279,6 @@ export function ackableOffsetOf({ fetchOffset, promisedOffset }: Follower): numb
 const UNKNOWN_SIZE_BYTES = 2 ** 31
 const FORGOTTEN_AT_ONCE = 256
 const REFUSED_REST_MS = 200
-/** If flushes take `leastMs` or longer, a follower that has failed stays out for this many of them, and `mostMs` at most. */
-const PROBATION = { leastMs: 500, flushes: 10, mostMs: 20_000 }
 const UNKNOWN_OFFSET = -1
 
 const NOTHING: readonly ReplicaEffect[] = []
@@ -476,10 +473,10 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
 }
 
 function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): boolean {
-  const { witnesses, flushMs } = replica
+  const { witnesses } = replica
   if (witnesses !== undefined && now < witnesses.awaitedUntilMs && !witnesses.brokerIds.includes(brokerId)) return false
-  const hasJustFailed = flushMs >= PROBATION.leastMs && now < follower.failedMs + Math.min(PROBATION.flushes * flushMs, PROBATION.mostMs)
-  if ((follower.isDemoted || hasJustFailed) && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr)) return false
+  if ((follower.isDemoted || isOnProbation(follower, replica, now)) && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr))
+    return false
   const { isLive, brokerEpoch, registeredEpoch } = follower
   const offset = ackableOffsetOf(follower)
   return isLive && brokerEpoch === registeredEpoch && offset >= replica.highWatermark && offset >= replica.epochStartOffset
