@@ -23,7 +23,7 @@ curl localhost:9000/faults -H 'Content-Type: application/json' \\
 curl 'localhost:9000/requests?api=Produce'
 \`\`\`
 
-[examples/faults.py](../../examples/faults.py) is a whole test. \`GET /openapi.json\` describes every field and answer.
+[examples/faults.py](../../examples/faults.py) is a whole test. \`GET /openapi.json\` describes every field and response.
 
 - Bodies are JSON, of at most 8 MiB. Below, \`?\` marks a field that may be left out or be \`null\`.
 - A wait ends after its \`timeoutMs\`, or when its caller hangs up. Any other call ends after 60 s at the latest.
@@ -33,7 +33,7 @@ curl 'localhost:9000/requests?api=Produce'
 
 const SCOPES = `## The end of a scope
 It undoes all faults, and removes what is younger than the scope: topics, groups, members, open transactions, settings,
-ACLs, quotas, users and schemas. Consumers that were left open get no more records. The answer comes when all replicas are
+ACLs, quotas, users and schemas. Consumers that were left open get no more records. The response comes when all replicas are
 in sync and no leader will move any more.
 
 - Scopes nest by \`parent\`. The topics and consumers of a class outlast its tests. Wait for \`settled\` before the first test,
@@ -45,14 +45,14 @@ in sync and no leader will move any more.
 - Older topics and groups keep new records, partitions and offsets. Changed passwords stay too, and so does an open
   transaction of an older producer, because an abort would end that producer.
 - After \`POST /reset\`, unlike after a scope, consumers that still poll join their groups again.
-- A client that was left open can still write and create topics, and after a fault also read. The answer has
+- A client that was left open can still write and create topics, and after a fault also read. The response has
   \`"strays": true\` if one may do so. Close your clients, or give topics fresh names.
 - A client that serves the consumers of several tests over one connection, as Sarama's can, always needs fresh names.
 
 ## Keys, values and headers
 Each is \`null\`, or an object with one field. All forms keep every byte.
 
-| form | in answers |
+| form | in responses |
 |---|---|
 | \`{"text": "apples"}\`, in requests also \`"apples"\` | for UTF-8 |
 | \`{"json": "{\\"id\\": 9007199254740993}"}\` | for a value that is a JSON object or array |
@@ -76,7 +76,7 @@ the \`variables\` that \`ottla run\` would set. \`clientProperties\` has the set
 \`OTTLA_TEST_KAFKA=host:port\` points \`ottla run\`, \`--for-tests\` and the fixtures for Node, Python and Java at a Kafka that
 runs already, without a login. Options for the brokers have no effect then.
 
-- Faults, \`/reset\`, \`/requests\`, \`/snapshot\` and \`/check\` answer \`unsupported\`, and the fixtures skip the test. So they do
+- Faults, \`/reset\`, \`/requests\`, \`/snapshot\` and \`/check\` return \`unsupported\`, and the fixtures skip the test. So they do
   for tests that ask for users, TLS or a schema registry. Jest cannot skip a test that has begun: there, \`kafka.cluster\`
   must stand in the test's own body.
 - The end of a scope deletes only the topics that it created by \`topics\`. Give groups the name of the test's topic.

@@ -11,7 +11,7 @@ This serves metrics for Prometheus at \`http://localhost:9644/metrics\`. With \`
 9646. The key \`http.listener\` does the same in a settings file, and for \`startNode\`, whose result has the address in
 \`node.http\`.
 
-| path | answer |
+| path | response |
 |---|---|
 | \`/metrics\` | the metrics below |
 | \`/health/live\` | status 200; 503 after the node has stopped because of a failure |
