@@ -21,6 +21,8 @@ import { failedIds, flappingIds, noteOutage, type Outages } from './outages.ts'
 
 /** A controller that is only slow leaves the quorum to no voter that has failed within this time. */
 const PROVEN_MS = 10_000
+/** No slow broker is demoted in favour of one that has failed within this time. */
+const JUST_FAILED_MS = 4000
 /** A node with too little CPU time measures shorter flushes than this on a healthy disk. */
 const SLOW_FLUSH_MS = 900
 
@@ -72,8 +74,9 @@ export class LimpWatch {
     const now = clock.now()
     if (lapsedId !== -1) noteOutage(this.#o.outages, lapsedId, now)
     const flapping = flappingIds(this.#o.outages, now)
-    // A broker that is only slow serves better than one that flaps.
-    const found = findLimps(this.#limps, now).filter(limp => stalls(limp) || !isAnotherFlapping(flapping, image, limp.brokerId))
+    // A broker that is only slow serves better than one that flaps, or has just failed.
+    const doubted = [...flapping, ...failedIds(this.#o.outages, { now, withinMs: JUST_FAILED_MS })]
+    const found = findLimps(this.#limps, now).filter(limp => stalls(limp) || !isAnotherFlapping(doubted, image, limp.brokerId))
     if (demotesBrokers(image, context) && this.#maybeResign(image, found)) return []
     return review(this.#limps, image, { found, flapping, lapsedId, context, now, wallTimeMs: clock.wallTime() })
   }
