@@ -103,7 +103,7 @@ function unpackFrame(bytes: Uint8Array, maxOutputBytes: number, gathering: Gathe
   let p = frame.headerBytes
   // If the first block has a suspicious ratio, the output size of the whole frame is computed before anything is decompressed.
   const first = b.subarray(p + 4, p + 4 + (readUint32(b, p) & ~STORED))
-  if (unpackedBytes(first) > first.length * USUAL_RATIO && unpackedFrom(b, p, frame.flags) > maxOutputBytes)
+  if (unpackedBytes(first) > first.length * USUAL_RATIO && unpackedFrom(b, p, { flags: frame.flags, maxOutputBytes }) > maxOutputBytes)
     throw overCap('lz4', maxOutputBytes)
   for (;;) {
     const size = readUint32(b, p) & ~STORED
@@ -117,7 +117,7 @@ function unpackFrame(bytes: Uint8Array, maxOutputBytes: number, gathering: Gathe
       gathering.bytes === undefined &&
       total + (stored ? size : Math.min(frame.maxBlockBytes, size * USUAL_RATIO)) > GATHERED_FROM_BYTES
     ) {
-      const all = total + unpackedFrom(b, p - 4, frame.flags)
+      const all = total + unpackedFrom(b, p - 4, { flags: frame.flags, maxOutputBytes })
       if (all > maxOutputBytes) throw overCap('lz4', maxOutputBytes)
       gathering.bytes = Buffer.allocUnsafeSlow(all)
       let at = 0
@@ -155,10 +155,10 @@ function unpackFrame(bytes: Uint8Array, maxOutputBytes: number, gathering: Gathe
   return content
 }
 
-/** Uncompressed size of the blocks from `p` on. */
-function unpackedFrom(b: Buffer, p: number, flags: number): number {
+/** Uncompressed size of the blocks from `p` on. The count ends when it exceeds the limit. */
+function unpackedFrom(b: Buffer, p: number, { flags, maxOutputBytes }: Record<'flags' | 'maxOutputBytes', number>): number {
   let total = 0
-  while (p + 4 <= b.length) {
+  while (p + 4 <= b.length && total <= maxOutputBytes) {
     const field = b.readUInt32LE(p)
     const size = field & ~STORED
     if (size === 0 || size > b.length - p - 4) break
