@@ -10,7 +10,7 @@
 // - A round of the event loop is limited too. After ROUND_MS, no more requests are started until the loop has run and all sockets were
 //   read. Then connections that used the least time recently come first, so new ones come after those known for short requests. The one
 //   that has waited longest goes on in any case. So a hundred connections with an expensive first request do not form one long turn.
-// - A connection that has a backlog of requests for the first time joins the queue at once if others are in it. Otherwise fifty such
+// - A connection that has a backlog of requests for the first time joins the queue at once if others wait. Otherwise fifty such
 //   connections would each have their first turn without a pause.
 // - Heavy requests (many names, which decode to many times their size) run one after another,
 //   because several at once would need unlimited memory. One that waits for something delays the others by at most HEAVY_MS.
@@ -147,7 +147,7 @@ export class Turns {
 
   /** `taker` has a backlog for the first time. @returns false if it must rest first; `goOn` is called when its turn comes */
   admitBacklog(taker: TurnTaker): boolean {
-    if (this.#resting.size === 0) return true
+    if (this.#resting.size + this.#deferred.size === 0) return true
     this.rest(taker, BACKLOG_MS, 0)
     return false
   }
