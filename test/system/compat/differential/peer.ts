@@ -131,6 +131,16 @@ export class Peer {
     return topicId
   }
 
+  /**
+   * Creates a topic that a group's first member will be assigned. Kafka serves a topic before it tells the group coordinator
+   * (BrokerMetadataPublisher). It has done so when it serves a later topic.
+   */
+  async assignableTopic(name: string, o: Parameters<Peer['topic']>[1] = {}): Promise<string> {
+    const topicId = await this.topic(name, o)
+    await this.topic(`after-${name}`)
+    return topicId
+  }
+
   /** Waits until Kafka's broker has learned of the controller's decision. */
   async #until(what: string, holds: () => Promise<boolean>): Promise<void> {
     const { clock } = this.#setting.env

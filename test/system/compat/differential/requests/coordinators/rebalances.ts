@@ -158,8 +158,8 @@ async function coordinated(peer: Peer): Promise<void> {
     return answer!.coordinators[0]!.errorCode === 0
   })
   if (await exists(peer)) return
-  await peer.topic('shared')
-  await peer.topic('unshared')
+  await peer.assignableTopic('shared')
+  await peer.assignableTopic('unshared')
 }
 
 async function exists(peer: Peer): Promise<boolean> {
@@ -333,7 +333,7 @@ class Consumers {
 
 const consumers = scenario('consumer protocol', async peer => {
   await coordinated(peer)
-  const topicId = await peer.topic('spread', { partitions: 4 })
+  const topicId = await peer.assignableTopic('spread', { partitions: 4 })
   const joins: Beat = { rebalanceTimeoutMs: 10_000, subscribedTopicNames: ['spread'], topicPartitions: [] }
   const owns = (...partitions: number[]): Beat => ({ topicPartitions: [{ topicId, partitions }] })
   for (const version of peer.versions(ConsumerGroupHeartbeat)) {
@@ -421,7 +421,7 @@ const consumers = scenario('consumer protocol', async peer => {
 /** Members with both protocols in one group. */
 const mixed = scenario('both protocols', async peer => {
   await coordinated(peer)
-  const topicId = await peer.topic('mixed', { partitions: 4 })
+  const topicId = await peer.assignableTopic('mixed', { partitions: 4 })
   const metadata = (owned: readonly number[]) =>
     encodeVersioned(ConsumerProtocolSubscription, 1, {
       topics: ['mixed'],

@@ -123,7 +123,7 @@ const shares = scenario('share groups', async peer => {
     const answer = await peer.quietly(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['any'] })
     return answer!.coordinators[0]!.errorCode === 0
   })
-  const topicId = await peer.topic('stock')
+  const topicId = await peer.assignableTopic('stock')
   for (let i = 0; i < 4; i++) {
     const partitionData = [{ index: 0, records: batchOf(peer.baseTimeMs, ['a', 'b', 'c', 'd', 'e']) }]
     await peer.quietly(Produce, 9, { acks: -1, timeoutMs: 1000, topicData: [{ name: 'stock', partitionData }] })

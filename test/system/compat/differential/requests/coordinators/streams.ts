@@ -140,8 +140,8 @@ const CONSUMER = {
 }
 
 const streams = scenario('streams groups', async peer => {
-  await peer.topic('lines', { partitions: 2 })
-  await peer.topic('more-lines', { partitions: 3 })
+  await peer.assignableTopic('lines', { partitions: 2 })
+  await peer.assignableTopic('more-lines', { partitions: 3 })
   const one = new Application(peer, 'one', '0: lines')
   await coordinator(peer)
   await one.look('before')
@@ -255,7 +255,7 @@ const streams = scenario('streams groups', async peer => {
 })
 
 const staticMembers = scenario('streams groups, static members', async peer => {
-  await peer.topic('letters', { partitions: 2 })
+  await peer.assignableTopic('letters', { partitions: 2 })
   await coordinator(peer)
   const it = new Application(peer, 'static', '0: letters')
   const [first, second] = ['first', 'second'].map(instanceId => ({ instanceId, processId: `process of ${instanceId}` }))
