@@ -260,7 +260,7 @@ describe('a simulation', () => {
     const signal = new AbortController().signal
     const explored = (seeds: number) =>
       explore({ name: 'once', key: 'once', file, body, signal, runner: 'jest', settings: readSettings({ nodes: 1, seeds }) })
-    await expect(explored(30)).rejects.toThrow(/has 1 fault:\n +\d\.\d\d s {2}app-1 is .*OTTLA_SEED=\d+ npx jest/s)
+    await expect(explored(30)).rejects.toThrow(/has 1 fault:\n +\d\.\d\d s {2}app-1 gets SIGTERM.*OTTLA_SEED=\d+ npx jest/s)
     expect(JSON.parse(readFileSync(`${file}.failures.json`, 'utf8')).once).toMatchObject([{ faults: [{ target: 'app-1' }] }])
     const page = join(folder, 'run.html')
     vi.stubEnv('OTTLA_REPORT', page)
