@@ -4,7 +4,6 @@ import type { Env, Kv, Timer, WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
-import { decodeMessage, encodeMessage } from './codec.ts'
 import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
 import { isMajoritySilent, isOftenCutOff, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
@@ -22,6 +21,7 @@ import { createRaft, nextDeadline, type RaftState, step } from './core/raft.ts'
 import { delayOf } from './core/state.ts'
 import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
+import { MessageCache } from './message-cache.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
 import { type EntryBatch, type LoadedLog, QuorumStore, type SnapshotParts } from './store.ts'
 import type { OtherHistory, RaftEffect, RaftEvent, Role, Voter } from './types.ts'
@@ -114,6 +114,7 @@ export class RaftDriver implements Quorum {
   /** Handles the last message of each node that came before `start`. Its sender would repeat it only after some 250 ms. */
   readonly #early = new Map<number, () => void>()
   /** The newest connection of each node that has sent us a message. */
+  readonly #codec = new MessageCache()
   readonly #senders = new Map<number, RaftSender>()
   /** The last snapshot on disk. */
   #snapshot: { readonly endOffset: number; readonly epoch: number; readonly chunkCount: number } | undefined
@@ -259,7 +260,7 @@ export class RaftDriver implements Quorum {
   /** Receives a raft message of another node. @throws ProtocolError if it cannot be decoded */
   receive(bytes: Buffer, from: RaftSender): void {
     const { nodeId, directoryId } = from
-    const message = decodeMessage(bytes, { from: nodeId, directoryId, to: this.nodeId })
+    const message = this.#codec.decode(bytes, { from: nodeId, directoryId, to: this.nodeId })
     if (this.#phase === 'new') this.#early.set(nodeId, () => this.#receive(message, from))
     else this.#receive(message, from)
   }
@@ -486,7 +487,7 @@ export class RaftDriver implements Quorum {
   /** Sends to voters over our own connection to them. Other nodes get the message over their connection to us. */
   #send(message: RaftMessage): void {
     const { to } = message
-    const bytes = [encodeMessage(message)]
+    const bytes = [this.#codec.encode(message)]
     const sender = this.#senders.get(to)
     if (sender !== undefined && !isVoter(this.voters, sender)) sender.notice(RAFT_NOTICE, bytes)
     else this.#options.transport.send(to, bytes)

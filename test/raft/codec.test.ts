@@ -3,6 +3,7 @@ import { RPC_RAFT } from '../../src/net/rpc/rpc-methods.ts'
 import { ProtocolError } from '../../src/protocol/errors.ts'
 import { decodeMessage, encodeMessage, MAX_MESSAGE_BYTES } from '../../src/raft/codec.ts'
 import { RAFT_NOTICE } from '../../src/raft/driver.ts'
+import { MessageCache } from '../../src/raft/message-cache.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
 import { type Packable, pack, unpack } from '../../src/util/pack.ts'
 import { expectForEver } from '../golden-lines.ts'
@@ -122,5 +123,24 @@ describe('a message that cannot be decoded is a ProtocolError', () => {
     const chunk = Buffer.alloc(MAX_MESSAGE_BYTES)
     const message: RaftMessage = { ...(MESSAGES.at(-1) as RaftMessage & { type: 'snapshotChunk' }), chunk }
     expect(() => decodeMessage(encodeMessage(message), ends)).toThrow(ProtocolError)
+  })
+})
+
+describe('the cache of the last message', () => {
+  test('codes every message rightly after every other one, also from memory that is used again', () => {
+    const [cache, memory, all] = [new MessageCache(), Buffer.alloc(1000), [...MESSAGES, ...LONGER]]
+    for (const message of all.flatMap(first => all.flatMap(second => [first, second]))) {
+      const bytes = cache.encode({ ...message })
+      expect(bytes).toEqual(encodeMessage(message))
+      expect(cache.decode(memory.subarray(0, bytes.copy(memory)), ends)).toEqual(message)
+    }
+  })
+
+  test('codes a repeated message once, unless another directory sends it', () => {
+    const [cache, fetch] = [new MessageCache(), LONGER.find(({ type }) => type === 'fetch')!]
+    const bytes = cache.encode(fetch)
+    expect(cache.encode(structuredClone(fetch))).toBe(bytes)
+    expect(cache.decode(bytes, ends)).toBe(cache.decode(bytes, ends))
+    expect(cache.decode(bytes, { ...ends, directoryId: 'new' }).directoryId).toBe('new')
   })
 })

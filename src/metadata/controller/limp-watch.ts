@@ -2,7 +2,7 @@
 import type { Env } from '../../env/env.ts'
 import type { DecisionContext } from '../decide/decision.ts'
 import { demotesBrokers, type Limp } from '../decide/demotions.ts'
-import type { MetadataImage } from '../image/image.ts'
+import { isDemoted, type MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import {
   findLimps,
@@ -73,10 +73,13 @@ export class LimpWatch {
     const { clock } = this.#env
     const now = clock.now()
     if (lapsedId !== -1) noteOutage(this.#o.outages, lapsedId, now)
+    const all = findLimps(this.#limps, now)
+    const isCalm = all.length === 0 && lapsedId === -1 && ![...image.brokers.values()].some(isDemoted)
+    if (isCalm && image.brokers.has(this.#o.quorum.nodeId)) return []
     const flapping = flappingIds(this.#o.outages, now)
     // A broker that is only slow serves better than one that flaps, or has just failed.
     const doubted = [...flapping, ...failedIds(this.#o.outages, { now, withinMs: JUST_FAILED_MS })]
-    const found = findLimps(this.#limps, now).filter(limp => stalls(limp) || !isAnotherFlapping(doubted, image, limp.brokerId))
+    const found = all.filter(limp => stalls(limp) || !isAnotherFlapping(doubted, image, limp.brokerId))
     if (demotesBrokers(image, context) && this.#maybeResign(image, found)) return []
     return review(this.#limps, image, { found, flapping, lapsedId, context, now, wallTimeMs: clock.wallTime() })
   }

@@ -225,8 +225,9 @@ function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {
 function timeOfMajority(state: RaftState, timeOf: (voter: ReplicaProgress) => number): number {
   const needed = majorityOf(state.voters) - (isCounted(state) ? 1 : 0)
   if (needed === 0) return Number.POSITIVE_INFINITY
-  const times = [...state.replicas.values()].filter(({ isVoter }) => isVoter).map(timeOf)
-  return times.sort((a, b) => b - a)[needed - 1]!
+  const times: number[] = []
+  for (const replica of state.replicas.values()) if (replica.isVoter) times.push(timeOf(replica))
+  return needed === 1 ? Math.max(...times) : times.sort((a, b) => b - a)[needed - 1]!
 }
 
 export function nextParkedUntil({ replicas }: RaftState): number {

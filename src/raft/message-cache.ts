@@ -1,0 +1,44 @@
+// In a quiet cluster, each fetch request and each response equals the one before. Coding them anew takes a sixth of the event loop's time.
+import { decodeMessage, type Ends, encodeMessage } from './codec.ts'
+import type { RaftMessage } from './messages.ts'
+
+/** A longer message has entries, and so does not come again. */
+const MAX_CACHED_BYTES = 4096
+
+interface Coded {
+  readonly message: RaftMessage
+  readonly bytes: Buffer
+}
+
+/** The codec of one node. It keeps the last message to and from each other node, so callers must change neither messages nor bytes. */
+export class MessageCache {
+  readonly #sent = new Map<number, Coded>()
+  readonly #received = new Map<number, Coded>()
+
+  encode(message: RaftMessage): Buffer {
+    const last = this.#sent.get(message.to)
+    if (last !== undefined && isSame(last.message, message)) return last.bytes
+    const bytes = encodeMessage(message)
+    if (bytes.length <= MAX_CACHED_BYTES) this.#sent.set(message.to, { message, bytes })
+    return bytes
+  }
+
+  /** @throws ProtocolError */
+  decode(bytes: Buffer, ends: Ends): RaftMessage {
+    const last = this.#received.get(ends.from)
+    if (last?.message.directoryId === ends.directoryId && last.bytes.equals(bytes)) return last.message
+    const message = decodeMessage(bytes, ends)
+    // The memory of the bytes belongs to the connection.
+    if (bytes.length <= MAX_CACHED_BYTES) this.#received.set(ends.from, { message, bytes: Buffer.from(bytes) })
+    return message
+  }
+}
+
+/** Compares plain data. Buffers are the same only if they are one object. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || a instanceof Uint8Array) return false
+  for (const key in a) if (!isSame(a[key as keyof object], b[key as keyof object])) return false
+  for (const key in b) if (!(key in a)) return false
+  return true
+}
