@@ -51,6 +51,11 @@ export class Probe {
     return (await this.#run(['read', o.bootstrap, o.topic, String(o.partitions), String(o.count)])) as ReadFigures
   }
 
+  /** The same as the only member of a group, with automatic commits. */
+  async readInGroup(o: { bootstrap: string; topic: string; count: number }, group: string): Promise<void> {
+    await this.#run(['group', o.bootstrap, o.topic, group, String(o.count)])
+  }
+
   /** Sends the request in a file `count` times, five at a time, and resolves when all are answered. The answers are not looked at. */
   async flood(o: { bootstrap: string; file: string; count: number }): Promise<void> {
     await this.#run(['flood', o.bootstrap.split(':')[1]!, o.file, String(o.count)])

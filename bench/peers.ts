@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type Broker, CLI, startBroker } from '../test/system/compat/broker.ts'
 import { accepts, LocalKafka } from '../test/system/compat/kafka-local.ts'
-import type { PeerName } from './results.ts'
+import { KAFKA_VERSION, type PeerName } from './results.ts'
 
 const exec = promisify(execFile)
 
@@ -129,7 +129,7 @@ let installed: Promise<LocalKafka> | undefined
  * @throws Error that says what is missing
  */
 export function localKafka(): Promise<LocalKafka> {
-  return (installed ??= LocalKafka.install({ fetch: true }))
+  return (installed ??= LocalKafka.install({ version: KAFKA_VERSION, fetch: true }))
 }
 
 /** Runs a class of Kafka's tools, or a Java source file, with Kafka's jars. @returns its output */

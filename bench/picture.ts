@@ -1,7 +1,8 @@
 // Draws the rows of the manual as bars on a logarithmic scale: to the right where Ottla is ahead, to the left where Apache Kafka is.
 // The colours follow the reader's scheme, so that one picture fits light and dark pages.
-import { KAFKA_VERSION } from '../test/system/compat/kafka-local.ts'
+
 import { aheadOf, type ManualFigure } from './manual.ts'
+import { KAFKA_VERSION } from './results.ts'
 
 const WIDTH = 860
 const ROW_HEIGHT = 28

@@ -1,11 +1,10 @@
 // Writes the saved figures into the manual's page and its picture, the README, and bench/README.md. Text outside the markers stays.
 import { filled, markdown } from '../build/generated-blocks.ts'
-import { KAFKA_VERSION } from '../test/system/compat/kafka-local.ts'
 import { clientTable, savedClients } from './clients/table.ts'
 import { fastestTable } from './fastest/table.ts'
-import { amount, type ManualFigure, manualFigures, manualTable } from './manual.ts'
+import { amount, MANUAL_ROWS, type ManualFigure, manualFigures, manualTable } from './manual.ts'
 import { picture } from './picture.ts'
-import { type Figure, goalText, type Origin, ratioText, spread } from './results.ts'
+import { type Figure, goalText, KAFKA_VERSION, type Origin, ratioText, spread } from './results.ts'
 import { savedFigures } from './saved.ts'
 
 const COMMAND = 'npm run bench -- --report'
@@ -39,10 +38,13 @@ function readmeTable(figures: readonly ManualFigure[]): string {
   return markdown(rows, `---${'|--:'.repeat(columns.length)}`)
 }
 
+/** A figure of the manual stands only there. Its ratio stays if the manual compares it with another row of Kafka. */
 function allRows(figures: readonly Figure[]): string {
   const rows = figures.map((figure, i) => {
     const { row, values } = figure
     const what = row.what === figures[i - 1]?.row.what ? '' : row.what
+    const ofManual = MANUAL_ROWS.find(({ id, kafkaId }) => id === row.id || kafkaId === row.id)
+    if (ofManual !== undefined) return [what, row.unit, 'see Performance', '', ofManual.kafkaId ? ratioText(figure) : '', goalText(figure)]
     return [what, row.unit, spread(values.ottla), spread(values.kafka), ratioText(figure), goalText(figure)]
   })
   return markdown([['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal'], ...rows], '---|---|--:|--:|--:|--:')
@@ -54,7 +56,10 @@ function origins(figures: readonly { readonly origin: Origin }[]): string {
   const machines = listed(({ machine: { cpu = 'unknown CPU', cores, memoryGiB, node } }) => {
     return `${cores} cores (${cpu}), ${memoryGiB} GiB, Node ${node.slice(1)}`
   })
-  return wrapped(`Measured on ${listed(({ when }) => when.slice(0, 10))} at commit ${listed(({ commit }) => commit)}: ${machines}.`)
+  const kafkas = listed(({ kafka = '' }) => kafka)
+  return wrapped(
+    `Measured on ${listed(({ when }) => when.slice(0, 10))} at commit ${listed(({ commit }) => commit)}: ${machines}${kafkas && `, Kafka ${kafkas}`}.`,
+  )
 }
 
 /** Lines of the docs have at most 120 characters. */

@@ -9,7 +9,11 @@ export type PeerName = 'ottla' | 'kafka' | 'kfake' | 'floor' | 'other'
 /** One value for each round, in order. */
 export type Values = Partial<Record<PeerName, number[]>>
 
+export const KAFKA_VERSION = '4.4.0'
+
 export interface Origin {
+  /** The version of Apache Kafka; missing if it took no part. */
+  readonly kafka?: string
   readonly when: string
   readonly commit: string
   readonly machine: { readonly cpu: string | undefined; readonly cores: number; readonly memoryGiB: number; readonly node: string }
@@ -35,7 +39,7 @@ export class Results {
 
   constructor() {
     const machine = { cpu: cpus()[0]?.model, cores: cpus().length, memoryGiB: Math.round(totalmem() / 2 ** 30), node: process.version }
-    this.origin = { when: new Date().toISOString().slice(0, 19), commit: commit(), machine }
+    this.origin = { when: new Date().toISOString().slice(0, 19), commit: commit(), machine, kafka: KAFKA_VERSION }
   }
 
   add(id: string, peer: PeerName, value: number): void {

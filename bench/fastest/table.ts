@@ -28,8 +28,8 @@ export function fastestTable(figures: readonly Figure[]): string {
   const rows = LINES.flatMap(({ id, what, goal }) => {
     const values = figures.find(({ row }) => row.id === id)?.values
     if (values?.ottla === undefined) return []
-    const measured = [values.ottla, values.floor, values.kafka, values.kfake].map(rounds => (rounds ? show(median(rounds)) : '–'))
+    const measured = [values.floor, values.kfake].map(rounds => (rounds ? `${show(median(values.ottla!) / median(rounds))}×` : '–'))
     return [`| ${[what, ...measured, goal === undefined ? '' : `≤ ${goal}`].join(' | ')} |`]
   })
-  return ['| what | Ottla | floor of Node | Apache Kafka | kfake | goal |', '|---|--:|--:|--:|--:|--:|', ...rows].join('\n')
+  return ['| what | Ottla ÷ floor of Node | Ottla ÷ kfake | goal for Ottla, in that unit |', '|---|--:|--:|--:|', ...rows].join('\n')
 }

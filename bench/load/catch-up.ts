@@ -10,7 +10,7 @@ const PARTITIONS = 16
 const RECORD_BYTES = 1024
 
 export async function benchCatchUp(bench: Bench): Promise<void> {
-  const count = bench.quick ? 500_000 : 3_000_000
+  const count = bench.quick ? 500_000 : bench.inFull ? 3_000_000 : 2_000_000
   const probe = await bench.probe()
   await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], withFastest: true }, async peers => {
     for (const peer of peers) {
@@ -22,7 +22,7 @@ export async function benchCatchUp(bench: Bench): Promise<void> {
     for (let round = 0; round <= bench.rounds(3); round++) {
       for (const cache of ['warm', 'cold'] as const) {
         // Round 0 is a warm-up for both brokers.
-        if (round === 0 && cache === 'cold') continue
+        if ((round === 0 || !bench.inFull) && cache === 'cold') continue
         for (const peer of peers) {
           if (cache === 'cold' && (peer.name === 'kfake' || peer.name === 'floor')) continue
           if (cache === 'cold') await evictSegments(peer)

@@ -1,6 +1,7 @@
-// A client with librdkafka that measures both brokers. It assigns partitions itself, as kcat does, and needs no consumer group.
+// A client with librdkafka that measures both brokers.
 //   probe latency BOOTSTRAP TOPIC COUNT BYTES        one record in flight: produced with acks=all, acknowledged, and read back, COUNT times
 //   probe read BOOTSTRAP TOPIC PARTITIONS COUNT      reads all partitions from the start until COUNT records have arrived
+//   probe group BOOTSTRAP TOPIC GROUP COUNT          the same as the only member of a group
 //   probe mock COUNT                                 COUNT tests with librdkafka's mock cluster: a new topic and group, 10 records in and out
 //   probe flood PORT FILE COUNT                      sends the request in FILE COUNT times to this machine, without librdkafka
 //   probe failover BOOTSTRAP                         talks with ../load/failover.ts, which describes its lines
@@ -183,6 +184,28 @@ static void read_all(const char *bootstrap, const char *name, int partitions, lo
          cpu_seconds() - cpu);
 }
 
+static void read_in_group(const char *bootstrap, const char *topic, const char *group, long count) {
+  double begun = now_us();
+  rd_kafka_conf_t *conf = rd_kafka_conf_new();
+  set(conf, "group.id", group);
+  set(conf, "auto.offset.reset", "earliest");
+  rd_kafka_t *reader = client(RD_KAFKA_CONSUMER, conf, bootstrap);
+  rd_kafka_poll_set_consumer(reader);
+  rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
+  rd_kafka_topic_partition_list_add(topics, topic, RD_KAFKA_PARTITION_UA);
+  if (rd_kafka_subscribe(reader, topics)) fail("subscribe", topic);
+  for (long seen = 0; seen < count;) {
+    if (now_us() - begun > 60e6) fail("consume", "the records did not come within 60 s");
+    rd_kafka_message_t *message = rd_kafka_consumer_poll(reader, 1000);
+    if (message == NULL) continue;
+    if (!message->err) seen++;
+    rd_kafka_message_destroy(message);
+  }
+  rd_kafka_consumer_close(reader);
+  rd_kafka_topic_partition_list_destroy(topics);
+  rd_kafka_destroy(reader);
+}
+
 // ------------------------------------------------------------------------------------------------------------------------------ mock
 
 static void mock_tests(int count) {
@@ -199,24 +222,7 @@ static void mock_tests(int count) {
       if (rd_kafka_producev(writer, RD_KAFKA_V_TOPIC(names[0]), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_VALUE("value", 5), RD_KAFKA_V_END))
         fail("produce", "the record was refused");
     if (rd_kafka_flush(writer, 10000)) fail("produce", "not acknowledged within 10 s");
-    rd_kafka_conf_t *conf = rd_kafka_conf_new();
-    set(conf, "group.id", names[1]);
-    set(conf, "auto.offset.reset", "earliest");
-    rd_kafka_t *reader = client(RD_KAFKA_CONSUMER, conf, bootstrap);
-    rd_kafka_poll_set_consumer(reader);
-    rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
-    rd_kafka_topic_partition_list_add(topics, names[0], RD_KAFKA_PARTITION_UA);
-    if (rd_kafka_subscribe(reader, topics)) fail("subscribe", names[0]);
-    for (int seen = 0; seen < 10;) {
-      if (now_us() - begun > 60e6) fail("consume", "the records did not come within 60 s");
-      rd_kafka_message_t *message = rd_kafka_consumer_poll(reader, 1000);
-      if (message == NULL) continue;
-      if (!message->err) seen++;
-      rd_kafka_message_destroy(message);
-    }
-    rd_kafka_consumer_close(reader);
-    rd_kafka_topic_partition_list_destroy(topics);
-    rd_kafka_destroy(reader);
+    read_in_group(bootstrap, names[0], names[1], 10);
     rd_kafka_destroy(writer);
     printf("%s%.3f", i == 0 ? "" : ",", (now_us() - begun) / 1e3);
   }
@@ -249,6 +255,7 @@ static void flood(int port, const char *path, int count) {
 int main(int argc, char **argv) {
   if (argc == 6 && strcmp(argv[1], "latency") == 0) latency(argv[2], argv[3], atoi(argv[4]), atoi(argv[5]));
   else if (argc == 6 && strcmp(argv[1], "read") == 0) read_all(argv[2], argv[3], atoi(argv[4]), atol(argv[5]));
+  else if (argc == 6 && strcmp(argv[1], "group") == 0) read_in_group(argv[2], argv[3], argv[4], atol(argv[5])), printf("{}\n");
   else if (argc == 3 && strcmp(argv[1], "mock") == 0) mock_tests(atoi(argv[2]));
   else if (argc == 5 && strcmp(argv[1], "flood") == 0) flood(atoi(argv[2]), argv[3], atoi(argv[4]));
   else if (argc == 3 && strcmp(argv[1], "failover") == 0) failover(argv[2]);

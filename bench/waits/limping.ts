@@ -1,5 +1,6 @@
 // A limping node: how long the records of a steady producer wait while one of three nodes has a bad link or a slow disk.
-// Both brokers have their defaults. The trouble ends with the measured period, so the last records wait less than they otherwise would.
+// Kafka is not measured: its defaults wait 30 s for a slow follower, which its operators would lower for such nodes.
+// The trouble ends with the measured period, so the last records wait less than they otherwise would.
 
 import type { Bench } from '../bench.ts'
 import { compiled } from '../native.ts'
@@ -33,14 +34,12 @@ export async function benchLimping(bench: Bench): Promise<void> {
   if (whyNot !== undefined) return bench.say(`left out, because it needs root, iproute2 and nftables: ${whyNot}`)
   const slowDisk = await compiled('slow-disk.c', ['-shared', '-fPIC', '-ldl'])
   for (let round = 0; round < bench.rounds(1); round++) {
-    for (const peer of bench.peerNames) {
-      // Ottla remembers which node has limped, so each trouble gets a new cluster. Kafka keeps its cluster, to save time.
-      for (const troubles of peer === 'kafka' ? [TROUBLES] : TROUBLES.map(trouble => [trouble])) {
+    for (const peer of bench.peerNames.filter(name => name !== 'kafka')) {
+      // Ottla remembers which node has limped, so each trouble gets a new cluster.
+      for (const trouble of TROUBLES) {
         await Hosts.with(VOTERS.length, async hosts => {
           await hosts.sendSinglePackets()
-          await HostedCluster.with(bench, hosts, { peer, slowDisk }, async cluster => {
-            for (const trouble of troubles) await measure(bench, cluster, trouble)
-          })
+          await HostedCluster.with(bench, hosts, { peer, slowDisk }, cluster => measure(bench, cluster, trouble))
         })
       }
     }
@@ -61,7 +60,7 @@ async function measure(bench: Bench, cluster: HostedCluster, trouble: Trouble): 
     const calm = isFirst ? await period(4000) : undefined
     await trouble.set(cluster, node, true)
     await pause(GRACE_MS)
-    const limping = await period(bench.inFull && !bench.quick ? 60_000 : 8000)
+    const limping = await period(8000)
     await trouble.set(cluster, node, false)
     return { calm, limping }
   })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { aheadOf, amount, MANUAL_IDS, manualFigures } from '../../bench/manual.ts'
+import { aheadOf, amount, MANUAL_IDS, MANUAL_ROWS, manualFigures } from '../../bench/manual.ts'
 import { report } from '../../bench/report.ts'
 import { Results, tableOfBuilds } from '../../bench/results.ts'
 import { rowOf } from '../../bench/rows.ts'
@@ -20,7 +20,8 @@ test('the pages show the saved figures (npm run bench -- --report-only writes th
   for (const [path, text] of report()) expect(readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n'), path).toBe(text)
 })
 
-test('every row of the manual is a row of a benchmark', () => {
+test('the manual has at most 14 rows, and each is a row of a benchmark', () => {
+  expect(MANUAL_ROWS.length).toBeLessThanOrEqual(14)
   for (const id of MANUAL_IDS) expect(rowOf(id).id).toBe(id)
 })
 
