@@ -20,6 +20,8 @@ export interface NodesOptions {
   readonly folder: string
   /** Additional settings for all nodes. */
   readonly settings: readonly string[]
+  /** The command line of the build with which the nodes begin. Default: that of this build. */
+  readonly cli?: string | undefined
   /** Options of Node for all nodes. */
   readonly nodeOptions?: readonly string[] | undefined
   /** Directory with Apache Kafka's jars. Undefined: run Ottla. */
@@ -29,6 +31,8 @@ export interface NodesOptions {
 export class Nodes {
   /** Ids of the nodes that are currently part of the cluster. */
   ids: readonly number[]
+  /** The command line of the build that `start` runs. */
+  cli: string
   /** Addresses of the brokers that formed the cluster. */
   readonly bootstrap: string
   readonly #o: NodesOptions
@@ -38,6 +42,7 @@ export class Nodes {
 
   constructor(o: NodesOptions) {
     this.#o = o
+    this.cli = o.cli ?? CLI
     const brokers = Array.from({ length: o.count }, (_, i) => i + 1)
     this.ids = [...brokers, ...o.controllers]
     this.#founders = o.controllers.length > 0 ? o.controllers : brokers
@@ -141,7 +146,7 @@ export class Nodes {
     return [
       process.execPath,
       ...(this.#o.nodeOptions ?? []),
-      CLI,
+      this.cli,
       'start',
       '--json',
       '--log-level',

@@ -28,6 +28,8 @@ export interface TrialOptions {
   readonly load: readonly Part[]
   /** Additional settings for all nodes. */
   readonly settings: readonly string[]
+  /** See `NodesOptions`. */
+  readonly cli?: string
   /** Options of Node for all nodes. */
   readonly nodeOptions?: readonly string[] | undefined
   /** Directory with Apache Kafka's jars, to run the test against it. */
@@ -63,6 +65,7 @@ export async function underLoad(o: TrialOptions, play: (trial: Trial) => Promise
     folder,
     settings: o.settings,
     nodeOptions: o.nodeOptions,
+    cli: o.cli,
     kafka: o.kafka,
   })
   const trial = new Trial(o, { folder, network, nodes })

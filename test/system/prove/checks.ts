@@ -66,6 +66,13 @@ export const CHECKS: readonly Check[] = [
     minutes: 75,
   },
   {
+    name: 'upgrade',
+    page: 'reliability',
+    what: 'a rolling upgrade from 0.4.0 and back, under load',
+    commands: [INSTALL_CLIENTS, 'node dist/test/system/soak/upgrade.js'],
+    counts: { records: /(\d+) acknowledged records/g, restarts: /^restarted /gm },
+  },
+  {
     name: 'disasters',
     page: 'reliability',
     what: 'all disks are lost, and the cluster is restored from a folder, moto and gofakes3',

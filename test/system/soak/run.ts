@@ -7,12 +7,11 @@ import { setTimeout as after } from 'node:timers/promises'
 import { Command } from 'commander'
 import { Kafka } from '../../../src/index.ts'
 import type { Nodes } from '../chaos/nodes.ts'
-import { BASE_PORT, pause, type Trial, underLoad } from '../chaos/trial.ts'
+import { pause, type Trial, underLoad } from '../chaos/trial.ts'
 import { CLI } from '../compat/broker.ts'
-import { cacheDirectory } from '../compat/install.ts'
 import { run } from '../compat/process.ts'
 import { growthOf, type Sample, type Usage } from './growth.ts'
-import { timeWrites, WORKLOADS } from './workloads.ts'
+import { CLUSTER, timeWrites, WORKLOADS } from './workloads.ts'
 
 const MINUTE_MS = 60_000
 const FAULT_MS = 4000
@@ -51,16 +50,9 @@ const [archive, usageFile] = [join(folder, 'archive'), join(folder, 'usage')]
 const failures: string[] = []
 const report = await underLoad(
   {
-    nodes: 3,
-    controllers: 0,
-    spareNodes: 0,
-    load: (['ours', 'librdkafka', 'java'] as const).map(writer => ({ writer, partitions: 3, paceMs: 200 })),
+    ...CLUSTER,
     settings: [...SETTINGS, `archive.address=${archive}`],
     nodeOptions: ['--expose-gc', '--import', new URL(`probe.js?${new URLSearchParams({ file: usageFile })}`, import.meta.url).href],
-    kafka: undefined,
-    packages: join(cacheDirectory(), 'npm'),
-    jars: join(cacheDirectory(), 'kafka-4.3.1', 'libs'),
-    loopbackPort: BASE_PORT,
   },
   play,
 )

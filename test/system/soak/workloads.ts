@@ -1,11 +1,26 @@
 // The workloads of `npm run soak` beside the plain writers. Each runs until the end, checks its own outcome, and returns its counts.
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { type Kafka, KafkaError } from '../../../src/index.ts'
-import { pause } from '../chaos/trial.ts'
+import { BASE_PORT, pause, type TrialOptions } from '../chaos/trial.ts'
+import { cacheDirectory } from '../compat/install.ts'
 
 export interface Load {
   readonly kafka: Kafka
   readonly isOver: () => boolean
+}
+
+/** Three nodes, and the plain writers. */
+export const CLUSTER: TrialOptions = {
+  nodes: 3,
+  controllers: 0,
+  spareNodes: 0,
+  load: (['ours', 'librdkafka', 'java'] as const).map(writer => ({ writer, partitions: 3, paceMs: 200 })),
+  settings: [],
+  kafka: undefined,
+  packages: join(cacheDirectory(), 'npm'),
+  jars: join(cacheDirectory(), 'kafka-4.3.1', 'libs'),
+  loopbackPort: BASE_PORT + 100,
 }
 
 const POLL = { maxWaitMs: 200 }
@@ -16,7 +31,7 @@ const LARGE_BYTES = 200_000
 export const WORKLOADS: readonly ((load: Load) => Promise<string>)[] = [transact, comeAndGo, compact, fillBudget]
 
 /** Every fifth transaction is aborted, and each transactional id is used for 20. */
-async function transact({ kafka, isOver }: Load): Promise<string> {
+export async function transact({ kafka, isOver }: Load): Promise<string> {
   const topic = await create(kafka, 'transacted', { numPartitions: 2 })
   const committed: string[] = []
   const abort = new Error('aborted on purpose')
@@ -46,7 +61,7 @@ async function transact({ kafka, isOver }: Load): Promise<string> {
   return `${committed.length} transactions`
 }
 
-async function comeAndGo({ kafka, isOver }: Load): Promise<string> {
+export async function comeAndGo({ kafka, isOver }: Load): Promise<string> {
   const admin = kafka.admin()
   let count = 0
   for (; !isOver(); count++, await pause(3000)) {

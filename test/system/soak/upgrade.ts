@@ -1,0 +1,58 @@
+// A rolling upgrade from the last release to this build, and back, under load. `npm run prove -- --only upgrade` runs it.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { Kafka } from '../../../src/index.ts'
+import { BASE_PORT, pause, type Trial, underLoad } from '../chaos/trial.ts'
+import { CLI } from '../compat/broker.ts'
+import { cacheDirectory } from '../compat/install.ts'
+import { run } from '../compat/process.ts'
+import { ROOT } from '../compat/root.ts'
+import { CLUSTER, comeAndGo, transact } from './workloads.ts'
+
+const LAST_RELEASE = { version: '0.4.0', commit: '325eec9c' }
+/** Time for which each mixture of releases works. */
+const MIXED_MS = 5000
+
+const oldCli = buildRelease()
+const { failures, refusals, verdicts } = await underLoad({ ...CLUSTER, cli: oldCli, loopbackPort: BASE_PORT + 200 }, async trial => {
+  await trial.acksSince(Date.now(), 'before the upgrade')
+  let isOver = false
+  const load = { kafka: new Kafka({ bootstrapServers: trial.nodes.bootstrap }), isOver: () => isOver }
+  const [, ...counts] = await Promise.all([roll(trial).finally(() => (isOver = true)), transact(load), comeAndGo(load)])
+  await load.kafka.close()
+  console.log(counts.join(', '))
+})
+const acked = [...verdicts.values()].reduce((sum, verdict) => sum + verdict.acked, 0)
+console.log([...failures, ...refusals, `${acked} acknowledged records`].join('\n'))
+process.exit(failures.length + refusals.length === 0 ? 0 : 1)
+
+/** There and back with controlled shutdowns, and again with kills. */
+async function roll(trial: Trial): Promise<void> {
+  const { nodes } = trial
+  for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+    for (const cli of [CLI, oldCli]) {
+      nodes.cli = cli
+      for (const id of nodes.ids) {
+        await nodes.end(id, signal)
+        nodes.start(id)
+        await pause(MIXED_MS)
+        await trial.whole()
+        await trial.acksSince(Date.now(), `after the restart of node ${id}`)
+        console.log(`restarted node ${id} after ${signal}, with ${cli}`)
+      }
+      const status = String((await run(process.execPath, [CLI, 'cluster', 'status', '-b', nodes.bootstrap])).stdout)
+      assert.equal(status.includes(` ${LAST_RELEASE.version}+`), cli === oldCli, status)
+    }
+  }
+}
+
+/** @returns its command line */
+function buildRelease(): string {
+  const folder = join(cacheDirectory(), `ottla-${LAST_RELEASE.commit}`)
+  mkdirSync(folder, { recursive: true })
+  const script = `git -C "$1" archive ${LAST_RELEASE.commit} | tar -x && npm ci --no-audit --no-fund && touch built`
+  if (!existsSync(join(folder, 'built'))) execFileSync('sh', ['-c', script, 'sh', ROOT], { cwd: folder, stdio: 'inherit' })
+  return join(folder, 'dist/bin/ottla.js')
+}
