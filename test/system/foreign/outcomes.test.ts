@@ -16,8 +16,12 @@ test.each([
     1,
     { passed: ['a.py::x'], failed: ['a.py::z'], leftOut: ['a.py::y'] },
   ],
-  ['a failed teardown', 'PASSED a.py::x\nERROR a.py::x', 1, { passed: [], failed: ['a.py::x', WHOLE] }],
+  ['a failed teardown', 'PASSED a.py::x\nERROR a.py::x', 1, { failed: ['a.py::x', WHOLE] }],
+  ['a run of Cargo', 'test a ... ok\ntest b ... ignored, no\ntest with_java ... ok', 0, { passed: ['a'], leftOut: ['b', 'with_java'] }],
+  ['a name in two files', 'test a ... FAILED\ntest a ... ok', 101, { failed: ['a'] }],
+  ['a crash beside a listed failure', 'test a ... ok\ntest TestKnown ... FAILED\n(signal: 6, SIGABRT)', 101, { failed: [WHOLE] }],
+  ['a run of Jest', '  ✓ reads it (5 ms)\n  ✕ writes it', 1, { passed: ['reads it'], failed: ['writes it'] }],
   ['a run that skips all', 'SKIPPED a.py::y', 0, { failed: [WHOLE] }],
 ])('the outcomes of %s', (_, output, code, expected) => {
-  expect(outcomesOf({ output, code }, { TestKnown: 'Kafka too' })).toMatchObject(expected)
+  expect(outcomesOf({ output, code }, { mayFail: { TestKnown: 'Kafka too' }, hollow: /java/ })).toMatchObject(expected)
 })

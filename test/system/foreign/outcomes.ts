@@ -1,8 +1,18 @@
-// Reads the outcome of each test from the output of `go test -v` or `pytest -rA`. Subtests of Go count as part of their test.
-import type { Suite } from './suites.ts'
+// Reads the outcome of each test from the output of its runner. Subtests of Go count as part of their test.
+import type { Suite } from './suite.ts'
 
-const OUTCOME = /^(?:--- (PASS|FAIL|SKIP): (\S+)|(PASS|FAIL|SKIP|ERROR)(?:P?ED)? (\S+\.py\S*))/gm
+/** The lines of `go test -v`, `pytest -rA`, `cargo test` and `jest --verbose`. */
+const LINES = [
+  /^--- (?<word>PASS|FAIL|SKIP): (?<name>\S+)/gm,
+  /^(?<word>PASSED|FAILED|SKIPPED|ERROR) (?<name>\S+\.py\S*)/gm,
+  /^test (?<name>\S+)(?: - should panic)? \.\.\. (?<word>ok|FAILED|ignored)\b/gm,
+  /^ +(?<word>[✓✕○]) (?<name>.+?)(?: \(\d+ m?s\))?$/gm,
+]
 const STARTED = /^=== RUN +([^\s/]+)$/gm
+const CRASHED = /^panic: |\(signal: \d+, /m
+const [PASSED, FAILED, SKIPPED] = [/PASS|ok|✓/, /FAIL|✕/, /SKIP|ignored|○/]
+/** The exit codes that say that a test has failed. */
+const FAILURE_CODES = [1, 101]
 
 export interface Outcomes {
   readonly passed: string[]
@@ -12,15 +22,18 @@ export interface Outcomes {
 }
 
 /** A test that began and has no outcome has failed. So has a run that fails without a failed test, or in which no test passed. */
-export function outcomesOf(run: { readonly output: string; readonly code: number | null }, mayFail: Suite['mayFail'] = {}): Outcomes {
-  const byName = new Map([...run.output.matchAll(STARTED)].map(([, name]) => [name!, 'UNFINISHED']))
-  for (const match of run.output.matchAll(OUTCOME)) byName.set((match[2] ?? match[4])!, (match[1] ?? match[3])!)
-  const outcomes: Outcomes = { passed: [], failed: [], leftOut: [] }
-  for (const [name, word] of byName) {
-    const isLeftOut = word === 'SKIP' || (word === 'FAIL' && name in mayFail)
-    outcomes[word === 'PASS' ? 'passed' : isLeftOut ? 'leftOut' : 'failed'].push(name)
+export function outcomesOf(
+  { output, code }: { readonly output: string; readonly code: number | null },
+  { mayFail = {}, hollow }: Pick<Suite, 'mayFail' | 'hollow'>,
+): Outcomes {
+  const ended = LINES.flatMap(line => [...output.matchAll(line)].map(({ groups }) => groups as { name: string; word: string }))
+  const unfinished = [...output.matchAll(STARTED)].map(([, name]) => name!).filter(name => !ended.some(test => test.name === name))
+  const outcomes: Outcomes = { passed: [], failed: unfinished, leftOut: [] }
+  for (const { name, word } of ended) {
+    if (PASSED.test(word)) outcomes[hollow?.test(name) ? 'leftOut' : 'passed'].push(name)
+    else outcomes[SKIPPED.test(word) || (FAILED.test(word) && name in mayFail) ? 'leftOut' : 'failed'].push(name)
   }
-  const isExplained = run.code === 0 || (run.code === 1 && [...byName.values()].includes('FAIL'))
-  if (!isExplained || /^panic: /m.test(run.output) || outcomes.passed.length === 0) outcomes.failed.push('the run as a whole')
+  const isExplained = code === 0 || (FAILURE_CODES.includes(code!) && ended.some(({ word }) => FAILED.test(word)))
+  if (!isExplained || CRASHED.test(output) || outcomes.passed.length === 0) outcomes.failed.push('the run as a whole')
   return outcomes
 }

@@ -5,23 +5,31 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
-import { startBroker } from '../compat/broker.ts'
+import { CLI, startBroker } from '../compat/broker.ts'
 import { cacheDirectory } from '../compat/install.ts'
+import { built, ROOT } from '../compat/root.ts'
 import { outcomesOf } from './outcomes.ts'
 import { SUITES } from './suites.ts'
+
+/** With its own process ids, no process of a suite outlives the run. */
+const NAMESPACES = ['--map-root-user', '--net', '--pid', '--kill-child', '--mount-proc']
 
 const command = new Command('npm run foreign --')
   .addArgument(new Argument('<suite>').choices(SUITES.map(({ name }) => name)))
   .addOption(new Option('--in-namespace').hideHelp())
   .parse()
 const suite = SUITES.find(({ name }) => name === command.args[0])!
-const folder = join(cacheDirectory(), 'foreign', `${suite.name}-${suite.version}`)
+const folder = join(cacheDirectory(), 'foreign', `${suite.partOf ?? suite.name}-${suite.version}`)
+const [data, log] = [join(folder, `../${suite.name}.data`), join(folder, `../${suite.name}.log`)]
+const HERE = join(ROOT, 'test/system/foreign/suites')
+const env = { ...process.env, VERSION: suite.version, HERE, OTTLA: CLI, CACHE: cacheDirectory(), DATA: data }
 
 if (command.opts()['inNamespace']) process.exitCode = await test()
 else {
   install()
-  const script = 'ip link set lo up && exec "$@" --in-namespace'
-  const { status, error } = spawnSync('unshare', ['--map-root-user', '--net', 'sh', '-c', script, 'sh', ...process.argv], {
+  // With 127.0.0.1 alone, glibc takes the machine for one without IPv4, and does not resolve localhost.
+  const script = 'ip link set lo up && ip address add 127.0.0.2/8 dev lo && exec "$@" --in-namespace'
+  const { status, error } = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', script, 'sh', ...process.argv], {
     stdio: 'inherit',
   })
   if (error !== undefined) command.error(`The suites need Linux with unshare and ip: ${error.message}`)
@@ -29,27 +37,28 @@ else {
 }
 
 function install(): void {
+  if (suite.needs !== undefined)
+    execFileSync(process.execPath, [built('test/system/compat/run.js'), '--install', '--only', suite.needs], { stdio: 'inherit' })
   const marker = join(folder, '.installed-by')
   if (existsSync(marker) && readFileSync(marker, 'utf8') === suite.install) return
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
-  execFileSync('sh', ['-ec', suite.install], { cwd: folder, env: { ...process.env, VERSION: suite.version }, stdio: 'inherit' })
+  execFileSync('bash', ['-ec', suite.install], { cwd: folder, env, stdio: 'inherit' })
   writeFileSync(marker, suite.install)
 }
 
 /** @returns the exit code */
 async function test(): Promise<number> {
-  const [data, log] = [`${folder}.data`, `${folder}.log`]
+  process.chdir(folder)
   rmSync(data, { recursive: true, force: true })
   const broker = await startBroker(['--data', data, ...suite.start.split(/\s+/)])
   const output = openSync(log, 'w')
-  const [code] = (await once(spawn('sh', ['-c', suite.test], { cwd: folder, stdio: ['ignore', output, output] }), 'exit')) as [
-    number | null,
-  ]
-  const { passed, failed, leftOut } = outcomesOf({ output: readFileSync(log, 'utf8'), code }, suite.mayFail)
+  const tests = spawn('bash', ['-o', 'pipefail', '-c', suite.test], { env, stdio: ['ignore', output, output] })
+  const [code] = (await once(tests, 'exit')) as [number | null]
+  const { passed, failed, leftOut } = outcomesOf({ output: readFileSync(log, 'utf8'), code }, suite)
   if ((await broker.stop()) !== 0) failed.push(`the broker: ${broker.log().slice(-2000)}`)
   rmSync(data, { recursive: true })
-  for (const name of leftOut) console.log(`left out ${name}: ${suite.mayFail?.[name] ?? 'it skips itself'}`)
+  for (const name of leftOut) console.log(`left out ${name}: ${suite.mayFail?.[name] ?? 'it is skipped'}`)
   for (const name of failed) console.log(`FAILED ${name}`)
   console.log(`Output: ${log}\n${passed.length} passed, ${failed.length} failed, ${leftOut.length} left out`)
   return failed.length === 0 ? 0 : 1

@@ -1,0 +1,2 @@
+#!/usr/bin/env bash
+exec "$HERE/bin/kafka-run-class.sh" org.apache.kafka.tools.TopicCommand "$@"
