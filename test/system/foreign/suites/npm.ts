@@ -20,7 +20,8 @@ const LIBRDKAFKA = {
   install: `
     tar -xzf "$(npm pack --silent @confluentinc/kafka-javascript@1.10.1)" --strip-components 3 package/deps/librdkafka
     apt-get download -qq rapidjson-dev && dpkg-deb -x rapidjson-dev*.deb rapidjson
-    ./configure --disable-gssapi --disable-curl --disable-optimization --CPPFLAGS="-I$PWD/rapidjson/usr/include" >build.log
+    export CPLUS_INCLUDE_PATH=$PWD/rapidjson/usr/include
+    ./configure --disable-gssapi --disable-curl --disable-optimization >build.log
     make -j2 libs >>build.log
     make -j2 -C tests build >>build.log
     KAFKA_PATH=$CACHE/kafka-4.3.1 make -C tests/java >>build.log`,
@@ -62,7 +63,7 @@ export const NPM_SUITES: readonly Suite[] = [
     name: 'librdkafka-security',
     start: `${THREE_NODES} ${AUTO_CREATE} --tls --user alice:secret -X connections.max.reauth.ms=10000`,
     test: numbers(['0135 0142', NUMBERS.everyday], {
-      settings: `security.protocol=SASL_SSL "ssl.ca.location=$DATA/tls/ca.pem" sasl.mechanism=PLAIN sasl.username=alice sasl.password=secret`,
+      settings: `security.protocol=SASL_SSL "ssl.ca.location=$DATA/node-1/tls/ca.pem" sasl.mechanism=PLAIN sasl.username=alice sasl.password=secret`,
     }),
   },
   {
