@@ -92,7 +92,7 @@ export const GO_SUITES: readonly Suite[] = [
     name: 'gocloud',
     version: '0.49.0',
     install: fromGo('gocloud.dev/pubsub/kafkapubsub'),
-    start: `${AT_9092} -X group.initial.rebalance.delay.ms=100`,
+    start: `${AT_9092} -X auto.create.topics.enable=false -X group.initial.rebalance.delay.ms=100`,
     test: GO_TEST,
   },
 ]
