@@ -19,7 +19,9 @@ function report(): void {
   gc!()
   const { heapUsed, external } = process.memoryUsage()
   const usage: Usage = { memoryKiB: (heapUsed + external) >> 10, files: readdirSync('/proc/self/fd').length, timers: pending.size }
-  appendFileSync(new URL(import.meta.url).searchParams.get('file')!, `${JSON.stringify({ atMs: Date.now(), ...usage })}\n`)
+  // The delays show which timers leak.
+  const delaysMs = [...pending].map(timer => (timer as unknown as { _idleTimeout: number })._idleTimeout)
+  appendFileSync(new URL(import.meta.url).searchParams.get('file')!, `${JSON.stringify({ atMs: Date.now(), ...usage, delaysMs })}\n`)
 }
 
 if (isMainThread) {
