@@ -51,13 +51,13 @@ function install(): void {
 async function test(): Promise<number> {
   process.chdir(folder)
   rmSync(data, { recursive: true, force: true })
-  const broker = await startBroker(['--data', data, ...suite.start.split(/\s+/)])
+  const broker = suite.start === undefined ? undefined : await startBroker(['--data', data, ...suite.start.split(/\s+/)])
   const output = openSync(log, 'w')
   const tests = spawn('bash', ['-o', 'pipefail', '-c', suite.test], { env, stdio: ['ignore', output, output] })
   const [code] = (await once(tests, 'exit')) as [number | null]
   const { passed, failed, leftOut } = outcomesOf({ output: readFileSync(log, 'utf8'), code }, suite)
-  if ((await broker.stop()) !== 0) failed.push(`the broker: ${broker.log().slice(-2000)}`)
-  rmSync(data, { recursive: true })
+  if (broker !== undefined && (await broker.stop()) !== 0) failed.push(`the broker: ${broker.log().slice(-2000)}`)
+  if (failed.length === 0) rmSync(data, { recursive: true })
   for (const name of leftOut) console.log(`left out ${name}: ${suite.mayFail?.[name] ?? 'it is skipped'}`)
   for (const name of failed) console.log(`FAILED ${name}`)
   console.log(`Output: ${log}\n${passed.length} passed, ${failed.length} failed, ${leftOut.length} left out`)

@@ -10,8 +10,8 @@ export interface Suite {
   readonly needs?: string
   /** A script that fills an empty folder. It may remove the code that starts containers, but changes no test. */
   readonly install: string
-  /** Arguments of `ottla start`, which runs in that folder. */
-  readonly start: string
+  /** Arguments of `ottla start`, which runs in that folder. Missing: `test` starts the nodes. */
+  readonly start?: string
   /** A script that runs the tests there, without a network, and prints a line for each (outcomes.ts). `$DATA` is the data directory. */
   readonly test: string
   /** The tests that may fail, each with the reason. */

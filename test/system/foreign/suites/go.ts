@@ -65,13 +65,14 @@ export const GO_SUITES: readonly Suite[] = [
       GOBIN=$PWD go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.12.0
       echo '${JSON.stringify(SARAMA_PROXIES)}' >proxies.json`,
     // With Ottla's default of min.insync.replicas, a group would have no coordinator while one of its two replicas is down.
-    start: `-n 5 -p 9092 ${NO_DELAY} ${NEAREST_REPLICA} -X auto.create.topics.enable=false -X min.insync.replicas=1
-      -X default.replication.factor=2 -X offsets.topic.replication.factor=2 -X transaction.state.log.replication.factor=2
-      ${SARAMA_NODES.map(id => `-X ${id}:broker.rack=${id} -X ${id}:advertised.listeners=PLAINTEXT://localhost:${29090 + id}`).join(' ')}`,
     test: `
-      ./server -host 127.0.0.1 -config proxies.json >proxies.log 2>&1 &
-      until (: </dev/tcp/127.0.0.1/8474) 2>/dev/null; do sleep 0.1; done
       export PATH=$HERE/bin:$PATH TOXIPROXY_ADDR=http://127.0.0.1:8474 KAFKA_VERSION=4.3.1
+      export SETTINGS='${NO_DELAY} ${NEAREST_REPLICA} -X auto.create.topics.enable=false -X min.insync.replicas=1
+        -X default.replication.factor=2 -X offsets.topic.replication.factor=2 -X transaction.state.log.replication.factor=2
+        -X cluster.secret=of-the-tests-of-sarama --controller-quorum-voters ${SARAMA_NODES.map(id => `${id}@127.0.0.1:${10091 + id}`)}'
+      ./server -host 127.0.0.1 -config proxies.json >proxies.log 2>&1 &
+      for id in {1..5}; do docker compose start kafka-$id; done
+      timeout 90 sh -c 'until node "$OTTLA" topic create ready -b localhost:29091 --replication-factor 5; do sleep 1; done'
       ${GO_TEST} -test.run "^($(grep -ohP '^func \\KTest\\w+' functional*_test.go | paste -sd '|'))$"`,
   },
   {

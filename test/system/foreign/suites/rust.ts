@@ -66,9 +66,10 @@ export const RUST_SUITES: readonly Suite[] = [
     name: 'rskafka',
     version: '0.6.0',
     install: fromCrate('rskafka', ALL_FILES, 'cargo remove --quiet --dev criterion proptest proptest-derive'),
-    start: `-n 3 -X auto.create.topics.enable=false ${NO_DELAY} --user admin:admin-secret
-      ${[1, 2, 3].map(id => `-X ${id}:listeners=PLAINTEXT://localhost:${9091 + id},SASL_PLAINTEXT://localhost:${9191 + id}`).join(' ')}`,
-    test: `export TEST_INTEGRATION=1 TEST_BROKER_IMPL=kafka KAFKA_CONNECT=localhost:9092 KAFKA_SASL_CONNECT=localhost:9192
+    start: `-n 3 -p 9092 -X auto.create.topics.enable=false ${NO_DELAY}`,
+    test: `
+      read -r < <(node "$OTTLA" start --json --memory -p 9192 --user admin:admin-secret)
+      export TEST_INTEGRATION=1 TEST_BROKER_IMPL=kafka KAFKA_CONNECT=localhost:9092 KAFKA_SASL_CONNECT=localhost:9192
       ${cargoTest(ALL_FILES)}`,
     hollow: /java|socks5/,
   },
