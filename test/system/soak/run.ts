@@ -32,6 +32,8 @@ const FAULTS = [
 /** All that expires does so within the warm-up. */
 const SETTINGS = [
   'disk.budget=120MB',
+  'offsets.topic.num.partitions=3',
+  'transaction.state.log.num.partitions=3',
   'log.retention.check.interval.ms=10000',
   'offsets.retention.minutes=2',
   'offsets.retention.check.interval.ms=30000',

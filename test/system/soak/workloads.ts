@@ -26,7 +26,8 @@ export const CLUSTER: TrialOptions = {
 const POLL = { maxWaitMs: 200 }
 const SHORT_SEGMENTS = { 'segment.ms': '20000' }
 const KEYS = 50
-const LARGE_BYTES = 200_000
+/** Below the size of a segment. So the budget always holds the same number of files, whichever topics fill it. */
+const LARGE_BYTES = 100_000
 
 export const WORKLOADS: readonly ((load: Load) => Promise<string>)[] = [transact, comeAndGo, compact, fillBudget]
 
@@ -102,7 +103,7 @@ async function fillBudget({ kafka, isOver }: Load): Promise<string> {
   const producer = kafka.producer()
   const consumer = kafka.consumer({ groupId: topic, autoOffsetReset: 'earliest' })
   consumer.subscribe([topic])
-  for (let i = 0, readCount = 0; !isOver(); i++, await pause(500)) {
+  for (let i = 0, readCount = 0; !isOver(); i++, await pause(250)) {
     assert.equal((await producer.send({ topic, key: String(i), value: Buffer.alloc(LARGE_BYTES, i) })).offset, i)
     while (readCount <= i) {
       for (const { offset, key } of await consumer.poll(POLL)) {
@@ -132,10 +133,9 @@ async function create(
   more: { numPartitions?: number; configs?: Record<string, string> } = {},
 ): Promise<string> {
   const assignments = Array.from({ length: more.numPartitions ?? 1 }, (_, partition) => [0, 1, 2].map(i => ((partition + i) % 3) + 1))
-  await kafka
-    .admin()
-    .createTopics([{ name, assignments, configs: more.configs ?? {} }])
-    .catch(unless('TOPIC_ALREADY_EXISTS'))
+  const admin = kafka.admin()
+  await admin.createTopics([{ name, assignments, configs: more.configs ?? {} }]).catch(unless('TOPIC_ALREADY_EXISTS'))
+  await admin.close()
   return name
 }
 

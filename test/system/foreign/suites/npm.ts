@@ -6,7 +6,7 @@ const NUMBERS = {
   cluster: '0113 0081 0098 0077 0045 0052 0101 0102 0103 0109 0115 0119 0129',
   connections: '0049 0075 0076 0088 0094',
   groups: '0089 0091 0018 0019 0026 0030 0033 0050 0056 0067 0069 0084 0093 0099 0118 0122 0130 0132 0137 0140',
-  everyday: `0001 0002 0003 0005 0007 0008 0011 0012 0013 0014 0015 0016 0017 0020 0021 0022 0029 0031 0034 0035 0036 0039 0040 0041 0042
+  everyday: `0002 0003 0005 0007 0008 0011 0012 0013 0014 0015 0016 0017 0020 0021 0022 0029 0031 0034 0035 0036 0039 0040 0041 0042
     0044 0048 0051 0053 0054 0057 0059 0060 0061 0063 0064 0065 0070 0073 0082 0083 0085 0086 0090 0110 0112 0114 0123 0125 0127`,
   share: '0170 0171 0172 0173 0175 0176 0177 0178 0179 0180 0181 0184 0185',
 }
@@ -41,15 +41,17 @@ export const NPM_SUITES: readonly Suite[] = [
     // Several tests expect consumers that start together in one generation, which only Kafka's rebalance delay gives.
     start: `${THREE_NODES} ${AUTO_CREATE} ${NEAREST_REPLICA} -X group.initial.rebalance.delay.ms=3000
       -X 1:broker.rack=RACK1 -X 2:broker.rack=RACK2 -X 3:broker.rack=RACK3`,
-    test: numbers([NUMBERS.cluster, NUMBERS.groups, NUMBERS.connections, NUMBERS.everyday]),
+    test: numbers([NUMBERS.cluster, NUMBERS.groups, NUMBERS.connections, '0001', NUMBERS.everyday]),
     // It reads a broker's metrics by JMX.
     hollow: /0016/,
   },
   {
     ...LIBRDKAFKA,
     name: 'librdkafka-groups',
+    // 0091 closes two members 20 s after a heartbeat, and fails if another one comes in between. So the interval must not divide 20 s.
     start: `${THREE_NODES} ${AUTO_CREATE} -X group.share.min.record.lock.duration.ms=1000
-      -X group.consumer.min.session.timeout.ms=6000 -X group.consumer.session.timeout.ms=10000`,
+      -X group.consumer.min.session.timeout.ms=6000 -X group.consumer.session.timeout.ms=10000
+      -X group.consumer.min.heartbeat.interval.ms=4300 -X group.consumer.heartbeat.interval.ms=4300`,
     test: `export TEST_CONSUMER_GROUP_PROTOCOL=consumer ${numbers([NUMBERS.share, NUMBERS.groups, '0102'])}`,
   },
   {

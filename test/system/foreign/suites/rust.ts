@@ -25,7 +25,8 @@ export const RUST_SUITES: readonly Suite[] = [
     install: fromCrate(
       'rdkafka',
       `--features zstd ${ALL_FILES}`,
-      `cargo remove --quiet --dev testcontainers-modules async-std smol clap hdrhistogram
+      `cargo update --quiet rdkafka-sys
+      cargo remove --quiet --dev testcontainers-modules async-std smol clap hdrhistogram
       cargo add --quiet --dev tokio --features full
       echo '#[derive(Debug)] pub struct KafkaContext { pub bootstrap_servers: String, pub version: String }
         impl KafkaContext { pub async fn shared() -> anyhow::Result<std::sync::Arc<Self>> {
@@ -76,7 +77,11 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'samsa',
     version: '0.1.8',
-    install: fromCrate('samsa', ALL_FILES, 'cargo remove --quiet --dev criterion; truncate -s 0 tests/redpanda_*'),
+    install: fromCrate(
+      'samsa',
+      ALL_FILES,
+      'cargo update --quiet rsasl; cargo remove --quiet --dev criterion; truncate -s 0 tests/redpanda_*',
+    ),
     start: `-n 2 -p 9092 ${NO_DELAY}`,
     // The tests of one file share a topic.
     test: `KAFKA_BROKERS=127.0.0.1:9092,127.0.0.1:9093 ${cargoTest(ALL_FILES, '--test-threads=1')}`,
