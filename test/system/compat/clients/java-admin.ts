@@ -61,12 +61,12 @@ export function adminChecks(java: JavaTools, world: World): Check[] {
       name: 'FeatureCommand: described, an upgrade tried and one refused',
       async run() {
         const described = await tool('FeatureCommand', 'describe')
-        expectTrue(/^Feature: metadata\.version\s.*FinalizedVersionLevel: (4\.3-IV0|UNKNOWN 30)/m.test(described), `it said ${described}`)
-        const tried = await tool('FeatureCommand', 'upgrade', '--feature', 'metadata.version=30', '--dry-run')
-        expectTrue(tried.includes('metadata.version can be upgraded to 30.'), `it said ${tried}`)
-        const beyond = ['upgrade', '--feature', 'metadata.version=31']
+        expectTrue(/^Feature: metadata\.version\s.*FinalizedVersionLevel: (4\.4-IV2|UNKNOWN 33)/m.test(described), `it said ${described}`)
+        const tried = await tool('FeatureCommand', 'upgrade', '--feature', 'metadata.version=33', '--dry-run')
+        expectTrue(tried.includes('metadata.version can be upgraded to 33.'), `it said ${tried}`)
+        const beyond = ['upgrade', '--feature', 'metadata.version=34']
         const refused = await java.tool('org.apache.kafka.tools.FeatureCommand', beyond, { expect: [1] })
-        expectTrue(refused.includes('only supports versions 7-30'), `it said ${refused}`)
+        expectTrue(refused.includes('only supports versions 7-33'), `it said ${refused}`)
       },
     },
     {

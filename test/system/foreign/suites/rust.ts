@@ -4,7 +4,7 @@ import { AUTO_CREATE, NO_DELAY, type Suite } from '../suite.ts'
 const CARGO = 'CARGO_PROFILE_DEV_DEBUG=0 CARGO_INCREMENTAL=0 CARGO_TARGET_DIR=$CACHE/foreign/target cargo'
 const ALL_FILES = `--test '*'`
 
-/** The crate's own choice of a compiler is dropped, because it would have to be downloaded. */
+/** The crate's own choice of a compiler is dropped, because it would have to be downloaded. Some locked versions no longer build. */
 const fromCrate = (name: string, files: string, beforeBuild: string) => `
   cargo info --quiet ${name}@$VERSION >/dev/null
   tar -xzf "$(ls "\${CARGO_HOME:-$HOME/.cargo}"/registry/cache/*/${name}-$VERSION.crate | head -1)" --strip-components 1
@@ -42,7 +42,8 @@ export const RUST_SUITES: readonly Suite[] = [
     install: fromCrate(
       'krafka',
       KRAFKA_FILES,
-      `cargo remove --quiet --dev testcontainers criterion proptest rstest
+      `rm Cargo.lock
+      cargo remove --quiet --dev testcontainers criterion proptest rstest
       sed -i -E '/^use testcontainers|^const .*ContainerPort/d; /^(impl Image |(async )?fn (kafka|broker|exec|start_broker)\\()/,/^}/d' \\
         tests/{,sasl_}integration_tests.rs
       echo 'fn kafka() -> String { "127.0.0.1:9092".into() }' >>tests/integration_tests.rs
@@ -66,7 +67,7 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'rskafka',
     version: '0.6.0',
-    install: fromCrate('rskafka', ALL_FILES, 'cargo remove --quiet --dev criterion proptest proptest-derive'),
+    install: fromCrate('rskafka', ALL_FILES, 'cargo update --quiet rsasl; cargo remove --quiet --dev criterion proptest proptest-derive'),
     start: `-n 3 -p 9092 -X auto.create.topics.enable=false ${NO_DELAY}`,
     test: `
       read -r < <(node "$OTTLA" start --json --memory -p 9192 --user admin:admin-secret)
