@@ -23,5 +23,5 @@ test.each([
   ['a run of Jest', '  ✓ reads it (5 ms)\n  ✕ writes it', 1, { passed: ['reads it'], failed: ['writes it'] }],
   ['a run that skips all', 'SKIPPED a.py::y', 0, { failed: [WHOLE] }],
 ])('the outcomes of %s', (_, output, code, expected) => {
-  expect(outcomesOf({ output, code }, { mayFail: { TestKnown: 'Kafka too' }, hollow: /java/ })).toMatchObject(expected)
+  expect(outcomesOf({ output, code }, { mayFail: { TestKnown: 'Kafka too' }, hollow: /java/, passCount: 1 })).toMatchObject(expected)
 })

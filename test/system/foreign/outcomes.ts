@@ -21,10 +21,10 @@ export interface Outcomes {
   readonly leftOut: string[]
 }
 
-/** A test that began and has no outcome has failed. So has a run that fails without a failed test, or in which no test passed. */
+/** A test that began and has no outcome has failed. So has a run that fails without a failed test, or in which too few tests ran. */
 export function outcomesOf(
   { output, code }: { readonly output: string; readonly code: number | null },
-  { mayFail = {}, hollow }: Pick<Suite, 'mayFail' | 'hollow'>,
+  { mayFail = {}, hollow, passCount }: Pick<Suite, 'mayFail' | 'hollow' | 'passCount'>,
 ): Outcomes {
   const ended = LINES.flatMap(line => [...output.matchAll(line)].map(({ groups }) => groups as { name: string; word: string }))
   const unfinished = [...output.matchAll(STARTED)].map(([, name]) => name!).filter(name => !ended.some(test => test.name === name))
@@ -34,6 +34,7 @@ export function outcomesOf(
     else outcomes[SKIPPED.test(word) || (FAILED.test(word) && name in mayFail) ? 'leftOut' : 'failed'].push(name)
   }
   const isExplained = code === 0 || (FAILURE_CODES.includes(code!) && ended.some(({ word }) => FAILED.test(word)))
-  if (!isExplained || CRASHED.test(output) || outcomes.passed.length === 0) outcomes.failed.push('the run as a whole')
+  if (!isExplained || CRASHED.test(output) || outcomes.passed.length + outcomes.failed.length < passCount)
+    outcomes.failed.push('the run as a whole')
   return outcomes
 }

@@ -37,6 +37,8 @@ else {
 }
 
 function install(): void {
+  const script = 'dpkg -s "$@" >/dev/null 2>&1 || { apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@"; }'
+  if (suite.debian !== undefined) execFileSync('sh', ['-c', script, 'sh', ...suite.debian], { stdio: 'inherit' })
   if (suite.needs !== undefined)
     execFileSync(process.execPath, [built('test/system/compat/run.js'), '--install', '--only', suite.needs], { stdio: 'inherit' })
   const marker = join(folder, '.installed-by')

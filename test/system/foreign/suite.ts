@@ -4,6 +4,10 @@
 export interface Suite {
   readonly name: string
   readonly version: string
+  /** At least this many tests must pass. */
+  readonly passCount: number
+  /** Packages of Debian that are installed first, if they are missing. */
+  readonly debian?: readonly string[]
   /** The name of the suite whose installation it shares. Missing: it has its own. */
   readonly partOf?: string
   /** Clients of `npm run compat` that are installed first. */
@@ -20,6 +24,7 @@ export interface Suite {
   readonly hollow?: RegExp
 }
 
+export const FOR_LIBRDKAFKA: readonly string[] = ['g++', 'make', 'libssl-dev', 'zlib1g-dev', 'libzstd-dev']
 export const AT_9092 = '-p 9092 -X advertised.listeners=PLAINTEXT://localhost:9092'
 export const WITH_SASL = '-X listeners=PLAINTEXT://localhost:9092,SASL_PLAINTEXT://localhost:9093'
 export const AUTO_CREATE = '-X auto.create.topics.enable=true'

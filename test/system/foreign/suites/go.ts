@@ -27,6 +27,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'franz-go',
     version: '1.22.2',
+    passCount: 151,
     install: fromGo('github.com/twmb/franz-go', 'pkg/kgo'),
     start: `${WITH_SASL} --user testuser:testpass`,
     // The test of regular expressions also reads __consumer_offsets, so it runs first and alone.
@@ -40,6 +41,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'kafka-go',
     version: '0.4.51',
+    passCount: 153,
     install: fromGo('github.com/segmentio/kafka-go', '. sasl'),
     start: `${WITH_SASL} ${AUTO_CREATE} ${NO_DELAY} ${AUTHORIZER} -X message.max.bytes=200000000
       --user adminplain:admin-secret --user adminscram256:admin-secret-256 --user adminscram512:admin-secret-512`,
@@ -54,6 +56,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'watermill-kafka',
     version: '3.0.6',
+    passCount: 8,
     install: fromGo('github.com/ThreeDotsLabs/watermill-kafka/v3', 'pkg/kafka'),
     start: `${AT_9092} ${AUTO_CREATE} ${NO_DELAY}`,
     test: `cd pkg/kafka && WATERMILL_TEST_KAFKA_BROKERS=localhost:9092 ${GO_TEST}`,
@@ -61,6 +64,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'sarama',
     version: '1.62.0',
+    passCount: 66,
     install: `${fromGo('github.com/IBM/sarama', '.', 'export GOFLAGS=-tags=functional')}
       GOBIN=$PWD go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.12.0
       echo '${JSON.stringify(SARAMA_PROXIES)}' >proxies.json`,
@@ -78,6 +82,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'confluent-kafka-go',
     version: '2.14.1',
+    passCount: 42,
     install: fromGo(
       'github.com/confluentinc/confluent-kafka-go/v2',
       'kafka',
@@ -92,6 +97,7 @@ export const GO_SUITES: readonly Suite[] = [
   {
     name: 'gocloud',
     version: '0.49.0',
+    passCount: 5,
     install: fromGo('gocloud.dev/pubsub/kafkapubsub'),
     start: `${AT_9092} -X auto.create.topics.enable=false -X group.initial.rebalance.delay.ms=100`,
     test: GO_TEST,

@@ -1,5 +1,5 @@
 // Suites in packages of npm. Confluent's client for Node holds the source of librdkafka, with its tests.
-import { AT_9092, AUTHORIZER, AUTO_CREATE, NEAREST_REPLICA, type Suite } from '../suite.ts'
+import { AT_9092, AUTHORIZER, AUTO_CREATE, FOR_LIBRDKAFKA, NEAREST_REPLICA, type Suite } from '../suite.ts'
 
 /** librdkafka's tests have numbers. The slowest come first. */
 const NUMBERS = {
@@ -15,6 +15,7 @@ const THREE_NODES = `-n 3 -p 9092 -X num.partitions=4 ${AUTHORIZER}`
 // Without RapidJSON, the tests that read the client's statistics skip themselves.
 const LIBRDKAFKA = {
   version: '2.15.1',
+  debian: FOR_LIBRDKAFKA,
   partOf: 'librdkafka',
   needs: 'java 4.3.1',
   install: `
@@ -38,6 +39,7 @@ export const NPM_SUITES: readonly Suite[] = [
   {
     ...LIBRDKAFKA,
     name: 'librdkafka',
+    passCount: 87,
     // Several tests expect consumers that start together in one generation, which only Kafka's rebalance delay gives.
     start: `${THREE_NODES} ${AUTO_CREATE} ${NEAREST_REPLICA} -X group.initial.rebalance.delay.ms=3000
       -X 1:broker.rack=RACK1 -X 2:broker.rack=RACK2 -X 3:broker.rack=RACK3`,
@@ -48,6 +50,7 @@ export const NPM_SUITES: readonly Suite[] = [
   {
     ...LIBRDKAFKA,
     name: 'librdkafka-groups',
+    passCount: 32,
     // 0091 closes two members 20 s after a heartbeat, and fails if another one comes in between. So the interval must not divide 20 s.
     start: `${THREE_NODES} ${AUTO_CREATE} -X group.share.min.record.lock.duration.ms=1000
       -X group.consumer.min.session.timeout.ms=6000 -X group.consumer.session.timeout.ms=10000
@@ -57,12 +60,14 @@ export const NPM_SUITES: readonly Suite[] = [
   {
     ...LIBRDKAFKA,
     name: 'librdkafka-topics',
+    passCount: 3,
     start: `${THREE_NODES} -X auto.create.topics.enable=false`,
     test: numbers(['0045 0107 0111'], { scenario: 'noautocreate' }),
   },
   {
     ...LIBRDKAFKA,
     name: 'librdkafka-security',
+    passCount: 50,
     start: `${THREE_NODES} ${AUTO_CREATE} --tls --user alice:secret -X connections.max.reauth.ms=10000`,
     test: numbers(['0135 0142', NUMBERS.everyday], {
       settings: `security.protocol=SASL_SSL "ssl.ca.location=$DATA/node-1/tls/ca.pem" sasl.mechanism=PLAIN sasl.username=alice sasl.password=secret`,
@@ -71,6 +76,7 @@ export const NPM_SUITES: readonly Suite[] = [
   {
     name: 'schemaregistry',
     version: '1.10.1',
+    passCount: 23,
     needs: 'librdkafka',
     install: `
       tar -xzf "$(npm pack --silent @confluentinc/schemaregistry@$VERSION)" --strip-components 1

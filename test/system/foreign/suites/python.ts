@@ -13,6 +13,7 @@ export const PYTHON_SUITES: readonly Suite[] = [
   {
     name: 'kafka-python',
     version: '3.0.13',
+    passCount: 55,
     // The published source lacks two files. With an external broker, the tests only need the names in them.
     install: `${fromPypi('kafka-python', 'py pytest-mock pytest-timeout crc32c lz4 python-snappy xxhash zstandard')}
       touch test/__init__.py
@@ -24,6 +25,7 @@ export const PYTHON_SUITES: readonly Suite[] = [
   {
     name: 'kombu',
     version: '5.7.0',
+    passCount: 38,
     install: fromPypi('kombu', 'confluent-kafka'),
     start: `${AT_9092} ${AUTO_CREATE}`,
     test: `${PYTEST} t/integration/test_kafka.py`,
@@ -31,6 +33,7 @@ export const PYTHON_SUITES: readonly Suite[] = [
   {
     name: 'taskiq-aio-kafka',
     version: '1.0.0',
+    passCount: 12,
     // The versions of its lock file.
     install: fromPypi('taskiq-aio-kafka', 'anyio aiokafka==0.12.0 kafka-python==2.2.15'),
     start: `${AT_9092} ${AUTO_CREATE}`,
@@ -39,6 +42,7 @@ export const PYTHON_SUITES: readonly Suite[] = [
   {
     name: 'arroyo',
     version: '2.48.0',
+    passCount: 39,
     install: `${fromPypi('sentry-arroyo', '')}
       touch tests/__init__.py
       cp "$HERE/arroyo_assertions.py" tests/assertions.py`,

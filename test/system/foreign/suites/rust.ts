@@ -1,5 +1,5 @@
 // Suites in crates. Only the files in `tests` run, because the others need no broker.
-import { AUTO_CREATE, NO_DELAY, type Suite } from '../suite.ts'
+import { AUTO_CREATE, FOR_LIBRDKAFKA, NO_DELAY, type Suite } from '../suite.ts'
 
 const CARGO = 'CARGO_PROFILE_DEV_DEBUG=0 CARGO_INCREMENTAL=0 CARGO_TARGET_DIR=$CACHE/foreign/target cargo'
 const ALL_FILES = `--test '*'`
@@ -22,6 +22,8 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'rust-rdkafka',
     version: '0.40.0',
+    passCount: 72,
+    debian: [...FOR_LIBRDKAFKA, 'libclang-dev'],
     install: fromCrate(
       'rdkafka',
       `--features zstd ${ALL_FILES}`,
@@ -38,6 +40,7 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'krafka',
     version: '0.28.1',
+    passCount: 70,
     needs: 'java 4.3.1',
     install: fromCrate(
       'krafka',
@@ -67,6 +70,8 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'rskafka',
     version: '0.6.0',
+    passCount: 43,
+    debian: FOR_LIBRDKAFKA,
     install: fromCrate('rskafka', ALL_FILES, 'cargo update --quiet rsasl; cargo remove --quiet --dev criterion proptest proptest-derive'),
     start: `-n 3 -p 9092 -X auto.create.topics.enable=false ${NO_DELAY}`,
     test: `
@@ -78,6 +83,7 @@ export const RUST_SUITES: readonly Suite[] = [
   {
     name: 'samsa',
     version: '0.1.8',
+    passCount: 18,
     install: fromCrate(
       'samsa',
       ALL_FILES,
