@@ -12,6 +12,8 @@ import { strikePartition } from './partition-troubles.ts'
 /** Number of events after the last fault during which the load continues unchanged. */
 const AFTERMATH_EVENTS = 1000
 
+const LIMPING = { suspensions: 3, withinMs: 6000 }
+
 export interface TroublesOptions {
   /** Host names of all clients. */
   readonly clients: readonly string[]
@@ -30,6 +32,8 @@ export class ClusterTroubles {
   readonly #random: SeededRandom
   /** The time until which the disk or the links of a node are slow, by node id. */
   readonly #limpsUntil = new Map<number, number>()
+  /** The times at which each node was suspended. */
+  readonly #suspendedAt = new Map<number, number[]>()
   #next: number | undefined
   /** The last fault: the number of events until then, and the process of a single broker. */
   #last: { readonly eventCount: number; readonly process?: SimProcess } = { eventCount: 0 }
@@ -116,7 +120,10 @@ export class ClusterTroubles {
       case 'endedLease':
       case 'pausedFollowers':
       case 'awayAndBack':
-        strikePartition({ world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed }, trouble)
+        strikePartition(
+          { world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed, suspended: id => this.#suspended(id) },
+          trouble,
+        )
         break
       case 'flippedBits':
       case 'lostIndex':
@@ -132,6 +139,14 @@ export class ClusterTroubles {
       default:
         this.#cluster.apply({ ...trouble, host: victim.name })
     }
+  }
+
+  /** A node that is suspended again and again is as slow for the others as one with a bad link. */
+  #suspended(id: number): void {
+    const { now } = this.#world
+    const recent = [...(this.#suspendedAt.get(id) ?? []).filter(atMs => now - atMs < LIMPING.withinMs), now]
+    this.#suspendedAt.set(id, recent)
+    if (recent.length >= LIMPING.suspensions) this.#limpsUntil.set(id, Math.max(this.#limpsUntil.get(id) ?? 0, now))
   }
 
   #victim(aim: Aim): ClusterNode {

@@ -13,6 +13,7 @@ export interface Scene {
   readonly nodes: readonly ClusterNode[]
   /** True if the time of faults is over. */
   isHealed(): boolean
+  suspended(nodeId: number): void
 }
 
 const OPERATION_MS = 1000
@@ -27,6 +28,7 @@ export function strikePartition(scene: Scene, trouble: PartitionTrouble): void {
   switch (trouble.type) {
     case 'endedLease':
       leader.host.suspend(trouble.ms)
+      scene.suspended(leader.id)
       break
     case 'pausedFollowers':
       for (const [i, { host }] of followers.slice(0, 2).entries()) host.pausedUntil = scene.world.now + trouble.ms + i * trouble.apartMs

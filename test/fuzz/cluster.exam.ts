@@ -20,6 +20,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     // 23190: a leader was taken for an old copy, the eligible replica then lacked records too, and the partition stayed without a leader.
     // 24519: a transaction coordinator decided a refused request again and again, and its node stood still.
     ...[1, 2, 3, 4, 22023, 23190, 24519].map(seed => ({ seed, steady: { layout: true } })),
+    // A leader is suspended so often that its demotion is right.
+    { seed: 22888216, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
     const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
     expect(failures).toEqual([])
