@@ -128,7 +128,14 @@ export const CHECKS: readonly Check[] = [
     name: 'compat',
     page: 'conformance',
     what: "our checks with other people's clients, and with Kafka's tools",
-    commands: [system('compat'), system('compat/migration'), system('compat/registry')],
+    commands: [system('compat')],
+    counts: { checks: PASSED },
+  },
+  {
+    name: 'libraries',
+    page: 'conformance',
+    what: 'libraries that import kafkajs, and clients of the schema registry',
+    commands: [system('compat/migration'), system('compat/registry')],
     counts: { checks: PASSED },
   },
   {

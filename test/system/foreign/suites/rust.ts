@@ -47,7 +47,7 @@ export const RUST_SUITES: readonly Suite[] = [
       KRAFKA_FILES,
       `rm Cargo.lock
       cargo remove --quiet --dev testcontainers criterion proptest rstest
-      sed -i -E '/^use testcontainers|^const .*ContainerPort/d; /^(impl Image |(async )?fn (kafka|broker|exec|start_broker)\\()/,/^}/d' \\
+      sed -i -E '/^use testcontainers|^const .*ContainerPort/d; /^(impl Image |impl ApacheKafka|(async )?fn (kafka|broker|exec|start_broker)\\()/,/^}/d' \\
         tests/{,sasl_}integration_tests.rs
       echo 'fn kafka() -> String { "127.0.0.1:9092".into() }' >>tests/integration_tests.rs
       echo 'fn broker() -> Broker { let at = |port| format!("127.0.0.1:{port}");
