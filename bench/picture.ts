@@ -2,7 +2,6 @@
 // The colours follow the reader's scheme, so that one picture fits light and dark pages.
 
 import { aheadOf, type ManualFigure } from './manual.ts'
-import { KAFKA_VERSION } from './results.ts'
 
 const WIDTH = 860
 const ROW_HEIGHT = 28
@@ -38,7 +37,7 @@ export function picture(all: readonly ManualFigure[]): string {
 <style>${STYLE}
 </style>
 <rect width="100%" height="100%" rx="8" class="page"/>
-<text x="24" y="36" class="title">Ottla beside Apache Kafka ${KAFKA_VERSION}</text>
+<text x="24" y="36" class="title">Ottla beside Apache Kafka</text>
 <text x="24" y="58" class="quiet">Medians, on a logarithmic scale</text>
 <text x="${x(1) - 8}" y="58" text-anchor="end" class="value Kafka">← Kafka ahead</text>
 <text x="${x(1) + 8}" y="58" class="value Ottla">Ottla ahead →</text>

@@ -4,7 +4,7 @@ import { clientTable, savedClients } from './clients/table.ts'
 import { fastestTable } from './fastest/table.ts'
 import { amount, MANUAL_ROWS, type ManualFigure, manualFigures, manualTable } from './manual.ts'
 import { picture } from './picture.ts'
-import { type Figure, goalText, KAFKA_VERSION, type Origin, ratioText, spread } from './results.ts'
+import { type Figure, goalText, type Origin, ratioText, spread } from './results.ts'
 import { savedFigures } from './saved.ts'
 
 const COMMAND = 'npm run bench -- --report'
@@ -14,7 +14,7 @@ export function report(): Map<string, string> {
   const [ofManual, all, clients] = [savedFigures('manual'), savedFigures('all'), savedClients()]
   const manual = manualFigures(ofManual)
   return new Map([
-    filled('README.md', COMMAND, { figures: readmeTable(manual) }),
+    filled('README.md', COMMAND, { figures: readmeTable(manual, ofManual[0]!.origin) }),
     filled('docs/operate/performance.md', COMMAND, {
       figures: `${markdown(manualTable(manual), '---|--:|--:|---')}\n\n${origins(ofManual)}`,
     }),
@@ -27,13 +27,13 @@ export function report(): Map<string, string> {
   ])
 }
 
-function readmeTable(figures: readonly ManualFigure[]): string {
+function readmeTable(figures: readonly ManualFigure[], { kafka }: Origin): string {
   const columns = figures.filter(({ readme }) => readme !== undefined)
   const cellsOf = (peer: 'ottla' | 'kafka') => columns.map(figure => amount(figure[peer], figure.unit, { withRange: false }))
   const rows = [
     ['[on one machine](docs/operate/performance.md)', ...columns.map(({ readme }) => readme!)],
     ['Ottla', ...cellsOf('ottla')].map(cell => `**${cell}**`),
-    [`Apache Kafka ${KAFKA_VERSION}`, ...cellsOf('kafka')],
+    [`Apache Kafka ${kafka}`, ...cellsOf('kafka')],
   ]
   return markdown(rows, `---${'|--:'.repeat(columns.length)}`)
 }

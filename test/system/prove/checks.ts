@@ -155,10 +155,10 @@ export const CHECKS: readonly Check[] = [
     }),
   ),
   ...SUITES.map(
-    ({ name, version }): Check => ({
+    ({ name, partOf, version }): Check => ({
       name: `suite-${name}`,
       page: 'conformance',
-      what: `the tests of ${name} ${version}`,
+      what: `the tests of ${partOf ?? name} ${version}`,
       commands: [system('foreign', name)],
       counts: { tests: PASSED, 'left out': /, (\d+) left out$/gm },
     }),
