@@ -1,6 +1,7 @@
 // The newest entries, in memory: all that are not yet both on disk and committed,
 // and some older ones for followers that are slightly behind.
 import { assert } from '../util/assert.ts'
+import { keepTogether } from '../util/kept-bytes.ts'
 import type { EntryBatch } from './store.ts'
 
 /** Bytes of older entries that are kept if other nodes may need them. */
@@ -31,7 +32,7 @@ export class LogTail {
   append(batches: readonly EntryBatch[]): void {
     for (const batch of batches) {
       assert(batch.baseOffset === this.#endOffset, `entries at ${batch.baseOffset} appended at ${this.#endOffset}`)
-      this.#batches.push(batch)
+      this.#batches.push({ ...batch, payloads: keepTogether(batch.payloads) })
       this.#bytes += sizeOf(batch)
       this.#endOffset = endOf(batch)
     }

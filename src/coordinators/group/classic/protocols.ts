@@ -1,5 +1,6 @@
 // The protocols (partition assignors, for consumers) that members support, and the choice of one that all members support. Members list
 // them in order of preference. If a request lists a name twice, the first one counts.
+import { keepTogether } from '../../../util/kept-bytes.ts'
 
 /** Metadata by name of the protocol. The group does not interpret the metadata. */
 export type Protocols = ReadonlyMap<string, Buffer>
@@ -22,17 +23,8 @@ export function protocolsBytes(protocols: Protocols): number {
 
 /** Copies the metadata, so that a member does not keep its request in memory. */
 export function keepProtocols(protocols: Protocols): Protocols {
-  let sizeBytes = 0
-  for (const metadata of protocols.values()) sizeBytes += metadata.length
-  const kept = Buffer.allocUnsafeSlow(sizeBytes)
-  const copies = new Map<string, Buffer>()
-  let end = 0
-  for (const [name, metadata] of protocols) {
-    const start = end
-    end += metadata.copy(kept, start)
-    copies.set(name, kept.subarray(start, end))
-  }
-  return copies
+  const copies = keepTogether([...protocols.values()])
+  return new Map([...protocols.keys()].map((name, i) => [name, copies[i]!]))
 }
 
 export function keepBytes(bytes: Buffer): Buffer {
