@@ -91,11 +91,11 @@ def member():
         **SECURITY,
         **({} if assignor is None else {"partition_assignment_strategy": (ASSIGNORS[assignor],)}),
     )
-    # A leader that does not know the topic yet assigns no partitions, and may not notice the topic later
-    # (3.0.12, also with Apache Kafka).
-    consumer.partitions_for_topic(topic)
     listener = Listener(consumer)
     consumer.subscribe([topic], listener=listener)
+    # A leader that has fetched no metadata since it subscribed may assign no partitions (3.0.12, also with
+    # Apache Kafka), and takes its next metadata for a change that needs a rebalance.
+    consumer.topics()
     while running:
         for tp, records in consumer.poll(timeout_ms=200).items():
             for record in records:
