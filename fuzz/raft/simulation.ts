@@ -165,6 +165,18 @@ class World implements Surroundings {
     this.#tell(`start ${id} as ${voter.directoryId} in epoch ${node.state.epoch} with ${node.log.endOffset} entries`)
     node.run({ type: 'start' })
     for (const other of this.#nodes.values()) if (other !== node) this.#connect(node, other)
+    this.#hintWhileAlone(node)
+  }
+
+  /** The log of a replaced disk may end where the node's former directory was the only voter. A real node then learns the leader by gossip. */
+  #hintWhileAlone(node: SimulatedNode): void {
+    this.later(node, this.plan.fetchTimeoutMs, () => {
+      const { role, voters } = node.state
+      const leader = [...this.#nodes.values()].find(({ state }) => state.role === 'leader')
+      if (leader !== undefined && role === 'observer' && voters.every(({ nodeId }) => nodeId === node.nodeId))
+        node.run({ type: 'hinted', epoch: leader.state.epoch, leaderId: leader.nodeId, committedOffset: 0 })
+      this.#hintWhileAlone(node)
+    })
   }
 
   #connect(restarted: SimulatedNode, other: SimulatedNode): void {

@@ -5,6 +5,7 @@
 // - A node whose epoch or vote is on its way to the disk neither starts nor supports another election.
 // - After that write, it allows for the time that the other voters need for theirs.
 // - A candidate supports no other election while it can still win its own.
+// - Nor does a voter while its late vote is on its way to the candidate.
 // - A vote counts whenever it arrives within its epoch.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
@@ -52,6 +53,7 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
   const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
   if (!state.gone.has(state.votedFor)) state.electionAt = Math.max(state.electionAt, now + waitMs)
   state.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
+  state.awaitsResultUntil = now + Math.min(now - state.savingSince, state.fetchTimeoutMs)
   if (state.role !== 'candidate' || state.granted.size > 0) return
   state.granted.add(state.nodeId)
   state.votes.add(state.nodeId)
@@ -78,14 +80,21 @@ export function onPreVote(step: Step, request: PreVote): void {
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
-  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && voteIsSaved(state)
+  const isBusy = !voteIsSaved(state) || awaitsResult(step)
+  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isBusy
   const canWin = state.role === 'candidate' && !isRoundLost(step)
   const granted = isEligible && isFit && !canWin && !prefersOthers(step, from)
-  const isVoting = state.votedFor !== -1 && !voteIsSaved(state)
+  const isVoting = state.votedFor !== -1 && isBusy
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
   // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
   if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
+}
+
+/** The other voters have lost patience during a slow write, and their pre-votes would overthrow the leader that this vote elects. */
+function awaitsResult({ state, now }: Step): boolean {
+  const { votedFor } = state
+  return now < state.awaitsResultUntil && votedFor !== -1 && votedFor !== state.nodeId && !state.gone.has(votedFor)
 }
 
 /**

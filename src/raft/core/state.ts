@@ -36,6 +36,8 @@ export interface RaftState {
   savedVotedFor: number
   /** Time at which the last epoch or vote was given to the disk. */
   savingSince: number
+  /** Until this time, the vote that this node has sent may be about to decide the election. */
+  awaitsResultUntil: number
   /** Leader of `epoch`; -1 if it is unknown or lost. */
   leaderId: number
   readonly log: LogIndex
@@ -169,6 +171,7 @@ export function createRaft(o: RaftOptions): RaftState {
     savedEpoch: durable.epoch,
     savedVotedFor: durable.votedFor,
     savingSince: 0,
+    awaitsResultUntil: Number.NEGATIVE_INFINITY,
     leaderId: -1,
     log,
     snapshot: durable.snapshot,

@@ -7,6 +7,13 @@ describe('a simulated quorum', () => {
       expect(simulateRaft(seed).failure, `npm run sim:raft -- --seed ${seed} --trace`).toBeUndefined()
   })
 
+  test.each([
+    ['a slow voter does not help to overthrow the leader that it has just elected', 105_812_579],
+    ['a node whose log names no other voter finds the leader', 105_814_083],
+  ])('%s', (_, seed) => {
+    expect(simulateRaft(seed).failure).toBeUndefined()
+  })
+
   test('does the same in every run of a seed', () => {
     for (const seed of [1, 2, 3]) expect(simulateRaft(seed).hash).toBe(simulateRaft(seed).hash)
     expect(simulateRaft(1).hash).not.toBe(simulateRaft(2).hash)
