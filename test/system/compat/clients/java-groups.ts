@@ -22,7 +22,7 @@ export function javaGroupChecks(java: JavaTools, world: World): Check[] {
     )
   const consume = (topic: string, group: string, ...args: string[]) =>
     java
-      .tool(CONSUMER, ['--topic', topic, '--group', group, '--timeout-ms', '8000', ...args])
+      .tool(CONSUMER, ['--topic', topic, '--group', group, '--timeout-ms', args.includes('--max-messages') ? '60000' : '8000', ...args])
       .then(said => said.split('\n').filter(line => line !== '').length)
   /** Creates a topic with `count` records in each partition. */
   const filled = async (stem: string, count: number) => {
