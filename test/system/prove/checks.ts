@@ -20,7 +20,7 @@ const system = (name: string, args = '') => `node dist/test/system/${name}/run.j
 const PASSED = /^(\d+) passed, /gm
 const INSTALL_CLIENTS = system('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
 const CHAOS_PROGRAMS = '.ci/with-tools node dist/test/products/chaos/mistakes/run.js'
-const MUTANT_PARTS = 2
+const MUTANT_PARTS = 5
 /** Classes at a time, by part of Kafka's tests. Those of Streams and MirrorMaker mostly wait. */
 const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
