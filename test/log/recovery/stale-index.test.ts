@@ -30,6 +30,8 @@ class History {
   readonly #random: SeededRandom
   readonly #compacts: boolean
   readonly indexes: Entries[] = []
+  /** The files are compacted up to this offset. The log itself may forget that in a crash. */
+  cleanedTo = 0
   #epoch = 0
   #sequences = PRODUCERS.map(() => 0)
 
@@ -66,13 +68,16 @@ class History {
   async clean(): Promise<void> {
     if (!this.#compacts) return
     await this.#lab.acked()
-    await this.#lab.log.compaction.clean({ ...LIMITS, highWatermark: this.#lab.log.logEndOffset })
+    const { compaction, logEndOffset } = this.#lab.log
+    await compaction.clean({ ...LIMITS, highWatermark: logEndOffset })
+    this.cleanedTo = Math.max(this.cleanedTo, compaction.dirtiness(logEndOffset).firstDirtyOffset)
   }
 
   async cut(): Promise<void> {
     if (this.#random.chance(0.5)) return
     const { log } = this.#lab
     await log.truncateTo(log.logEndOffset - this.#random.integer((log.logEndOffset - log.logStartOffset) / 2 + 1))
+    this.cleanedTo = Math.min(this.cleanedTo, log.logEndOffset)
     this.#newLeader()
   }
 
@@ -167,8 +172,10 @@ function variants(indexes: readonly Entries[], random: SeededRandom): { name: st
 
 const SEEDS = Number(process.env['SEEDS'] ?? 8)
 const FIRST = Number(process.env['SEED'] ?? 1)
+/** A crash loses the end of a compaction, which an older index still has. */
+const FORGETFUL_SEED = 196_538_548
 
-test.each(Array.from({ length: SEEDS }, (_, i) => FIRST + i))(
+test.each([...Array.from({ length: SEEDS }, (_, i) => FIRST + i), FORGETFUL_SEED])(
   'a log opens with the contents of its files, whatever the index says (seed %i)',
   async seed => {
     const compacts = seed % 3 !== 0
@@ -184,7 +191,7 @@ test.each(Array.from({ length: SEEDS }, (_, i) => FIRST + i))(
       await history.play(24)
       const expected = await viewOf(lab)
       const known = new Map([...lab.log.producers.producers].map(([id, { batches }]) => [id, batches.at(-1)!]))
-      const { firstDirtyOffset } = lab.log.compaction.dirtiness(lab.log.logEndOffset)
+      const firstDirtyOffset = Math.max(history.cleanedTo, lab.log.logStartOffset)
       await lab.close()
       const files = await filesOf(lab)
       const meta = entriesOf(lab, 'meta')
