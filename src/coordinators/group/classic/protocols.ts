@@ -28,9 +28,7 @@ export function keepProtocols(protocols: Protocols): Protocols {
 }
 
 export function keepBytes(bytes: Buffer): Buffer {
-  const kept = Buffer.allocUnsafeSlow(bytes.length)
-  bytes.copy(kept)
-  return kept
+  return keepTogether([bytes])[0]!
 }
 
 /** Whether both have the same names in the same order, with the same metadata. */
