@@ -135,7 +135,7 @@ export class LogCompaction {
     const cleanedTo = isFilled ? endOffset : map.latestOffset + 1
     result.keyCount = map.size
     const rule = { map, now: clock.wallTime(), deleteRetentionMs: log.config.deleteRetentionMs }
-    const marks = { last: lastBatches(log.producers), leaderEpoch: -1 }
+    const marks = { last: lastBatches(log.producers, limits.highWatermark), leaderEpoch: -1 }
     const transactions = new CleanedTransactions(aborted)
     const groups = groupsOf(
       segments.filter(segment => segment.baseOffset < cleanedTo),
@@ -270,10 +270,11 @@ function isMark(b: Buffer, p: number, marks: Marks): boolean {
   return isFirst || marks.last.get(batch.producerId(b, p)) === batch.lastOffset(b, p)
 }
 
-function lastBatches(producers: ProducerState): ReadonlyMap<number, number> {
+/** Only committed batches count, because a later one may be truncated. */
+function lastBatches(producers: ProducerState, highWatermark: number): ReadonlyMap<number, number> {
   const last = new Map<number, number>()
   for (const { producerId, batches } of producers.producers.values()) {
-    const newest = batches.at(-1)
+    const newest = batches.findLast(({ lastOffset }) => lastOffset < highWatermark)
     if (newest !== undefined) last.set(producerId, newest.lastOffset)
   }
   return last

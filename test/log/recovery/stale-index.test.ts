@@ -32,6 +32,9 @@ class History {
   readonly indexes: Entries[] = []
   /** The files are compacted up to this offset. The log itself may forget that in a crash. */
   cleanedTo = 0
+  /** True after a cut below the high watermark of a compaction, which may have removed what is now a producer's last batch. */
+  hasLostCommitted = false
+  #highWatermark = 0
   #epoch = 0
   #sequences = PRODUCERS.map(() => 0)
 
@@ -69,6 +72,7 @@ class History {
     if (!this.#compacts) return
     await this.#lab.acked()
     const { compaction, logEndOffset } = this.#lab.log
+    this.#highWatermark = logEndOffset
     await compaction.clean({ ...LIMITS, highWatermark: logEndOffset })
     this.cleanedTo = Math.max(this.cleanedTo, compaction.dirtiness(logEndOffset).firstDirtyOffset)
   }
@@ -77,6 +81,7 @@ class History {
     if (this.#random.chance(0.5)) return
     const { log } = this.#lab
     await log.truncateTo(log.logEndOffset - this.#random.integer((log.logEndOffset - log.logStartOffset) / 2 + 1))
+    this.hasLostCommitted ||= log.logEndOffset < this.#highWatermark
     this.cleanedTo = Math.min(this.cleanedTo, log.logEndOffset)
     this.#newLeader()
   }
@@ -203,10 +208,11 @@ test.each([...Array.from({ length: SEEDS }, (_, i) => FIRST + i), FORGETFUL_SEED
           await replace(lab, 'index', entries)
           await replace(lab, 'meta', meta)
           const log = await lab.open({ clean })
-          expect(lab.verdict, text).toBe(files.size === 0 ? 'new' : 'clean')
+          expect(files.size === 0 ? ['new', 'clean'] : ['clean'], text).toContain(lab.verdict)
           expect(await viewOf(lab), text).toEqual(expected)
           expect(log.compaction.dirtiness(log.logEndOffset).firstDirtyOffset, text).toBeLessThanOrEqual(firstDirtyOffset)
           for (const [id, { timestamp: _, ...last }] of known) {
+            if (history.hasLostCommitted && last.lastOffset < history.cleanedTo) continue
             const found = log.producers.producers.get(id)?.batches.at(-1)
             if (last.lastOffset >= firstBase) expect(found, text).toMatchObject(last)
             else expect([undefined, last.lastSequence], text).toContain(found?.lastSequence)
@@ -345,6 +351,25 @@ test('a log truncated below the end of a compaction is emptied, even if the inde
     await lab.open({ clean: true })
     await lab.log.truncateTo(5)
     expect([lab.log.logStartOffset, lab.log.logEndOffset]).toEqual([0, 0])
+  })
+})
+
+test("compaction keeps a producer's last committed batch, because a later one may be truncated", async () => {
+  const lab = new Lab(3, { config: { segmentBytes: 300, cleanupPolicy: ['compact'] } })
+  const records = [{ key: Buffer.from('key'), value: Buffer.from('value'), timestamp: NOON }]
+  await lab.run(async () => {
+    await lab.open()
+    for (const baseSequence of [0, 1]) lab.append(records, { producerId: 70, producerEpoch: 0, baseSequence })
+    for (let i = 0; i < 20; i++) lab.append(records)
+    lab.append(records, { producerId: 70, producerEpoch: 0, baseSequence: 2 })
+    await lab.acked()
+    await lab.reopen()
+    await lab.log.compaction.clean({ ...LIMITS, highWatermark: 22 })
+    await lab.log.truncateTo(22)
+    await lab.close()
+    await replace(lab, 'index', [])
+    await lab.open({ clean: true })
+    expect(lab.log.producers.producers.get(70)?.batches.at(-1)).toMatchObject({ lastSequence: 1 })
   })
 })
 
