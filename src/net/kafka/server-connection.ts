@@ -75,6 +75,8 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
   #unsentBytes = 0
   /** Its request that has the node's one place for a heavy request. */
   #heavy: Exchange | undefined
+  /** Time spent on backlogs since its last rest. Requests that overlap do not count, because a producer's backlog is normal. */
+  #backlogMs = 0
   /** True within `#serve`. A handler that answers at once must not start it again. */
   #isInServe = false
   #hasHadBacklog = false
@@ -331,10 +333,12 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
       if (now === handedAt) continue
       turns.spent(now - handedAt)
       excessMs += Math.max(0, now - handedAt - explainedMs(length))
+      if (exchange.order !== 'overlaps' && this.#pipeline.inFlightCount > BACKLOG_REQUESTS) this.#backlogMs += now - handedAt
       handedAt = now
-      const tookMs = now - startedAt
-      if (excessMs >= TOO_LONG_MS) turns.rest(this, tookMs, tookMs * UNEXPLAINED_PAUSE)
-      else if (tookMs >= TURN_MS) turns.rest(this, tookMs)
+      const tookMs = Math.max(now - startedAt, this.#backlogMs)
+      if (excessMs < TOO_LONG_MS && tookMs < TURN_MS) continue
+      this.#backlogMs = 0
+      turns.rest(this, tookMs, excessMs < TOO_LONG_MS ? tookMs : tookMs * UNEXPLAINED_PAUSE)
     }
     this.#isInServe = false
     this.#charge()

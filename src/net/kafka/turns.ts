@@ -11,7 +11,7 @@
 //   read. Then connections that used the least time recently come first, so new ones come after those known for short requests. The one
 //   that has waited longest goes on in any case. So a hundred connections with an expensive first request do not form one long turn.
 // - A connection that has a backlog of requests for the first time joins the queue at once if others wait. Otherwise fifty such
-//   connections would each have their first turn without a pause.
+//   connections would each have their first turn without a pause. A backlog counts as one turn, even if it is read in small pieces.
 // - Heavy requests (many names, which decode to many times their size) run one after another,
 //   because several at once would need unlimited memory. One that waits for something delays the others by at most HEAVY_MS.
 import type { Clock, Env, Timer } from '../../env/env.ts'

@@ -47,6 +47,33 @@ test('many connections that begin with a backlog do not have their first turns w
   expect(handledCount).toBe(5000)
 })
 
+test.each([
+  { kind: 'is one turn, so a pause follows', overlaps: false },
+  { kind: 'needs no pause if its requests overlap, as those of a producer do', overlaps: true },
+])('a backlog that arrives in small pieces $kind', async ({ overlaps }) => {
+  const world = new HandWorld()
+  let handledCount = 0
+  await Server.open(world.env, {
+    listeners: [{ name: 'CLIENT', host: '127.0.0.1', port: 0 }],
+    maxRequestBytes: 1000,
+    onRequest: request => {
+      handledCount++
+      world.clock.work(1 / 32)
+      request.respondNothing()
+    },
+    mayOverlap: () => overlaps,
+  })
+  const client = world.accept()
+  for (let piece = 0; piece < 4; piece++) {
+    client.deliver(Buffer.concat(Array.from({ length: 100 }, () => frameOf('a'))))
+    world.clock.goRound()
+  }
+  if (overlaps) expect(handledCount).toBe(400)
+  else expect(handledCount).toBeLessThan(200)
+  for (let ms = 0; ms < 100; ms++) world.clock.advance(1)
+  expect(handledCount).toBe(400)
+})
+
 test('a connection with work for many rounds gets one turn in each round', () => {
   const clock = new HandClock()
   const turns = new Turns({ clock })
