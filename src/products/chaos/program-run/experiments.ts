@@ -409,11 +409,20 @@ async function refuseOneWrite(testbed: Testbed, profile: Profile): Promise<void>
   await testbed.wait('its next write', 2 * MOMENT_MS)
 }
 
-/** Fetches and writes go on, while commits and heartbeats fail. */
-async function killCoordinator(testbed: Testbed): Promise<undefined> {
+/** Fetches and writes go on. It dies during a commit, because a client whose heartbeat fails first may join again without a failed commit. */
+async function killCoordinator(testbed: Testbed, profile: Profile): Promise<undefined> {
   const node = BROKERS.at(-1)!
-  testbed.log.note({ type: 'fault', kind: 'coordinator', text: sentenceOf('kill', `node-${node}, the coordinator of its group,`) })
-  await replaceLeader(testbed, node, testbed.cluster.kill(node))
+  let killed!: Promise<void>
+  const inject = () => {
+    testbed.triggers.trigger = undefined
+    testbed.log.note({ type: 'fault', kind: 'coordinator', text: sentenceOf('kill', `node-${node}, the coordinator of its group,`) })
+    killed = testbed.cluster.kill(node)
+    return true
+  }
+  const fired = setTrigger(testbed, { step: 'before commit', only: caught => caught.node === node, inject })
+  await testbed.until('its next commit', commitWaitMs(profile), fired)
+  if (fired() === undefined) inject()
+  await replaceLeader(testbed, node, killed)
 }
 
 /** Time for which no broker runs. It is longer than a heartbeat interval with the retries of any common client. */
