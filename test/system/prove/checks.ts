@@ -13,6 +13,11 @@ export interface Check {
   readonly counts: Readonly<Record<string, RegExp>>
   /** Time limit. Missing: 45. */
   readonly minutes?: number
+  /**
+   * Checks run one after another, because they share installed clients and tools. Those of the `second` lane share none with the
+   * others, and run beside them. Those that judge times run `alone`, at the end.
+   */
+  readonly lane?: 'second' | 'alone'
 }
 
 const seeds = (count: number) => `--seeds $SEED..$((SEED + ${count - 1}))`
@@ -25,7 +30,7 @@ const MUTANT_PARTS = 5
 const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
 function simulator(name: string, what: string, command: string): Check {
-  return { name: `sim-${name}`, page: 'reliability', what, commands: [command], counts: { seeds: /^(\d+) seeds\b/gm } }
+  return { name: `sim-${name}`, page: 'reliability', lane: 'second', what, commands: [command], counts: { seeds: /^(\d+) seeds\b/gm } }
 }
 
 const nodes = (args: string) => `node dist/test/fuzz/run.js ${args} --jobs 2 --twice 25`
@@ -52,6 +57,7 @@ export const CHECKS: readonly Check[] = [
   },
   {
     name: 'chaos',
+    lane: 'alone',
     page: 'reliability',
     what: 'real clusters: nodes are killed, paused, cut off, added and removed',
     commands: [INSTALL_CLIENTS, ...['--controllers 0', '--controllers 3', '--operations'].map(args => system('chaos', args))],
@@ -59,6 +65,7 @@ export const CHECKS: readonly Check[] = [
   },
   {
     name: 'hour',
+    lane: 'alone',
     page: 'reliability',
     what: 'an hour under load with a fault every minute; memory, files, timers and latency must not grow',
     commands: [INSTALL_CLIENTS, system('soak')],
@@ -81,6 +88,7 @@ export const CHECKS: readonly Check[] = [
   },
   {
     name: 'attack',
+    lane: 'alone',
     page: 'reliability',
     what: 'hostile requests beside a normal client',
     commands: [system('attack')],
@@ -90,6 +98,7 @@ export const CHECKS: readonly Check[] = [
     { length: MUTANT_PARTS },
     (_, i): Check => ({
       name: `mutants-${i + 1}`,
+      lane: 'second',
       page: 'reliability',
       what: 'bugs planted in Ottla, which its tests must catch',
       commands: [system('mutation', `--part ${i + 1}/${MUTANT_PARTS}`)],
@@ -98,18 +107,21 @@ export const CHECKS: readonly Check[] = [
   ),
   {
     name: 'bugs-simulation',
+    lane: 'second',
     page: 'reliability',
     what: '`ottla/simulation` finds the bugs of example programs, and passes their fixed versions',
     commands: ['node dist/test/products/simulation/mistakes/run.js --pass 50'],
     counts: { bugs: /: found by seed /g },
   },
-  {
-    name: 'bugs-chaos',
-    page: 'reliability',
-    what: '`ottla chaos run` does the same',
-    commands: [`${CHAOS_PROGRAMS} --jobs 4`],
-    counts: { verdicts: /^right /gm },
-  },
+  ...['Python', 'Node', 'Go', 'Java'].map(
+    (language): Check => ({
+      name: `bugs-${language.toLowerCase()}`,
+      page: 'reliability',
+      what: `\`ottla chaos run\` does the same with programs in ${language}`,
+      commands: [`${CHAOS_PROGRAMS} --only ${language.toLowerCase()}/ --jobs 4`],
+      counts: { verdicts: /^right /gm },
+    }),
+  ),
   {
     name: 'advice',
     page: 'reliability',
@@ -136,7 +148,7 @@ export const CHECKS: readonly Check[] = [
     page: 'conformance',
     what: 'libraries that import kafkajs, and clients of the schema registry',
     commands: [system('compat/migration'), system('compat/registry')],
-    counts: { checks: PASSED },
+    counts: { checks: / passed$/gm },
   },
   {
     name: 'runners',
@@ -148,6 +160,7 @@ export const CHECKS: readonly Check[] = [
   ...Object.entries(KAFKA_JOBS).map(
     ([name, jobs]): Check => ({
       name: `kafka-${name}`,
+      lane: 'second',
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
       commands: [system('kafka-tests', `--part ${name} --jobs ${jobs}`)],

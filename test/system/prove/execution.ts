@@ -1,4 +1,4 @@
-// Runs the commands of one check. To pass, they must exit with 0, count something, and skip nothing.
+// Runs checks. For one to pass, its commands must exit with 0, count something, and skip nothing.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs'
@@ -18,6 +18,15 @@ export interface Execution {
   readonly seed: number
   /** Ends the check. Its result is then of no use. */
   readonly signal: AbortSignal
+}
+
+/** See `Check.lane`. */
+export async function inLanes(checks: readonly Check[], run: (check: Check) => Promise<void>): Promise<void> {
+  const runLane = async (lane: Check['lane']) => {
+    for (const check of checks) if (check.lane === lane) await run(check)
+  }
+  await Promise.all([runLane(undefined), runLane('second')])
+  await runLane('alone')
 }
 
 export async function execute(check: Check, o: Execution): Promise<Pick<Result, 'outcome' | 'counts' | 'seconds' | 'reason'>> {

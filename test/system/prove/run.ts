@@ -7,12 +7,13 @@ import { Command, Option } from 'commander'
 import { cacheDirectory } from '../compat/install.ts'
 import { ROOT } from '../compat/root.ts'
 import { CHECKS, type Check } from './checks.ts'
-import { execute } from './execution.ts'
+import { execute, inLanes } from './execution.ts'
 import { pagesOf } from './pages.ts'
 import { countsText, fingerprintOf, readResults, saveResult, statusOf, TESTED, unproven } from './results.ts'
 
 /** Above the seeds that CI and tests use. */
 const LEAST_SEED = 1_000_000
+const SOURCE_CHANGED = 'The source has changed, so the results of the running checks are dropped.'
 
 const command = new Command('npm run prove --')
   .addOption(new Option('--only <checks...>', 'run these checks, even if they have passed').choices(CHECKS.map(({ name }) => name)))
@@ -40,16 +41,19 @@ async function runAll(checks: readonly Check[]): Promise<void> {
   const seed = LEAST_SEED + Number.parseInt(fingerprint.slice(0, 7), 16)
   const logs = join(cacheDirectory(), 'prove')
   mkdirSync(logs, { recursive: true })
-  for (const check of checks) {
+  await inLanes(checks, async check => {
+    if (interruption.signal.aborted) return
     const log = join(logs, `${check.name}.log`)
     console.log(`${check.name} is running, and writes to ${log}`)
     const result = await execute(check, { root: ROOT, log, seed, signal: interruption.signal })
-    if (interruption.signal.aborted) command.error(`${check.name} was interrupted. The earlier results are saved.`, { exitCode: 130 })
-    if (fingerprintOf(ROOT) !== fingerprint) command.error(`The source has changed while ${check.name} ran, so its result is dropped.`)
+    if (interruption.signal.aborted) return
+    if (fingerprintOf(ROOT) !== fingerprint) return interruption.abort(SOURCE_CHANGED)
     saveResult(ROOT, check.name, { commit, fingerprint, ...result })
     writePages()
     console.log(`${check.name} ${result.outcome} after ${result.seconds} s`)
-  }
+  })
+  if (interruption.signal.reason === SOURCE_CHANGED) command.error(SOURCE_CHANGED)
+  if (interruption.signal.aborted) command.error('Interrupted. The results of finished checks are saved.', { exitCode: 130 })
 }
 
 function statusLine({ name }: Check): string {
