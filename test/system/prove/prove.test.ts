@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { ROOT } from '../compat/root.ts'
 import { CHECKS, type Check } from './checks.ts'
-import { execute } from './execution.ts'
+import { execute, inLanes } from './execution.ts'
 import { pagesOf, summaryOf } from './pages.ts'
 import { fingerprintOf, RESULTS_FILE, type Result, readResults, saveResult, unproven } from './results.ts'
 
@@ -89,4 +89,18 @@ test('only current passes count, for the next run and for the README', () => {
 test('the pages show the saved results; `npm run prove -- --pages` writes them', () => {
   for (const [path, text] of pagesOf(CHECKS, readResults(ROOT)))
     expect(readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n')).toBe(text)
+})
+
+test('two lanes run beside each other, and a check that needs the machine waits for both', async () => {
+  const lanes = { alone: 'alone', a: undefined, b: 'second', c: 'second' } as const
+  const events: string[] = []
+  await inLanes(
+    Object.entries(lanes).map(([name, lane]) => ({ ...check(name), ...(lane && { lane }) })),
+    async ({ name }) => {
+      events.push(`+${name}`)
+      await new Promise(setImmediate)
+      events.push(`-${name}`)
+    },
+  )
+  expect(events.join(' ')).toBe('+a +b -a -b +c -c +alone -alone')
 })
