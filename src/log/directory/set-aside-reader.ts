@@ -15,7 +15,7 @@ const PART_BYTES = 4 * 1024 * 1024
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
 
 export interface SetAsideEntry {
-  /** Its number in `logs/set-aside`, or the name of a damaged database. */
+  /** Its number in `logs/set-aside`, or the name of a damaged database. Up to 0.4.0, logs could share a number: `1/orders-0`. */
   readonly name: string
   readonly path: string
   readonly sizeBytes: number
@@ -38,7 +38,11 @@ export async function listSetAside(disk: Disk, directory: string): Promise<SetAs
   const entries: SetAsideEntry[] = []
   for (const name of [...numbered, ...databases]) {
     const path = `${DATABASE.test(name) ? directory : root}/${name}`
-    entries.push({ name, path, sizeBytes: await sizeOfFolder(disk, path), log: await logIn(disk, path) })
+    const folders = await foldersIn(disk, path)
+    for (const folder of folders.length === 0 ? [''] : folders) {
+      const own = folders.length > 1 ? { name: `${name}/${folder}`, path: `${path}/${folder}` } : { name, path }
+      entries.push({ ...own, sizeBytes: await sizeOfFolder(disk, own.path), log: await logIn(disk, path, folder) })
+    }
   }
   return entries
 }
@@ -47,8 +51,7 @@ async function foldersIn(disk: Disk, path: string): Promise<string[]> {
   return (await listIfThere(disk, path)).filter(({ kind }) => kind === 'directory').map(({ name }) => name)
 }
 
-async function logIn(disk: Disk, path: string): Promise<SetAsideEntry['log']> {
-  const [folder = ''] = await foldersIn(disk, path)
+async function logIn(disk: Disk, path: string, folder: string): Promise<SetAsideEntry['log']> {
   const [, topic, partition] = /^(?:[0-9a-f]+~)?(.+)-(\d+)$/.exec(folder) ?? []
   if (topic === undefined) return undefined
   const files = (await disk.list(`${path}/${folder}`)).filter(({ name, kind }) => kind === 'file' && SEGMENT.test(name))

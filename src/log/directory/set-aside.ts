@@ -114,7 +114,8 @@ export class SetAside {
   async #number(): Promise<string> {
     if (this.#next === undefined) {
       const names = await listIfThere(this.#disk, this.#root)
-      this.#next = Math.max(0, ...names.map(({ name }) => Number(name)).filter(Number.isInteger)) + 1
+      // Logs open at the same time, so another one may have taken a number meanwhile.
+      this.#next ??= Math.max(0, ...names.map(({ name }) => Number(name)).filter(Number.isInteger)) + 1
     }
     return `${this.#root}/${this.#next++}`
   }
