@@ -39,15 +39,22 @@ async function member(): Promise<() => Promise<void>> {
   consumer.on('consumer:group:join', ({ assignments }) =>
     say({ event: 'assigned', whole: true, partitions: assignments?.find(assignment => assignment.topic === topic)?.partitions ?? [] }),
   )
-  const stream = await consumer.consume({ topics: [topic], mode: 'committed', fallbackMode: 'earliest', autocommit: false })
-  void (async () => {
+  const consume = () => consumer.consume({ topics: [topic], mode: 'committed', fallbackMode: 'earliest', autocommit: false })
+  const read = async (stream: AsyncIterable<Message>) => {
     for await (const message of stream) {
       const offset = Number(message.offset)
       say({ event: 'record', partition: message.partition, offset })
       await message.commit()
       say({ event: 'committed', partition: message.partition, offset: offset + 1 })
     }
-  })().catch(fail)
+  }
+  // If the partitions of one fetch get different leaders, it is retried at the old one. The stream ends once that has left Metadata.
+  const recover = (error: Error & { errors?: Error[] }): void => {
+    const last = error.errors?.at(-1) ?? error
+    if (last.message.startsWith('Cannot find broker with node id')) consume().then(read).catch(recover)
+    else fail(last)
+  }
+  read(await consume()).catch(recover)
   return () => consumer.close(true)
 }
 
