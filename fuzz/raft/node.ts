@@ -32,6 +32,7 @@ export class SimulatedNode implements Witness {
   readonly onDisk: SimulatedDisk
   readonly log: StoredLog
   readonly #around: Surroundings
+  readonly #snapshotEndAtStart: number
   readonly #random: SeededRandom
   isAlive = true
   /** Time until which the node is paused. */
@@ -62,6 +63,7 @@ export class SimulatedNode implements Witness {
     const { fetchTimeoutMs, electionTimeoutMs } = around.plan
     const { startOffset, startEpoch, batches } = log
     const durable = { epoch, votedFor, snapshot, startOffset, startEpoch, batches }
+    this.#snapshotEndAtStart = snapshot?.endOffset ?? 0
     this.state = createRaft({
       ...o.voter,
       voters: snapshot?.voters ?? o.voters,
@@ -125,7 +127,10 @@ export class SimulatedNode implements Witness {
         const first = this.log.batches.length
         this.log.append(effect.batches)
         checks.appended(this.nodeId, this.log, first)
-        checks.changedVoters(this.nodeId, this.state.voterSets)
+        // After a start, the first set is the snapshot's. It is newer than the sets that the log has kept from before the snapshot.
+        const sets = this.state.voterSets
+        const isNewer = sets[0]!.offset === -1 && (sets[1]?.offset ?? 0) < this.#snapshotEndAtStart
+        checks.changedVoters(this.nodeId, sets.slice(isNewer ? 1 : 0))
         return void this.onDisk.write(...effect.batches.map(batch => ({ type: 'append', batch, generation }) as const))
       }
       case 'truncate':
