@@ -10,6 +10,7 @@ describe('a simulated quorum', () => {
   test.each([
     ['a slow voter does not help to overthrow the leader that it has just elected', 105_812_579],
     ['a node whose log names no other voter finds the leader', 105_814_083],
+    ['a node that restarts from a snapshot and an older log changes one voter at a time', 240_136_479],
   ])('%s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
