@@ -81,6 +81,8 @@ async function runClass(worker: Worker, entry: Entry): Promise<Test[]> {
   const tests = [...kept]
   for (const test of await run(methods)) {
     const needsRetry = options.retry && !isInterrupted && test.outcome === 'failed' && surpriseOf(test, notPassing) !== undefined
+    // A class that keeps its cluster in a static field runs only once in a JVM.
+    if (needsRetry) await worker.close()
     const [second] = needsRetry ? await run(test.method) : []
     tests.push(second?.outcome === 'passed' ? { ...second, retriedAfter: test.cause } : test)
   }
