@@ -17,8 +17,11 @@ const HELP = `npm run mutate [-- options]
   --both        the seeds also where a test does; first those that are known to catch the bug
 `
 const COPIED = ['src', 'bin', 'build', 'fuzz', 'test', 'bench', 'package.json', 'tsconfig.json', 'tsconfig.build.json', 'vitest.config.ts']
-/** Time limit, because a bug may make a test hang. */
-const CHECK_MS = 120_000
+/** Vitest keeps compiled modules under a hash of their source, so only the changed file is compiled again. */
+const MODULE_CACHE = ['--experimental.fsModuleCache', '--experimental.fsModuleCachePath=module-cache']
+/** A test file hangs if it takes this long, and also `HANG_FACTOR` times as long as without the bug. */
+const HANG_MS = 120_000
+const HANG_FACTOR = 5
 const SEEDS_MS = 1_200_000
 
 interface Outcome {
@@ -42,7 +45,8 @@ const { values } = parseArgs({
 
 class Copy {
   readonly folder = mkdtempSync(join(tmpdir(), 'ottla-mutants-'))
-  readonly #passing = new Set<string>()
+  /** By test file that has passed without a bug. */
+  readonly #limitsMs = new Map<string, number>()
 
   constructor() {
     for (const name of COPIED) cpSync(join(ROOT, name), join(this.folder, name), { recursive: true })
@@ -67,14 +71,17 @@ class Copy {
 
   /** A test file that fails without the bug would catch every bug. */
   assertPasses(file: string): void {
-    const test = this.#passing.has(file) ? undefined : this.failingTest(file)
+    if (this.#limitsMs.has(file)) return
+    const beganMs = Date.now()
+    const test = this.failingTest(file)
     if (test !== undefined) throw new Error(`${file} fails without a planted bug: ${test}`)
-    this.#passing.add(file)
+    this.#limitsMs.set(file, Math.max(HANG_MS, HANG_FACTOR * (Date.now() - beganMs)))
   }
 
   /** @returns the name of the first test that failed; undefined if all passed */
   failingTest(file: string): string | undefined {
-    const { status, output } = this.#run('node_modules/vitest/vitest.mjs', ['run', file, '--bail=1'], CHECK_MS)
+    const limitMs = this.#limitsMs.get(file) ?? SEEDS_MS
+    const { status, output } = this.#run('node_modules/vitest/vitest.mjs', ['run', file, '--bail=1', ...MODULE_CACHE], limitMs)
     if (status === 0) return undefined
     return /^ *FAIL +(?:\S+ +)?\S+ > (.*)$/m.exec(output)?.[1] ?? (status === null ? 'it hangs' : 'the file does not run')
   }
