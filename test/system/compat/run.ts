@@ -35,6 +35,7 @@ const HELP = `npm run compat [-- options]
   --only a,b              these clients alone: kcat, java (or "java 3.9.2"), librdkafka, kafkajs, ottla-kafkajs, platformatic, ottla,
                           franz-go, sarama, kafka-python. The run fails if one of them cannot be installed
   --checks text           those checks alone whose name has this text ("group:", "failover:", "nodes:", "Kafka Connect")
+  --nodes 1|3             only the checks with that number of nodes
   --secure                with --checks failover: the three nodes have TLS and logins, and clients log in again every 10 s. Only for franz-go
                           (SCRAM-SHA-512), kafka-python (SCRAM-SHA-256) and sarama (PLAIN)
   --install               install the clients into the cache folder, then stop
@@ -65,6 +66,7 @@ async function main(): Promise<number> {
       'node-command': { type: 'string' },
       only: { type: 'string' },
       checks: { type: 'string', default: '' },
+      nodes: { type: 'string' },
       secure: { type: 'boolean', default: false },
       install: { type: 'boolean', default: false },
       'no-install': { type: 'boolean', default: false },
@@ -79,6 +81,7 @@ async function main(): Promise<number> {
   const only = values.only?.split(',').map(name => name.trim())
   const unknown = only?.filter(name => !CLIENTS.some(client => client === name || client.startsWith(`${name} `))) ?? []
   if (unknown.length > 0) throw new Error(`--only ${unknown.join(',')}: there are ${CLIENTS.join(', ')}`)
+  if (![undefined, '1', '3'].includes(values.nodes)) throw new Error('--nodes must be 1 or 3')
   if (values.secure && values.checks !== 'failover:') throw new Error('--secure needs --checks failover:')
   const wanted = (client: string) =>
     (only === undefined || only.some(name => client === name || client.startsWith(`${name} `))) &&
@@ -89,7 +92,7 @@ async function main(): Promise<number> {
   const data = mkdtempSync(join(tmpdir(), 'ottla-compat-'))
   const broker = values.bootstrap === undefined ? await startBroker(['--port', '0', '--data', data]) : undefined
   const bootstrap = values.bootstrap ?? broker!.bootstrap
-  const nodes = await nodesFor(values)
+  const nodes = values.nodes === '1' ? undefined : await nodesFor(values)
   const tally: Tally = { passed: 0, failed: 0, skipped: 0 }
   const skipped = (client: string, checks: string, why: string) => {
     tally.skipped++
@@ -103,9 +106,10 @@ async function main(): Promise<number> {
       if (wanted('ottla')) suites.push(librarySuite(world))
       for (const client of await groupClients(bootstrap, installed, wanted, skipped))
         suites.push({ client: client.name, checks: groupChecks(client, world) })
-      if (nodes !== undefined) suites.push(...(await nodesSuites(nodes, installed, wanted, world)))
+      const onThreeNodes = nodes === undefined ? [] : await nodesSuites(nodes, installed, wanted, world)
+      suites.push(...onThreeNodes)
       if (broker !== undefined) suites.push(brokerSuite(broker, installed, world))
-      for (const { client, checks } of suites)
+      for (const { client, checks } of values.nodes === '3' ? onThreeNodes : suites)
         await runSuite({ client, checks: checks.filter(({ name }) => name.includes(values.checks)) }, tally)
     } finally {
       killMembers()

@@ -140,7 +140,14 @@ export const CHECKS: readonly Check[] = [
     name: 'compat',
     page: 'conformance',
     what: "our checks with other people's clients, and with Kafka's tools",
-    commands: [system('compat')],
+    commands: [system('compat', '--nodes 1')],
+    counts: { checks: PASSED },
+  },
+  {
+    name: 'compat-cluster',
+    page: 'conformance',
+    what: 'the same clients and tools with three nodes, and during failovers',
+    commands: [system('compat', '--nodes 3')],
     counts: { checks: PASSED },
   },
   {
