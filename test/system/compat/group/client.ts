@@ -74,6 +74,8 @@ export const sourceProgram = (name: string): string => join(ROOT, 'test', 'syste
 
 /** kcat -G: a high-level consumer of librdkafka 2.0 with automatic commits. */
 export function kcatClient(version: string, bootstrap: string): GroupClient {
+  // Without -E, kcat exits when it has lost its connection to each broker, as it can in a rolling restart.
+  const connection = ['-b', bootstrap, '-E']
   return {
     name: 'kcat',
     version,
@@ -93,7 +95,7 @@ export function kcatClient(version: string, bootstrap: string): GroupClient {
       }
       const flags = Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`])
       // Uses one pipe for stdout and stderr, so that records follow the line about their partition.
-      const args = ['-c', 'exec kcat "$@" 2>&1', 'kcat', '-b', bootstrap, ...flags, '-u', '-f', 'record %p %o\\n', '-G', group, topic]
+      const args = ['-c', 'exec kcat "$@" 2>&1', 'kcat', ...connection, ...flags, '-u', '-f', 'record %p %o\\n', '-G', group, topic]
       return { command: 'sh', args, parse: parseKcatLine }
     },
     producer(topic, partitions) {
@@ -107,7 +109,7 @@ export function kcatClient(version: string, bootstrap: string): GroupClient {
       // The acknowledgements do not name their records, but within a partition they have the order of sending.
       const sent = Array.from({ length: partitions }, (): number[] => [])
       return {
-        ...{ command: 'kcat', args: ['-b', bootstrap, ...flags] },
+        ...{ command: 'kcat', args: [...connection, ...flags] },
         line(sequence) {
           const key = `key-${sequence % KEYS}`
           sent[partitionForKey(Buffer.from(key), partitions)]!.push(sequence)
