@@ -66,27 +66,35 @@ export async function* listUnder(store: ObjectStore, prefix: string): AsyncGener
   }
 }
 
+export interface RestorePointSearch {
+  readonly restorePoint: RestorePoint | undefined
+  /** The newer manifests at or before the wanted time. */
+  readonly lost: readonly LostManifest[]
+  /** The earliest time of the manifests that were passed over as too new. Undefined if there were none. */
+  readonly nextMs: number | undefined
+}
+
 /**
  * Finds the newest manifest at or before a time that can be read.
- * @returns `lost`: the newer manifests at or before that time
  * @throws EnvError if the store does not answer. PackError if a manifest needs a newer release
  */
-export async function findRestorePoint(
-  store: ObjectStore,
-  atMs = Number.POSITIVE_INFINITY,
-): Promise<{ readonly restorePoint: RestorePoint | undefined; readonly lost: readonly LostManifest[] }> {
+export async function findRestorePoint(store: ObjectStore, atMs = Number.POSITIVE_INFINITY): Promise<RestorePointSearch> {
   const lost: LostManifest[] = []
+  let nextMs: number | undefined
   const reader = rememberingManifests(store)
   for await (const manifest of listManifests(store)) {
-    if (manifest.timeMs > atMs) continue
+    if (manifest.timeMs > atMs) {
+      nextMs = Math.min(nextMs ?? manifest.timeMs, manifest.timeMs)
+      continue
+    }
     try {
-      return { restorePoint: await restorePointOf(reader, manifest), lost }
+      return { restorePoint: await restorePointOf(reader, manifest), lost, nextMs }
     } catch (error) {
       if (!isLost(error)) throw error
       lost.push({ manifest, cause: error.message })
     }
   }
-  return { restorePoint: undefined, lost }
+  return { restorePoint: undefined, lost, nextMs }
 }
 
 /** Returns whether the store has the manifest or its copy, whole or damaged. */

@@ -6,6 +6,7 @@ import type { Uuid } from '../../util/uuid.ts'
 import { isLost } from '../format/envelope.ts'
 import { MANIFESTS, SEGMENTS, TAILS } from '../format/names.ts'
 import { type ArchivePlace, openArchive, openStores, removedTopicsOf } from '../format/open.ts'
+import { newestWriterEpoch } from '../format/writer-epochs.ts'
 
 export const SKIP_ADVICE = '--skip-damaged restores all that is intact, and lists what is missing.'
 
@@ -58,6 +59,8 @@ async function openDespiteLostEpochs(env: Env, options: OpeningOptions) {
     if (!isLost(cause)) throw cause
     const stores = await openStores(env, options)
     if (await isEmpty(stores.plain)) throw cause.code === 'ENOENT' ? new NoBackupError('ENOENT', cause.message) : cause
+    // A running cluster may have begun the archive since the first attempt.
+    if ((await newestWriterEpoch(stores.plain)).writerEpoch !== undefined) return await openArchive(env, options)
     if (options.skipsDamaged === true) return { ...stores, removedTopics: await removedTopicsOf(stores.plain) }
     throw new EnvError('ECORRUPT', `All objects under writers/ in ${stores.plain.address} are missing or damaged. ${SKIP_ADVICE}`, {
       cause,

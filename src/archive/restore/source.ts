@@ -9,6 +9,7 @@ import {
   listManifests,
   type ManifestHeader,
   type RestorePoint,
+  type RestorePointSearch,
   readManifest,
   readRestorePoint,
 } from '../format/manifests.ts'
@@ -46,10 +47,10 @@ export interface SourceOptions {
 /** @throws NoBackupError; EnvError ENOENT if the archive has no manifest for that time; the errors of the store */
 export async function findSource(store: ObjectStore, options: SourceOptions): Promise<Source> {
   const { atMs, acceptsInconsistent, clusterSecret, skipsDamaged } = options
-  const { restorePoint, lost: newer } = await findRestorePoint(store, atMs)
+  const { restorePoint, lost: newer, nextMs } = await findRestorePoint(store, atMs)
   const lost = [...newer]
   const found = restorePoint && (await newestWhole(store, restorePoint.manifest, { fits: () => true, lost, clusterSecret, skipsDamaged }))
-  if (found === undefined) throw await whyNoRestorePoint(store, lost, options)
+  if (found === undefined) throw await whyNoRestorePoint(store, { lost, nextMs }, options)
   const { image, missingUsers, replaced, ...latest } = found
   const { isConsistent, lastConsistent } = latest.manifest
   const earlier = isConsistent || acceptsInconsistent === true ? null : lastConsistent
@@ -103,18 +104,21 @@ async function* manifestsFrom(store: ObjectStore, from: ManifestName): AsyncGene
   for await (const name of listManifests(store)) if (compareStamps(name, from) < 0) yield name
 }
 
-async function whyNoRestorePoint(store: ObjectStore, lost: readonly LostManifest[], { skipsDamaged }: SourceOptions): Promise<EnvError> {
+/** Goes by the listing of the search, because a running cluster may have written its first manifest since then. */
+async function whyNoRestorePoint(
+  store: ObjectStore,
+  { lost, nextMs }: Omit<RestorePointSearch, 'restorePoint'>,
+  { skipsDamaged }: SourceOptions,
+): Promise<EnvError> {
   if (lost.length > 0) {
     const { cause } = lost[0]!
     const advice = skipsDamaged !== true && cause.includes(METADATA) ? `. If the archive has other metadata, ${SKIP_ADVICE}` : ''
     return new EnvError('ECORRUPT', `${store.address} has no restore point that can be read: ${cause}${advice}`)
   }
-  let oldestMs = Number.POSITIVE_INFINITY
-  for await (const { timeMs } of listManifests(store)) oldestMs = Math.min(oldestMs, timeMs)
-  if (oldestMs === Number.POSITIVE_INFINITY) {
+  if (nextMs === undefined) {
     const message = `${store.address} has no backup yet. Its cluster has not finished the first copy`
     if (await isEmpty(store)) return new NoBackupError('ENOENT', `${message}.`)
     return new EnvError('ENOENT', `${message}, or the objects under notes/ are lost: the archive has records.`)
   }
-  return new EnvError('ENOENT', `${store.address} begins at ${new Date(oldestMs).toISOString()}. Name that time or a later one.`)
+  return new EnvError('ENOENT', `${store.address} begins at ${new Date(nextMs).toISOString()}. Name that time or a later one.`)
 }
