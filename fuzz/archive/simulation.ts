@@ -2,7 +2,8 @@
 // interval of the archive and how long it keeps things. Three of four clusters have faults of their nodes and of their store; the others
 // show that a healthy archive is at most one interval behind.
 // Most seeds have one disaster instead of three, and an operator who makes a slip in each of the two clusters (../operators/slips.ts).
-import { MANIFESTS } from '../../src/archive/format/names.ts'
+import { manifestNamesOf } from '../../src/archive/format/manifests.ts'
+import { copyName, MANIFESTS, type ManifestName, manifestName } from '../../src/archive/format/names.ts'
 import { openArchive } from '../../src/archive/format/open.ts'
 import { verifyArchive } from '../../src/archive/keeping/verify.ts'
 import type { RestoreReport } from '../../src/archive/restore/report.ts'
@@ -93,6 +94,7 @@ class SimulatedSite implements Site {
   #nodeCount: number
   /** The time at which the data were deleted, if the cluster had no fault. */
   #calmEndMs: number | undefined
+  #destroyedMs = 0
 
   constructor(world: SimWorld, { slips, isTiered }: { readonly slips: SlipPlan; readonly isTiered: boolean }) {
     const random = world.stream('disasters')
@@ -177,6 +179,7 @@ class SimulatedSite implements Site {
 
   async destroy(): Promise<void> {
     const world = this.#world
+    this.#destroyedMs = this.office.clock.wallTime()
     this.counts['restore points of deleted data']++
     if (this.#store.faults !== HEALTHY_STORE) this.counts['of them with a misbehaving store']++
     this.counts['requests to delete an object'] += this.#store.requests.delete
@@ -254,13 +257,24 @@ class SimulatedSite implements Site {
     store.faults = HEALTHY_STORE
     await this.#sleep(SETTLING_MS)
     const archive = await openArchive(this.office, { address: store.address, keyFile: this.#keyFile })
+    const halves = this.#halfCopiesOfExpired(await manifestNamesOf(archive.store))
     const { faults } = await verifyArchive(archive, { isNewestOnly: false }).finally(() => archive.store.close())
     // The store may have kept half of the newest manifest, and its writer has died before the next attempt.
     const [newest] = store.list({ prefix: MANIFESTS, limit: 1 }).objects
     // An older restore point may need an object that the operator has damaged, and whose records no disk has any more.
-    const damaged = [...this.#operator.damaged.keys()]
+    const damaged = [...this.#operator.damaged.keys(), ...halves]
     const damage = faults.filter(fault => !fault.startsWith(newest!.name) && !damaged.some(name => fault.includes(name)))
     if (damage.length > 0) throw new Error(`the archive is damaged:\n${damage.join('\n')}`)
+  }
+
+  /**
+   * A clean-up deletes the copies of expired manifests first. If it fails after that, the self-check stores them again. The store may keep
+   * half of one, and the cluster may die before the next attempt. The manifest itself must be intact.
+   */
+  #halfCopiesOfExpired(manifests: readonly ManifestName[]): string[] {
+    const sizeOf = (name: string): number => this.#store.contents.get(name)?.length ?? 0
+    const expired = manifests.filter(({ timeMs }) => timeMs < this.#destroyedMs - this.#retentionMs).map(manifestName)
+    return expired.filter(name => sizeOf(copyName(name)) < sizeOf(name)).map(copyName)
   }
 
   #restore(options: Omit<ArchiveRestore, 'archive'>): Promise<RestoreReport> {

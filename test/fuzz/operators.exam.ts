@@ -24,3 +24,7 @@ test.each(['wrong-address', 'twin', 'damaged-object'])(
     expect(counts[`slips ${slip}`]).toBe(2)
   },
 )
+
+test('a cluster is restored after its store has kept half of the copy of an expired manifest', async () => {
+  expect((await simulateArchive(205418152)).failure).toBeUndefined()
+})
