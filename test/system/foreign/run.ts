@@ -2,7 +2,7 @@
 // cluster get a network namespace that has only a loopback interface. See docs/internals/foreign-suites.md.
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { CLI, startBroker } from '../compat/broker.ts'
@@ -60,6 +60,7 @@ async function test(): Promise<number> {
   const { passed, failed, leftOut } = outcomesOf({ output: readFileSync(log, 'utf8'), code }, suite)
   if (broker !== undefined && (await broker.stop()) !== 0) failed.push(`the broker: ${broker.log().slice(-2000)}`)
   if (failed.length === 0) rmSync(data, { recursive: true })
+  else if (broker !== undefined) appendFileSync(log, `\nThe broker's log:\n${broker.log()}`)
   for (const name of leftOut) console.log(`left out ${name}: ${suite.mayFail?.[name] ?? 'it is skipped'}`)
   for (const name of failed) console.log(`FAILED ${name}`)
   console.log(`Output: ${log}\n${passed.length} passed, ${failed.length} failed, ${leftOut.length} left out`)
