@@ -20,6 +20,7 @@ export interface Surroundings {
   witnessOf(voter: Voter): Witness | undefined
   /** True if all disks have their normal speed. */
   readonly isHealed: boolean
+  readonly postponesSnapshots: boolean
   send(message: RaftMessage): void
   wakeAt(node: SimulatedNode, at: number): void
   later(node: SimulatedNode, delayMs: number, what: () => void): void
@@ -206,7 +207,7 @@ export class SimulatedNode implements Witness {
     })
     this.#entriesSinceSnapshot += endOffset - this.#committedOffset
     this.#committedOffset = endOffset
-    if (this.#entriesSinceSnapshot >= plan.snapshotEveryEntries) this.takeSnapshot()
+    if (this.#entriesSinceSnapshot >= plan.snapshotEveryEntries && !this.#around.postponesSnapshots) this.takeSnapshot()
   }
 
   #flushTime(): number {

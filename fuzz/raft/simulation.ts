@@ -52,6 +52,7 @@ class World implements Surroundings {
   events = 0
   recoveryMs = 0
   isHealed = false
+  postponesSnapshots = false
   readonly #random: SeededRandom
   readonly #net: SeededRandom
   /** A separate stream of random numbers, so that the results of other seeds stay the same. */
@@ -394,9 +395,12 @@ class World implements Surroundings {
     let target: number | undefined
     this.#runUntil(() => {
       if (this.now > healedAt + bound) throw new Broken(`no progress within ${bound} ms after everything healed`)
+      // With a snapshot every 15 entries instead of 20,000, the leader may replace each one before a follower has fetched it.
+      this.postponesSnapshots = this.now > healedAt + 0.75 * bound
       if (target === undefined && this.checks.committedOffset > 0 && this.now > healedAt) target = this.#targetOnceLed()
       return target !== undefined && [...this.#nodes.values()].every(({ state }) => state.highWatermark >= target!)
     })
+    this.postponesSnapshots = false
     this.recoveryMs = this.now - healedAt
     const { elections } = this.checks.counts
     this.#runUntil(() => this.now > healedAt + this.recoveryMs + 3 * fetchTimeoutMs)

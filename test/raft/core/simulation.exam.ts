@@ -11,6 +11,7 @@ describe('a simulated quorum', () => {
     ['a slow voter does not help to overthrow the leader that it has just elected', 105_812_579],
     ['a node whose log names no other voter finds the leader', 105_814_083],
     ['a node that restarts from a snapshot and an older log changes one voter at a time', 240_136_479],
+    ['followers catch up after the leader has replaced many snapshots that they were fetching', 205_420_048],
   ])('%s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
