@@ -50,6 +50,7 @@ export class Cluster implements Surroundings {
   readonly plan = PLAN
   readonly checks = new Checks()
   readonly isHealed = false
+  readonly postponesSnapshots = false
   now = 0
   #voters: Voter[] = []
   #noticing = false
