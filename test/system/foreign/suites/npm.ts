@@ -68,7 +68,9 @@ export const NPM_SUITES: readonly Suite[] = [
     ...LIBRDKAFKA,
     name: 'librdkafka-security',
     passCount: 50,
-    start: `${THREE_NODES} ${AUTO_CREATE} --tls --user alice:secret -X connections.max.reauth.ms=10000`,
+    // librdkafka logs in again after 90 % of a session. The rest must be enough for the requests that are queued ahead of its handshake:
+    // Ottla, like Kafka, closes the connection if it reads one of them after the session has ended.
+    start: `${THREE_NODES} ${AUTO_CREATE} --tls --user alice:secret -X connections.max.reauth.ms=40000`,
     test: numbers(['0135 0142', NUMBERS.everyday], {
       settings: `security.protocol=SASL_SSL "ssl.ca.location=$DATA/node-1/tls/ca.pem" sasl.mechanism=PLAIN sasl.username=alice sasl.password=secret`,
     }),
