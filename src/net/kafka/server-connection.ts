@@ -260,7 +260,7 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     if (this.#flow.phase === 'open') {
       const failure = this.#cutFrames(chunk)
       if (rounds.isOver(chunk.length) && budget.isAdmitted(this) && !this.#flow.holds.has('next round')) {
-        rounds.wait(() => this.#step({ type: 'nextRound' }))
+        rounds.wait(this.#frames.space?.length ?? chunk.length, () => this.#step({ type: 'nextRound' }))
         this.#step({ type: 'held', hold: 'next round' })
       }
       if (failure !== undefined) {

@@ -177,7 +177,8 @@ describe('memory for requests', () => {
     for (const { socket } of clients) socket.deliver(begun(MIB, 16 * KIB))
     let most = 0
     let answered = 0
-    for (let round = 0; round < 100 && answered < 200; round++) {
+    // A round reads about a megabyte at most.
+    for (let round = 0; round < 1000 && answered < 200; round++) {
       for (const client of clients) {
         if (client.socket.paused || client.left === 0) continue
         const bytes = Math.min(client.left, 256 * KIB)
