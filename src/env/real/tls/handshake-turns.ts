@@ -1,7 +1,9 @@
 // Leaves the event loop to others between two TLS handshakes. A client's first message is answered with a key exchange and a signature,
 // which take a millisecond or more of the one thread. If fifty clients sent theirs together, everybody else would wait for all of them.
-// So one handshake begins at a time, and the next one waits for as long as this one took: handshakes get at most half of the time.
+// So one handshake begins at a time, and the next one waits: handshakes get about half of the time.
 
+/** The later messages of a handshake, and its socket, cost as much again as the first message. That work falls into the pause. */
+const PAUSE_FACTOR = 3
 /** A handshake seems to take longer when the process stood still. */
 const MAX_PAUSE_MS = 50
 
@@ -38,6 +40,6 @@ export class HandshakeTurns {
     if (begin === undefined) return
     const beganMs = this.#clock.now()
     begin()
-    this.#clock.atEnd(() => this.#clock.setTimer(Math.min(this.#clock.now() - beganMs, MAX_PAUSE_MS), this.#next))
+    this.#clock.atEnd(() => this.#clock.setTimer(Math.min((this.#clock.now() - beganMs) * PAUSE_FACTOR, MAX_PAUSE_MS), this.#next))
   }
 }

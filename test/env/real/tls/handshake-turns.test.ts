@@ -30,17 +30,17 @@ function testTurns() {
   return { clock, begun, handshake, turns: new HandshakeTurns(clock) }
 }
 
-test('handshakes begin one after another, and leave as much time to others as they take', () => {
+test('handshakes begin one after another, and leave time for their later messages and for others', () => {
   const { clock, begun, handshake, turns } = testTurns()
   turns.take(handshake('a', 3))
   turns.take(handshake('b', 1))
   turns.take(handshake('c', 1))
   expect(begun).toEqual([])
   clock.runAll()
-  expect(begun).toEqual(['a at 0', 'b at 6', 'c at 8'])
+  expect(begun).toEqual(['a at 0', 'b at 12', 'c at 16'])
   turns.take(handshake('d', 1))
   clock.runAll()
-  expect(begun.at(-1)).toBe('d at 10')
+  expect(begun.at(-1)).toBe('d at 20')
 })
 
 test('after a long stop of the process, the next handshake begins soon', () => {
