@@ -320,10 +320,16 @@ export const ATTACKS: Record<string, () => Plan> = {
   ),
 }
 
-/** Clients with much load and no bad intent: one request in flight per connection, and all answers are read. */
+/** Clients with much load and no bad intent: at most five requests in flight per connection, and all responses are read. */
 const HARMLESS: Record<string, () => Plan> = {
   'a busy client': () => ({ connections: 2, repeat: produceOf(batchOf(Buffer.alloc(64 * 1024, 7), CODEC_NONE), 2) }),
   'a busy writer': () => ({ connections: 4, repeat: fill() }),
+  // The two above wait for the disk half of the time. This one keeps the node's thread busy.
+  'full load': () => {
+    const rows = times(4000, id => JSON.stringify({ id, name: 'customer', state: 'open', at: '2026-01-01' }))
+    const repeat = produceOf(batchOf(Buffer.from(rows.join()), CODEC_LZ4), 2)
+    return { connections: 4, send: () => Buffer.concat(times(4, () => repeat)), repeat }
+  },
 }
 
 export async function attack(name: string, bootstrap: string, forMs: number): Promise<Got> {

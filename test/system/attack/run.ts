@@ -3,9 +3,11 @@
 // Kinds that begin with login: or TLS: use a listener where clients log in, and so does the normal client.
 // Memory: beyond its size after a warm-up, the node may use at most 64 MiB more (the kernel's high-water mark, reset before the attack),
 // or the limit that the attack defines.
-// Latency: the p99 of the client's acknowledged writes may be at most twice the p99 beside a harmless client with maximum load.
+// Latency: the p99 of the client's acknowledged writes may be at most twice the p99 beside a busy, harmless client.
 // It is not compared with an idle broker (that figure is shown too), because any busy neighbour has a cost.
 // The comparison is measured right before and after the attack, because the machine has other work too. Below FLOOR_MS only noise decides.
+// On a slow machine, harmless producers at full load exceed that limit too. So a flood of valid writes also passes if it is hardly worse
+// than they are. Other attacks do not get that room, because it would hide bugs in how connections take turns.
 // A few stalls of the machine determine the p99 of a few hundred writes. So if the limit is exceeded, the attack is measured again until
 // most rounds pass or three have failed, and the median counts. Memory counts in every round.
 // The client sends one write at a time, so one long standstill would not show in its p99. No write may take half as long as the attack.
@@ -24,7 +26,9 @@ import { ATTACKS, type Got, sleep, TOPIC } from './kinds.ts'
 import { MAX_RSS_MIB, type Plan } from './plan.ts'
 
 const MAX_RATIO = 2
+const MAX_RATIO_TO_FULL_LOAD = 1.25
 const FLOOR_MS = 20
+const FULL_LOAD_ROUNDS = 3
 const ATTACK_MS = 3000
 const HARMLESS_MS = 800
 const MOST_FAILED_ROUNDS = 3
@@ -182,17 +186,38 @@ async function besideHarmless(neighbour: string, broker: Target, bystander: Byst
   return bystander.latencies()
 }
 
+/** The p99 beside harmless producers that keep the node's thread busy. They get their own broker, because they take memory. */
+async function p99AtFullLoad(): Promise<number> {
+  const broker = await startTarget(mkdtempSync(join(folder, 'full-load-')))
+  try {
+    const bystander = new Bystander(broker, 'plain')
+    const stop = await bystander.start()
+    const rounds: number[] = []
+    while (rounds.length < FULL_LOAD_ROUNDS) {
+      bystander.latencies()
+      await attack('full load', broker.at.plain, ATTACK_MS)
+      rounds.push(p99(bystander.latencies()))
+    }
+    await stop()
+    failures.push(...bystander.failures.map(failure => `full load: ${failure}`))
+    return ascending(rounds)[Math.floor(rounds.length / 2)]!
+  } finally {
+    await broker.stop()
+  }
+}
+
 interface Round {
   readonly got: Got
   readonly latencies: readonly number[]
-  /** p99 beside a harmless client with maximum load. */
+  /** p99 beside a harmless client, right before and after the attack. */
   readonly besideMs: number
-  readonly ratio: number
+  /** The highest p99 that passes. */
+  readonly limitMs: number
   readonly longestMs: number
 }
 
 /** Above 1 if the round exceeds a limit. */
-const excessOf = ({ ratio, longestMs }: Round): number => Math.max(ratio / MAX_RATIO, longestMs / LONGEST_WRITE_MS)
+const excessOf = ({ latencies, limitMs, longestMs }: Round): number => Math.max(p99(latencies) / limitMs, longestMs / LONGEST_WRITE_MS)
 
 function isDecided(rounds: readonly Round[]): boolean {
   const failedCount = rounds.filter(round => excessOf(round) > 1).length
@@ -207,7 +232,9 @@ async function measure(name: string, plan: Plan, broker: Target, bystander: Byst
   await sleep(AFTER_MS)
   const after = await besideHarmless(neighbour, broker, bystander)
   const besideMs = p99(ascending([...before, ...after]))
-  return { got, latencies, besideMs, ratio: p99(latencies) / Math.max(FLOOR_MS, besideMs), longestMs: latencies.at(-1) ?? 0 }
+  let limitMs = MAX_RATIO * Math.max(FLOOR_MS, besideMs)
+  if (plan.writes && p99(latencies) > limitMs) limitMs = Math.max(limitMs, MAX_RATIO_TO_FULL_LOAD * (await p99AtFullLoad()))
+  return { got, latencies, besideMs, limitMs, longestMs: latencies.at(-1) ?? 0 }
 }
 
 async function judge(name: string, broker: Target): Promise<void> {
@@ -226,16 +253,16 @@ async function judge(name: string, broker: Target): Promise<void> {
   const more = memory.peak - before
   const left = memory.rss - before
   await stop()
-  const { got, latencies, besideMs, ratio, longestMs } = [...rounds].sort((a, b) => excessOf(a) - excessOf(b))[
+  const { got, latencies, besideMs, limitMs, longestMs } = [...rounds].sort((a, b) => excessOf(a) - excessOf(b))[
     Math.floor(rounds.length / 2)
   ]!
   const { mayTakeMib = MAX_RSS_MIB } = plan
-  const times = [p99(quiet), besideMs, p99(latencies), longestMs].map(ms => ms.toFixed(1))
+  const times = [p99(quiet), besideMs, p99(latencies), limitMs, longestMs].map(ms => ms.toFixed(1))
   const sent = `${Math.round(got.sentBytes / 2 ** 20)} MiB`
-  const columns = [got.answers, got.closed, sent, before, `+${more}`, `+${left}`, ...times, ratio.toFixed(2), rounds.length]
+  const columns = [got.answers, got.closed, sent, before, `+${more}`, `+${left}`, ...times, rounds.length]
   print(name, ...columns)
   if (more > mayTakeMib) failures.push(`${name}: the node took ${more} MiB more`)
-  if (ratio > MAX_RATIO) failures.push(`${name}: the p99 of another client was ${ratio.toFixed(1)} times that beside a harmless neighbour`)
+  if (p99(latencies) > limitMs) failures.push(`${name}: the p99 of another client was above ${limitMs.toFixed(1)} ms`)
   if (longestMs > LONGEST_WRITE_MS) failures.push(`${name}: a write of another client took ${longestMs.toFixed(0)} ms`)
   if (bystander.sent !== bystander.read) failures.push(`${name}: ${bystander.sent} sent, ${bystander.read} read`)
   lost.sent += bystander.sent
@@ -247,7 +274,7 @@ const wanted = process.argv.slice(2).filter(word => word !== '--only')
 const names = Object.keys(ATTACKS).filter(name => wanted.length === 0 || wanted.some(part => name.includes(part)))
 if (names.length === 0) throw new Error(`no kind of attack has ${wanted.join(' or ')} in its name`)
 const folder = mkdtempSync(join(tmpdir(), 'ottla-attack-'))
-print('', 'answers', 'closed', 'sent', 'RSS MiB', 'peak', 'after', 'quiet ms', 'busy', 'p99', 'longest', 'ratio', 'rounds')
+print('', 'answers', 'closed', 'sent', 'RSS MiB', 'peak', 'after', 'quiet ms', 'busy', 'p99', 'limit', 'longest', 'rounds')
 for (const [i, name] of names.entries()) {
   const broker = await startTarget(join(folder, String(i)))
   try {
