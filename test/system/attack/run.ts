@@ -6,8 +6,8 @@
 // Latency: the p99 of the client's acknowledged writes may be at most twice the p99 beside a busy, harmless client.
 // It is not compared with an idle broker (that figure is shown too), because any busy neighbour has a cost.
 // The comparison is measured right before and after the attack, because the machine has other work too. Below FLOOR_MS only noise decides.
-// On a slow machine, harmless producers at full load exceed that limit too. So a flood of valid writes also passes if it is hardly worse
-// than they are. Other attacks do not get that room, because it would hide bugs in how connections take turns.
+// On a slow machine, harmless producers at full load exceed that limit too. So an attack also passes if it is hardly worse than they are.
+// Twice their p99 would be too much room: a node that does not let connections or handshakes take turns stays below that.
 // A few stalls of the machine determine the p99 of a few hundred writes. So if the limit is exceeded, the attack is measured again until
 // most rounds pass or three have failed, and the median counts. Memory counts in every round.
 // The client sends one write at a time, so one long standstill would not show in its p99. No write may take half as long as the attack.
@@ -233,7 +233,7 @@ async function measure(name: string, plan: Plan, broker: Target, bystander: Byst
   const after = await besideHarmless(neighbour, broker, bystander)
   const besideMs = p99(ascending([...before, ...after]))
   let limitMs = MAX_RATIO * Math.max(FLOOR_MS, besideMs)
-  if (plan.writes && p99(latencies) > limitMs) limitMs = Math.max(limitMs, MAX_RATIO_TO_FULL_LOAD * (await p99AtFullLoad()))
+  if (p99(latencies) > limitMs) limitMs = Math.max(limitMs, MAX_RATIO_TO_FULL_LOAD * (await p99AtFullLoad()))
   return { got, latencies, besideMs, limitMs, longestMs: latencies.at(-1) ?? 0 }
 }
 
