@@ -35,6 +35,8 @@ const IDS = [1, 2, 3]
 /** Short, so that clients log in again several times during a check. */
 const SESSION_MS = 10_000
 const NODE_TIMEOUT_MS = 90_000
+/** Shown when a node does not start or stop: the log is gone after the run. */
+const LOG_LINES = 100
 /** Members of streams groups cannot choose their time-outs, and the default of 45 s is long for a member that was killed. */
 const STREAMS_GROUPS = [
   'min.session.timeout.ms=6000',
@@ -51,7 +53,12 @@ export async function startNodes(isSecure: boolean): Promise<Nodes> {
   const settings = STREAMS_GROUPS.flatMap(setting => ['-X', `group.streams.${setting}`])
   const broker = await startBroker(['-n', '3', '--port', '0', '--data', data, ...settings, ...(isSecure ? logins : [])], NODE_TIMEOUT_MS)
   const act = async (action: string, id: number) => {
-    await run(process.execPath, [CLI, 'node', action, String(id), '--data', data], { timeoutMs: NODE_TIMEOUT_MS })
+    try {
+      await run(process.execPath, [CLI, 'node', action, String(id), '--data', data], { timeoutMs: NODE_TIMEOUT_MS })
+    } catch (error) {
+      const lines = broker.log().split('\n').slice(-LOG_LINES)
+      throw new Error(`${(error as Error).message}\nThe log of the nodes ends with:\n${lines.join('\n')}`, { cause: error })
+    }
   }
   return {
     bootstrap: broker.bootstrap,
