@@ -13,11 +13,12 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * The ports of this JVM's servers: a block on the loopback. It lies below the ports that the system hands out, so no client takes the
- * port of a broker that is down. A socket on the first port of the block keeps other JVMs of the shim out.
+ * port of a broker that is down. It also lies below those of `ottla start -n --port 0`, so no server here takes the port of a node
+ * that another check has stopped. A socket on the first port of the block keeps other JVMs of the shim out.
  */
 public final class Ports {
-    private static final int LOWEST = 12_000;
-    private static final int END = 19_000;
+    private static final int LOWEST = 3_100;
+    private static final int END = 8_000;
     private static final int BLOCK_SIZE = 350;
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final ServerSocket CLAIM = claimBlock();
