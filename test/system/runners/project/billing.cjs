@@ -34,6 +34,8 @@ const APPLICATIONS = {
       },
     })
     return async () => {
+      // When the list of brokers changes, kafkajs 2.2.4 replaces its fetchers. A disconnect meanwhile leaves it in an endless loop.
+      await new Promise(resolve => consumer.on(consumer.events.FETCH_START, resolve))
       await consumer.disconnect()
       await producer.disconnect()
     }
@@ -55,9 +57,9 @@ const APPLICATIONS = {
     return async () => {
       await stream.close()
       await running
-      // It leaves its group only at the second try if the coordinator has moved (2.12.1).
-      const close = () => consumer.close(true)
-      await close().catch(close)
+      // `close` alone fails if the coordinator has moved, because it does not look for the new one (2.15.0).
+      await consumer.leaveGroup(true)
+      await consumer.close(true)
       await producer.close()
     }
   },
