@@ -50,7 +50,7 @@ export interface ChaosReport {
 export const BASE_PORT = 24_010
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** On a machine with too little CPU time a node may be demoted twice, and the second demotion lasts four minutes. */
-const WHOLE_MS = 300_000
+export const WHOLE_MS = 300_000
 const ACK_MS = 120_000
 
 /** Starts everything, runs `play`, stops everything, and checks the records. */
