@@ -6,10 +6,12 @@ import { join } from 'node:path'
 import { setTimeout as after } from 'node:timers/promises'
 import { Command } from 'commander'
 import { Kafka } from '../../../src/index.ts'
+import { percentile } from '../chaos/gaps.ts'
 import type { Nodes } from '../chaos/nodes.ts'
 import { pause, type Trial, underLoad } from '../chaos/trial.ts'
 import { CLI } from '../compat/broker.ts'
 import { run } from '../compat/process.ts'
+import { timeFlushes } from './flushes.ts'
 import { growthOf, type Sample, type Usage } from './growth.ts'
 import { CLUSTER, timeWrites, WORKLOADS } from './workloads.ts'
 
@@ -70,12 +72,14 @@ async function play(trial: Trial): Promise<void> {
   const [beganMs, beganWallMs, lengthMs] = [performance.now(), Date.now(), minutes * MINUTE_MS]
   const load = { kafka: new Kafka({ bootstrapServers: trial.nodes.bootstrap }), isOver: () => performance.now() > beganMs + lengthMs }
   const latencies: Sample[] = []
-  const timed = timeWrites(load, (sentMs, ackedMs) => {
+  const flushes: Sample[] = []
+  const noteIn = (samples: Sample[]) => (sentMs: number, ackedMs: number) => {
     const ofMinuteMs = (sentMs - beganMs) % MINUTE_MS
     if (ofMinuteMs > CALM_MS.from && ofMinuteMs < CALM_MS.to)
-      latencies.push({ at: (sentMs - beganMs) / lengthMs, value: 1000 * (ackedMs - sentMs) })
-  })
-  const working = Promise.all([causeFaults(trial, beganMs), timed, ...WORKLOADS.map(work => work(load))])
+      samples.push({ at: (sentMs - beganMs) / lengthMs, value: 1000 * (ackedMs - sentMs) })
+  }
+  const beside = Promise.all([causeFaults(trial, beganMs), timeFlushes(load, join(folder, 'flushed'), noteIn(flushes))])
+  const working = Promise.all([beside, timeWrites(load, noteIn(latencies)), ...WORKLOADS.map(work => work(load))])
   const [, ...counts] = await Promise.race([working, after(lengthMs + ENDING_MS).then(() => assert.fail('a workload is stuck'))])
   await load.kafka.close()
   console.log(counts.join(', '))
@@ -94,7 +98,18 @@ async function play(trial: Trial): Promise<void> {
       ),
     )
   }
+  printTimes('bare flush', flushes)
+  printTimes('latency', latencies)
   compare('p99 latency in µs', growthOf(latencies, 0.99))
+}
+
+/** One value for each cycle of the faults, so that a trend can be told from a few bad minutes. */
+function printTimes(what: string, samples: readonly Sample[]): void {
+  const cycles = Array.from({ length: Math.ceil(minutes / FAULTS.length) }, (_, cycle) =>
+    samples.filter(({ at }) => Math.floor((at * minutes) / FAULTS.length) === cycle).map(({ value }) => value),
+  )
+  for (const rank of [50, 99])
+    console.log(`p${rank} ${what} in µs, by ${FAULTS.length} minutes: ${cycles.map(values => percentile(values, rank / 100)).join(' ')}`)
 }
 
 function compare(what: string, { early, late, isSteady }: ReturnType<typeof growthOf>): void {
