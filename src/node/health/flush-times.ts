@@ -103,7 +103,7 @@ export class FlushTimes {
         directory,
         flushMs,
         effect: 'records of partitions with a replica here are acknowledged that late',
-        advice: 'check the disk, and the other programs that use it',
+        advice: 'check the disk, the other programs that use it, and the CPU load',
       })
   }
 }

@@ -160,7 +160,7 @@ export class Waits {
         waitMs,
         peersWaitMs,
         effect: 'it leads, and is in sync, only where no other replica can stand in for it',
-        advice: reason === 'disk' ? 'check the disk of that node' : 'check the network and the CPU load of that node',
+        advice: `check the ${reason === 'disk' ? 'disk' : 'network'} and the CPU load of that node`,
       })
     }
   }

@@ -40,7 +40,8 @@ const WANTED_REPLICAS = 3
 
 const CLUSTER: Subject = { type: 'cluster' }
 const STATUS: Repair = { sentence: 'This shows the nodes and their copies.', command: ['cluster', 'status'], action: null }
-const CHECK_DISK = 'Check that disk, and the other programs that use it.'
+const CHECK_DISK =
+  'Check that disk, and the other programs that use it.\nCheck the CPU load too: an overloaded machine makes its disk look slow.'
 const CHECK_NETWORK =
   'Check its network, and the load of its machine.\n' +
   'If it is far from the others on purpose: ottla config set --brokers broker.demotion.enable=false'

@@ -50,6 +50,10 @@ test('harm that is being done comes before risks, dead letters and advice, whate
   expect(answer.concerns.map(({ name }) => name)).toEqual(worstFirst)
 })
 
+test.each(['disk-slow', 'node-demoted'])('the advice for %s names a lack of CPU time, which also delays flushes', async name => {
+  expect((await shown(BROKEN[name]![0])).terminal).toMatch(/Check that disk.*Check the CPU load/s)
+})
+
 describe('a demoted broker', () => {
   const namesOf = async (...edits: Edit[]) => (await shown(edits)).answer.concerns.map(({ name }) => name)
 
