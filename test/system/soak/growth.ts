@@ -16,13 +16,29 @@ export interface Sample {
   readonly value: number
 }
 
-/** @param share  the percentile that is compared. A period without samples, or with a value of 0, does not pass */
-export function growthOf(samples: readonly Sample[], share: number): { early: number; late: number; isSteady: boolean } {
-  const within = (from: number, to: number) =>
+/** Sums up the samples of a period. */
+type Measure = (samples: readonly Sample[]) => number
+
+export function percentileOf(share: number): Measure {
+  return samples =>
     percentile(
-      samples.filter(({ at }) => at >= from && at <= to).map(({ value }) => value),
+      samples.map(({ value }) => value),
       share,
     )
+}
+
+/** The geometric mean of each minute's p99. In the p99 of a whole period, one bad minute of the machine would outweigh all others. */
+export function p99ByMinute(minutes: number): Measure {
+  return samples => {
+    const minuteOf = ({ at }: Sample) => Math.floor(at * minutes)
+    const p99s = [...new Set(samples.map(minuteOf))].map(minute => percentileOf(0.99)(samples.filter(each => minuteOf(each) === minute)))
+    return Math.round(Math.exp(p99s.reduce((sum, p99) => sum + Math.log(p99), 0) / p99s.length))
+  }
+}
+
+/** A period without samples, or with a value of 0, does not pass. */
+export function growthOf(samples: readonly Sample[], measure: Measure): { early: number; late: number; isSteady: boolean } {
+  const within = (from: number, to: number) => measure(samples.filter(({ at }) => at >= from && at <= to))
   const [early, late] = [within(1 / 6, 1 / 2), within(2 / 3, 1)]
   return { early, late, isSteady: late > 0 && late <= MOST_GROWTH * early }
 }

@@ -12,7 +12,7 @@ import { pause, type Trial, underLoad } from '../chaos/trial.ts'
 import { CLI } from '../compat/broker.ts'
 import { run } from '../compat/process.ts'
 import { timeFlushes } from './flushes.ts'
-import { growthOf, type Sample, type Usage } from './growth.ts'
+import { growthOf, p99ByMinute, percentileOf, type Sample, type Usage } from './growth.ts'
 import { CLUSTER, timeWrites, WORKLOADS } from './workloads.ts'
 
 const MINUTE_MS = 60_000
@@ -94,13 +94,15 @@ async function play(trial: Trial): Promise<void> {
       key,
       growthOf(
         usages.map(usage => ({ at: (usage.atMs - beganWallMs) / lengthMs, value: usage[key] })),
-        0.5,
+        percentileOf(0.5),
       ),
     )
   }
   printTimes('bare flush', flushes)
   printTimes('latency', latencies)
-  compare('p99 latency in µs', growthOf(latencies, 0.99))
+  const whole = growthOf(latencies, percentileOf(0.99))
+  console.log(`p99 latency in µs, of whole periods: ${whole.early} early, ${whole.late} late`)
+  compare('p99 latency in µs', growthOf(latencies, p99ByMinute(minutes)))
 }
 
 /** One value for each cycle of the faults, so that a trend can be told from a few bad minutes. */

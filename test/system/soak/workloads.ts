@@ -119,7 +119,7 @@ async function fillBudget({ kafka, isOver }: Load): Promise<string> {
 export async function timeWrites({ kafka, isOver }: Load, note: (sentMs: number, ackedMs: number) => void): Promise<string> {
   const topic = await create(kafka, 'retained', { numPartitions: 3, configs: { ...SHORT_SEGMENTS, 'retention.ms': '60000' } })
   const producer = kafka.producer()
-  for (let i = 0; !isOver(); i++, await pause(100)) {
+  for (let i = 0; !isOver(); i++, await pause(25)) {
     const sentMs = performance.now()
     await producer.send({ topic, partition: i % 3, value: 'a' })
     note(sentMs, performance.now())
