@@ -136,7 +136,7 @@ export class LogStore {
   /** Number for the next deleted folder. */
   #deletedCount = 0
   #removals: Promise<void> = Promise.resolve()
-  #remembering: Promise<unknown> = Promise.resolve()
+  #remembering: Promise<void> = Promise.resolve()
   #failed = false
 
   /** @throws EnvError ELOCKED when another process has the directory */
@@ -336,7 +336,7 @@ export class LogStore {
     const write = this.#o.meta.batch(operations, { sync: true }).catch((error: Error) => {
       if (!isFullDisk(error)) this.#fail(error)
     })
-    this.#remembering = Promise.all([this.#remembering, write])
+    this.#remembering = Promise.all([this.#remembering, write]).then(() => {})
   }
 
   /** Flushes everything and writes the checkpoints. @throws the first error of a log that could not be closed in order */

@@ -1,3 +1,4 @@
+import { queryObjects } from 'node:v8'
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../src/env/env.ts'
 import type { Verdict } from '../../src/log/log-store.ts'
@@ -325,5 +326,23 @@ describe('many logs', () => {
       await lab.openStore({ clean: false })
       expect((await openMany(lab, 2)).logs.map(log => log.logEndOffset)).toEqual([1, 1])
     })
+  })
+})
+
+test('storing high watermarks leaves nothing in memory', async () => {
+  const lab = new Lab(1)
+  await lab.run(async () => {
+    await lab.open()
+    lab.append(['a'])
+    await lab.acked()
+    const arraysAfter = async (count: number) => {
+      for (let i = 0; i < count; i++) {
+        lab.store.rememberHighWatermarks([{ log: lab.log, highWatermark: 1 }])
+        await sleep(lab.env.clock, 100)
+      }
+      return queryObjects(Array, { format: 'count' })
+    }
+    const before = await arraysAfter(100)
+    expect((await arraysAfter(2000)) - before).toBeLessThan(1000)
   })
 })
