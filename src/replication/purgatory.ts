@@ -37,7 +37,8 @@ export class OffsetWaits {
       const { pending, slot } = this.#waits[this.#first++]!
       pending.settle(slot, 0)
     }
-    if (this.#first > 64 && this.#first * 2 > this.#waits.length) {
+    // A wait that has ended keeps its whole request in memory.
+    if (this.#first * 2 > this.#waits.length) {
       this.#waits = this.#waits.slice(this.#first)
       this.#first = 0
     }

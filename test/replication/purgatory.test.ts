@@ -1,3 +1,4 @@
+import { queryObjects } from 'node:v8'
 import { describe, expect, test } from 'vitest'
 import type { Clock } from '../../src/env/env.ts'
 import { type FetchSource, FetchWaits, OffsetWaits, ParkedFetch, PendingProduce } from '../../src/replication/purgatory.ts'
@@ -140,6 +141,17 @@ describe('waits for an offset', () => {
     expect([first.done(), second.done()]).toEqual([1, 0])
     waits.reached(9)
     expect(second.settled).toEqual([[0, 0]])
+  })
+
+  test('that have ended do not keep their requests in memory', () => {
+    class Request {
+      settle() {}
+    }
+    const waits = new OffsetWaits()
+    const wait = (offset: number) => waits.add(offset, new Request(), 0)
+    for (let offset = 1; offset <= 50; offset++) wait(offset)
+    waits.reached(49)
+    expect([queryObjects(Request, { format: 'count' }), waits.size]).toEqual([1, 1])
   })
 
   test('of a repeated batch end together with those of the first one, before those of later batches', () => {
