@@ -76,6 +76,10 @@ export function failsAtOwnRow({ facts }: Life): boolean {
   const statements = facts.of('statement')
   const failed = statements.filter(({ code }) => code === UNIQUE_VIOLATION)
   const isStored = (id: string) => statements.some(each => each.ids?.includes(id) && facts.isLasting(each))
+  // Each start may begin with another partition, and so fail at another record.
+  const endsWork = (failure: EventOf<'statement'>) =>
+    failure.ids?.some(isStored) && statements.findLast(each => each.ids?.length && facts.isSameProcess(failure, each)) === failure
+  if (failed.slice(-LOOP).filter(endsWork).length === LOOP) return true
   return failed.at(-1)?.ids?.some(id => failed.filter(({ ids }) => ids?.includes(id)).length >= LOOP && isStored(id)) ?? false
 }
 

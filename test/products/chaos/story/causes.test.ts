@@ -15,6 +15,9 @@ const AT_THE_END = '4 position committed offset=-1; 4 position latest offset=9; 
 const ZOMBIE = `1 gets; 2 writes ${T}; 3 pause; 4 b gets; 5 b writes; 6 resume`
 
 const thrice = (event: string) => [5, 6, 7].map(time => `${time} ${event}`).join('; ')
+const STORED = '1 gets; 2 sql INSERT id=1; 2 sql INSERT id=2; 2 sql INSERT id=3'
+const atEachRow = (then: (time: number) => string) =>
+  [1, 2, 3].map(id => `${4 + id} sql INSERT id=${id} code=23505; ${then(4 + id)}`).join('; ')
 const CUT = '1 fault postgres isCut=true; 2 healed'
 
 const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: string, variant?: Variant])[] = [
@@ -28,6 +31,7 @@ const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: strin
   ['lost-with-bad-record', 'lost', '1 bad; 1 gets; 2 commits'],
   ['stuck-on-bad-record', 'stuck', '1 bad; 1 gets'],
   ['stuck-on-duplicate', 'gone', `1 gets; 2 sql INSERT; ${thrice('sql INSERT code=23505')}`],
+  ['stuck-on-duplicate', 'gone', `${STORED}; ${atEachRow(time => `${time}.1 exits 1; ${time}.2 start`)}`],
   ['no-rollback', 'stuck', `1 gets; ${thrice('sql INSERT code=25P02')}`],
   ['no-reconnect', 'stuck', `${CUT}; 9 gets`],
   ['starts-at-latest', 'lost', `1 gets; 2 killed; 3 start; ${AT_THE_END}`],
@@ -122,6 +126,7 @@ const UNEXPLAINED: readonly (readonly [why: string, kind: HarmKind, script: stri
   ['the bad record was in another response', 'lost', '1 bad offset=9; 1 gets; 2 commits'],
   ['the bad record stands behind it', 'stuck', '1 bad offset=6; 1 gets'],
   ['the row that is in its way is not its own', 'stuck', `1 gets; ${thrice('sql INSERT code=23505')}`],
+  ['it has gone on after each duplicate', 'stuck', `${STORED}; ${atEachRow(time => `${time} sql ROLLBACK`)}`],
   ['it has rolled back in the end', 'stuck', `1 gets; ${thrice('sql INSERT code=25P02')}; 8 sql ROLLBACK`],
   ['it has connected again', 'stuck', `${CUT}; 3 connection; 9 gets`],
   ['it has dropped the record and gone on', 'lost', '1 gets; 2 commits; 3 writes id=8'],

@@ -35,10 +35,10 @@ const VERBS: Record<string, (word: string | undefined, fields: Record<string, un
   fault: kind => ({ type: 'fault', text: 'something breaks', kind }),
   healed: () => ({ type: 'healed', text: 'all is well' }),
   accepted: () => ({ type: 'accepted', id: '7' }),
-  sql: word => ({
+  sql: (word, { id = 7 }) => ({
     type: 'statement',
     sql: word!.replaceAll('_', ' '),
-    ids: /COMMIT|ROLLBACK|BEGIN|DROP|COPY/.test(word!) ? [] : ['7'],
+    ids: /COMMIT|ROLLBACK|BEGIN|DROP|COPY/.test(word!) ? [] : [String(id)],
     rowCount: word === 'SELECT' ? 0 : 1,
   }),
   calls: word => ({ type: 'call', server: 'pay', method: 'POST', url: '/', status: 200, ids: ['7'], isAnswerLost: word === 'lost' }),
