@@ -159,7 +159,9 @@ export function review(
 /** The term also ends by this controller's own time, because the wall clock of its predecessor may have been wrong. */
 function hasHealed(limps: Limps, { brokerId, demotion }: BrokerImage, o: { readonly now: number; readonly atMs: number }): boolean {
   const servedMs = Math.max(o.atMs - demotion!.atMs, o.now - (limps.demotedMs.get(brokerId) ?? limps.activeMs))
-  return servedMs >= termMsOf(demotion!) && o.now - (limps.limpedMs.get(brokerId) ?? limps.activeMs) >= HEALED_MS
+  // Controllers may change too often for any to watch for HEALED_MS. So after the longest term, one round of reports is enough.
+  const watchMs = servedMs >= termMsOf({ ...demotion!, count: Number.POSITIVE_INFINITY }) ? REPORT_MS : HEALED_MS
+  return servedMs >= termMsOf(demotion!) && o.now - limps.activeMs >= watchMs && !hasLimped(limps, brokerId, o.now)
 }
 
 function isSlow({ slowMs }: Wait): boolean {
