@@ -43,6 +43,8 @@ const HEAL_ALONE_MS = 180_000
 const PROGRESS_MS = 10_000
 const POLL_MS = 50
 const TERM_POLL_MS = 1000
+/** Moves end after a wait of this length for demotions. Logs grow by thousands of tiny segments meanwhile, so copies would take minutes. */
+const MOVES_IN_TERM_MS = 60_000
 /** Time after which a node has noticed half-open connections. Before that, a former leader may still answer readers, which is allowed. */
 const NOTICED_MS = 3000
 const CLIENT_HOSTS = ['producers', 'readers', 'observer', 'admin', MEMBERS_HOST]
@@ -154,6 +156,8 @@ class Simulation {
   readonly #actors = new Map<string, Promise<void>>()
   #running = true
   #calm: Calm | undefined
+  /** The time for which the run has waited for demotions to end. Producers write on meanwhile, so there is more to read back. */
+  #termsMs = 0
   #stop!: (error: Error) => void
   readonly #stopped = new Promise<never>((_, reject) => {
     this.#stop = reject
@@ -252,7 +256,11 @@ class Simulation {
         'mover',
         movePartitions(
           admin,
-          { ...this.#stage, topics: [...this.#stage.topics, ...(this.transactions?.topics ?? [])] },
+          {
+            ...this.#stage,
+            topics: [...this.#stage.topics, ...(this.transactions?.topics ?? [])],
+            running: () => this.#running && this.#termsMs < MOVES_IN_TERM_MS,
+          },
           {
             nodes: this.#plan.nodes,
             random: world.stream('moves'),
@@ -291,7 +299,7 @@ class Simulation {
     await this.#within(groupsTimeoutMs(this.#plan.groups), groups.finish(), 'the groups to read and commit everything')
     await this.#within(this.#healMs, Promise.all(members.values()), 'members to leave')
     const read = this.#plan.damages ? readDamaged(admin, this.#stage) : readAll(admin, this.#stage)
-    await this.#within(this.#healMs, read, 'reading everything back')
+    await this.#within(this.#healMs + this.#termsMs, read, 'reading everything back')
     this.failures.push(...this.#damages.judge(topic => this.#plan.topics.some(({ name, flushesFirst }) => name === topic && flushesFirst)))
     this.operations['flipped bits'] = this.#damages.flippedBits
     if (this.demotions.demoted.length > 0 && this.#plan.demotionsEnd !== 'term')
@@ -404,8 +412,10 @@ class Simulation {
   async #allInSync(env: Env, when = ''): Promise<void> {
     await this.#inSyncButDemoted(env, when)
     while (this.demotions.demoted.length > 0) {
+      const beganMs = env.clock.now()
       await sleep(env.clock, TERM_POLL_MS)
       await this.#inSyncButDemoted(env, when)
+      this.#termsMs += env.clock.now() - beganMs
     }
   }
 
