@@ -381,7 +381,7 @@ export class PartitionLog {
         await flush(log)
         await epochsStored(log)
         const active = log.segments.at(-1) ?? log.directory.segment(log.logEndOffset)
-        if (log.isNamed) await log.checkpoints.close(active, encodeProducers(log.producers))
+        if (log.isNamed && !log.epochWrites.hasFailed) await log.checkpoints.close(active, encodeProducers(log.producers))
       }
       await this.#closeFiles()
     })
@@ -446,7 +446,7 @@ function openState(
     producers,
     replicatedOffset: state.localStartOffset,
     epochs: new LeaderEpochs(recovered.epochs),
-    epochWrites: { count: 0, waiting: [] },
+    epochWrites: { count: 0, hasFailed: false, waiting: [] },
     isNamed: state.marks.has('created'),
     hasGaps: state.marks.has('gaps'),
     hasLostStart: state.marks.has('startLost'),

@@ -22,6 +22,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     ...[1, 2, 3, 4, 22023, 23190, 24519].map(seed => ({ seed, steady: { layout: true } })),
     // A leader is suspended so often that its demotion is right.
     { seed: 22888216, steady: {} },
+    // A full disk refuses a leader epoch while the node stops, and its log must still close.
+    { seed: 206305461, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
     const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
     expect(failures).toEqual([])

@@ -109,6 +109,7 @@ export interface ReadState {
 export interface EpochWrites {
   /** How many are under way; 0: `meta` durably holds what `epochs` says. */
   count: number
+  hasFailed: boolean
   /** Called when `count` is 0 again, or a write failed. */
   waiting: (() => void)[]
 }

@@ -18,7 +18,9 @@ export function noteEpoch(log: LogState, epoch: number, baseOffset: number): voi
 
 /** Settles when `meta` durably holds the present epochs, or a write of them failed: the node stops then. */
 export function epochsStored({ epochWrites }: LogState): Promise<void> {
-  return epochWrites.count === 0 ? Promise.resolve() : new Promise(resolve => void epochWrites.waiting.push(resolve))
+  return epochWrites.count === 0 || epochWrites.hasFailed
+    ? Promise.resolve()
+    : new Promise(resolve => void epochWrites.waiting.push(resolve))
 }
 
 export function changeEpochs(log: LogState, change: (epochs: LeaderEpochs) => void): void {
@@ -38,6 +40,8 @@ export function changeEpochs(log: LogState, change: (epochs: LeaderEpochs) => vo
       progressed(log)
     },
     (error: Error) => {
+      // The write stays counted, so that no record of its epoch is acknowledged.
+      epochWrites.hasFailed = true
       failLog(log, error)
       wake(log)
     },
