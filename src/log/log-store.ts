@@ -79,6 +79,8 @@ export interface OpenedPartition {
   readonly verdict: Verdict
   /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
+  /** It is loose, and the last shutdown was not orderly. */
+  readonly isDoubted: boolean
   /** The last high watermark known from before the restart; at least the local start. */
   readonly highWatermark: number
 }
@@ -268,7 +270,11 @@ export class LogStore {
     this.#logs.set(keyOf(p.topicId, p.partition), opened.log)
     this.#openIn.set(folderName, opened.log)
     this.#folders.made(folderName)
-    return { ...opened, highWatermark: inheritedHighWatermark(opened.log, [state.highWatermark, contents.highWatermark]) }
+    return {
+      ...opened,
+      isDoubted: opened.loose && !clean,
+      highWatermark: inheritedHighWatermark(opened.log, [state.highWatermark, contents.highWatermark]),
+    }
   }
 
   /** Closes the log and frees its folder name at once. Its files are deleted after the topic's file.delete.delay.ms. */

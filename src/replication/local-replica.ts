@@ -37,6 +37,7 @@ import {
   type ReplicaEvent,
   step,
 } from './leader/leader.ts'
+import { LongestLogSearch } from './leader/longest-log.ts'
 import { COMPARISON_MS, type Witnesses, witnessesOf } from './leader/witnesses.ts'
 import { CommittedSource, type FetchSource, FetchWaits, OffsetWaits } from './purgatory.ts'
 
@@ -75,7 +76,7 @@ export interface ReplicaWorld {
   /** The leader proposes another in-sync set. */
   proposes(replica: LocalReplica, proposal: Extract<ReplicaEffect, { type: 'proposeIsr' }>): void
   /** Asks the controller to let this follower lead. @returns false if it refuses */
-  yieldsTo(replica: LocalReplica, brokerId: number): Promise<boolean>
+  yieldsTo(replica: LocalReplica, brokerId: number, o?: { readonly hasLongestLog: boolean }): Promise<boolean>
   /** Only for partitions with replicas on other brokers. */
   highWatermarkMoved(replica: LocalReplica): void
   /** Bytes of a replica that does not lead were written or flushed. */
@@ -140,6 +141,9 @@ export class LocalReplica implements FetchSource {
   #comparison: Timer | undefined
   /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
   readonly #successors = new Map<number, 'fenced' | 'asked' | 'refused'>()
+  /** The log may have lost its end, and has not been compared with another since. */
+  #isDoubted: boolean
+  #search: LongestLogSearch | undefined
   /** The high watermark while the replica does not lead. */
   #highWatermark: number
   /** As LeaderReplica.visibleBytes, while the replica follows. */
@@ -147,7 +151,15 @@ export class LocalReplica implements FetchSource {
   #unseen: { readonly endOffset: number; readonly sizeBytes: number }[] = []
   #writtenOffset: number
 
-  constructor(o: { topic: string; topicId: Uuid; partition: number; log: PartitionLog; highWatermark: number; world: ReplicaWorld }) {
+  constructor(o: {
+    topic: string
+    topicId: Uuid
+    partition: number
+    log: PartitionLog
+    highWatermark: number
+    isDoubted?: boolean
+    world: ReplicaWorld
+  }) {
     this.topic = o.topic
     this.topicId = o.topicId
     this.partition = o.partition
@@ -156,6 +168,7 @@ export class LocalReplica implements FetchSource {
     this.#highWatermark = o.highWatermark
     this.#writtenOffset = o.log.writtenOffset
     this.#hadRecords = o.log.logEndOffset > 0
+    this.#isDoubted = o.isDoubted === true
     o.log.replicatedUpTo(o.highWatermark)
     this.committed.restart()
   }
@@ -167,7 +180,12 @@ export class LocalReplica implements FetchSource {
 
   /** Whether this broker leads the partition and answers clients. */
   get isServing(): boolean {
-    return this.#leader !== undefined && this.#comparison === undefined
+    return this.#leader !== undefined && this.#comparison === undefined && this.#search === undefined
+  }
+
+  /** Set while this broker leads with a log that may have lost its end, and serves nobody. */
+  get search(): LongestLogSearch | undefined {
+    return this.#search
   }
 
   /** Set while this broker follows the partition's leader. */
@@ -262,6 +280,7 @@ export class LocalReplica implements FetchSource {
     if (!this.#hadRole && this.#witnesses !== undefined)
       this.#comparison = this.#world.clock.setTimer(COMPARISON_MS, () => this.#compared())
     this.#hadRole = true
+    if (this.#isDoubted) this.#beginSearch(this.#leader, o.state)
     this.#changedRole()
     this.highWatermarkWaits.reached(this.#leader.highWatermark)
     this.#noteLowWatermark()
@@ -287,7 +306,8 @@ export class LocalReplica implements FetchSource {
     this.#leader = undefined
     for (const verification of this.#verifications) verification.isOver = true
     this.#comparison?.cancel()
-    this.#comparison = undefined
+    this.#search?.cancel()
+    this.#comparison = this.#search = undefined
     this.ackableWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.highWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.lowWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
@@ -297,7 +317,24 @@ export class LocalReplica implements FetchSource {
 
   #changedRole(): void {
     for (const watch of [...this.followerWatches]) watch.disturbed()
-    if (this.#comparison === undefined) this.#world.roleChanged(this)
+    if (this.#comparison === undefined && this.#search === undefined) this.#world.roleChanged(this)
+  }
+
+  #beginSearch(leader: LeaderReplica, { isr, elr, leaderEpoch }: PartitionImage): void {
+    const { clock } = this.#world
+    const untilMs = this.#search?.untilMs ?? clock.now() + COMPARISON_MS
+    this.#search?.cancel()
+    this.#isDoubted = leaderEpoch > 0 && leader.followers.size > 0 && isr.length + elr.length === 1
+    const found = (id: number | undefined) => void this.#endSearch(leader, id)
+    this.#search = this.#isDoubted ? new LongestLogSearch({ clock, untilMs, followers: leader.followers, found }) : undefined
+  }
+
+  async #endSearch(leader: LeaderReplica, longestId: number | undefined): Promise<void> {
+    const isEpochOver = await (longestId !== undefined && this.#world.yieldsTo(this, longestId, { hasLongestLog: true }))
+    if (isEpochOver || this.#leader !== leader) return
+    this.#isDoubted = false
+    this.#search = undefined
+    this.#changedRole()
   }
 
   /** A witness has compared its log with this one, or none did so in time. */
@@ -346,6 +383,7 @@ export class LocalReplica implements FetchSource {
     if (this.#leader?.followers.has(broker.brokerId) !== true) return
     this.#step({ type: 'brokerChanged', broker })
     if (this.#successors.has(broker.brokerId)) this.yieldTo(broker.brokerId)
+    this.#search?.review()
     this.#noteLowWatermark()
   }
 
@@ -533,6 +571,7 @@ export class LocalReplica implements FetchSource {
   /** Takes over the leader's high watermark, as far as the log reaches. */
   followHighWatermark(offset: number): void {
     this.#hadRole = true
+    this.#isDoubted = false
     this.#witnesses = undefined
     const highWatermark = Math.min(offset, this.log.logEndOffset)
     if (highWatermark <= this.#highWatermark) return

@@ -136,8 +136,8 @@ export class Replicas {
       leaseEnded: replica => options.leaseEnded?.(replica),
       leaseRenewed: replica => options.leaseRenewed?.(replica),
       proposes: (replica, proposal) => this.#proposals.propose(replica, proposal),
-      yieldsTo: ({ topicId, partition, leaderEpoch }, id) =>
-        options.yieldLeadership({ brokerEpoch: this.#brokerEpoch, topicId, partition, leaderEpoch, successors: [id] }),
+      yieldsTo: ({ topicId, partition, leaderEpoch }, id, o) =>
+        options.yieldLeadership({ brokerEpoch: this.#brokerEpoch, topicId, partition, leaderEpoch, successors: [id], ...o }),
       highWatermarkMoved: replica => this.#highWatermarks.moved(replica),
       followerProgressed: replica => this.#leaders.progressed(replica),
     }
@@ -471,8 +471,8 @@ export class Replicas {
         onDamage: (log: PartitionLog) => this.#damaged(slot, log),
       }
       const { store } = this.#options
-      const { log, verdict, loose, highWatermark } = await (isAgain ? store.reopenDamaged(options) : store.openPartition(options))
-      this.#setReplica(slot, new LocalReplica({ topic, topicId, partition, log, highWatermark, world: this.#world }))
+      const { verdict, loose, ...opened } = await (isAgain ? store.reopenDamaged(options) : store.openPartition(options))
+      this.#setReplica(slot, new LocalReplica({ topic, topicId, partition, ...opened, world: this.#world }))
       this.#followers.opened(topicId, partition)
       return { type: 'opened', verdict, loose }
     } catch (error) {

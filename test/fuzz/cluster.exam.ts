@@ -24,6 +24,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     { seed: 22888216, steady: {} },
     // A full disk refuses a leader epoch while the node stops, and its log must still close.
     { seed: 206305461, steady: {} },
+    // After a power cut both eligible replicas doubt their logs, and the last leader has a flipped bit.
+    { seed: 7201975, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
     const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
     expect(failures).toEqual([])

@@ -64,7 +64,14 @@ export const REPORT_OLD_LEADER = messages('reportOldLeader', {
 })
 
 export const YIELD_LEADERSHIP = messages('yieldLeadership', {
-  request: { ...incarnation, topicId: uuid, partition: i32, leaderEpoch: i32, successors: arr(i32).tag(FIRST_OWN_TAG, '0+', []) },
+  request: {
+    ...incarnation,
+    topicId: uuid,
+    partition: i32,
+    leaderEpoch: i32,
+    successors: arr(i32).tag(FIRST_OWN_TAG, '0+', []),
+    hasLongestLog: bool.tag(FIRST_OWN_TAG + 1, '0+', false),
+  },
   response: error,
 })
 

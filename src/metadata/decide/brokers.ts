@@ -29,7 +29,7 @@ import {
 import { lapsesWith } from './demotions.ts'
 import { growthWith } from './growth.ts'
 import { changedPartitions } from './hosted-partitions.ts'
-import { changePartition, type PartitionEvent, type Presence, presence } from './partitions.ts'
+import { changePartition, ledBy, type PartitionEvent, type Presence, presence } from './partitions.ts'
 
 /** Result of opening a log (rule 3 of docs/internals/ARCHITECTURE.md). */
 export type LogVerdict = 'new' | 'clean' | 'torn' | 'corrupt'
@@ -264,6 +264,8 @@ export interface ClosedLeader extends BrokerIncarnation {
   readonly leaderEpoch: number
   /** The replicas that may lead next. Empty: any. */
   readonly successors?: readonly number[]
+  /** The successor has all of the leader's log and more, and the leader serves nobody in this epoch. Then it need not be eligible. */
+  readonly hasLongestLog?: boolean
 }
 
 /**
@@ -283,6 +285,12 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   if (topic === undefined || before === undefined || before.leader !== brokerId || before.leaderEpoch !== leaderEpoch)
     return { records: [], response: SUCCESS }
   const { isServing, isAvailable, ...others } = presence(image)
+  if (leader.hasLongestLog === true) {
+    // The epoch ends in any case, so that a late duplicate of this request cannot replace a leader that serves by then.
+    const id = successors.find(id => before.replicas.includes(id) && isServing(id))
+    const state = id === undefined ? ledBy(before, brokerId) : { ...ledBy(before, id), isr: [id], elr: [] }
+    return { records: [{ type: 'partitionChanged', topicId, state }], response: SUCCESS }
+  }
   const mayLead = (id: number) => successors.length === 0 || successors.includes(id)
   const state = changePartition(before, {
     ...others,

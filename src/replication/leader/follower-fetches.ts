@@ -225,6 +225,9 @@ class Session {
       case 'yield':
         this.#watches.get(effect.partition)!.replica.yieldTo(this.state.followerId)
         break
+      case 'measure':
+        this.#watches.get(effect.partition)!.replica.search?.heard(this.state.followerId, effect.surplus)
+        break
       case 'read':
         this.#read(effect)
         break

@@ -208,7 +208,10 @@ const EXAMPLES: Examples = {
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },
   reportOldLeader: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7 }, response: refused },
   confirmMetadata: { request: {}, response: {} },
-  yieldLeadership: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7, successors: [] }, response: refused },
+  yieldLeadership: {
+    request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7, successors: [], hasLongestLog: false },
+    response: refused,
+  },
   registerBroker: {
     request: {
       clusterId: 'cluster',

@@ -224,6 +224,8 @@ export class SessionConversation {
           ...this.#step({ type: 'noted', partition, isAccepted }),
         ]
       }
+      case 'measure':
+        return [`measure p${effect.partition.partition} surplus=${effect.surplus}`]
       case 'yield':
         return [`yield p${effect.partition.partition}`]
       case 'read':

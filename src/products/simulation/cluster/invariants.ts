@@ -135,7 +135,8 @@ export class ClusterInvariants {
 
   #checkLeader(broker: Broker, replica: LocalReplica): void {
     const { leader, log } = replica
-    if (leader === undefined) return
+    // A leader that still searches for the longest log serves nobody.
+    if (leader === undefined || replica.search !== undefined) return
     const { leaderEpoch, highWatermark } = leader
     const last = this.#leaders.get(replica)
     if (last?.leaderEpoch === leaderEpoch && last.highWatermark === highWatermark) return

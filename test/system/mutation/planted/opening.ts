@@ -59,6 +59,13 @@ export const OPENING: readonly Mutant[] = [
     caughtBy: 'test/log/recovery/other-damage.test.ts',
   },
   {
+    name: 'damage: a last known leader serves without asking for the longest log',
+    file: 'src/log/log-store.ts',
+    text: 'isDoubted: opened.loose && !clean',
+    replacement: 'isDoubted: false',
+    caughtBy: 'test/node/recovery/longest-log.test.ts',
+  },
+  {
     name: 'damage: a follower that lost its first segment keeps the later start',
     file: 'src/log/partition-log.ts',
     text: 'if (log.hasLostStart && o.follows === true) {',

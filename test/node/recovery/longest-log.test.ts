@@ -1,0 +1,78 @@
+// The last in-sync replica returns without the end of its log, which replicas outside the in-sync set still have.
+import { expect, test } from 'vitest'
+import { batchPositions } from '../../../fuzz/damage.ts'
+import { hostOf } from '../cluster/test-cluster.ts'
+import { type Shop, TOPIC, withShop } from './old-copy.ts'
+
+const BEHIND = 4
+const COMPLETE = 5
+const DAMAGED = 6
+
+/** Flips a bit in the fourth batch from the end. Without the index, that looks like the work of a power cut. */
+function damage({ cluster }: Shop, id: number) {
+  const { storage } = cluster.world.host(hostOf(id))
+  for (const [name, file] of storage.tree.directory(`/data/logs/${TOPIC}-0`, 'damage').entries) {
+    if (file.kind !== 'file' || !name.endsWith('.log')) continue
+    const at = batchPositions(file.bytes.read(0, file.bytes.size)).at(-3)! - 1
+    file.bytes.write(Buffer.from([file.bytes.read(at, 1)[0]! ^ 1]), at)
+  }
+  storage.store('/data/index').loseKeys(() => true)
+}
+
+/** All three brokers are down when the body begins. */
+function afterLoss(body: (shop: Shop) => Promise<void>) {
+  return withShop({ nodes: 6, layout: 'separate', properties: { 'min.insync.replicas': '1' } }, async shop => {
+    const { cluster } = shop
+    const assigned = { name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [DAMAGED, BEHIND, COMPLETE] }] }
+    await cluster
+      .node(DAMAGED)
+      .broker.controller.alterPartitionReassignments({ timeoutMs: 5000, allowReplicationFactorChange: true, topics: [assigned] })
+    await cluster.node(DAMAGED).broker.controller.electLeaders({ electionType: 0, topicPartitions: null, timeoutMs: 5000 })
+    await shop.write()
+    for (const id of [BEHIND, COMPLETE]) {
+      await shop.write()
+      await shop.end(id, 'kill')
+      await shop.pause(1000)
+    }
+    await shop.end(DAMAGED, 'kill')
+    damage(shop, DAMAGED)
+    await body(shop)
+  })
+}
+
+async function start(shop: Shop, ids: number[]) {
+  for (const id of ids) {
+    shop.start(id)
+    await shop.pause(1500)
+  }
+  await shop.started()
+}
+
+test.each([
+  [DAMAGED, BEHIND, COMPLETE],
+  [DAMAGED, COMPLETE, BEHIND],
+  [BEHIND, DAMAGED, COMPLETE],
+  [BEHIND, COMPLETE, DAMAGED],
+])('no record is lost if the brokers start in the order %i, %i, %i', (...order) =>
+  afterLoss(async shop => {
+    await start(shop, order)
+    expect(shop.logged('may have lost acknowledged records')).toEqual([DAMAGED])
+    expect(await shop.missing()).toEqual([])
+    await shop.write()
+    await shop.expectOneHistory()
+  }),
+)
+
+test('a replica that stays away does not keep the longest log from leading', () =>
+  afterLoss(async shop => {
+    await start(shop, [DAMAGED, COMPLETE])
+    await shop.write()
+    expect(await shop.missing()).toEqual([])
+  }))
+
+test('the last known leader takes writes if no other replica returns', () =>
+  afterLoss(async shop => {
+    await start(shop, [DAMAGED])
+    await shop.write()
+    expect(await shop.missing()).toHaveLength(4)
+  }))
