@@ -67,6 +67,8 @@ export interface ControllerOptions {
   readonly addressOf?: ControllerContext['addressOf']
   /** Returns the defaults of the cluster. They are committed together with its id. */
   readonly bootstrap?: () => readonly MetadataRecord[]
+  /** Returns corrections of those defaults, by what is known of the other nodes now. */
+  readonly corrections?: (image: MetadataImage) => readonly MetadataRecord[]
   /** Checks whether the process of a broker still runs, when this controller becomes active and when a connection ends. */
   readonly prober?: Prober
   /** Incarnation id of this process, as its broker registers with it. Missing on a single node. */
@@ -194,6 +196,14 @@ export class Controller {
     this.#context.sessions?.found(nodeId, incarnationId)
   }
 
+  /** Call it when the roles of another node have become known. */
+  correctDefaults(): void {
+    const { corrections } = this.#options
+    if (corrections === undefined || !this.isActive) return
+    // If this controller is deposed, its successor does it.
+    this.#decide(image => ({ records: corrections(image), response: undefined })).catch(() => {})
+  }
+
   /** Fails the waiting requests and all later ones. */
   close(): void {
     this.#closed = true
@@ -295,6 +305,7 @@ export class Controller {
     if (image.clusterId === '')
       this.#perform(() => ({ records: [{ type: 'clusterFormed', clusterId }, ...bootstrap()], response: undefined }))
     this.#watchOver(this.#pending)
+    this.correctDefaults()
     for (const { run, reject } of this.#parked.splice(0)) this.#guard(run, reject)
   }
 

@@ -41,6 +41,20 @@ export function bootstrapRecords(config: Config, { areBrokers, features }: First
 }
 
 /**
+ * Two combined voters that form a cluster take the absent third for a broker. If it turns out to be a separate controller, no topic
+ * can get the three replicas that they chose. Returns the records that correct this, unless the cluster has used those defaults.
+ */
+export function correctedDefaults(image: MetadataImage, config: Config, areBrokers: FirstVoters['areBrokers']): ConfigChange[] {
+  const brokerCount = areBrokers.filter(isBroker => isBroker === true).length
+  if (areBrokers.length !== MAX_REPLICAS || brokerCount !== MAX_REPLICAS - 1 || !areBrokers.includes(false)) return []
+  if (!image.configs.has(CHOSEN) || growsAt(image) !== undefined || image.brokers.size >= MAX_REPLICAS) return []
+  for (const { name, partitions } of image.topics.values())
+    if (name === '__consumer_offsets' || partitions.some(({ replicas }) => replicas.length >= MAX_REPLICAS)) return []
+  const changes = clusterDefaults(brokerCount, config).filter(({ key }) => isLeftToCluster(image, key))
+  return [...changes.flatMap(asChosen), growingAt(MAX_REPLICAS)]
+}
+
+/**
  * Returns the replication settings that apply to all brokers of a new cluster.
  * @param config  configuration of the node that forms the cluster
  * @returns no records for a single broker, which uses its own configuration

@@ -9,7 +9,7 @@ import { type Env, EnvError, sleep } from '../../env/env.ts'
 import { Controller, type ControllerOperations } from '../../metadata/controller/controller.ts'
 import { answerOperation, ControllerRouter } from '../../metadata/controller/router.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
-import { bootstrapRecords } from '../../metadata/image/bootstrap.ts'
+import { bootstrapRecords, correctedDefaults } from '../../metadata/image/bootstrap.ts'
 import { MAJORITY_RUNS } from '../../metrics/node-report.ts'
 import type { Peers } from '../../net/rpc/peers.ts'
 import type { RpcIdentity } from '../../net/rpc/rpc.ts'
@@ -209,6 +209,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     config,
     clusterId: identity.clusterId,
     bootstrap: () => bootstrapRecords(config, { areBrokers: idsOf(identity.voters).map(isBroker), features: release.features }),
+    corrections: image => correctedDefaults(image, config, idsOf(identity.voters).map(isBroker)),
     release,
     formatsOf: id => met.get(id)?.formats,
     addressOf: id => others?.book.all().find(({ nodeId }) => nodeId === id),
@@ -265,6 +266,7 @@ function connect(
     ended.delete(id)
     met.set(id, peer)
     quorum.peerConnected(id)
+    local.correctDefaults()
     if (isQuick(config)) local.peerConnected(id, peer.incarnationId)
   })
   followVoters(self, others, quorum.voters)
