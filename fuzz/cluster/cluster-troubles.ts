@@ -12,7 +12,8 @@ import { strikePartition } from './partition-troubles.ts'
 /** Number of events after the last fault during which the load continues unchanged. */
 const AFTERMATH_EVENTS = 1000
 
-const LIMPING = { suspensions: 3, withinMs: 6000 }
+/** A long suspension counts for as long as brokers remember a wait. */
+const LIMPING = { suspensions: 3, withinMs: 6000, longMs: 1000, longWithinMs: 30_000 }
 
 export interface TroublesOptions {
   /** Host names of all clients. */
@@ -32,8 +33,8 @@ export class ClusterTroubles {
   readonly #random: SeededRandom
   /** The time until which the disk or the links of a node are slow, by node id. */
   readonly #limpsUntil = new Map<number, number>()
-  /** The times at which each node was suspended. */
-  readonly #suspendedAt = new Map<number, number[]>()
+  /** By node id. */
+  readonly #suspensionsCountUntil = new Map<number, number[]>()
   #next: number | undefined
   /** The last fault: the number of events until then, and the process of a single broker. */
   #last: { readonly eventCount: number; readonly process?: SimProcess } = { eventCount: 0 }
@@ -121,7 +122,7 @@ export class ClusterTroubles {
       case 'pausedFollowers':
       case 'awayAndBack':
         strikePartition(
-          { world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed, suspended: id => this.#suspended(id) },
+          { world: this.#world, nodes: this.#nodes, isHealed: () => this.#healed, suspended: (id, ms) => this.#suspended(id, ms) },
           trouble,
         )
         break
@@ -142,10 +143,11 @@ export class ClusterTroubles {
   }
 
   /** A node that is suspended again and again is as slow for the others as one with a bad link. */
-  #suspended(id: number): void {
+  #suspended(id: number, ms: number): void {
     const { now } = this.#world
-    const recent = [...(this.#suspendedAt.get(id) ?? []).filter(atMs => now - atMs < LIMPING.withinMs), now]
-    this.#suspendedAt.set(id, recent)
+    const countsUntilMs = now + (ms < LIMPING.longMs ? LIMPING.withinMs : LIMPING.longWithinMs)
+    const recent = [...(this.#suspensionsCountUntil.get(id) ?? []).filter(untilMs => now < untilMs), countsUntilMs]
+    this.#suspensionsCountUntil.set(id, recent)
     if (recent.length >= LIMPING.suspensions) this.#limpsUntil.set(id, Math.max(this.#limpsUntil.get(id) ?? 0, now))
   }
 

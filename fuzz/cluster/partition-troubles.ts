@@ -13,7 +13,7 @@ export interface Scene {
   readonly nodes: readonly ClusterNode[]
   /** True if the time of faults is over. */
   isHealed(): boolean
-  suspended(nodeId: number): void
+  suspended(nodeId: number, ms: number): void
 }
 
 const OPERATION_MS = 1000
@@ -28,10 +28,13 @@ export function strikePartition(scene: Scene, trouble: PartitionTrouble): void {
   switch (trouble.type) {
     case 'endedLease':
       leader.host.suspend(trouble.ms)
-      scene.suspended(leader.id)
+      scene.suspended(leader.id, trouble.ms)
       break
     case 'pausedFollowers':
-      for (const [i, { host }] of followers.slice(0, 2).entries()) host.pausedUntil = scene.world.now + trouble.ms + i * trouble.apartMs
+      for (const [i, { id, host }] of followers.slice(0, 2).entries()) {
+        host.pausedUntil = scene.world.now + trouble.ms + i * trouble.apartMs
+        scene.suspended(id, trouble.ms)
+      }
       break
     case 'awayAndBack': {
       const other = state.isr.find(id => id !== leader.id)

@@ -26,6 +26,12 @@ describe('a cluster with faults keeps its guarantees', () => {
     { seed: 206305461, steady: {} },
     // After a power cut both eligible replicas doubt their logs, and the last leader has a flipped bit.
     { seed: 7201975, steady: {} },
+    // A full disk refuses the last write of a start, so the node may stop just after it.
+    { seed: 9100008, steady: {} },
+    // A follower is paused so often that its demotion is right.
+    { seed: 9100228, steady: {} },
+    // Two combined nodes form the cluster before they meet the third voter, which is no broker.
+    { seed: 9100920, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
     const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
     expect(failures).toEqual([])
