@@ -87,8 +87,9 @@ export function onPreVote(step: Step, request: PreVote): void {
   const isVoting = state.votedFor !== -1 && isBusy
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
-  // We will not elect this candidate, but it shows that an election is needed. So this node starts one at once.
-  if (isEligible && !granted && state.role === 'unattached' && state.isHasty) state.electionAt = Math.min(state.electionAt, now)
+  // We will not elect this candidate, but an election is needed. So this node starts one at once, unless it has given way.
+  const mayHurry = state.role === 'unattached' && state.isHasty && state.gaveWayTo.size === 0
+  if (isEligible && !granted && mayHurry) state.electionAt = Math.min(state.electionAt, now)
 }
 
 /** The other voters have lost patience during a slow write, and their pre-votes would overthrow the leader that this vote elects. */

@@ -12,6 +12,7 @@ describe('a simulated quorum', () => {
     ['a node whose log names no other voter finds the leader', 105_814_083],
     ['a node that restarts from a snapshot and an older log changes one voter at a time', 240_136_479],
     ['followers catch up after the leader has replaced many snapshots that they were fetching', 205_420_048],
+    ['a voter that has given way is not hurried into a split vote by an unfit candidate', 9_606_954],
   ])('%s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
