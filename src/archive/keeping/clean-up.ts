@@ -65,13 +65,13 @@ export async function deleteExpired(store: ObjectStore, newest: RestorePoint, ke
     for (const name of objectsOf(manifest)) named.add(name)
   }
   // The copies first, so that none looks like that of a lost manifest. Then the newest first, so that no manifest is left without its
-  // chain.
+  // chain: one at a time, because the store may refuse any request.
   const doomed = manifests.filter(manifest => compareStamps(manifest, oldest) < 0).map(manifestName)
   const copies: string[] = []
   for await (const copy of listUnder(store, copyName(MANIFESTS)))
     if (compareStamps(copy, oldest) < 0) copies.push(copyName(manifestName(copy)))
   await deleteAll(store, copies)
-  await deleteAll(store, doomed)
+  for (const name of doomed) await store.delete(name)
   let [objectCount, sizeBytes] = [doomed.length, 0]
   const pendingFrom = { epoch: oldest.epoch, sequence: oldest.acceptsFrom }
   for (const prefix of [copyName(METADATA), METADATA, TAILS, SEGMENTS]) {

@@ -83,6 +83,27 @@ describe('how long things are kept', () => {
     }, ONE_NODE)
   })
 
+  test('a refused deletion leaves no manifest without its chain', async () => {
+    await withArchive(async archived => {
+      const { store } = archived
+      await archived.createTopic('t')
+      let newest = await archived.whole()
+      while (newest.manifest.chain.length === 0) {
+        await archived.produce('t', numbers(5))
+        newest = await archived.whole()
+      }
+      await archived.cluster.stop(1)
+      const { manifest, catalogue } = newest
+      const full = { ...manifest, epoch: 2, sequence: 0, chain: [], changed: [...partitionsIn(catalogue)], dropped: [] }
+      await store.put(manifestName(full), encodeManifest(full))
+      const remove = store.delete.bind(store)
+      store.delete = name => (name === manifestName(manifest) ? Promise.reject(new Error('refused')) : remove(name))
+      await expect(deleteExpired(store, { manifest: full, catalogue }, manifest.timeMs + 1)).rejects.toThrow('refused')
+      await archived.sleep(2000)
+      expect(await verify(archived)).toMatchObject({ faults: [] })
+    }, ONE_NODE)
+  })
+
   const manifests = (...times: number[]) => times.map((timeMs, i) => ({ epoch: 1, sequence: times.length - i, timeMs, writerId: '' }))
   const expiredTimes = (all: ReturnType<typeof manifests>, newest: Partial<ManifestHeader>) =>
     expiredOf(all, { ...all[0], isConsistent: true, ...newest } as ManifestHeader, 50).map(({ timeMs }) => timeMs)
