@@ -39,7 +39,7 @@ const part = (name: string, count: number) => `node dist/fuzz/${name}/main.js ${
 export const CHECKS: readonly Check[] = [
   simulator('raft', 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks', `${part('raft', 2000)} --twice 20`),
   simulator('node', 'one simulated node: power cuts, I/O errors, flipped bits', nodes(seeds(200))),
-  simulator('cluster', 'simulated clusters: the same, with network faults, moves and upgrades', nodes(`--cluster ${seeds(150)}`)),
+  simulator('cluster', 'simulated clusters: the same, with network faults, moves and upgrades', nodes(`--cluster ${seeds(600)}`)),
   simulator('limping', 'simulated slow disks and lossy links', nodes(`--limping ${seeds(50)}`)),
   simulator('liveness', 'simulated faults that never end, and a slow majority', nodes(`--liveness ${seeds(300)}`)),
   simulator('budget', 'simulated disk budgets', part('budget', 10)),
