@@ -63,9 +63,9 @@ async function readUntilClosed(env: Env, connection: Connection, o: OffsetReader
 }
 
 /** @returns the leader epoch in which the broker coordinates the group, by its own state and by the newest metadata */
-function epochAsCoordinator(group: string, { node: { id, node, closing }, newest }: OffsetReaderOptions): number | undefined {
+function epochAsCoordinator(group: string, { node: { id, node }, newest }: OffsetReaderOptions): number | undefined {
   const partition = node?.broker.groups.partitionOf(group)
-  if (node === undefined || closing || partition === undefined) return undefined
+  if (node === undefined || node.isClosing || partition === undefined) return undefined
   const state = newest()?.topics.get(OFFSETS_TOPIC)?.partitions[partition]
   const own = [...node.broker.replicas.all()].find(replica => replica.topic === OFFSETS_TOPIC && replica.partition === partition)
   return state?.leader === id && own?.leader?.leaderEpoch === state.leaderEpoch ? state.leaderEpoch : undefined

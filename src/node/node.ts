@@ -162,6 +162,11 @@ export class Node {
     return this.#gossiping
   }
 
+  /** True from the moment of a failure, or of `close`. */
+  get isClosing(): boolean {
+    return this.#lifetime.closing
+  }
+
   /** Settles with the cause after the node has stopped because of a failure. Never rejects. */
   get failed(): Promise<Error> {
     return this.#lifetime.failed

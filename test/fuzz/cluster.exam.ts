@@ -27,7 +27,9 @@ describe('a cluster with faults keeps its guarantees', () => {
     // After a power cut both eligible replicas doubt their logs, and the last leader has a flipped bit.
     { seed: 7201975, steady: {} },
     // A full disk refuses the last write of a start, so the node may stop just after it.
-    { seed: 9100008, steady: {} },
+    { seed: 4043616, steady: {} },
+    // A coordinator that stops because its disk is broken may send members away.
+    { seed: 4044097, steady: {} },
     // A follower is paused so often that its demotion is right.
     { seed: 9100228, steady: {} },
     // Two combined nodes form the cluster before they meet the third voter, which is no broker.

@@ -23,8 +23,6 @@ export const INTERNAL_PORT = 9192
 const SECRET = 'the same for all'
 /** Time between two attempts of a node that could not start, because other nodes were down or the disk was full. */
 const AGAIN_MS = 100
-/** A write that a full disk refuses at the end of a start stops the node within this time after it. */
-const LATE_FAILURE_MS = 1000
 
 export const hostOf = (id: number): string => `node-${id}`
 
@@ -76,7 +74,8 @@ export class ClusterNode {
    * The last process whose databases found the disk full. It may fail to start or to stop in order, but while it serves it must continue.
    */
   #refusedProcess = 0
-  #refusedStartUntilMs = 0
+  /** No refusal was planned since the node opened. A write that was refused at the end of the start stops the node only after it. */
+  #isRefusalOfStart = false
   /** Release of the current or last process. */
   release: Release = THIS_RELEASE
   /** Data directory. A new disk has another one. */
@@ -174,7 +173,7 @@ export class ClusterNode {
       node => {
         if (this.processNumber !== processNumber || !this.host.running) return
         this.#node = node
-        if (this.#refusedProcess === processNumber) this.#refusedStartUntilMs = world.now + LATE_FAILURE_MS
+        this.#isRefusalOfStart = true
         for (const waiter of this.#upWaiters.splice(0)) waiter()
         node.failed.then(error => this.#stopped(processNumber, `the node stopped: ${error.stack ?? error.message}`))
       },
@@ -203,6 +202,7 @@ export class ClusterNode {
   refuseBatches({ store, code, writes }: RefusedBatches): void {
     this.host.storage.failNext({ operation: 'batch', path: `/${store}`, code, count: writes })
     this.#refusedProcess = this.processNumber
+    if (this.#node?.isClosing !== true) this.#isRefusalOfStart = false
   }
 
   /** Makes the disk work again. A planned failure is cancelled. A failure that has occurred still has its consequences. */
@@ -304,7 +304,7 @@ export class ClusterNode {
     // Damaged bytes that cannot be set aside must not be deleted either, so the node stops, and tries again at its next start.
     if (reason.includes('/set-aside/') && reason.includes('ENOSPC')) return true
     const isRefused = this.#refusedProcess === processNumber && /ENOSPC|EDQUOT/.test(reason)
-    return isRefused && (this.#node === undefined || this.#closing !== undefined || this.#o.world.now < this.#refusedStartUntilMs)
+    return isRefused && (this.#node === undefined || this.#closing !== undefined || this.#isRefusalOfStart)
   }
 }
 
