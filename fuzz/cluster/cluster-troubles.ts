@@ -111,6 +111,7 @@ export class ClusterTroubles {
     this.#world.trace.number(victim.id)
     if (trouble.type === 'slowDisk' || trouble.type === 'slowLink' || trouble.type === 'lossyLink')
       this.#limpsUntil.set(victim.id, Math.max(this.#limpsUntil.get(victim.id) ?? 0, this.#world.now + trouble.ms))
+    if (trouble.type === 'sleep' || trouble.type === 'pause') this.#suspended(victim.id, trouble.ms)
     switch (trouble.type) {
       case 'blackout':
         for (const node of this.#nodes) node.kill({ power: true, silent: false, downMs: trouble.downMs * this.#random.fraction() })

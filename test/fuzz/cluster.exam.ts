@@ -30,8 +30,9 @@ describe('a cluster with faults keeps its guarantees', () => {
     { seed: 4043616, steady: {} },
     // A coordinator that stops because its disk is broken may send members away.
     { seed: 4044097, steady: {} },
-    // A follower is paused so often that its demotion is right.
+    // A broker is paused so often that its demotion is right.
     { seed: 9100228, steady: {} },
+    { seed: 194419733, steady: {} },
     // Two combined nodes form the cluster before they meet the third voter, which is no broker.
     { seed: 9100920, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
