@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '../../src/index.ts'
-import { freePorts } from '../../test/system/compat/kafka-local.ts'
+import { freePort } from '../../test/free-ports.ts'
 import { type Bench, withAdmin } from '../bench.ts'
 import { consumerPerformance } from '../load/consume.ts'
 import { producerPerformance } from '../load/producer-performance.ts'
@@ -23,7 +23,7 @@ const FILL_RECORDS = 1_000_000
 const PAGED = `log.flush.interval.messages=${NEVER}`
 const LOAD = { recordBytes: RECORD_BYTES, batchBytes: 131_072 }
 const TAIL_PER_SECOND = 20_000
-const [METRICS_PORT] = await freePorts(1)
+const METRICS_PORT = await freePort()
 
 interface Reading {
   readonly topic: string

@@ -1,5 +1,3 @@
-// `ottla cluster upgrade` with nodes of two releases in this process.
-import { createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { Kafka } from '../../src/client/kafka.ts'
 import { parseConfig } from '../../src/config/config.ts'
@@ -15,18 +13,11 @@ import { ShareFetch } from '../../src/protocol/api/78-share-fetch.ts'
 import { StreamsGroupHeartbeat } from '../../src/protocol/api/88-streams-group-heartbeat.ts'
 import { StreamsGroupDescribe } from '../../src/protocol/api/89-streams-group-describe.ts'
 import { StreamsGroupTopologyDescriptionUpdate } from '../../src/protocol/api/93-streams-group-topology-description-update.ts'
+import { freePort } from '../free-ports.ts'
 import { ottla } from './processes.ts'
 
 const LEVEL = NEXT_LEVEL - 1
 const logger = { log: () => {} }
-
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise(resolve => server.close(resolve))
-  return port
-}
 
 test('cluster upgrade waits for the last node of the old release, shows the changes, makes them, and then has nothing left to do', async () => {
   const internalPort = await freePort()

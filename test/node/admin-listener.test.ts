@@ -11,7 +11,7 @@ import { IncrementalAlterConfigs } from '../../src/protocol/api/44-incremental-a
 import { DescribeQuorum } from '../../src/protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../src/protocol/api/60-describe-cluster.ts'
 import { errorName } from '../../src/protocol/errors.ts'
-import { freePorts } from '../system/compat/kafka-local.ts'
+import { freePort } from '../free-ports.ts'
 import { hostOf, withCluster } from './cluster/test-cluster.ts'
 import { RawClient, withNode } from './test-node.ts'
 
@@ -86,7 +86,7 @@ test('an admin listener with TLS knows its clients by their certificates', async
   const validity = { now: Date.now(), days: 1 }
   const authority = makeAuthority({ name: 'test', ...validity })
   const keysOf = (name: string) => certify(authority, { name, names: ['127.0.0.1'], ...validity })
-  const [own, port] = [keysOf('node'), (await freePorts(1))[0]!]
+  const [own, port] = [keysOf('node'), await freePort()]
   const config = {
     ...ADMIN,
     listeners: `PLAINTEXT://127.0.0.1:0,ADMIN://127.0.0.1:${port}`,

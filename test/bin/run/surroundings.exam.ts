@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
+import { freePort } from '../../free-ports.ts'
 import { CLI } from '../../system/compat/broker.ts'
-import { freePorts } from '../../system/compat/kafka-local.ts'
 import { run } from '../../system/compat/process.ts'
 import { built } from '../../system/compat/root.ts'
 import { ottla } from '../processes.ts'
@@ -31,7 +31,7 @@ test('with TLS and a user, the files let a client in, and are gone afterwards', 
 })
 
 test('a port beside an equal listener is taken, and beside another one refused', async () => {
-  const port = (await freePorts(1))[0]!
+  const port = await freePort()
   const beside = (other: number) => ottla(['run', `--port=${port}`, `-Xlisteners=PLAINTEXT://127.0.0.1:${other}`, '--', 'true'])
   expect(await beside(port)).toMatchObject({ code: 0 })
   expect(await beside(port + 1)).toMatchObject({ code: 2, err: expect.stringContaining('listeners has another port') })

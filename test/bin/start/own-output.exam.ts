@@ -1,10 +1,10 @@
 // A broker that cannot write its own output. Needs `npm run build`, which `npm test` runs first.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePort } from '../../free-ports.ts'
 import { CLI } from '../../system/compat/broker.ts'
 import { ottla } from '../processes.ts'
 
@@ -13,14 +13,6 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'ottla-output-'))
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
-
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise(resolve => server.close(resolve))
-  return port
-}
 
 async function createsTopic(bootstrap: string, name: string): Promise<string> {
   expect(await ottla(['topic', 'create', name, '-b', bootstrap])).toMatchObject({ code: 0 })

@@ -1,11 +1,11 @@
 // Troubles of real nodes, as the command line shows them: certificates, a lost majority, and signals.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { startNode } from '../../../src/index.ts'
+import { freePorts } from '../../free-ports.ts'
 import { ottla, Running } from '../processes.ts'
 
 const DAY_MS = 86_400_000
@@ -90,11 +90,3 @@ test.skipIf(process.platform === 'win32').each(['SIGTERM', 'SIGHUP'] as const)(
 )
 
 const PATIENT = { timeout: 40_000, interval: 200 }
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  await Promise.all(servers.map(server => new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))))
-  const ports = servers.map(server => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
-  return ports
-}

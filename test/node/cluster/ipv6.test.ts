@@ -1,20 +1,11 @@
-// Nodes and clients that reach each other over IPv6. A machine without IPv6 cannot run these tests.
-import { type AddressInfo, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { describe, expect, test } from 'vitest'
 import { startCluster } from '../../../src/index/testing.ts'
 import { Kafka, startNode } from '../../../src/index.ts'
+import { freePorts } from '../../free-ports.ts'
 
 const logger = { log: () => undefined }
 const hasIPv6 = Object.values(networkInterfaces()).some(addresses => addresses?.some(({ address }) => address === '::1'))
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  await Promise.all(servers.map(server => new Promise<void>(resolve => server.listen(0, '::1', resolve))))
-  const ports = servers.map(server => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
-  return ports
-}
 
 async function roundTrip(bootstrapServers: string): Promise<string> {
   await using kafka = new Kafka({ bootstrapServers, logger })
@@ -43,7 +34,7 @@ describe.runIf(hasIPv6)(`over IPv6${hasIPv6 ? '' : ' (skipped: this machine has 
   })
 
   test('voters find each other by addresses in brackets', async () => {
-    const ports = await freePorts(3)
+    const ports = await freePorts(3, '::1')
     const voters = ports.map((port, i) => `${i + 1}@[::1]:${port}`).join()
     const nodes = await Promise.all(
       ports.map((_, i) => {

@@ -9,6 +9,7 @@ import { Kafka, type RunningNode, startNode } from '../../../src/index.ts'
 import { MetricsPage } from '../../../src/metrics/page.ts'
 import { METRICS } from '../../../src/metrics/table.ts'
 import { putOffsets } from '../../../src/node/monitoring/group-metrics.ts'
+import { freePort } from '../../free-ports.ts'
 
 const logger = { log: () => {} }
 let node: RunningNode
@@ -120,9 +121,7 @@ test('the idle time of the event loop is a share from 0 to 1, as in Kafka', asyn
 })
 
 test('a node that is only a broker is an observer, and reports nothing about the cluster', async () => {
-  const { server } = await openConsole(new RealClock(), '127.0.0.1:0')
-  await server.close()
-  const shared = { 'controller.quorum.voters': `1@127.0.0.1:${server.port}`, 'cluster.secret': 'of this test', 'http.listener': '0' }
+  const shared = { 'controller.quorum.voters': `1@127.0.0.1:${await freePort()}`, 'cluster.secret': 'of this test', 'http.listener': '0' }
   const start = (own: Record<string, string>) => startNode({ memory: true, logger, config: { ...shared, ...own } })
   await using voter = await start({ 'node.id': '1' })
   await using broker = await start({ 'node.id': '2', 'process.roles': 'broker' })

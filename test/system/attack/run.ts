@@ -15,12 +15,12 @@
 // With few cores they would otherwise take CPU time from the broker just by running. All connections are on the loopback interface.
 import { fork } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer, type Server } from 'node:net'
 import { setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { Kafka } from '../../../src/index.ts'
+import { freePorts } from '../../free-ports.ts'
 import { type Broker, startBroker } from '../compat/broker.ts'
 import { ATTACKS, type Got, sleep, TOPIC } from './kinds.ts'
 import { MAX_RSS_MIB, type Plan } from './plan.ts'
@@ -57,21 +57,6 @@ async function startTarget(folder: string): Promise<Target> {
   const settings = [`listeners=PLAINTEXT://${plain},SASL_PLAINTEXT://${login},SASL_SSL://${tls}`, `ssl.keystore.location=${store}`]
   const broker = await startBroker(['--data', folder, '--user', 'alice:secret', ...settings.flatMap(setting => ['-X', setting])])
   return { ...broker, at: { plain, login, tls } }
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from(
-      { length: count },
-      () =>
-        new Promise<Server>(resolve => {
-          const server = createServer().listen(0, '127.0.0.1', () => resolve(server))
-        }),
-    ),
-  )
-  const ports = servers.map(server => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
-  return ports
 }
 
 function attack(name: string, address: string, forMs: number): Promise<Got> {

@@ -2,13 +2,14 @@
 // Needs Java 17 or newer. Maven fetches the jars once, with the user's own settings (install.ts).
 // A broker has Kafka's defaults and the JVM options of kafka-server-start.sh. KAFKA_HEAP changes its heap of 1g.
 import { type ChildProcess, spawn } from 'node:child_process'
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { freePorts } from '../../free-ports.ts'
 import { cacheDirectory, kafkaJars } from './install.ts'
 import { type Finished, lastLines, type RunOptions, run } from './process.ts'
 import { ROOT } from './root.ts'
@@ -193,21 +194,4 @@ export function accepts(port: number): Promise<boolean> {
     })
     socket.once('error', () => resolve(false))
   })
-}
-
-/** The ports lie below those that the system gives to outgoing connections, so they stay free while a node starts or is down. */
-export async function freePorts(count: number): Promise<number[]> {
-  const ports = new Set<number>()
-  while (ports.size < count) {
-    const port = randomInt(20_000, 32_000)
-    const server = createServer().listen(port, '127.0.0.1')
-    try {
-      await once(server, 'listening')
-      await once(server.close(), 'close')
-      ports.add(port)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error
-    }
-  }
-  return [...ports]
 }

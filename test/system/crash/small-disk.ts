@@ -18,11 +18,11 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { Kafka } from '../../../src/index.ts'
+import { freePorts } from '../../free-ports.ts'
 import { type Broker, startBroker } from '../compat/broker.ts'
 
 export interface SmallDiskOptions {
@@ -329,19 +329,6 @@ function fill(path: string): void {
   } finally {
     closeSync(file)
   }
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer()
-      await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
-      return server
-    }),
-  )
-  const ports = servers.map(server => (server.address() as { port: number }).port)
-  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
-  return ports
 }
 
 export async function until(holds: () => boolean, otherwise: string): Promise<void> {

@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util'
 import type { ExperimentResult, RunResult } from '../../../../src/products/chaos/program-run/result.ts'
 import { tell } from '../../../../src/products/chaos/story/story.ts'
-import { freePorts } from '../../../system/compat/kafka-local.ts'
+import { freePort } from '../../../free-ports.ts'
 import { run } from '../../../system/compat/process.ts'
 import { built } from '../../../system/compat/root.ts'
 import { ADVISED, type AdvisedProgram, build, type CommandOf, type Language, PROGRAMS, type Program, TOPICS } from './programs.ts'
@@ -109,7 +109,7 @@ async function judge(
   isRepaired: boolean,
   isExpected: (experiments: readonly ExperimentResult[]) => boolean,
 ): Promise<boolean> {
-  const env = { REPAIRED: isRepaired ? '1' : '0', CHECKOUT_PORT: String((await freePorts(1))[0]) }
+  const env = { REPAIRED: isRepaired ? '1' : '0', CHECKOUT_PORT: String(await freePort()) }
   const words = [built('bin/ottla.js'), 'chaos', 'run', '--json', ...args]
   const { code, stdout, stderr } = await run(process.execPath, words, { env, timeoutMs: 3_600_000, expect: 'any' })
   if (stdout.length === 0) {

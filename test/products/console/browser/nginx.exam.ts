@@ -2,12 +2,12 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { Kafka } from '../../../../src/index.ts'
+import { freePort } from '../../../free-ports.ts'
 import { HAS_CHROMIUM, launchChromium, openTab, WAIT_MS, WITHOUT_CHROMIUM } from './chromium.ts'
 import { confirm, main, press, sees } from './reading.ts'
 import { type Started, startOttla } from './shop.ts'
@@ -18,14 +18,6 @@ const LIMIT_MS = 3 * WAIT_MS
 /** Their cursor is longer than the 8 KB that nginx takes as an address. */
 const PARTITIONS = 1000
 const GROUP = 'team/billing'
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
-}
 
 describe.skipIf(!HAS_CHROMIUM || NGINX === undefined)(`behind nginx${WITHOUT_CHROMIUM}${WITHOUT_NGINX}`, { timeout: LIMIT_MS }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-nginx-'))
