@@ -1,5 +1,5 @@
 // This broker's copy of one partition: its log, its state as leader or follower, and the requests that wait for it.
-import { type Clock, isFullDisk, type Timer } from '../env/env.ts'
+import { type Clock, isFullDisk } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
 import type { AppendSpace } from '../limits/disk-space.ts'
 import type { LeaderAppend } from '../log/append/append.ts'
@@ -26,6 +26,7 @@ import { assert } from '../util/assert.ts'
 import type { Lease } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
+import { LogComparison } from './leader/comparison.ts'
 import type { Slowness } from './leader/lag.ts'
 import {
   type BrokerState,
@@ -37,8 +38,6 @@ import {
   type ReplicaEvent,
   step,
 } from './leader/leader.ts'
-import { LongestLogSearch } from './leader/longest-log.ts'
-import { COMPARISON_MS, type Witnesses, witnessesOf } from './leader/witnesses.ts'
 import { CommittedSource, type FetchSource, FetchWaits, OffsetWaits } from './purgatory.ts'
 
 /** The part of a topic's configuration that its replicas need. */
@@ -115,6 +114,7 @@ export class LocalReplica implements FetchSource {
   readonly topicId: Uuid
   readonly partition: number
   readonly log: PartitionLog
+  readonly comparison: LogComparison
   /** Requests that wait for the leader's own copy (acks=1). */
   readonly ackableWaits = new OffsetWaits()
   /** Requests that wait for the high watermark (acks=all). */
@@ -131,19 +131,6 @@ export class LocalReplica implements FetchSource {
   readonly #world: ReplicaWorld
   #leader: LeaderReplica | undefined
   #following: Following | undefined
-  /** Since this process began, the replica has led, or followed a leader that answered: its log is not an old copy. */
-  #hadRole = false
-  /** The log had records when it was opened. A log without any may be new, and the first leader may have died before it answered. */
-  readonly #hadRecords: boolean
-  /** The witnesses of the last leadership, until the replica follows a leader that answers. */
-  #witnesses: Witnesses | undefined
-  /** Set while the replica leads and does not answer clients yet: its log may be an old copy, and a witness is to compare it. */
-  #comparison: Timer | undefined
-  /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
-  readonly #successors = new Map<number, 'fenced' | 'asked' | 'refused'>()
-  /** The log may have lost its end, and has not been compared with another since. */
-  #isDoubted: boolean
-  #search: LongestLogSearch | undefined
   /** The high watermark while the replica does not lead. */
   #highWatermark: number
   /** As LeaderReplica.visibleBytes, while the replica follows. */
@@ -167,8 +154,7 @@ export class LocalReplica implements FetchSource {
     this.#world = o.world
     this.#highWatermark = o.highWatermark
     this.#writtenOffset = o.log.writtenOffset
-    this.#hadRecords = o.log.logEndOffset > 0
-    this.#isDoubted = o.isDoubted === true
+    this.comparison = new LogComparison(this, o.world, o)
     o.log.replicatedUpTo(o.highWatermark)
     this.committed.restart()
   }
@@ -180,12 +166,7 @@ export class LocalReplica implements FetchSource {
 
   /** Whether this broker leads the partition and answers clients. */
   get isServing(): boolean {
-    return this.#leader !== undefined && this.#comparison === undefined && this.#search === undefined
-  }
-
-  /** Set while this broker leads with a log that may have lost its end, and serves nobody. */
-  get search(): LongestLogSearch | undefined {
-    return this.#search
+    return this.#leader !== undefined && !this.comparison.isPending
   }
 
   /** Set while this broker follows the partition's leader. */
@@ -248,13 +229,7 @@ export class LocalReplica implements FetchSource {
   }): void {
     const now = this.#world.clock.now()
     if (this.#leader === undefined) this.resign()
-    else {
-      this.#witnesses = this.#leader.witnesses
-      this.fetchWaits.disturbed()
-    }
-    this.#successors.clear()
-    if (!this.#hadRole && (this.#hadRecords || o.state.elr.length > 0))
-      this.#witnesses = witnessesOf(o.state, id => this.#world.wasDemoted?.(id) === true, now)
+    else this.fetchWaits.disturbed()
     this.#leader = becomeLeader(
       {
         brokerId: o.brokerId,
@@ -270,18 +245,15 @@ export class LocalReplica implements FetchSource {
         logEndOffset: this.log.logEndOffset,
         ackableOffset: this.log.ackableOffset,
         highWatermark: this.highWatermark,
-        witnesses: this.#witnesses,
+        witnesses: this.comparison.witnessesFor(o.state),
       },
       now,
     )
     this.#writtenOffset = this.log.writtenOffset
     this.log.replicatedUpTo(this.#leader.highWatermark)
     this.committed.restart()
-    if (!this.#hadRole && this.#witnesses !== undefined)
-      this.#comparison = this.#world.clock.setTimer(COMPARISON_MS, () => this.#compared())
-    this.#hadRole = true
-    if (this.#isDoubted) this.#beginSearch(this.#leader, o.state)
-    this.#changedRole()
+    this.comparison.epochBegan(this.#leader, o.state)
+    this.announceRole()
     this.highWatermarkWaits.reached(this.#leader.highWatermark)
     this.#noteLowWatermark()
   }
@@ -302,68 +274,19 @@ export class LocalReplica implements FetchSource {
     }
     if (this.#leader === undefined) return
     this.#highWatermark = this.#leader.highWatermark
-    this.#witnesses = this.#leader.witnesses
+    this.comparison.resigned(this.#leader)
     this.#leader = undefined
     for (const verification of this.#verifications) verification.isOver = true
-    this.#comparison?.cancel()
-    this.#search?.cancel()
-    this.#comparison = this.#search = undefined
     this.ackableWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.highWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.lowWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.fetchWaits.disturbed()
-    this.#changedRole()
+    this.announceRole()
   }
 
-  #changedRole(): void {
+  announceRole(): void {
     for (const watch of [...this.followerWatches]) watch.disturbed()
-    if (this.#comparison === undefined && this.#search === undefined) this.#world.roleChanged(this)
-  }
-
-  #beginSearch(leader: LeaderReplica, { isr, elr, leaderEpoch }: PartitionImage): void {
-    const { clock } = this.#world
-    const untilMs = this.#search?.untilMs ?? clock.now() + COMPARISON_MS
-    this.#search?.cancel()
-    this.#isDoubted = leaderEpoch > 0 && leader.followers.size > 0 && isr.length + elr.length === 1
-    const found = (id: number | undefined) => void this.#endSearch(leader, id)
-    this.#search = this.#isDoubted ? new LongestLogSearch({ clock, untilMs, followers: leader.followers, found }) : undefined
-  }
-
-  async #endSearch(leader: LeaderReplica, longestId: number | undefined): Promise<void> {
-    const isEpochOver = await (longestId !== undefined && this.#world.yieldsTo(this, longestId, { hasLongestLog: true }))
-    if (isEpochOver || this.#leader !== leader) return
-    this.#isDoubted = false
-    this.#search = undefined
-    this.#changedRole()
-  }
-
-  /** A witness has compared its log with this one, or none did so in time. */
-  #compared(): void {
-    if (this.#comparison === undefined) return
-    this.#comparison.cancel()
-    this.#comparison = undefined
-    this.#world.roleChanged(this)
-  }
-
-  /** True while no witness has confirmed this log, if the follower is one or a stand-in. */
-  mayYieldTo(followerId: number): boolean {
-    const { brokerIds = [], standIns } = this.#leader?.witnesses ?? {}
-    return [...brokerIds, ...(standIns?.brokerIds ?? [])].includes(followerId) && this.#successors.get(followerId) !== 'refused'
-  }
-
-  /** Hands the leadership to a witness with a longer log, as soon as its broker serves. That loses nothing, whichever log is complete. */
-  yieldTo(brokerId: number): void {
-    const leader = this.#leader
-    if (leader === undefined || (this.#successors.get(brokerId) ?? 'fenced') !== 'fenced') return
-    this.#step({ type: 'followerIsAhead' })
-    const isLive = leader.followers.get(brokerId)?.isLive === true
-    this.#successors.set(brokerId, isLive ? 'asked' : 'fenced')
-    if (!isLive) return
-    void (this.mayYieldTo(brokerId) ? this.#world.yieldsTo(this, brokerId) : Promise.resolve(false)).then(isAgreed => {
-      if (isAgreed || this.#leader !== leader) return
-      this.#successors.set(brokerId, 'refused')
-      for (const watch of [...this.followerWatches]) watch.disturbed()
-    })
+    if (!this.comparison.isPending) this.#world.roleChanged(this)
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- leader
@@ -382,8 +305,7 @@ export class LocalReplica implements FetchSource {
   brokerChanged(broker: BrokerState): void {
     if (this.#leader?.followers.has(broker.brokerId) !== true) return
     this.#step({ type: 'brokerChanged', broker })
-    if (this.#successors.has(broker.brokerId)) this.yieldTo(broker.brokerId)
-    this.#search?.review()
+    this.comparison.brokerChanged(broker.brokerId)
     this.#noteLowWatermark()
   }
 
@@ -393,6 +315,10 @@ export class LocalReplica implements FetchSource {
     const isAccepted = this.#step({ type: 'followerFetched', follower: o, fetchOffset, logStartOffset })
     this.#noteLowWatermark()
     return isAccepted
+  }
+
+  followerIsAhead(): void {
+    this.#step({ type: 'followerIsAhead' })
   }
 
   /** The smallest log start offset of all live replicas; -1 if this broker does not lead. KIP-107. */
@@ -570,9 +496,7 @@ export class LocalReplica implements FetchSource {
 
   /** Takes over the leader's high watermark, as far as the log reaches. */
   followHighWatermark(offset: number): void {
-    this.#hadRole = true
-    this.#isDoubted = false
-    this.#witnesses = undefined
+    this.comparison.followed()
     const highWatermark = Math.min(offset, this.log.logEndOffset)
     if (highWatermark <= this.#highWatermark) return
     this.#highWatermark = highWatermark
@@ -649,7 +573,7 @@ export class LocalReplica implements FetchSource {
         this.#world.appendTimes?.progressed(this)
       }
     }
-    if (this.#leader.witnesses === undefined) this.#compared()
+    if (this.#leader.witnesses === undefined) this.comparison.endWaitForWitness()
     return isAccepted
   }
 }

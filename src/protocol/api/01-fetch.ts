@@ -1,6 +1,6 @@
 // Fetch (1): reads record batches, for consumers and followers. KIP-227 (sessions), KIP-320 (epochs), KIP-392 (read replicas), KIP-516
 // (topic ids, 13+), KIP-903 (replica epochs), KIP-951, KIP-853, KIP-1166.
-import { api, arr, i8, i16, i32, i64, MAX_I64, receivedProducerId, records, str, struct, uuid } from '../schema.ts'
+import { api, arr, FIRST_OWN_TAG, i8, i16, i32, i64, MAX_I64, receivedProducerId, records, str, struct, uuid } from '../schema.ts'
 
 export const Fetch = api('Fetch', 1, '4-18', {
   flex: 12,
@@ -26,6 +26,8 @@ export const Fetch = api('Fetch', 1, '4-18', {
         partitionMaxBytes: i32,
         replicaDirectoryId: uuid.tag(0, '17+'),
         highWatermark: i64.tag(1, '18+', MAX_I64),
+        /** Only between Ottla's brokers (src/replication/leader/longest-log.ts). */
+        recentEpochs: arr({ epoch: i32, startOffset: i64 }).tag(FIRST_OWN_TAG, '17+'),
       }),
     }),
     forgottenTopicsData: arr({ topic: str.in('-12'), topicId: uuid.in('13+'), partitions: arr(i32) }).in('7+'),

@@ -2,6 +2,7 @@
 // requests, passes them the answers, and performs their effects on the logs.
 import { type Env, isFullDisk, type Timer } from '../../env/env.ts'
 import { memoryFor } from '../../limits/budgets.ts'
+import type { EpochEntry } from '../../log/state/epochs.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import type { RequestIn } from '../../protocol/schema.ts'
@@ -66,6 +67,13 @@ class Copy implements FollowedCopy {
 
   get highWatermark(): number {
     return this.replica.highWatermark
+  }
+
+  /** From the epoch of the last committed record on. */
+  get recentEpochs(): readonly EpochEntry[] {
+    const { epochs } = this.log
+    const first = epochs.epochAt(this.highWatermark - 1)
+    return epochs.entries.filter(({ epoch }) => epoch >= first)
   }
 
   get isInSync(): boolean {
@@ -237,12 +245,13 @@ export class Fetcher {
     const { settings, self } = this.#o
     const { brokerId: replicaId, brokerEpoch: replicaEpoch } = self()
     const topics = new Map<Uuid, RequestIn<typeof Fetch>['topics'][number]['partitions'][number][]>()
-    for (const { topicId, partition, leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset } of positions) {
+    for (const { topicId, partition, leaderEpoch, fetchOffset, lastFetchedEpoch, recentEpochs, logStartOffset } of positions) {
       const asked = {
         partition,
         currentLeaderEpoch: leaderEpoch,
         fetchOffset,
         lastFetchedEpoch,
+        recentEpochs,
         logStartOffset,
         partitionMaxBytes: settings.fetchMaxBytes,
       }

@@ -15,6 +15,7 @@
 //   the others. At most two requests are under way, and their answers are processed in order.
 // - A follower reports its durable offset in a message of its own, the promise (docs/internals/ARCHITECTURE.md, rule 1), not with its
 //   fetches.
+import type { EpochEntry } from '../../log/state/epochs.ts'
 import type { LocalStart } from '../../log/tiers.ts'
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
 import {
@@ -46,6 +47,8 @@ export interface FollowedCopy {
   readonly highWatermark: number
   /** Whether the committed in-sync set holds this broker. */
   readonly isInSync: boolean
+  /** For a leader that searches for the longest log. */
+  readonly recentEpochs?: readonly EpochEntry[]
   readonly log: {
     readonly logStartOffset: number
     readonly logEndOffset: number
@@ -115,6 +118,7 @@ export interface FetchPosition extends PartitionId {
   readonly leaderEpoch: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
+  readonly recentEpochs: readonly EpochEntry[]
   readonly logStartOffset: number
 }
 
@@ -426,6 +430,7 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
     leaderEpoch: followed.leaderEpoch,
     fetchOffset: log.logEndOffset,
     lastFetchedEpoch: log.epochs.latestEpoch,
+    recentEpochs: followed.leaderHighWatermark < 0 ? (followed.copy.recentEpochs ?? []) : [],
     logStartOffset: log.logStartOffset,
   }
 }

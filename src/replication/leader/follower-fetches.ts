@@ -223,10 +223,10 @@ class Session {
         this.#note(effect.partition)
         break
       case 'yield':
-        this.#watches.get(effect.partition)!.replica.yieldTo(this.state.followerId)
+        this.#watches.get(effect.partition)!.replica.comparison.yieldTo(this.state.followerId)
         break
       case 'measure':
-        this.#watches.get(effect.partition)!.replica.search?.heard(this.state.followerId, effect.surplus)
+        this.#watches.get(effect.partition)!.replica.comparison.search?.heard(this.state.followerId, effect.partition.position)
         break
       case 'read':
         this.#read(effect)

@@ -23,6 +23,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { keyOf } from '../replication-world.ts'
+import type { LogComparison } from './comparison.ts'
 
 export type FetchRequest = RequestOf<typeof Fetch>
 export type PartitionAnswer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
@@ -47,10 +48,7 @@ export interface LedCopy {
         readonly followers: { has(brokerId: number): boolean }
       }
     | undefined
-  /** True if this log may be an old copy, and the follower can lead in its place. Missing: false. */
-  mayYieldTo?(followerId: number): boolean
-  /** Set while the leader searches for the longest log (longest-log.ts). */
-  readonly search?: object | undefined
+  readonly comparison?: Pick<LogComparison, 'mayYieldTo' | 'search'>
   readonly log: {
     readonly logStartOffset: number
     readonly localStartOffset: number
@@ -195,8 +193,8 @@ export type SessionEffect =
   | { readonly type: 'note'; readonly partition: FetchedPartition }
   /** The follower is to lead. Its fetch waits until the leadership ends, or the controller refuses. */
   | { readonly type: 'yield'; readonly partition: FetchedPartition }
-  /** The search is to hear how many offsets the follower has behind this log. Its fetch waits until the search is over. */
-  | { readonly type: 'measure'; readonly partition: FetchedPartition; readonly surplus: number }
+  /** The search is to hear where the follower's log ends. Its fetch waits until the search is over. */
+  | { readonly type: 'measure'; readonly partition: FetchedPartition }
   /** `read` is due. @param minOneBatch  the first batch is read even if it is larger */
   | {
       readonly type: 'read'
@@ -362,11 +360,11 @@ function judge(at: Step, partition: FetchedPartition): void {
     if (copy !== undefined) effects.push({ type: 'watch', partition })
   }
   const logCheck = checkLog(session, partition)
-  if (copy?.search !== undefined && position.currentLeaderEpoch === copy.leader?.leaderEpoch) {
+  if (copy?.comparison?.search !== undefined && position.currentLeaderEpoch === copy.leader?.leaderEpoch) {
     setLogCheck(at, partition, 'pending')
-    effects.push({ type: 'measure', partition, surplus: surplusOf(position, copy) })
+    effects.push({ type: 'measure', partition })
   } else if (logCheck === 'good') effects.push({ type: 'note', partition })
-  else if (hasMore(partition, logCheck) && copy?.mayYieldTo?.(session.followerId) === true) {
+  else if (hasMore(partition, logCheck) && copy?.comparison?.mayYieldTo(session.followerId) === true) {
     // The follower would cut these records. They may be acknowledged, although it crashed before it stored that high watermark.
     setLogCheck(at, partition, 'pending')
     effects.push({ type: 'yield', partition })
@@ -377,13 +375,6 @@ function judge(at: Step, partition: FetchedPartition): void {
 function hasMore({ copy, position }: FetchedPartition, logCheck: LogCheck): boolean {
   const divergesAt = typeof logCheck === 'object' && 'endOffset' in logCheck ? logCheck.endOffset : -1
   return divergesAt === copy?.log.logEndOffset && position.fetchOffset > divergesAt
-}
-
-/** 0 unless the follower certainly has all of this log: one that ends in another epoch may diverge from it earlier. */
-function surplusOf({ lastFetchedEpoch, fetchOffset }: FetchPosition, { log }: LedCopy): number {
-  const { epoch, endOffset } = log.epochs.endOffsetFor(lastFetchedEpoch)
-  const hasAll = log.logEndOffset === log.logStartOffset || (epoch === lastFetchedEpoch && endOffset === log.logEndOffset)
-  return hasAll ? Math.max(0, fetchOffset - log.logEndOffset) : 0
 }
 
 function checkLog({ world, followerId }: FollowerSession, { topicId, position, copy, logCheck }: FetchedPartition): LogCheck {

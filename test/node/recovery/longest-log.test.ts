@@ -19,17 +19,23 @@ function damage({ cluster }: Shop, id: number) {
   storage.store('/data/index').loseKeys(() => true)
 }
 
-/** All three brokers are down when the body begins. */
-function afterLoss(body: (shop: Shop) => Promise<void>) {
+async function elect(shop: Shop, leader: number) {
+  const { controller } = shop.cluster.node(leader).broker
+  const replicas = [...new Set([leader, DAMAGED, BEHIND, COMPLETE])]
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas }] }]
+  await controller.alterPartitionReassignments({ timeoutMs: 5000, allowReplicationFactorChange: true, topics })
+  await controller.electLeaders({ electionType: 0, topicPartitions: null, timeoutMs: 5000 })
+  await shop.pause(100)
+  expect(shop.cluster.node(leader).image.topics.get(TOPIC)!.partitions[0]!.leader).toBe(leader)
+}
+
+/** All three brokers are down when the body begins. @param leaders  of the first two lost records, and of the last two */
+function afterLoss(body: (shop: Shop) => Promise<void>, leaders = [DAMAGED, DAMAGED]) {
   return withShop({ nodes: 6, layout: 'separate', properties: { 'min.insync.replicas': '1' } }, async shop => {
-    const { cluster } = shop
-    const assigned = { name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [DAMAGED, BEHIND, COMPLETE] }] }
-    await cluster
-      .node(DAMAGED)
-      .broker.controller.alterPartitionReassignments({ timeoutMs: 5000, allowReplicationFactorChange: true, topics: [assigned] })
-    await cluster.node(DAMAGED).broker.controller.electLeaders({ electionType: 0, topicPartitions: null, timeoutMs: 5000 })
+    await elect(shop, DAMAGED)
     await shop.write()
-    for (const id of [BEHIND, COMPLETE]) {
+    for (const [index, id] of [BEHIND, COMPLETE].entries()) {
+      await elect(shop, leaders[index]!)
       await shop.write()
       await shop.end(id, 'kill')
       await shop.pause(1000)
@@ -61,6 +67,20 @@ test.each([
     await shop.write()
     await shop.expectOneHistory()
   }),
+)
+
+test.each([
+  [DAMAGED, COMPLETE],
+  [BEHIND, DAMAGED],
+  [BEHIND, COMPLETE],
+  [COMPLETE, COMPLETE],
+])('no record is lost if brokers %i and %i led while the lost end was written', (...leaders) =>
+  afterLoss(async shop => {
+    await start(shop, [DAMAGED, BEHIND, COMPLETE])
+    expect(await shop.missing()).toEqual([])
+    await shop.write()
+    await shop.expectOneHistory()
+  }, leaders),
 )
 
 test('a replica that stays away does not keep the longest log from leading', () =>

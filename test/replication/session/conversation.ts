@@ -225,7 +225,7 @@ export class SessionConversation {
         ]
       }
       case 'measure':
-        return [`measure p${effect.partition.partition} surplus=${effect.surplus}`]
+        return [`measure p${effect.partition.partition}`]
       case 'yield':
         return [`yield p${effect.partition.partition}`]
       case 'read':

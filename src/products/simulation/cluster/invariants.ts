@@ -136,7 +136,7 @@ export class ClusterInvariants {
   #checkLeader(broker: Broker, replica: LocalReplica): void {
     const { leader, log } = replica
     // A leader that still searches for the longest log serves nobody.
-    if (leader === undefined || replica.search !== undefined) return
+    if (leader === undefined || replica.comparison.search !== undefined) return
     const { leaderEpoch, highWatermark } = leader
     const last = this.#leaders.get(replica)
     if (last?.leaderEpoch === leaderEpoch && last.highWatermark === highWatermark) return

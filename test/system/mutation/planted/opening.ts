@@ -66,6 +66,13 @@ export const OPENING: readonly Mutant[] = [
     caughtBy: 'test/node/recovery/longest-log.test.ts',
   },
   {
+    name: 'damage: a follower does not tell a searching leader its epochs',
+    file: 'src/replication/follower/fetcher.ts',
+    text: 'return epochs.entries.filter(({ epoch }) => epoch >= first)',
+    replacement: 'return []',
+    caughtBy: 'test/node/recovery/longest-log.test.ts',
+  },
+  {
     name: 'damage: a follower that lost its first segment keeps the later start',
     file: 'src/log/partition-log.ts',
     text: 'if (log.hasLostStart && o.follows === true) {',

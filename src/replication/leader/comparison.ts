@@ -1,0 +1,126 @@
+// A new process may find less in a log than the replica had. If it leads, it compares the log with others before it serves clients:
+// with one witness if other replicas still count (witnesses.ts), and with all replicas if none does (longest-log.ts).
+import type { Timer } from '../../env/env.ts'
+import type { PartitionImage } from '../../metadata/image/image.ts'
+import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
+import type { LeaderReplica } from './leader.ts'
+import { LongestLogSearch } from './longest-log.ts'
+import { COMPARISON_MS, type Witnesses, witnessesOf } from './witnesses.ts'
+
+/** The doubts about one replica's log, from the start of the process until they are settled. */
+export class LogComparison {
+  readonly #replica: LocalReplica
+  readonly #world: ReplicaWorld
+  /** Since this process began, the replica has led, or followed a leader that answered: its log is not an old copy. */
+  #hadRole = false
+  /** The log had records when it was opened. A log without any may be new, and the first leader may have died before it answered. */
+  readonly #hadRecords: boolean
+  /** The log may have lost its end, and has not been compared with another since. */
+  #isDoubted: boolean
+  /** The witnesses of the last leadership, until the replica follows a leader that answers. */
+  #witnesses: Witnesses | undefined
+  #waitForWitness: Timer | undefined
+  /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
+  readonly #successors = new Map<number, 'fenced' | 'asked' | 'refused'>()
+  #search: LongestLogSearch | undefined
+
+  constructor(replica: LocalReplica, world: ReplicaWorld, o: { readonly isDoubted?: boolean }) {
+    this.#replica = replica
+    this.#world = world
+    this.#hadRecords = replica.log.logEndOffset > 0
+    this.#isDoubted = o.isDoubted === true
+  }
+
+  /** The replica leads, and must not serve clients yet. */
+  get isPending(): boolean {
+    return this.#waitForWitness !== undefined || this.#search !== undefined
+  }
+
+  /** Set while it must not serve followers either. */
+  get search(): LongestLogSearch | undefined {
+    return this.#search
+  }
+
+  /** For the leader epoch that is about to begin. */
+  witnessesFor(state: PartitionImage): Witnesses | undefined {
+    const { leader } = this.#replica
+    if (this.#hadRole) return leader === undefined ? this.#witnesses : leader.witnesses
+    if (!this.#hadRecords && state.elr.length === 0) return undefined
+    return witnessesOf(state, id => this.#world.wasDemoted?.(id) === true, this.#world.clock.now())
+  }
+
+  epochBegan(leader: LeaderReplica, state: PartitionImage): void {
+    this.#successors.clear()
+    if (!this.#hadRole && leader.witnesses !== undefined)
+      this.#waitForWitness = this.#world.clock.setTimer(COMPARISON_MS, () => this.endWaitForWitness())
+    this.#hadRole = true
+    if (this.#isDoubted) this.#beginSearch(leader, state)
+  }
+
+  resigned(leader: LeaderReplica): void {
+    this.#witnesses = leader.witnesses
+    this.#waitForWitness?.cancel()
+    this.#search?.cancel()
+    this.#waitForWitness = this.#search = undefined
+  }
+
+  /** Another leader has accepted this log. */
+  followed(): void {
+    this.#hadRole = true
+    this.#isDoubted = false
+    this.#witnesses = undefined
+  }
+
+  brokerChanged(brokerId: number): void {
+    if (this.#successors.has(brokerId)) this.yieldTo(brokerId)
+    this.#search?.review()
+  }
+
+  /** A witness has compared its log with this one, or none did so in time. */
+  endWaitForWitness(): void {
+    if (this.#waitForWitness === undefined) return
+    this.#waitForWitness.cancel()
+    this.#waitForWitness = undefined
+    if (!this.isPending) this.#world.roleChanged(this.#replica)
+  }
+
+  /** True while no witness has confirmed this log, if the follower is one or a stand-in. */
+  mayYieldTo(followerId: number): boolean {
+    const { brokerIds = [], standIns } = this.#replica.leader?.witnesses ?? {}
+    return [...brokerIds, ...(standIns?.brokerIds ?? [])].includes(followerId) && this.#successors.get(followerId) !== 'refused'
+  }
+
+  /** Hands the leadership to a witness with a longer log, as soon as its broker serves. That loses nothing, whichever log is complete. */
+  yieldTo(brokerId: number): void {
+    const replica = this.#replica
+    const { leader } = replica
+    if (leader === undefined || (this.#successors.get(brokerId) ?? 'fenced') !== 'fenced') return
+    replica.followerIsAhead()
+    const isLive = leader.followers.get(brokerId)?.isLive === true
+    this.#successors.set(brokerId, isLive ? 'asked' : 'fenced')
+    if (!isLive) return
+    void (this.mayYieldTo(brokerId) ? this.#world.yieldsTo(replica, brokerId) : Promise.resolve(false)).then(isAgreed => {
+      if (isAgreed || replica.leader !== leader) return
+      this.#successors.set(brokerId, 'refused')
+      for (const watch of [...replica.followerWatches]) watch.disturbed()
+    })
+  }
+
+  #beginSearch(leader: LeaderReplica, { isr, elr, leaderEpoch }: PartitionImage): void {
+    const { clock } = this.#world
+    const { followers } = leader
+    const untilMs = this.#search?.untilMs ?? clock.now() + COMPARISON_MS
+    this.#search?.cancel()
+    this.#isDoubted = leaderEpoch > 0 && followers.size > 0 && isr.length + elr.length === 1
+    const found = (id: number | undefined) => void this.#endSearch(leader, id)
+    this.#search = this.#isDoubted ? new LongestLogSearch({ clock, untilMs, log: this.#replica.log, followers, found }) : undefined
+  }
+
+  async #endSearch(leader: LeaderReplica, longestId: number | undefined): Promise<void> {
+    const isEpochOver = await (longestId !== undefined && this.#world.yieldsTo(this.#replica, longestId, { hasLongestLog: true }))
+    if (isEpochOver || this.#replica.leader !== leader) return
+    this.#isDoubted = false
+    this.#search = undefined
+    this.#replica.announceRole()
+  }
+}
