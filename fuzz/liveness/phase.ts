@@ -108,16 +108,16 @@ export class LivenessPhase {
     const beganMs = clock.now()
     const limit = `${Math.round(this.#limitMs)} ms`
     let reign: Reign | undefined
-    let wasLeaderless = false
+    let leaderlessSinceMs: number | undefined
     for (; ; await sleep(clock, POLL_MS)) {
       const now = clock.now()
       const stopped = majority.find(({ serves }) => !serves)
       if (stopped !== undefined) return `${stopped.name} of the majority has stopped`
       const elected = newestEpoch(majority)
-      // A follower that asks its leader again has none for a moment.
+      // A follower that asks its leader again has none for a round trip.
       const isLeaderless = majority.every(({ node }) => node!.quorum.leaderId === -1)
-      if (isLeaderless && wasLeaderless) reign = undefined
-      wasLeaderless = isLeaderless
+      leaderlessSinceMs = isLeaderless ? (leaderlessSinceMs ?? now) : undefined
+      if (leaderlessSinceMs !== undefined && now > leaderlessSinceMs + this.#plan.roundTripMs.amount) reign = undefined
       if (elected !== reign?.epoch) {
         if (now > beganMs + this.#limitMs) return `no controller was elected and stayed within ${limit}`
         reign = isFollowed(majority, elected) ? { epoch: elected, sinceMs: now } : undefined

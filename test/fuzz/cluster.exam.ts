@@ -55,6 +55,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [9161, 'a coordinator that is cut off while it loads'],
     [11567, 'controllers that resign before they have fenced a broker'],
     [12777, 'a broker that is cut off again and again for just under its session'],
+    [172479328, 'followers that find their controller again within a round trip'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
