@@ -9,6 +9,7 @@ import {
   type Socket,
   sleep,
 } from '../../../src/env/env.ts'
+import { freePort } from '../../free-ports.ts'
 import { type Certificates, realCertificates } from './certificates.ts'
 import { codeOf, type Subject } from './subject.ts'
 
@@ -404,17 +405,19 @@ export function socketContract(subject: Subject, tls?: Encryption): void {
         )
       }))
 
-    test('a port in use is refused, and free again after close', () =>
-      subject.run(async env => {
+    test('a port in use is refused, and free again after close', async () => {
+      const port = await freePort()
+      await subject.run(async env => {
         const onConnection = (socket: Socket) => socket.destroy()
-        const first = await env.net.listen({ host: '127.0.0.1', port: 0, onConnection })
+        const first = await env.net.listen({ host: '127.0.0.1', port, onConnection })
         expect(await codeOf(env.net.listen({ host: '127.0.0.1', port: first.port, onConnection }))).toBe('EADDRINUSE')
         await first.close()
         const second = await env.net.listen({ host: '127.0.0.1', port: first.port, onConnection })
         expect(second.port).toBe(first.port)
         await second.close()
         await second.close()
-      }))
+      })
+    })
 
     test('open sockets outlive their listener', () =>
       subject.run(async env => {
