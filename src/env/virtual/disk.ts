@@ -97,20 +97,24 @@ export class SimDisk implements Disk {
 
   /** Opens an existing file. This also works on a full disk, because only a new file needs space. */
   #openOld<T>(path: string, action: () => T): Promise<T> {
-    return this.#world.storage.full ? this.#after(action) : this.#later('open', path, action)
+    return this.#world.storage.full ? this.#after(path, action) : this.#later('open', path, action)
   }
 
   #later<T>(operation: FaultyOperation, path: string, action: () => T, delay: 'write' | 'flush' | 'read' = 'read'): Promise<T> {
     const fault = this.#world.storage.fault(operation, path)
-    return this.#after(() => {
-      if (fault !== undefined) throw fault
-      return action()
-    }, delay)
+    return this.#after(
+      path,
+      () => {
+        if (fault !== undefined) throw fault
+        return action()
+      },
+      delay,
+    )
   }
 
-  #after<T>(action: () => T, delay: 'write' | 'flush' | 'read' = 'read'): Promise<T> {
+  #after<T>(path: string, action: () => T, delay: 'write' | 'flush' | 'read' = 'read'): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#world.process.later(this.#world.delays.of(delay), 'disk name', () => {
+      this.#world.process.onDisk({ type: delay, path }, this.#world.delays.of(delay), 'disk name', () => {
         try {
           resolve(action())
         } catch (error) {
@@ -152,6 +156,7 @@ class SimFile implements DiskFile {
     const { process, storage, random, delays } = this.#world
     const bytes = Buffer.concat(chunks)
     process.world.trace.bytes(bytes)
+    process.work('byte', bytes.length)
     this.#size = Math.max(this.#size, position + bytes.length)
     this.#underWay++
     const fault = storage.fault('write', this.#path, position + bytes.length <= this.#node.bytes.size)
@@ -166,7 +171,9 @@ class SimFile implements DiskFile {
       this.#node.writtenAtMs = process.host.wallTime()
       this.#history.add(change)
     }
-    if (this.#queue.length === 0 && bytes.length <= SYNC_BYTES && random.chance(0.7)) {
+    const waits = this.#queue.length > 0 || process.host.hangs.affects({ type: 'write', path: this.#path })
+    if (!waits && bytes.length <= SYNC_BYTES && random.chance(0.7)) {
+      process.work('diskOperation')
       carryOut()
       process.world.turn(process, () => this.#finish(done, fault))
       return
@@ -183,7 +190,7 @@ class SimFile implements DiskFile {
     const fault = storage.fault('flush', this.#path)
     const number = this.#history.nextNumber
     this.#underWay++
-    process.later(delays.of('flush'), 'disk flush', () => {
+    process.onDisk({ type: 'flush', path: this.#path }, delays.of('flush'), 'disk flush', () => {
       if (fault !== undefined) this.#history.forget(number)
       else if (storage.flushesLieFor === undefined || !this.#path.includes(storage.flushesLieFor)) this.#history.makeDurable(number)
       this.#finish(done, fault)
@@ -196,7 +203,7 @@ class SimFile implements DiskFile {
       const { process, storage, delays } = this.#world
       const fault = storage.fault('read', this.#path)
       this.#underWay++
-      process.later(delays.of('read'), 'disk read', () => {
+      process.onDisk({ type: 'read', path: this.#path }, delays.of('read'), 'disk read', () => {
         const bytes = this.#node.bytes.read(position, length, into)
         this.#finish(error => (error === undefined ? resolve(bytes) : reject(error)), fault)
       })
@@ -231,7 +238,7 @@ class SimFile implements DiskFile {
         return
       }
       this.#closed = true
-      this.#closing = () => void process.later(this.#world.delays.of('write'), 'disk close', resolve)
+      this.#closing = () => process.onDisk({ type: 'write', path: this.#path }, this.#world.delays.of('write'), 'disk close', resolve)
       if (this.#underWay === 0) this.#closing()
     })
   }
@@ -239,7 +246,7 @@ class SimFile implements DiskFile {
   #enqueue(kind: string, delayMs: number, carryOut: () => void): void {
     const { process } = this.#world
     const start = () =>
-      void process.later(delayMs, kind, () => {
+      process.onDisk({ type: 'write', path: this.#path }, delayMs, kind, () => {
         this.#queue.shift()
         this.#queue[0]?.()
         carryOut()

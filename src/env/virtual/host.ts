@@ -3,8 +3,10 @@
 
 import type { Clock, Env, Logger, LogLevel, Timer } from '../env.ts'
 import { textLine } from '../real/logger.ts'
+import type { Cpu, WorkCosts } from './cpu.ts'
 import { SimDisk } from './disk.ts'
 import type { SimEvent } from './events.ts'
+import { DiskHangs, type DiskOperation } from './hangs.ts'
 import { SimKvStore } from './kv.ts'
 import { SimNet } from './net.ts'
 import type { SeededRandom } from './random.ts'
@@ -26,6 +28,9 @@ export class SimHost {
   readonly world: SimWorld
   readonly name: string
   readonly storage: SimStorage
+  readonly hangs: DiskHangs
+  /** Undefined: work takes no time. */
+  workCosts: WorkCosts | undefined
   /** Virtual time until which the host's events wait, as if its process were stopped. */
   pausedUntil = 0
   /** Error of the host's wall clock, in milliseconds. */
@@ -47,6 +52,7 @@ export class SimHost {
     this.world = world
     this.name = name
     this.storage = new SimStorage(world.stream(`storage ${name}`))
+    this.hangs = new DiskHangs(world)
     this.#process = new SimProcess(this, index * 1_000_000 + 5_000_000)
     this.#env = this.#newEnv()
   }
@@ -60,7 +66,7 @@ export class SimHost {
   }
 
   wallTime(): number {
-    return Math.floor(EPOCH_MS + this.world.now + this.wallOffsetMs)
+    return Math.floor(EPOCH_MS + this.#process.now + this.wallOffsetMs)
   }
 
   get running(): boolean {
@@ -131,6 +137,7 @@ export class SimProcess {
    * so that code cannot compare monotonic times of two processes.
    */
   readonly monotonicStart: number
+  readonly cpu: Cpu = { busyUntil: 0, first: undefined, backlog: [] }
   alive = true
   /** Number of events that ran in this process. */
   eventCount = 0
@@ -143,9 +150,26 @@ export class SimProcess {
     this.monotonicStart = monotonicStart
   }
 
+  /** Virtual time in this process. It is ahead of the world's time by the work that has begun. */
+  get now(): number {
+    return Math.max(this.world.now, this.cpu.busyUntil)
+  }
+
+  /** Spends the time that this work costs on the host. */
+  work(unit: keyof WorkCosts, count = 1): void {
+    const costs = this.host.workCosts
+    if (costs !== undefined) this.cpu.busyUntil = this.now + costs[unit] * count
+  }
+
+  /** Schedules the completion of a disk operation, which a hang may hold back. */
+  onDisk(operation: DiskOperation, delayMs: number, kind: string, complete: () => void): void {
+    this.work('diskOperation')
+    this.later(delayMs, kind, () => this.host.hangs.pass(this, operation, complete))
+  }
+
   /** Schedules an event in this process. Does nothing if the process has ended. */
   later(delayMs: number, kind: string, run: () => void): SimEvent | undefined {
-    return this.alive ? this.world.schedule(delayMs, kind, run, this) : undefined
+    return this.at(this.now + delayMs, kind, run)
   }
 
   at(time: number, kind: string, run: () => void): SimEvent | undefined {
@@ -167,8 +191,8 @@ class SimClock implements Clock {
   }
 
   now(): number {
-    const { world, host, monotonicStart } = this.#process
-    return world.now + monotonicStart - host.sleptMs
+    const { now, host, monotonicStart } = this.#process
+    return now + monotonicStart - host.sleptMs
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
@@ -176,7 +200,7 @@ class SimClock implements Clock {
     const { host, world } = this.#process
     let event: SimEvent | undefined
     const wait = (ms: number): void => {
-      const dueAt = world.now + ms
+      const dueAt = this.#process.now + ms
       const { sleptMs } = host
       event = this.#process.later(ms, 'timer', () => {
         // If the machine was suspended meanwhile, the timer waits for the rest of its time.

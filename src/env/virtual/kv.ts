@@ -27,7 +27,7 @@ export class SimKvStore implements KvStore {
   open(path: string, options: KvOpenOptions = {}): Promise<Kv> {
     const { process, storage, random } = this.#world
     return new Promise((resolve, reject) => {
-      process.later(random.between(1, 5), 'kv open', () => {
+      process.onDisk({ type: 'flush', path }, random.between(1, 5), 'kv open', () => {
         try {
           const fault = storage.fault('openStore', path)
           if (fault !== undefined) throw fault
@@ -111,7 +111,11 @@ class SimLevelDb implements LevelDb {
 
   #append(operations: readonly KvOperation[], sync: boolean): Promise<void> {
     const { process, storage, random } = this.#world
-    for (const operation of operations) process.world.trace.bytes(Buffer.from(operation.type === 'put' ? operation.value : operation.key))
+    for (const operation of operations) {
+      const bytes = Buffer.from(operation.type === 'put' ? operation.value : operation.key)
+      process.world.trace.bytes(bytes)
+      process.work('byte', bytes.length)
+    }
     const fault = this.#stuckError ?? storage.fault('batch', this.#path)
     if (fault !== undefined) {
       if (fault !== this.#stuckError) this.#writeFailed(operations, { fault, isSync: sync && random.chance(FAILED_SYNC_CHANCE) })
@@ -123,7 +127,8 @@ class SimLevelDb implements LevelDb {
     if (random.chance(newLogChance)) {
       const log = this.#store.beginLog()
       const [least, most] = tableMs
-      process.later(random.between(least, most) * process.host.diskSlowness, 'kv table', () => void this.#writeTable(log))
+      const delayMs = random.between(least, most) * process.host.diskSlowness
+      process.onDisk({ type: 'flush', path: this.#path }, delayMs, 'kv table', () => void this.#writeTable(log))
     }
     const number = this.#store.apply(operations)
     return this.#after(sync ? 'sync' : 'write', () => {
@@ -153,7 +158,8 @@ class SimLevelDb implements LevelDb {
     const [least, most] = { read: readMs, write: writeMs, sync: flushMs }[kind]
     const { diskSlowness, flushDelayMs } = process.host
     return new Promise((resolve, reject) => {
-      process.later(random.between(least, most) * diskSlowness + (kind === 'sync' ? flushDelayMs : 0), `kv ${kind}`, () => {
+      const delayMs = random.between(least, most) * diskSlowness + (kind === 'sync' ? flushDelayMs : 0)
+      process.onDisk({ type: kind === 'sync' ? 'flush' : kind, path: this.#path }, delayMs, `kv ${kind}`, () => {
         try {
           resolve(action())
         } catch (error) {

@@ -58,6 +58,10 @@ export class SimNetwork {
   readonly #delays = new Map<string, LinkDelay>()
   /** Share of the segments that a link loses. */
   readonly #losses = new Map<string, number>()
+  /** Links that drop large packets, each with the connections that are stuck at one. */
+  readonly #blackHoles = new Map<string, Set<object>>()
+  /** The arrivals that such a link does not pass. */
+  readonly #large = new WeakSet<() => void>()
   /** The time at which the last fault of a kind ends on a link, by "kind from→to". */
   readonly #faultEnds = new Map<string, number>()
   /** Data that waits at a cut link, by connection. After the cut, the sender's kernel resends it. */
@@ -111,6 +115,10 @@ export class SimNetwork {
       const [from, to] = link.split('→')
       this.heal(from!, to!, options)
     }
+    for (const link of [...this.#blackHoles.keys()]) {
+      const [from, to] = link.split('→')
+      this.passLargePackets(from!, to!)
+    }
     this.#delays.clear()
     this.#losses.clear()
     this.#faultEnds.clear()
@@ -118,7 +126,7 @@ export class SimNetwork {
 
   /** Schedules the end of a fault. `end` is not called for a link that is healed by then, or has a longer fault of this kind. */
   endAfter(
-    { type, ms }: { readonly type: 'cut' | 'slowLink' | 'lossyLink'; readonly ms: number },
+    { type, ms }: { readonly type: 'cut' | 'slowLink' | 'lossyLink' | 'blackHole'; readonly ms: number },
     links: readonly (readonly [from: string, to: string])[],
     end: (from: string, to: string) => void,
   ): void {
@@ -148,6 +156,25 @@ export class SimNetwork {
   lose(from: string, to: string, share: number): void {
     if (share === 0) this.#losses.delete(linkOf(from, to))
     else this.#losses.set(linkOf(from, to), share)
+  }
+
+  /**
+   * Simulates a black hole for the path MTU. This direction of a connection is stuck from its first write of more than 1,400 bytes.
+   * A new connection works until its own first large write.
+   */
+  dropLargePackets(from: string, to: string): void {
+    if (!this.#blackHoles.has(linkOf(from, to))) this.#blackHoles.set(linkOf(from, to), new Set())
+  }
+
+  passLargePackets(from: string, to: string): void {
+    for (const connection of this.#blackHoles.get(linkOf(from, to)) ?? [])
+      this.world.schedule(0, 'resent', () => this.#resend(from, to, connection))
+    this.#blackHoles.delete(linkOf(from, to))
+  }
+
+  /** True if the data that this end sends waits behind a large packet. */
+  isStuck(socket: SimSocket): boolean {
+    return this.#blackHoles.get(linkOf(socket.process.host.name, socket.peerProcess.host.name))?.has(socket) === true
   }
 
   /** Resets every connection between the two hosts at both ends. @returns the number of connections */
@@ -192,10 +219,18 @@ export class SimNetwork {
    * @param link.connection  data of the same connection stays in order
    */
   carry(
-    link: { readonly from: SimHost; readonly to: SimHost; readonly time: number; readonly kind: string; readonly connection: object },
+    link: {
+      readonly from: SimHost
+      readonly to: SimHost
+      readonly time: number
+      readonly kind: string
+      readonly connection: object
+      readonly isLarge?: boolean
+    },
     arrive: () => void,
   ): void {
     const { from, to, connection } = link
+    if (link.isLarge === true && this.#blackHoles.size > 0) this.#large.add(arrive)
     this.world.scheduleAt(link.time, link.kind, () => {
       if (this.#loses(from.name, to.name) && !this.#resending.has(connection)) {
         this.#resending.set(connection, [])
@@ -228,6 +263,12 @@ export class SimNetwork {
     const resending = this.#resending.size === 0 ? undefined : this.#resending.get(connection)
     if (resending !== undefined) {
       resending.push(arrive)
+      return
+    }
+    const stuck = this.#blackHoles.size > 0 && this.#large.has(arrive) ? this.#blackHoles.get(linkOf(from, to)) : undefined
+    if (stuck !== undefined) {
+      stuck.add(connection)
+      this.#resending.set(connection, [arrive])
       return
     }
     if (this.#cuts.size === 0) {

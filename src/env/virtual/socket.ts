@@ -13,6 +13,9 @@ const WINDOW_BYTES = 256 * 1024
 /** The most bytes in one read. */
 const READ_BYTES = 64 * 1024
 
+/** The most bytes that pass a link that drops large packets. */
+const SMALL_PACKET_BYTES = 1400
+
 const POISON = 0xdb
 
 type Arrival = { readonly type: 'bytes'; readonly bytes: Buffer } | { readonly type: 'end' }
@@ -38,6 +41,8 @@ export class SimSocket implements Socket {
   #travellingBytes = 0
   /** Total bytes copied from the writers' chunks. The copy is made on arrival, so until then the chunks must not change. */
   #copiedBytes = 0
+  /** True if this end was closed while a large packet was stuck. The bytes on their way never arrive. */
+  #isAbandoned = false
   #lastArrivalAt = 0
   #ending = false
   #endSent = false
@@ -79,7 +84,10 @@ export class SimSocket implements Socket {
       if (done !== undefined) this.#network.world.soon(this.process, 'write done', done)
       return true
     }
+    const { waitingBytes } = this.#unsent
     put(this.#unsent, chunks, done)
+    this.process.work('send')
+    this.process.work('byte', this.#unsent.waitingBytes - waitingBytes)
     this.#send()
     return acceptsMore(this.#unsent)
   }
@@ -153,13 +161,15 @@ export class SimSocket implements Socket {
       const chunks = take(this.#unsent, size)
       this.#travellingBytes += size
       // The chunks are copied on arrival. If the writer changed them too early, the peer gets wrong bytes and the test notices.
-      this.#toPeer('bytes', () => {
+      const arrive = () => {
+        if (this.#isAbandoned) return
         const bytes = Buffer.concat(chunks, size)
         this.#copiedBytes += size
         this.#finishWrites()
         this.#network.world.trace.bytes(bytes)
         this.#peer.#receive({ type: 'bytes', bytes })
-      })
+      }
+      this.#toPeer('bytes', arrive, mostBytes > SMALL_PACKET_BYTES)
     }
     if (this.#unsent.waitingBytes > 0) return
     if (this.#unsent.owesDrain) {
@@ -180,16 +190,17 @@ export class SimSocket implements Socket {
       this.#network.world.soon(this.process, 'write done', done)
   }
 
-  /** Delivers in order: nothing overtakes earlier data. */
-  #toPeer(kind: string, arrive: () => void): void {
+  /** Delivers in order: nothing overtakes earlier data, except that a reset passes a packet that is stuck. */
+  #toPeer(kind: string, arrive: () => void, isLarge = false): void {
     const { world } = this.#network
     const [from, to] = [this.process.host, this.#peer.process.host]
     if (this.#forgotten !== undefined) {
       if (this.#forgotten.resets) world.schedule(this.#network.latency(from, to), 'reset', () => this.#reset())
       return
     }
-    const time = this.inOrder(world.now + this.#network.latency(from, to))
-    this.#network.carry({ from, to, time, kind, connection: this }, arrive)
+    const time = this.inOrder(this.process.now + this.#network.latency(from, to))
+    const connection = this.#isAbandoned && kind === 'reset' ? {} : this
+    this.#network.carry({ from, to, time, kind, connection, isLarge }, arrive)
   }
 
   #receive(arrival: Arrival): void {
@@ -240,6 +251,7 @@ export class SimSocket implements Socket {
     if (size > 0) {
       this.#peer.#travellingBytes -= size
       if (!this.#peer.#gone) this.#peer.#send()
+      this.process.work('byte', size)
       this.#deliver(Buffer.concat(chunks, size))
     } else if (this.#arrived[0]?.type === 'end') {
       this.#arrived.shift()
@@ -282,7 +294,8 @@ export class SimSocket implements Socket {
     this.#gone = true
     // Chunks on their way are still read on arrival. Unsent ones are not.
     dropWaiting(this.#unsent)
-    if (this.#forgotten !== undefined) this.#copiedBytes = this.#unsent.takenBytes
+    this.#isAbandoned = this.#network.isStuck(this)
+    if (this.#forgotten !== undefined || this.#isAbandoned) this.#copiedBytes = this.#unsent.takenBytes
     this.#finishWrites()
     this.#arrived.length = 0
     this.#network.closed(this)

@@ -157,7 +157,8 @@ export class SimWorld {
   /** As `soon`, for callers that are no process, such as the network: usually within the call. */
   enter(process: SimProcess, kind: string, callback: () => void): void {
     if (!process.alive) return
-    if (process.host.pausedUntil > this.#now) process.later(0, kind, callback)
+    const { host, cpu } = process
+    if (Math.max(host.pausedUntil, cpu.busyUntil) > this.#now || cpu.first !== undefined) process.at(this.#now, kind, callback)
     else if (this.#hasActed) this.#parts.push({ process, callback })
     else this.#act({ process, callback })
   }
@@ -232,6 +233,7 @@ export class SimWorld {
     this.#hasActed = process !== undefined
     if (process !== undefined) {
       process.eventCount++
+      process.work('event')
       this.#actors.push(process)
     }
     this.trace.number(time)
@@ -263,6 +265,7 @@ export class SimWorld {
   #act({ process, callback }: Call): void {
     this.#hasActed = true
     process.eventCount++
+    process.work('event')
     if (!this.#actors.includes(process)) this.#actors.push(process)
     this.trace.word(process.host.name)
     this.#guard(process, callback)
@@ -276,18 +279,35 @@ export class SimWorld {
     for (const process of actors) this.afterEvent?.(process)
   }
 
-  /** Removes and returns the next event that was not cancelled, whose process is alive and whose host is not paused. */
+  /** Removes and returns the next event that was not cancelled, and whose process is alive and can run. */
   #next(until: number): SimEvent | undefined {
     for (;;) {
       const event = this.#queue.peek()
       if (event === undefined || event.time > until) return undefined
       this.#queue.pop()
-      if (event.run === undefined || event.process?.alive === false) continue
+      if (event.process?.alive === false || this.#maybeWaitForCpu(event) || event.run === undefined) continue
       const host = event.process?.host
       if (host === undefined || host.pausedUntil <= event.time) return event
       event.time = host.pausedUntil
       this.#queue.push(event)
     }
+  }
+
+  /** Makes the event wait if its process is busy. Otherwise, the next event that waits moves up. */
+  #maybeWaitForCpu(event: SimEvent): boolean {
+    const cpu = event.process?.cpu
+    if (cpu === undefined) return false
+    if (cpu.first !== undefined && cpu.first !== event) {
+      cpu.backlog.push(event)
+      return true
+    }
+    const isBusy = cpu.busyUntil > event.time
+    cpu.first = isBusy ? event : cpu.backlog.shift()
+    if (cpu.first !== undefined) {
+      cpu.first.time = Math.max(cpu.busyUntil, event.time)
+      this.#queue.push(cpu.first)
+    }
+    return isBusy
   }
 
   #guard(process: SimProcess | undefined, run: () => void): void {

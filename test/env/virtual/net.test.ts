@@ -51,6 +51,40 @@ async function three(seed: number) {
   return { world, accepted: (name: string) => accepted.get(name)! }
 }
 
+describe('a link that drops large packets', () => {
+  const large = 'x'.repeat(1401)
+
+  test('stalls one direction of a connection from its first large write until it is healed', async () => {
+    const { world, accepted } = await three(1)
+    world.network.dropLargePackets('a', 'b')
+    const first = await world.run(() => connect(world, 'a', 'b'))
+    for (const text of ['before', large, 'after']) write(first, text)
+    write(accepted('b')[0]!, large)
+    write(await world.run(() => connect(world, 'a', 'b')), 'new')
+    await world.runFor(60_000)
+    expect([first.text, ...accepted('b').map(({ text }) => text)]).toEqual([large, 'before', 'new'])
+    world.network.healAll()
+    await world.runFor(50)
+    expect(accepted('b')[0]!.text).toBe(`before${large}after`)
+  })
+
+  test('lets a sender that gives up release its buffers, and the peer gets a reset when it writes', async () => {
+    const { world, accepted } = await three(1)
+    world.network.dropLargePackets('a', 'b')
+    const { socket } = await world.run(() => connect(world, 'a', 'b'))
+    let isReleased = false
+    socket.write([Buffer.from(large)], () => (isReleased = true))
+    await world.runFor(50)
+    socket.destroy()
+    await world.runFor(50)
+    const peer = accepted('b')[0]!
+    expect([isReleased, peer.closed]).toEqual([true, false])
+    write(peer, 'ping')
+    await world.runFor(50)
+    expect(peer.error?.code).toBe('ECONNRESET')
+  })
+})
+
 describe('a partition', () => {
   test('separates only its two sides, and waiting data arrives in order once it is healed', async () => {
     const { world, accepted } = await three(1)

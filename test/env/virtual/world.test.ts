@@ -217,6 +217,66 @@ describe('faults', () => {
   })
 })
 
+describe('a disk that hangs', () => {
+  test('completes no operation on a file or a database until the hang ends', async () => {
+    const world = new SimWorld(1)
+    const { env, hangs } = world.host('alpha')
+    const [file, store] = await world.run(() => Promise.all([env.disk.open('/a', 'create'), env.kv.open('/store')]))
+    let completed = 0
+    const count = () => void completed++
+    file.flush(count)
+    hangs.start()
+    file.write([Buffer.alloc(1)], 0, count)
+    const key = Buffer.from('k')
+    const batch = store.batch([{ type: 'put', key, value: key }], { sync: false })
+    for (const operation of [file.read(0, 1), env.disk.list('/'), env.kv.open('/other'), store.get(key), batch]) void operation.then(count)
+    await world.runFor(600_000)
+    expect([completed, hangs.isBlocking]).toEqual([0, true])
+    hangs.end()
+    await world.runFor(100)
+    expect([completed, hangs.isBlocking]).toEqual([7, false])
+  })
+
+  test('can hold back a single operation for minutes', async () => {
+    const world = new SimWorld(1)
+    const { env, hangs } = world.host('alpha')
+    const file = await world.run(() => env.disk.open('/a', 'create'))
+    hangs.start({ type: 'flush', count: 1, ms: 180_000 })
+    const seconds: number[] = []
+    for (let i = 0; i < 2; i++) file.flush(() => seconds.push(Math.round(world.now / 1000)))
+    await world.runFor(600_000)
+    expect(seconds).toEqual([0, 180])
+  })
+})
+
+describe('a host on which work costs time', () => {
+  test('runs its events one after another, and delays no other host', async () => {
+    const world = new SimWorld(1, { timerLateMs: 0 })
+    world.host('busy').workCosts = { event: 10, send: 0, diskOperation: 0, byte: 0 }
+    const ran: string[] = []
+    const timer = (name: string, ms: number) => world.env(name).clock.setTimer(ms, () => ran.push(`${ms} at ${Math.round(world.now)}`))
+    const timers = [1, 2, 3, 4, 50].map(ms => timer('busy', ms))
+    timer('idle', 5)
+    world.schedule(6, 'cancel', () => timers[1]!.cancel())
+    await world.runFor(100)
+    expect(ran).toEqual(['1 at 1', '5 at 5', '3 at 11', '4 at 21', '50 at 50'])
+  })
+
+  test('sees its clock go on with the bytes that it sends, and they leave that much later', async () => {
+    const world = new SimWorld(1)
+    const { nearSocket, far } = await world.run(() => connected(world))
+    world.host('client').workCosts = { event: 0, send: 0, diskOperation: 0, byte: 20 }
+    const { clock } = world.env('client')
+    const startMs = clock.now()
+    nearSocket.write([Buffer.from('hello')])
+    expect(clock.now() - startMs).toBeCloseTo(100)
+    await world.runFor(99)
+    expect(far.text).toBe('')
+    await world.runFor(20)
+    expect(far.text).toBe('hello')
+  })
+})
+
 /** Some work of every kind, chosen by the seed. */
 async function bustle(seed: number): Promise<{ hash: string; events: number }> {
   const world = new SimWorld(seed)

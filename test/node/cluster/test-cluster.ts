@@ -5,6 +5,8 @@ import { openBrokerArchive } from '../../../src/archive/broker-archive.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { parseConfig } from '../../../src/config/config.ts'
 import { type Env, sleep } from '../../../src/env/env.ts'
+import { workCostsOn } from '../../../src/env/virtual/cpu.ts'
+import type { Hang } from '../../../src/env/virtual/hangs.ts'
 import { SimWorld } from '../../../src/env/virtual/world.ts'
 import type { PartitionImage } from '../../../src/metadata/image/image.ts'
 import type { Release } from '../../../src/metadata/image/release.ts'
@@ -146,8 +148,30 @@ export class TestCluster {
     this.world.network.partition([hostOf(id)], others.map(hostOf))
   }
 
+  /** Connections between the node and the others get stuck at their first write of more than 1,400 bytes, until `heal`. */
+  dropLargePackets(id: number, others = this.voters.filter(other => other !== id)): void {
+    for (const other of others) {
+      this.world.network.dropLargePackets(hostOf(id), hostOf(other))
+      this.world.network.dropLargePackets(hostOf(other), hostOf(id))
+    }
+  }
+
   heal(): void {
     this.world.network.healAll()
+  }
+
+  /** By default, no operation on the node's files and databases returns until `healDisk`. */
+  hangDisk(id: number, hang: Hang = {}): void {
+    this.world.host(hostOf(id)).hangs.start(hang)
+  }
+
+  healDisk(id: number): void {
+    this.world.host(hostOf(id)).hangs.end()
+  }
+
+  /** From now on, work takes time on these nodes, as if each had this share of a core. */
+  limitCpu(cores: number, ids = this.voters): void {
+    for (const id of ids) this.world.host(hostOf(id)).workCosts = workCostsOn(cores)
   }
 
   /** The image of this node, or of any running one. */
