@@ -75,7 +75,7 @@ export const CHECKS: readonly Check[] = [
   {
     name: 'upgrade',
     page: 'reliability',
-    what: 'a rolling upgrade from 0.4.0 and back, under load',
+    what: 'a rolling upgrade from the last release and back, under load',
     commands: [INSTALL_CLIENTS, 'node dist/test/system/soak/upgrade.js'],
     counts: { records: /(\d+) acknowledged records/g, restarts: /^restarted /gm },
   },

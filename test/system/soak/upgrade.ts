@@ -11,11 +11,14 @@ import { run } from '../compat/process.ts'
 import { ROOT } from '../compat/root.ts'
 import { CLUSTER, comeAndGo, transact } from './workloads.ts'
 
-const LAST_RELEASE = { version: '0.4.0', commit: '325eec9c' }
+/** The commit of 0.5.0. */
+const LAST_RELEASE = '7f3b3ba1'
 /** Time for which each mixture of releases works. */
 const MIXED_MS = 5000
 
 const oldCli = buildRelease()
+/** It names the build too, because this build has the number of the last release until the next one is made. */
+const oldVersion = execFileSync(process.execPath, [oldCli, '--version'], { encoding: 'utf8' }).trim()
 const { failures, refusals, verdicts } = await underLoad({ ...CLUSTER, cli: oldCli, loopbackPort: BASE_PORT + 200 }, async trial => {
   await trial.acksSince(Date.now(), 'before the upgrade')
   let isOver = false
@@ -43,16 +46,16 @@ async function roll(trial: Trial): Promise<void> {
         console.log(`restarted node ${id} after ${signal}, with ${cli}`)
       }
       const status = String((await run(process.execPath, [CLI, 'cluster', 'status', '-b', nodes.bootstrap])).stdout)
-      assert.equal(status.includes(` ${LAST_RELEASE.version}+`), cli === oldCli, status)
+      assert.equal(status.includes(oldVersion), cli === oldCli, status)
     }
   }
 }
 
 /** @returns its command line */
 function buildRelease(): string {
-  const folder = join(cacheDirectory(), `ottla-${LAST_RELEASE.commit}`)
+  const folder = join(cacheDirectory(), `ottla-${LAST_RELEASE}`)
   mkdirSync(folder, { recursive: true })
-  const script = `git -C "$1" archive ${LAST_RELEASE.commit} | tar -x && npm ci --no-audit --no-fund && touch built`
+  const script = `git -C "$1" archive ${LAST_RELEASE} | tar -x && npm ci --no-audit --no-fund && touch built`
   if (!existsSync(join(folder, 'built'))) execFileSync('sh', ['-c', script, 'sh', ROOT], { cwd: folder, stdio: 'inherit' })
   return join(folder, 'dist/bin/ottla.js')
 }
