@@ -1,4 +1,5 @@
 // Rules that hold in every run of the quorum, checked after each event that could break them. Raft paper §5, figure 3.
+import type { RaftMessage } from '../../src/raft/messages.ts'
 import { isVoter, type VoterSet } from '../../src/raft/voters.ts'
 import type { StoredLog } from './stored-log.ts'
 
@@ -24,6 +25,8 @@ export class Checks {
   readonly #agreed = new Map<number, number>()
   /** Highest offset that the leader of each epoch committed. */
   readonly #committedIn = new Map<number, number>()
+  /** Highest epoch in any message. */
+  #sentEpoch = 0
   /** Highest offset that any leader committed. */
   committedOffset = 0
   readonly counts = { elections: 0, commits: 0, truncations: 0, installs: 0, voterChanges: 0 }
@@ -52,6 +55,13 @@ export class Checks {
     const { epoch, votedFor } = node.onDisk
     if (epoch !== o.epoch || votedFor !== o.candidate)
       throw new Broken(`${node.nodeId} votes for ${o.candidate} in ${o.epoch}, but on disk is ${votedFor} in ${epoch}`)
+  }
+
+  /** Checks that the first node that sends an epoch has it on disk. */
+  sent({ nodeId, onDisk }: Witness, { epoch }: RaftMessage): void {
+    if (epoch <= this.#sentEpoch) return
+    if (epoch > onDisk.epoch) throw new Broken(`${nodeId} sends the new epoch ${epoch}, but on disk is ${onDisk.epoch}`)
+    this.#sentEpoch = epoch
   }
 
   /** Checks log matching: two logs that have an entry with the same offset and epoch are equal up to that entry. */

@@ -19,6 +19,7 @@ export interface LivenessWorld {
   /** From now on, each message takes this much longer. */
   delay(delayMs: number): void
   runUntil(isDone: () => boolean): void
+  later(delayMs: number, what: () => void): void
   tell(what: string): void
 }
 

@@ -11,6 +11,9 @@ import type { SimulatedDisk, StoredSnapshot } from './disk.ts'
 import type { Plan } from './plan.ts'
 import type { StoredLog } from './stored-log.ts'
 
+/** A hung disk is checked at this interval, because the hang may be ended early. */
+const HANG_POLL_MS = 100
+
 /** Functions of the simulated world that a node uses. */
 export interface Surroundings {
   readonly now: number
@@ -40,8 +43,14 @@ export class SimulatedNode implements Witness {
   pausedUntil = 0
   /** Time until which its disk is slow. */
   slowUntil = 0
+  /** Time until which its disk finishes no write, and no read of a snapshot. */
+  hungUntil = 0
+  /** Time until which its links pass only small messages. */
+  stalledUntil = 0
   /** Time that each write takes longer. */
   writeDelayMs = 0
+  /** The leader that the code above the quorum knows; -1: none. */
+  announcedLeaderId = -1
   #leads = false
   #snapshot: StoredSnapshot | undefined
   #committedOffset: number
@@ -93,7 +102,9 @@ export class SimulatedNode implements Witness {
   wake(at: number): void {
     if (at !== this.#wakeAt) return
     this.#wakeAt = Number.POSITIVE_INFINITY
-    this.run({ type: 'tick' })
+    // As in the driver, a late timer lets the messages go first.
+    if (at < this.#around.now) this.#askToBeWoken()
+    else this.run({ type: 'tick' })
   }
 
   crash(): void {
@@ -145,19 +156,22 @@ export class SimulatedNode implements Witness {
       case 'sendBatches':
         return void this.#sendBatches(effect.answer)
       case 'sendChunk':
-        return void this.#around.send(this.#withChunk(effect.answer))
+        if (this.hungUntil <= this.#around.now) this.#around.send(this.#withChunk(effect.answer))
+        return
       case 'committed':
         return void this.#commit(effect.endOffset)
       case 'metOtherHistory':
         throw new Error(`node ${this.nodeId} takes the log of node ${effect.nodeId} for another history`)
       case 'leaderChanged':
         this.#leads = effect.isLeader
+        this.announcedLeaderId = effect.leaderId
         if (effect.isLeader) checks.elected(this, effect.epoch)
     }
   }
 
   #send(message: RaftMessage): void {
     if (message.type === 'voteAnswer' && message.granted) this.#around.checks.voted(this, { epoch: message.epoch, candidate: message.to })
+    this.#around.checks.sent(this, message)
     this.#around.send(message)
   }
 
@@ -218,6 +232,7 @@ export class SimulatedNode implements Witness {
   }
 
   #finishFlush(): void {
+    if (this.hungUntil > this.#around.now) return void this.#around.later(this, HANG_POLL_MS, () => this.#finishFlush())
     for (const event of this.onDisk.finish()) {
       if (event.type === 'snapshotSaved') {
         const { snapshot, startOffset } = event

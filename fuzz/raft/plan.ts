@@ -4,6 +4,7 @@ import { SeededRandom } from '../../src/env/virtual/random.ts'
 
 export interface Plan {
   readonly seed: number
+  readonly variant: Variant
   readonly voters: number
   readonly observers: number
   readonly fetchTimeoutMs: number
@@ -34,6 +35,9 @@ export interface Plan {
   readonly faultEveryMs: number
 }
 
+/** stalls: disks also hang, and links drop large messages. */
+export type Variant = 'plain' | 'stalls'
+
 export type Fault =
   | 'crash'
   | 'crashAll'
@@ -61,12 +65,13 @@ const FAULTS: readonly Fault[] = [
   'snapshot',
 ]
 
-export function planOf(seed: number): Plan {
+export function planOf(seed: number, variant?: Variant): Plan {
   const random = new SeededRandom(seed, 'plan')
   const sometimes = (chance: number, value: () => number) => (random.chance(chance) ? value() : 0)
   const isFast = random.chance(0.6)
   return {
     seed,
+    variant: variant ?? new SeededRandom(seed, 'variant').pick<Variant>(['plain', 'plain', 'stalls']),
     voters: random.pick([3, 3, 3, 4, 5, 5]),
     observers: random.pick([0, 0, 1, 2]),
     fetchTimeoutMs: isFast ? 300 : 1000,

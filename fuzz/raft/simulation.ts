@@ -1,6 +1,7 @@
 // Simulates the quorum for one seed: three to five voters and some observers on virtual time.
 // The network delays, loses, duplicates, reorders and cuts messages; disks are slow and lose data; processes crash and pause.
-// Then everything works again, and the quorum must make progress within a limited time. At last come faults that stay (liveness.ts).
+// Then everything works again, and the quorum must make progress within a limited time. At last come faults that stay (liveness.ts),
+// or stalls (stalls.ts).
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { Trace } from '../../src/env/virtual/trace.ts'
 import { refusalOf, type VoterChange, votersAfter } from '../../src/raft/core/membership.ts'
@@ -10,10 +11,11 @@ import { isCounted } from '../../src/raft/voters.ts'
 import { Broken, Checks, type Witness } from './checks.ts'
 import { SimulatedDisk } from './disk.ts'
 import { EventQueue } from './event-queue.ts'
-import { outlastFaults } from './liveness.ts'
+import { type LivenessWorld, outlastFaults } from './liveness.ts'
 import { messageText } from './message-text.ts'
 import { SimulatedNode, type Surroundings } from './node.ts'
-import { type Fault, type Plan, planOf } from './plan.ts'
+import { type Fault, type Plan, planOf, type Variant } from './plan.ts'
+import { isStalled, outlastStalls } from './stalls.ts'
 
 export interface RaftSimulationResult {
   readonly failure: Error | undefined
@@ -25,8 +27,11 @@ export interface RaftSimulationResult {
   readonly recoveryMs: number
 }
 
-export function simulateRaft(seed: number, o: { readonly trace?: (line: string) => void } = {}): RaftSimulationResult {
-  const world = new World(planOf(seed), o.trace)
+export function simulateRaft(
+  seed: number,
+  o: { readonly trace?: (line: string) => void; readonly variant?: Variant } = {},
+): RaftSimulationResult {
+  const world = new World(planOf(seed, o.variant), o.trace)
   let failure: Error | undefined
   try {
     world.run()
@@ -58,6 +63,7 @@ class World implements Surroundings {
   /** A separate stream of random numbers, so that the results of other seeds stay the same. */
   readonly #gossip: SeededRandom
   readonly #operator: SeededRandom
+  readonly #stalls: SeededRandom
   readonly #queue = new EventQueue()
   readonly #voters: readonly Voter[]
   readonly #disks = new Map<number, SimulatedDisk>()
@@ -78,6 +84,7 @@ class World implements Surroundings {
     this.#net = new SeededRandom(plan.seed, 'net')
     this.#gossip = new SeededRandom(plan.seed, 'gossip')
     this.#operator = new SeededRandom(plan.seed, 'operator')
+    this.#stalls = new SeededRandom(plan.seed, 'stalls')
     this.trace.sink = sink
     this.#voters = Array.from({ length: plan.voters }, (_, index) => ({ nodeId: index + 1, directoryId: `d${index + 1}` }))
   }
@@ -93,10 +100,12 @@ class World implements Surroundings {
     this.#later(plan.proposeEveryMs, () => this.#propose())
     if (this.#gossip.chance(HINTS_CHANCE)) this.#hint()
     if (this.#operator.chance(CHANGES_CHANCE)) this.#later(CHANGE_EVERY_MS, () => this.#changeVoters())
+    const hasStalls = plan.variant === 'stalls'
+    if (hasStalls) this.#later(plan.faultEveryMs, () => this.#stallSomething())
     this.#runUntil(() => this.now >= plan.faultyMs)
     this.#heal()
     this.#recover()
-    outlastFaults({
+    const world: LivenessWorld = {
       plan,
       random: new SeededRandom(plan.seed, 'liveness'),
       nodes: [...this.#nodes.values()],
@@ -105,8 +114,11 @@ class World implements Surroundings {
       cut: (from, to) => void this.#lastingCuts.add(from * 100 + to),
       delay: delayMs => void (this.#lastingDelayMs = delayMs),
       runUntil: isDone => this.#runUntil(isDone),
+      later: (delayMs, what) => this.#later(delayMs, what),
       tell: what => this.#tell(what),
-    })
+    }
+    if (hasStalls) outlastStalls(world)
+    else outlastFaults(world)
   }
 
   // ------------------------------------------------------------------------------------------------------- what nodes ask for
@@ -119,6 +131,7 @@ class World implements Surroundings {
 
   send(message: RaftMessage): void {
     const { plan } = this
+    if (isStalled(message, this.#nodes, this.now)) return
     if (!this.isHealed && this.#net.chance(plan.lossChance)) return
     this.#deliver(message)
     if (!this.isHealed && this.#net.chance(plan.doubleChance)) this.#deliver(message)
@@ -218,6 +231,20 @@ class World implements Surroundings {
     const { faults, faultEveryMs } = this.plan
     if (faults.length > 0) this.#inject(this.#random.pick(faults))
     this.#later(this.#random.between(0.3, 2) * faultEveryMs, () => this.#breakSomething())
+  }
+
+  #stallSomething(): void {
+    if (this.isHealed) return
+    const random = this.#stalls
+    const nodes = [...this.#nodes.values()]
+    const node = random.pick(random.chance(0.5) ? nodes.filter(({ state }) => state.role === 'leader') : nodes)
+    const forMs = random.between(0.5, 4) * this.plan.fetchTimeoutMs
+    const fault = random.pick(['hungUntil', 'stalledUntil'] as const)
+    if (node !== undefined) {
+      this.#tell(`fault ${fault === 'hungUntil' ? 'hung disk' : 'stalled links'} at ${node.nodeId} for ${forMs.toFixed(0)} ms`)
+      node[fault] = this.now + forMs
+    }
+    this.#later(random.between(0.5, 2) * forMs, () => this.#stallSomething())
   }
 
   #inject(fault: Fault): void {
@@ -378,7 +405,7 @@ class World implements Surroundings {
     this.isHealed = true
     this.#cut.clear()
     for (const node of this.#nodes.values()) {
-      node.slowUntil = 0
+      node.slowUntil = node.hungUntil = node.stalledUntil = 0
       node.pausedUntil = Math.min(node.pausedUntil, this.now + 1)
     }
     for (const id of this.#disks.keys()) this.#start(id)
@@ -386,7 +413,7 @@ class World implements Surroundings {
 
   /**
    * Checks the end of the run:
-   * within a time limit, all nodes must have the entries that are proposed now, and there must be no further election.
+   * within a time limit, all nodes must have flushed the entries that are proposed now, and there must be no further election.
    */
   #recover(): void {
     const { fetchTimeoutMs, electionTimeoutMs, slowFlushMs } = this.plan
@@ -398,7 +425,10 @@ class World implements Surroundings {
       // With a snapshot every 15 entries instead of 20,000, the leader may replace each one before a follower has fetched it.
       this.postponesSnapshots = this.now > healedAt + 0.75 * bound
       if (target === undefined && this.checks.committedOffset > 0 && this.now > healedAt) target = this.#targetOnceLed()
-      return target !== undefined && [...this.#nodes.values()].every(({ state }) => state.highWatermark >= target!)
+      return (
+        target !== undefined &&
+        [...this.#nodes.values()].every(({ state }) => Math.min(state.highWatermark, state.log.flushedOffset) >= target!)
+      )
     })
     this.postponesSnapshots = false
     this.recoveryMs = this.now - healedAt

@@ -34,6 +34,8 @@ export const RAFT_NOTICE = 1
 /** Approximate size of one fetch response. */
 const ANSWER_BYTES = 1024 * 1024
 const HANDED_OVER_AT_ONCE = 10_000
+/** A timer of an idle process is less late than this. */
+const LATE_TIMER_MS = 3
 const NOTHING = Buffer.alloc(0)
 const SNAPSHOT_EVERY_ENTRIES = 20_000
 const SNAPSHOT_EVERY_BYTES = 16 * 1024 * 1024
@@ -573,7 +575,10 @@ export class RaftDriver implements Quorum {
     this.#timerAt = at
     this.#timer = this.#env.clock.setTimer(Math.max(0, at - this.#env.clock.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY
-      this.#step({ type: 'tick' })
+      const tick = () => this.#step({ type: 'tick' })
+      // Timers run before sockets are read. Messages that came while the process was busy must count before any node is found silent.
+      if (this.#env.clock.now() - at > LATE_TIMER_MS) this.#env.clock.turn(tick)
+      else tick()
     })
   }
 

@@ -15,7 +15,7 @@ interface Envelope {
   /** The sender's data directory. A voter is identified by its node id and its directory. */
   readonly directoryId: string
   readonly to: number
-  /** The sender's epoch when it sent the message. */
+  /** The sender's epoch when it sent the message. A candidate sends its new epoch only when that is on its disk. */
   readonly epoch: number
 }
 
@@ -47,7 +47,7 @@ export interface PreVoteAnswer extends Envelope {
   readonly granted: boolean
   /** Leader of `epoch`; -1 if unknown. */
   readonly leaderId: number
-  /** True if the sender refuses because its vote in `epoch` is on its way to the disk. */
+  /** True if the sender refuses because its vote in `epoch` is on its way to a disk that has not stalled. */
   readonly isVoting?: boolean
 }
 

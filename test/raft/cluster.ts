@@ -3,6 +3,7 @@
 //   cluster voters=1,2,3 [observers=4] [noticing] all blank; noticing: the nodes notice closed connections
 //   start 1 2 3 · crash 1 · wipe 1 (crashes and loses its disk) · run MS · propose 1 N (one proposal of N entries) · resign 1 · snapshot 1
 //   cut 1>2 1<>3 … · heal · pause 1 MS · disk 3 MS (duration of its next flushes; 0: as before)
+//   hang 1 MS (its disk finishes nothing) · stall 1 MS (its links pass no entries)
 //   add 1 4 · remove 1 3 [DIRECTORY] changes the voters through leader 1
 //   messages on|off prints every message that arrives, except fetch requests and their answers
 //   show [1 …]
@@ -15,6 +16,7 @@ import { EventQueue } from '../../fuzz/raft/event-queue.ts'
 import { messageText } from '../../fuzz/raft/message-text.ts'
 import { SimulatedNode, type Surroundings } from '../../fuzz/raft/node.ts'
 import { type Plan, planOf } from '../../fuzz/raft/plan.ts'
+import { isStalled } from '../../fuzz/raft/stalls.ts'
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { refusalOf, type VoterChange } from '../../src/raft/core/membership.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
@@ -115,6 +117,12 @@ export class Cluster implements Surroundings {
       case 'pause':
         this.#node(id).pausedUntil = this.now + Number(words[1])
         break
+      case 'hang':
+        this.#node(id).hungUntil = this.now + Number(words[1])
+        break
+      case 'stall':
+        this.#node(id).stalledUntil = this.now + Number(words[1])
+        break
       case 'disk':
         this.#flushMs.set(this.#node(id), Number(words[1]))
         break
@@ -145,6 +153,7 @@ export class Cluster implements Surroundings {
   }
 
   send(message: RaftMessage): void {
+    if (isStalled(message, this.#nodes, this.now)) return
     this.#queue.add(this.now + 1, () => {
       const node = this.#nodes.get(message.to)
       if (node === undefined || this.#cut.has(`${message.from}>${message.to}`)) return

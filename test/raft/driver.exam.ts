@@ -382,3 +382,32 @@ test('a message that came before the start is answered after it', async () => {
   expect(sent).toEqual(['preVoteAnswer'])
   await driver.close()
 })
+
+test.each(SEEDS)('a leader whose disk hangs is replaced within 2 s, and gets the entries of its successor (seed %i)', async seed => {
+  const quorum = await started(seed)
+  const { host, driver, nodeId } = quorum.leader!
+  quorum.world.host(host).hangs.start({})
+  quorum.propose()
+  await quorum.until(() => driver.leaderId !== -1 && driver.leaderId !== nodeId, 2000)
+  await quorum.commit()
+  await quorum.settle(100)
+  quorum.world.host(host).hangs.end()
+  await quorum.world.runFor(3000)
+  expect(quorum.leaders.size).toBe(2)
+  quorum.done()
+})
+
+test.each(SEEDS)('a leader whose links stall at a large entry is replaced within 2 s, and does not return (seed %i)', async seed => {
+  const quorum = await started(seed)
+  const first = quorum.leader!
+  for (const { host } of quorum.up.filter(member => member !== first)) {
+    quorum.world.network.dropLargePackets(first.host, host)
+    quorum.world.network.dropLargePackets(host, first.host)
+  }
+  quorum.propose(300)
+  await quorum.until(() => (quorum.leader ?? first) !== first, 2000)
+  await quorum.commit(300)
+  await quorum.world.runFor(10_000)
+  expect(quorum.leaders.size).toBe(2)
+  quorum.done()
+})

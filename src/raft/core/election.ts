@@ -15,7 +15,8 @@ import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
 import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, resultWait, saveVote, send } from './roles.ts'
-import type { RaftState, Step } from './state.ts'
+import { isDiskStalled } from './stalls.ts'
+import { type RaftState, type Step, voteIsSaved } from './state.ts'
 
 /** Wait in milliseconds after a round that was refused or split, if the leader is known to be gone. */
 const RETRY_MS = { least: 20, most: 60 }
@@ -45,6 +46,7 @@ export function becomeCandidate(step: Step): void {
 export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly votedFor: number }): void {
   const { state, now, effects } = step
   state.savedEpoch = o.epoch
+  state.publicEpoch = Math.max(state.publicEpoch, o.epoch)
   state.savedVotedFor = o.votedFor
   if (!voteIsSaved(state)) return
   for (const message of state.heldAnswers.splice(0)) effects.push({ type: 'send', message })
@@ -65,7 +67,7 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
 export function onElectionTick(step: Step): void {
   const { state, now } = step
   if (now >= state.electionAt) {
-    if (!voteIsSaved(state)) state.electionAt = now + electionWait(step)
+    if (!voteIsSaved(state) || isDiskStalled(state, now)) state.electionAt = now + electionWait(step)
     else startPreVote(step)
   } else if (now >= state.resendAt) askVoters(step)
 }
@@ -81,10 +83,11 @@ export function onPreVote(step: Step, request: PreVote): void {
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
   const isBusy = !voteIsSaved(state) || awaitsResult(step)
-  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isBusy
+  const isEligible =
+    request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isBusy && !isDiskStalled(state, now)
   const canWin = state.role === 'candidate' && !isRoundLost(step)
   const granted = isEligible && isFit && !canWin && !prefersOthers(step, from)
-  const isVoting = state.votedFor !== -1 && isBusy
+  const isVoting = state.votedFor !== -1 && isBusy && !isDiskStalled(state, now)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
   if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
   // We will not elect this candidate, but an election is needed. So this node starts one at once, unless it has given way.
@@ -125,7 +128,7 @@ export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, is
   const { state, now } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   state.gaveWayTo.delete(from)
-  if (isVoting === true && now < state.savingSince + SLOWER_VOTE.mostMs)
+  if (isVoting === true && now < Math.max(state.savingSince, state.leaderLostAt) + SLOWER_VOTE.mostMs)
     state.prefersOthersUntil = Math.max(state.prefersOthersUntil, now + state.electionTimeoutMs + state.fetchTimeoutMs)
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
@@ -178,7 +181,7 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
   state.lastLeaderId = from
   const place = successors.indexOf(state.nodeId)
   leaderIsGone(step, place < 0 ? successors.length : place)
-  if (place === 0 && state.isVoter && !isRefilling(state)) becomeCandidate(step)
+  if (place === 0 && state.isVoter && !isRefilling(state) && !isDiskStalled(state, step.now)) becomeCandidate(step)
 }
 
 /** Asks all voters that have not answered in this round. */
@@ -192,10 +195,6 @@ export function askVoters(step: Step, only?: number): void {
     const known = { history: claimOf(state), ...(voterHadOffset > 0 && { voterHadOffset }) }
     send(step, nodeId, { type, lastEpoch: lastEpochOf(state.log), endOffset: state.log.endOffset, voterDirectoryId, ...known })
   }
-}
-
-function voteIsSaved({ epoch, votedFor, savedEpoch, savedVotedFor }: RaftState): boolean {
-  return epoch === savedEpoch && votedFor === savedVotedFor
 }
 
 function sendWhenVoteIsSaved(step: Step, to: number): void {

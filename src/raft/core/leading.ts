@@ -10,6 +10,7 @@ import { noteUse, splitWith, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, epochAt, lastEpochOf } from './log-index.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
 import { electionWait, endElections, loseLeader, send, tellLeadership } from './roles.ts'
+import { noteWait } from './stalls.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
 import { noteVoters } from './voter-sets.ts'
 
@@ -70,6 +71,7 @@ export function appendProposals(step: Step, proposals: readonly (readonly Uint8A
     return { baseOffset, epoch, payloads, ...(isMarked && { mark: history.mark }) }
   })
   history.epochs = withBatches(history.epochs, batches)
+  state.appendedAt = step.now
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
   answerParked(step)
@@ -86,6 +88,7 @@ export function onFetch(step: Step, fetch: Fetch): void {
   replica.parked = undefined
   const verdict = compare(state, fetch)
   noteSilence(step)
+  if (replica.isVoter) noteWait(step, fetch)
   noteFetch(step, replica, fetchOffset)
   // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
   if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = replica.releasedAt
@@ -105,10 +108,13 @@ export function onFlushReport(step: Step, report: FlushReport): void {
   if (compare(state, report) === 'agrees') noteFlushed(step, replica, report)
 }
 
-export function onFetchSnapshot(step: Step, { from, directoryId, epoch, snapshot, index }: FetchSnapshot): void {
+export function onFetchSnapshot(step: Step, request: FetchSnapshot): void {
+  const { from, epoch, snapshot, index } = request
   const { state, now, effects } = step
   if (state.role !== 'leader' || epoch !== state.epoch) return void refuse(step, from)
-  senderOf(state, { from, directoryId }).lastFetchAt = now
+  const replica = senderOf(state, request)
+  replica.lastFetchAt = now
+  if (replica.isVoter) noteWait(step, request)
   const envelope = { from: state.nodeId, directoryId: state.directoryId, to: from, epoch }
   effects.push({
     type: 'sendChunk',

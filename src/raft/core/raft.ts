@@ -6,7 +6,8 @@
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
 // - Of two voters that ask each other for pre-votes, one gives way. A former leader lets the others go first.
 // - Only steps that depend on a write to the disk wait for it, and no election times out meanwhile.
-// - A process that was paused restarts its timers.
+// - A leader resigns if the other voters wait for it (stalls.ts).
+// - Time in which this process did not run counts against no other node. After a pause, it restarts its timers.
 // - Time limits grow while ticks and messages come late (src/env/lateness.ts).
 import type { Random } from '../../env/env.ts'
 import { noteLate } from '../../env/lateness.ts'
@@ -53,6 +54,7 @@ import {
   send,
   tellLeadership,
 } from './roles.ts'
+import { isMajorityWaiting, watchDisk, watchNextEntry } from './stalls.ts'
 import type { RaftState, Step } from './state.ts'
 
 export { createRaft, type RaftState } from './state.ts'
@@ -64,18 +66,22 @@ export { createRaft, type RaftState } from './state.ts'
 const PULSE = 0.4
 /** A longer time without a step is a pause of the process. A shorter one cannot let the fetch timeout of a live leader pass. */
 const PAUSE = 0.6
+/** A step that is late by this share of the fetch timeout shows that the process is short of CPU time. */
+const BUSY = 0.05
 
 export function step(state: RaftState, event: RaftEvent, now: number, random: Random): readonly RaftEffect[] {
   const at: Step = { state, now, random, effects: [] }
   const stoodStill = now - state.lastStepAt > PAUSE * state.fetchTimeoutMs
-  noteLate(state.lateness, { lateMs: now - nextDeadline(state), limitMs: state.fetchTimeoutMs }, now)
+  allowForOwnDelay(at)
   state.lastStepAt = now
   if (stoodStill) startTimersAnew(at)
   handle(at, event)
+  if (state.role === 'leader') watchNextEntry(state)
   // A leader whose own removal was in its log leads only until the removal is committed.
-  if (state.role === 'leader' && !state.isVoter) resign(at)
+  if (state.role === 'leader' && (!state.isVoter || isMajorityWaiting(at))) resign(at)
   if (state.role !== 'leader') refuseParked(at)
   if (now >= state.askAt) ask(at)
+  watchDisk(at, event.type === 'voteSaved' || event.type === 'flushed')
   tellLeadership(at)
   return at.effects
 }
@@ -169,6 +175,7 @@ function receive(at: Step, message: RaftMessage): void {
   if (message.to !== state.nodeId || (from === state.nodeId && directoryId === state.directoryId)) return
   state.gone.delete(from)
   const isFromVoter = isVoter(state.voters, { nodeId: from, directoryId })
+  state.publicEpoch = Math.max(state.publicEpoch, epoch)
   // This applies to every sender, even if it is not a voter in our log: no epoch begins unless a majority wants it.
   if (epoch > state.epoch) enterEpoch(at, epoch)
   // Another data directory uses the leader's node id. It may belong to the leader itself, if we do not know yet that it was added.
@@ -216,6 +223,8 @@ function receiveOther(at: Step, message: Other): void {
   const { state } = at
   switch (message.type) {
     case 'beginQuorumEpoch':
+      // This candidate cannot follow that leader any more, but its broker must reach the controller, however long the disk takes.
+      if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.lingeringLeaderId = message.from
       if (message.epoch !== state.epoch) return
       // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
@@ -286,6 +295,17 @@ function connected(at: Step, nodeId: number): void {
   else if (state.leaderId === nodeId) state.askAt = now
 }
 
+/** If this step is late, the process could neither repeat a request nor read a response meanwhile. */
+function allowForOwnDelay({ state, now }: Step): void {
+  const lateMs = now - nextDeadline(state)
+  noteLate(state.lateness, { lateMs, limitMs: state.fetchTimeoutMs }, now)
+  if (!(lateMs > 0)) return
+  const sinceLastStepMs = now - state.lastStepAt
+  // A deadline that has passed stays so, or a process that is always late would never find its leader silent.
+  if (now - lateMs < state.fetchDeadline) state.fetchDeadline += Math.min(lateMs, sinceLastStepMs)
+  if (state.watched !== undefined && lateMs > BUSY * state.fetchTimeoutMs) state.watched.pausedMs += sinceLastStepMs
+}
+
 /** This process was paused. So the fact that it heard nothing does not mean that the other nodes were silent. */
 function startTimersAnew(at: Step): void {
   const { state, now } = at
@@ -295,5 +315,7 @@ function startTimersAnew(at: Step): void {
   }
   if (state.role === 'leader') state.silenceCountsFrom = now
   state.savingSince = now
+  state.writingSince = Math.max(state.writingSince, now)
+  state.watched = undefined
   if (Number.isFinite(state.electionAt)) state.electionAt = now + electionWait(at)
 }

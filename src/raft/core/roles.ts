@@ -17,7 +17,7 @@ const MAX_BACK_OFF = 8
 export type Body<T extends RaftMessage> = T extends unknown ? Omit<T, 'from' | 'directoryId' | 'to' | 'epoch'> : never
 
 export function send({ state, effects }: Step, to: number, body: Body<RaftMessage>): void {
-  const { nodeId: from, directoryId, epoch } = state
+  const { nodeId: from, directoryId, publicEpoch: epoch } = state
   effects.push({ type: 'send', message: { ...body, from, directoryId, to, epoch } as RaftMessage })
 }
 
@@ -51,8 +51,9 @@ export function awaitLeader({ state, now }: Step): void {
 
 export function tellLeadership({ state, effects }: Step): void {
   const { epoch, announced } = state
+  const knownId = state.publicEpoch < epoch ? state.lingeringLeaderId : state.leaderId
   // A controller with another history would answer this node's requests by metadata that the node does not have.
-  const leaderId = isLeadersHistory(state) === false ? -1 : state.leaderId
+  const leaderId = isLeadersHistory(state) === false ? -1 : knownId
   const isLeader = state.role === 'leader'
   if (announced.epoch === epoch && announced.leaderId === leaderId && announced.isLeader === isLeader) return
   state.announced = { epoch, leaderId, isLeader }
@@ -70,6 +71,7 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   state.votedFor = votedFor
   state.lastLeaderId = -1
   state.namedLeaderId = -1
+  state.lingeringLeaderId = -1
   state.heldAnswers = []
   state.votes.clear()
   state.epochsWithoutLeader++
@@ -81,7 +83,10 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
 
 /** The node no longer leads or follows, but stays in the same epoch. */
 export function loseLeader(state: RaftState): void {
-  if (state.leaderId !== -1) state.prefersOthersUntil = state.lastStepAt + state.fetchTimeoutMs
+  if (state.leaderId !== -1) {
+    state.leaderLostAt = state.lastStepAt
+    state.prefersOthersUntil = state.lastStepAt + state.fetchTimeoutMs
+  }
   state.role = state.isVoter ? 'unattached' : 'observer'
   state.leaderId = -1
   state.hasAsked = false
@@ -91,6 +96,7 @@ export function loseLeader(state: RaftState): void {
   state.fetchDeadline = NEVER
   state.askAt = state.isVoter ? NEVER : state.lastStepAt
   state.announceAt = NEVER
+  state.watched = undefined
   state.resendAt = NEVER
   state.granted.clear()
   state.refused.clear()

@@ -9,6 +9,7 @@ import type { Acknowledged } from './acknowledged.ts'
 import { type HistoryState, newHistory } from './history.ts'
 import { appendTo, type LogIndex, lastEpochOf } from './log-index.ts'
 import { replicaKey } from './replica-progress.ts'
+import type { WatchedEntry } from './stalls.ts'
 import { voterSetsOf } from './voter-sets.ts'
 
 export interface RaftState {
@@ -30,6 +31,19 @@ export interface RaftState {
   epoch: number
   /** The node that got this node's vote in `epoch`; -1 if none did. */
   votedFor: number
+  /**
+   * The epoch in this node's messages: the highest one that is on its disk, or that another node has sent. It is `epoch`, except while
+   * a candidate writes its own vote. So a candidate whose disk hangs does not end the epoch of the others.
+   */
+  publicEpoch: number
+  /** Time since which the disk has had work and has finished none; Infinity while it has none. */
+  writingSince: number
+  /** Duration of the longest recent write, in milliseconds. It is halved with each write. */
+  longWriteMs: number
+  /** The node that still leads `publicEpoch` while this candidate writes its own vote; -1 if none is known. */
+  lingeringLeaderId: number
+  /** Time at which this node last lost a leader, or its own leadership. */
+  leaderLostAt: number
   /** Epoch of the vote that is on disk. */
   savedEpoch: number
   /** The node that got the vote that is on disk; -1 if none did. */
@@ -121,6 +135,10 @@ export interface RaftState {
   probedAt: number
   /** Leader: the recent times in which no node fetched. */
   silences: Lateness
+  /** Leader: time of its last append. */
+  appendedAt: number
+  /** Leader: an entry that is not committed yet, or not on its own disk (stalls.ts); undefined if there is none. */
+  watched: WatchedEntry | undefined
 
   /** The content of the last `leaderChanged` effect. */
   announced: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
@@ -137,6 +155,10 @@ export interface Step {
 /** The delay with which ticks and answers of the leader have come repeatedly, in milliseconds; 0 on a machine that is not busy. */
 export function delayOf({ lateness, lastStepAt }: RaftState): number {
   return repeatedDelayMs(lateness, lastStepAt)
+}
+
+export function voteIsSaved({ epoch, votedFor, savedEpoch, savedVotedFor }: RaftState): boolean {
+  return epoch === savedEpoch && votedFor === savedVotedFor
 }
 
 /** @throws AssertionError if the data from the disk is inconsistent */
@@ -168,6 +190,11 @@ export function createRaft(o: RaftOptions): RaftState {
     role: votes ? 'unattached' : 'observer',
     epoch: durable.epoch,
     votedFor: durable.votedFor,
+    publicEpoch: durable.epoch,
+    writingSince: Number.POSITIVE_INFINITY,
+    longWriteMs: 0,
+    lingeringLeaderId: -1,
+    leaderLostAt: Number.NEGATIVE_INFINITY,
     savedEpoch: durable.epoch,
     savedVotedFor: durable.votedFor,
     savingSince: 0,
@@ -209,6 +236,8 @@ export function createRaft(o: RaftOptions): RaftState {
     silenceCountsFrom: 0,
     probedAt: Number.NEGATIVE_INFINITY,
     silences: newLateness(),
+    appendedAt: 0,
+    watched: undefined,
     announced: { epoch: -1, leaderId: -1, isLeader: false },
   }
 }

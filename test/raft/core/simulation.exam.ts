@@ -14,7 +14,7 @@ describe('a simulated quorum', () => {
     ['followers catch up after the leader has replaced many snapshots that they were fetching', 205_420_048],
     ['a voter that has given way is not hurried into a split vote by an unfit candidate', 9_606_954],
   ])('%s', (_, seed) => {
-    expect(simulateRaft(seed).failure).toBeUndefined()
+    expect(simulateRaft(seed, { variant: 'plain' }).failure).toBeUndefined()
   })
 
   test('does the same in every run of a seed', () => {

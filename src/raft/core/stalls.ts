@@ -1,0 +1,88 @@
+// Finds out that the quorum waits for its leader, and would do better with another one. The leader watches one entry at a time, until the
+// entry is committed and on its own disk. Meanwhile a voter *waits* if it keeps fetching, has flushed what it got, and gets no nearer to
+// that entry, or has it already. If such voters are a majority without the leader, the leader resigns. The cause does not matter:
+//
+//   the leader's disk hangs              the voters have flushed the entry, and wait      resigns
+//   its links stall at a large message   the voters request the entry again and again     resigns
+//   all disks are slow, or hang          the voters have not flushed what they got        stays
+//   the voters are paused, or down       they do not fetch                                stays (but see `silenceEndsAt` in leading.ts)
+//
+// Difference from Kafka: its leader resigns only if a majority does not fetch.
+import { stretched } from '../../env/lateness.ts'
+import type { Fetch, FetchSnapshot } from '../messages.ts'
+import { majorityOf } from '../voters.ts'
+import { delayOf, type RaftState, type Step, voteIsSaved } from './state.ts'
+
+/** Voters must have waited for this many fetch timeouts. */
+const WAIT_TIMEOUTS = 1.25
+/** A disk counts as stalled only after this many times as long as a comparable write took. */
+const FAR_SLOWER = 4
+
+export interface WatchedEntry {
+  /** The offset after the entry. */
+  readonly endOffset: number
+  readonly appendedAt: number
+  /** Milliseconds since then in which the leader's process may not have run. */
+  pausedMs: number
+  /** By node id of the voter. */
+  readonly waits: Map<number, Wait>
+}
+
+interface Wait {
+  /** The highest flushed offset in the voter's requests. */
+  readonly flushedOffset: number
+  /** The highest index of a snapshot chunk that it has requested. */
+  readonly chunkIndex: number
+  /** Times of its first and its last request since it got nearer to the entry. */
+  readonly firstAt: number
+  readonly lastAt: number
+}
+
+/** Leader only. When the watched entry is committed and on this node's disk, the newest entry that is not takes its place. */
+export function watchNextEntry(state: RaftState): void {
+  const { endOffset, flushedOffset } = state.log
+  const doneOffset = Math.min(state.highWatermark, flushedOffset)
+  if (state.watched !== undefined && state.watched.endOffset > doneOffset) return
+  state.watched = endOffset > doneOffset ? { endOffset, appendedAt: state.appendedAt, pausedMs: 0, waits: new Map() } : undefined
+}
+
+/** Leader only. Notes the request of a voter. */
+export function noteWait({ state, now }: Step, request: Fetch | FetchSnapshot): void {
+  const { watched } = state
+  if (watched === undefined) return
+  const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
+  const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetch' ? request.flushedOffset : 0)
+  const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetch' ? 0 : request.index)
+  // The voter waits for its own disk.
+  if (request.type === 'fetch' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
+  const isNearer = Math.min(flushedOffset, watched.endOffset) > before.flushedOffset || chunkIndex > before.chunkIndex
+  const wasAway = now - before.lastAt >= state.fetchTimeoutMs
+  watched.waits.set(request.from, { flushedOffset, chunkIndex, firstAt: isNearer || wasAway ? now : before.firstAt, lastAt: now })
+}
+
+/** Leader only. True if a majority of the voters has waited too long for this node. */
+export function isMajorityWaiting({ state, now }: Step): boolean {
+  const { watched, voters, fetchTimeoutMs } = state
+  if (watched === undefined || watched.waits.size < majorityOf(voters)) return false
+  const limitMs = stretched(WAIT_TIMEOUTS * fetchTimeoutMs, { delayMs: delayOf(state) })
+  const waiting = voters.filter(({ nodeId }) => {
+    const wait = watched.waits.get(nodeId)
+    if (wait === undefined || now - wait.lastAt >= fetchTimeoutMs || state.gone.has(nodeId)) return false
+    const ownWriteMs = wait.flushedOffset >= watched.endOffset ? wait.firstAt - watched.appendedAt : 0
+    return wait.lastAt - wait.firstAt - watched.pausedMs >= Math.max(limitMs, FAR_SLOWER * ownWriteMs)
+  })
+  return waiting.length >= majorityOf(voters)
+}
+
+/** Call it after each event. @param hasWritten  true if the event was the end of a write */
+export function watchDisk({ state, now }: Step, hasWritten: boolean): void {
+  if (hasWritten && now > state.writingSince) state.longWriteMs = Math.max(now - state.writingSince, state.longWriteMs / 2)
+  const hasWork = !voteIsSaved(state) || state.log.flushedOffset < state.log.endOffset
+  if (!hasWork) state.writingSince = Number.POSITIVE_INFINITY
+  else if (hasWritten || state.writingSince > now) state.writingSince = now
+}
+
+/** True if the unfinished write of this node has taken far longer than its recent ones. A vote would wait behind it. */
+export function isDiskStalled({ writingSince, longWriteMs, fetchTimeoutMs }: RaftState, now: number): boolean {
+  return now - writingSince > Math.max(fetchTimeoutMs, FAR_SLOWER * longWriteMs)
+}
