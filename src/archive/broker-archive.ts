@@ -243,7 +243,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
 
   #standingOf({ host, writer, participant }: Serving): BrokerStanding {
     const { isConfirmed, hasArchive } = this.#address
-    const { known = null, refusal = null, damaged = [], isSetBack } = this.#memory.facts
+    const { known = null, refusal = null, damaged = [], joinedEpoch = 0, isSetBack } = this.#memory.facts
     const { keptManifest = null, writerIncarnations = [] } = isSetBack ? {} : this.#memory.facts
     const { incarnationId, stoppedBrokerEpoch } = this.#node
     if (host.broker.nodeId !== writer.writerId) this.#surveySoon()
@@ -254,6 +254,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
       known,
       keptNote: keptManifest,
       claimedAs: writerIncarnations,
+      joinedEpoch,
       refusal,
       damaged,
       canWrite: isConfirmed && hasArchive && !writer.isFailing,

@@ -6,7 +6,17 @@ import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, applyChanges, type Catalogue, type CatalogueChanges, EXTENT_KINDS, type Extent } from './catalogue.ts'
 import { encodeEnvelope, exists, isLost, readEnvelope } from './envelope.ts'
-import { COPIES, compareStamps, copyName, MANIFESTS, type ManifestName, manifestName, nameOf, parseManifestName } from './names.ts'
+import {
+  COPIES,
+  compareStamps,
+  copyName,
+  MANIFESTS,
+  type ManifestName,
+  manifestName,
+  nameOf,
+  parseManifestName,
+  type Stamp,
+} from './names.ts'
 
 export interface ManifestHeader extends ManifestName {
   readonly clusterId: Uuid
@@ -23,6 +33,11 @@ export interface ManifestHeader extends ManifestName {
   readonly chain: readonly number[]
   /** No later manifest of this writer adds an object whose name has a lower sequence. */
   readonly acceptsFrom: number
+  /**
+   * Set if the cluster has several brokers, and only the writer took part in the round (../ownership/witness.ts). Releases up to 0.5.0
+   * leave it out.
+   */
+  readonly alone?: { readonly nodeId: number; readonly witnessed: Stamp }
 }
 
 export interface Manifest extends ManifestHeader, CatalogueChanges {}
@@ -184,6 +199,7 @@ type StoredManifest = [
   changed: StoredPartitions,
   acceptsFrom: number,
 ]
+type StoredAlone = [nodeId: number, epoch: number, sequence: number]
 
 export function encodeManifest({
   clusterId,
@@ -194,16 +210,18 @@ export function encodeManifest({
   dropped,
   changed,
   acceptsFrom,
+  alone,
 }: Manifest): Buffer {
   const consistent = lastConsistent && manifestName(lastConsistent)
   const stored: StoredManifest = [clusterId, metadata, isConsistent, consistent, chain, dropped, storePartitions(changed), acceptsFrom]
-  return encodeEnvelope('manifest', stored)
+  const tail: StoredAlone[] = alone === undefined ? [] : [[alone.nodeId, alone.witnessed.epoch, alone.witnessed.sequence]]
+  return encodeEnvelope('manifest', [...stored, ...tail])
 }
 
 /** @throws as `readEnvelope` */
 export async function readManifest(store: ObjectStore, name: ManifestName): Promise<Manifest> {
-  const stored = await readEnvelope<StoredManifest>(store, 'manifest', manifestName(name))
-  const [clusterId, metadata, isConsistent, consistent, chain, dropped, changed, acceptsFrom] = stored
+  const stored = await readEnvelope<[...StoredManifest, alone?: StoredAlone]>(store, 'manifest', manifestName(name))
+  const [clusterId, metadata, isConsistent, consistent, chain, dropped, changed, acceptsFrom, alone] = stored
   const lastConsistent = parseManifestName(consistent ?? '') ?? null
   return {
     ...nameOf(name),
@@ -213,6 +231,7 @@ export async function readManifest(store: ObjectStore, name: ManifestName): Prom
     lastConsistent,
     chain,
     acceptsFrom,
+    ...(alone && { alone: { nodeId: alone[0], witnessed: { epoch: alone[1], sequence: alone[2] } } }),
     dropped,
     changed: loadPartitions(changed),
   }

@@ -168,7 +168,9 @@ export class ArchiveAddress {
   }
 
   #remember(known: KnownArchive, { isSameArchive }: { readonly isSameArchive: boolean }): Promise<void> {
-    return this.#o.memory.change(isSameArchive ? { known } : { known, keptManifest: undefined, damaged: undefined, nextCheck: undefined })
+    return this.#o.memory.change(
+      isSameArchive ? { known } : { known, keptManifest: undefined, joinedEpoch: undefined, damaged: undefined, nextCheck: undefined },
+    )
   }
 }
 

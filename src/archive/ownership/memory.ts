@@ -19,6 +19,8 @@ interface Facts {
    * an older one after it has deleted segments that only the newer one names.
    */
   keptManifest: ManifestName
+  /** The writer epoch of the last round in the cluster's archive that this node has joined. It may have no manifest yet. */
+  joinedEpoch: number
   /** A recovery has set `meta` back, so the node may have had later manifests and writer epochs than it knows. */
   isSetBack: true
   refusal: Refusal

@@ -2,13 +2,15 @@
 //
 // A copy of a data directory has the id of its cluster, and its start looks like a restart. Three things tell the two apart:
 // - The last writer has a registration that the metadata here do not have.
-// - The last writer was one of these nodes, and none of them knows of its writer epoch or of its last manifests.
+// - The last writer was one of these nodes, and none of them knows of its writer epoch or of its last manifests. This does not count
+//   if only the writer's node has an old directory (witness.ts).
 // - The last writer answers a question in the store (roll-call.ts). It is not asked if this cluster has heard from it since its start,
 //   or knows that it has stopped in order.
 import { type Env, EnvError } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
 import { shellWord } from '../../util/quote.ts'
-import { listManifests } from '../format/manifests.ts'
+import { unlessLost } from '../format/envelope.ts'
+import { listManifests, readManifest } from '../format/manifests.ts'
 import type { ManifestName } from '../format/names.ts'
 import type { ArchiveStores } from '../format/open.ts'
 import { isEpochTaken, isHandedOver, type WriterEpoch } from '../format/writer-epochs.ts'
@@ -16,6 +18,7 @@ import { isOwn, isSameWriterEpoch } from '../writing/fencing.ts'
 import type { BrokerStanding } from '../writing/messages.ts'
 import type { ArchiveMemory, Refusal } from './memory.ts'
 import { isWriterAlive } from './roll-call.ts'
+import { hasWitness } from './witness.ts'
 
 export interface Candidate {
   readonly env: Env
@@ -70,9 +73,10 @@ async function whyRefused(stores: ArchiveStores, candidate: Candidate, writerEpo
     return otherCopy
   }
   const olderData = `${otherCopy}. It has newer data than this one, which \`ottla restore\` brings back`
-  if (o.isKnown && isForgotten(writerEpoch, brokers)) return olderData
-  if (brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch) return undefined
-  if (o.isKnown && (await hasUnknownManifests(stores, writerEpoch, brokers))) return olderData
+  // A copy may have given the same broker epoch to another process.
+  const hasStopped = brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch
+  if (hasStopped && !(o.isKnown && isForgotten(writerEpoch, brokers))) return undefined
+  if (o.isKnown && (await isOldCopy(stores, writerEpoch, brokers))) return olderData
 
   const isAlive = await isWriterAlive(env, stores.store, writerEpoch.intervalMs ?? candidate.intervalMs)
   // The answer may be that of a broker of this cluster which has taken the next writer epoch meanwhile.
@@ -81,7 +85,7 @@ async function whyRefused(stores: ArchiveStores, candidate: Candidate, writerEpo
   const later = await askBrokers()
   if (hasMet(writerEpoch, later)) return undefined
   // A writer of release 0.3.0 answers no question, but may have stored manifests meanwhile.
-  if (!isAlive) return o.isKnown && (await hasUnknownManifests(stores, writerEpoch, later)) ? olderData : undefined
+  if (!isAlive) return o.isKnown && (await isOldCopy(stores, writerEpoch, later)) ? olderData : undefined
   // The writer is a broker of this cluster which this one cannot reach. In a twin, the controller fences it soon.
   const { incarnationId, fenced } = image.brokers.get(broker.nodeId) ?? {}
   if (incarnationId === broker.incarnationId && !fenced)
@@ -108,6 +112,17 @@ async function refusalInForce(
   for (const { refusal } of brokers.values())
     if (refusal !== null && (await isOwn(plain, refusal)) && !(await isHandedOver(plain, refusal.epoch, newest.epoch + 1))) return refusal
   return undefined
+}
+
+/** Returns whether the last writer's node has an old directory, and no other broker shows that the rest of the cluster has not. */
+async function isOldCopy(stores: ArchiveStores, writerEpoch: WriterEpoch, brokers: ReadonlyMap<number, BrokerStanding>): Promise<boolean> {
+  if (!isForgotten(writerEpoch, brokers) && !(await hasUnknownManifests(stores, writerEpoch, brokers))) return false
+  for await (const name of listManifests(stores.plain)) {
+    // The writer may have died with half of its last manifest stored.
+    const newest = await unlessLost(readManifest(stores.store, name))
+    if (newest !== undefined) return !hasWitness(newest, writerEpoch.broker!.nodeId, brokers)
+  }
+  return true
 }
 
 /** Returns whether the node of the writer epoch is there, and neither it nor another one knows of the writer epoch. */

@@ -97,6 +97,7 @@ const STEPS: { readonly [N in StepName]: { readonly request: Schema<RequestOf<N>
       known: KNOWN,
       keptNote: orNull(MANIFEST_NAME),
       claimedAs: list(text()),
+      joinedEpoch: optional(whole()),
       refusal: orNull(extensible<Refusal>({ epoch: whole(), writerId: text(), cause: optional(text()) })),
       damaged: list(text()),
       canWrite: flag(),

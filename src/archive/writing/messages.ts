@@ -90,10 +90,11 @@ export interface BrokerStanding {
   /** The epochs of the last writers from which this process has had a step. */
   readonly met: readonly WriterEpochId[]
   readonly known: KnownArchive | null
-  /** As in ../ownership/memory.ts. After a recovery that has set `meta` back, the first two are left out. */
-  /** `keptManifest` and `writerIncarnations` of ../ownership/memory.ts, under the names that they have between brokers. */
+  /** `keptManifest` and `writerIncarnations` of ../ownership/memory.ts. Both are empty after a recovery that has set `meta` back. */
   readonly keptNote: ManifestName | null
   readonly claimedAs: readonly Uuid[]
+  /** As in ../ownership/memory.ts; 0 if there is none. Releases up to 0.5.0 do not send it. */
+  readonly joinedEpoch?: number
   readonly refusal: Refusal | null
   readonly damaged: readonly string[]
   /** It has the cluster's archive at its address, and does not fail to write there. */

@@ -115,7 +115,8 @@ export class Participant {
       await this.#withdrawRefusal(id)
     }
     if (!isKnown) this.wholeAtMs = 0
-    if (address.isConfirmed && request.damaged !== undefined) await this.#parts.memory.change({ damaged: request.damaged })
+    if (address.isConfirmed)
+      await this.#parts.memory.change({ joinedEpoch: id.epoch, ...(request.damaged && { damaged: request.damaged }) })
     const newer = await newest.moveTo(request.newest)
     // The request has waited so long that a later round has begun.
     if (newer !== undefined && newer.epoch >= id.epoch) return undefined

@@ -17,6 +17,7 @@ import type { WriterEpoch } from '../format/writer-epochs.ts'
 import { deleteAll } from '../keeping/clean-up.ts'
 import type { ArchiveAddress } from '../ownership/address.ts'
 import type { ToldArchive } from '../ownership/standing.ts'
+import { witnessedOf } from '../ownership/witness.ts'
 import { isInForce, isOwn } from './fencing.ts'
 import type { AskStep, Copied, RoundId, StepName, Steps } from './messages.ts'
 import type { NewestManifest } from './newest-manifest.ts'
@@ -226,6 +227,8 @@ export class Rounds {
     const maxChainMs = Math.min(MAX_CHAIN_MS, retentionMsOf(this.#parts.host))
     const isLong = continued.length >= MAX_CHAIN_MANIFESTS || Math.abs(cut.timeMs - (continued[0] ?? cut.timeMs)) >= maxChainMs
     const chain = isLong ? [] : continued
+    const { nodeId } = this.#parts.host.broker
+    const isAlone = cut.image.brokers.size > 1 && cut.brokerIds.every(id => id === nodeId)
     return {
       epoch: cut.round.epoch,
       writerId: cut.round.writerId,
@@ -237,6 +240,7 @@ export class Rounds {
       lastConsistent: before === undefined ? null : lastWholeOf(before),
       chain,
       acceptsFrom: cut.acceptsFrom,
+      ...(isAlone && before !== undefined && { alone: { nodeId, witnessed: witnessedOf(before, nodeId) } }),
       ...(chain.length === 0 ? asFull(catalogue, o.changes) : o.changes),
     }
   }

@@ -20,6 +20,7 @@ export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVer
 export const ARCHIVE_KEYS = {
   known: Buffer.from('archive/identity'),
   keptManifest: Buffer.from('archive/newest-note'),
+  joinedEpoch: Buffer.from('archive/joined-epoch'),
   isSetBack: Buffer.from('archive/set-back'),
   refusal: Buffer.from('archive/other-copy'),
   writerIncarnations: Buffer.from('archive/claimed-as'),

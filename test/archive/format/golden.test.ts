@@ -69,6 +69,8 @@ const keys = { salt: Buffer.alloc(16, 1), storedKey: Buffer.alloc(32, 2), server
 applyRecord(image, { type: 'topicCreated', name: 't', topicId })
 applyRecord(image, { type: 'userScramCredential', name: 'ann', mechanism: 'SCRAM-SHA-256', ...keys })
 
+const alone: Manifest = { ...manifest, sequence: manifest.sequence + 1, alone: { nodeId: 3, witnessed: { epoch: 2, sequence: -1 } } }
+
 const { clock, random } = realEnv()
 const zeros = { ...random, bytes: (length: number) => Buffer.alloc(length) }
 const OBJECTS: ReadonlyMap<string, Buffer> = new Map([
@@ -77,6 +79,7 @@ const OBJECTS: ReadonlyMap<string, Buffer> = new Map([
   [names.descriptionName(segment.name), encodeDescription(description)],
   [manifest.metadata, encodeMetadata(image, { by: 'cluster secret', secret, random: zeros })],
   [names.removalName(topicId), Buffer.alloc(1)],
+  [names.manifestName(alone), encodeManifest(alone)],
 ])
 
 test('objects keep their names and bytes', () => {
@@ -88,6 +91,7 @@ test('these bytes are read as they were meant', async () => {
   for (const [name, bytes] of OBJECTS) await store.put(name, bytes)
   expect(await readWriterEpoch(store, 2)).toEqual(writerEpoch)
   expect(await readManifest(store, manifest)).toEqual(manifest)
+  expect(await readManifest(store, alone)).toEqual(alone)
   expect(await readDescription(store, segment)).toEqual(description)
   expect(await readMetadata(store, manifest.metadata, { clusterSecret: secret })).toEqual({ image, missingUsers: undefined })
 })

@@ -54,6 +54,13 @@ export const COPIES: readonly Mutant[] = [
     caughtBy: 'test/archive/writing/fencing.test.ts',
   },
   {
+    name: 'the archive is refused to a cluster in which only the writer has an old directory',
+    file: 'src/archive/ownership/take-over.ts',
+    text: 'return !hasWitness(newest, writerEpoch.broker!.nodeId, brokers)',
+    replacement: 'return !hasWitness(newest, writerEpoch.broker!.nodeId, brokers) || brokers.size > 0',
+    caughtBy: 'test/archive/ownership/old-directories.test.ts',
+  },
+  {
     name: 'the archive of another copy is continued after a hand-over',
     file: 'src/archive/writing/newest-manifest.ts',
     text: 'found.manifest.epoch, writerEpoch.epoch)',

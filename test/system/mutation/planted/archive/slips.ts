@@ -33,8 +33,8 @@ export const ARCHIVE_MUTANTS: readonly Mutant[] = [
   {
     name: 'archive: a twin takes the archive without a question',
     file: 'src/archive/ownership/take-over.ts',
-    text: 'if (brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch) return undefined',
-    replacement: 'if (broker.brokerEpoch >= 0) return undefined',
+    text: 'const hasStopped = brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch',
+    replacement: 'const hasStopped = broker.brokerEpoch >= 0',
     caughtBy: 'tiered seeds',
   },
   {
