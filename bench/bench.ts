@@ -20,6 +20,8 @@ export interface BenchOptions {
   readonly against?: string | undefined
   /** Only this build of Ottla is measured. */
   readonly alone?: boolean
+  /** The brokers of the cells with faults. Default: as `against` and `alone` say. */
+  readonly peers?: readonly PeerName[] | undefined
 }
 
 export interface PeerSettings {
@@ -46,14 +48,14 @@ export class Bench {
   #cell = ''
   #inFull = false
 
-  constructor({ quick, rounds, tieredGigabytes, archive, against, alone }: BenchOptions) {
+  constructor({ quick, rounds, tieredGigabytes, archive, against, alone, peers }: BenchOptions) {
     this.results = new Results()
     this.quick = quick
     this.tieredGigabytes = tieredGigabytes ?? (quick ? 0.3 : 10)
     this.archive = archive
     this.#rounds = rounds
     this.against = against
-    this.peerNames = alone ? ['ottla'] : ['ottla', against === undefined ? 'kafka' : 'other']
+    this.peerNames = peers ?? (alone ? ['ottla'] : ['ottla', against === undefined ? 'kafka' : 'other'])
   }
 
   /** False if the cell is asked only for the rows of the manual: it then leaves out all else, to save time. */

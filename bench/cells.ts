@@ -27,6 +27,7 @@ import { benchScale } from './start/scale.ts'
 import { benchClusterStart, benchStart } from './start/start.ts'
 import { benchClusterInProcess, benchStartInProcess } from './start/start-in-process.ts'
 import { benchDistance } from './waits/distance.ts'
+import { FAULT_CELLS } from './waits/faults.ts'
 import { benchLimping } from './waits/limping.ts'
 import { benchMembers } from './waits/members.ts'
 import { benchSlowMajority } from './waits/slow-majority.ts'
@@ -39,6 +40,7 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   failover: benchFailover,
   limping: benchLimping,
   'slow-majority': benchSlowMajority,
+  ...FAULT_CELLS,
   'clean-tests': benchCleanTests,
   python: benchPython,
   java: benchJava,

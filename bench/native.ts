@@ -4,9 +4,10 @@ import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, renameSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { delimiter, join, parse } from 'node:path'
 import { promisify } from 'node:util'
 import { ROOT } from '../test/system/compat/root.ts'
+import { localKafka } from './peers.ts'
 
 const exec = promisify(execFile)
 
@@ -77,9 +78,7 @@ export class Probe {
  * @throws Error that says what to install if that is impossible
  */
 export async function compiled(file: string, options: readonly string[] = []): Promise<string> {
-  const source = join(ROOT, 'bench', 'native', file)
-  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)
-  const binary = join(tmpdir(), `ottla-bench-${basename(file, '.c')}-${hash}`)
+  const { source, binary } = pathsOf(file)
   if (existsSync(binary)) return binary
   const unfinished = `${binary}.${process.pid}`
   const compile = () => exec('gcc', ['-O2', '-o', unfinished, source, ...options])
@@ -92,6 +91,22 @@ export async function compiled(file: string, options: readonly string[] = []): P
   }
   renameSync(unfinished, binary)
   return binary
+}
+
+/** Compiles a class in native/ once, for cells that start it often. @returns its command line, which spends little CPU time on compiling */
+export async function javaCommand(name: string): Promise<string[]> {
+  const { source, binary } = pathsOf(`${name}.java`)
+  const { javaOptions } = await localKafka()
+  const jars = javaOptions[javaOptions.indexOf('-cp') + 1]!
+  if (!existsSync(join(binary, `${name}.class`))) await exec('javac', ['-proc:none', '-cp', jars, '-d', binary, source])
+  const options = javaOptions.map(option => (option === jars ? `${binary}${delimiter}${jars}` : option))
+  return ['java', '-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', ...options, name]
+}
+
+function pathsOf(file: string): { readonly source: string; readonly binary: string } {
+  const source = join(ROOT, 'bench', 'native', file)
+  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)
+  return { source, binary: join(tmpdir(), `ottla-bench-${parse(file).name}-${hash}`) }
 }
 
 /** Installs librdkafka. Works only as root on Debian, such as on a CI machine. */

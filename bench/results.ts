@@ -4,8 +4,8 @@ import { cpus, totalmem } from 'node:os'
 import { ROOT } from '../test/system/compat/root.ts'
 import { ROWS, type Row, rowOf } from './rows.ts'
 
-/** `kfake` and `floor` are described in fastest/. `other` is another build of Ottla. */
-export type PeerName = 'ottla' | 'kafka' | 'kfake' | 'floor' | 'other'
+/** `kfake` and `floor` are described in fastest/. `other` is another build of Ottla, and `mixed` a cluster with nodes of both builds. */
+export type PeerName = 'ottla' | 'kafka' | 'kfake' | 'floor' | 'other' | 'mixed'
 /** One value for each round, in order. */
 export type Values = Partial<Record<PeerName, number[]>>
 
@@ -77,8 +77,8 @@ export function show(value: number): string {
 
 export function goalText({ row }: Figure): string {
   const sign = row.better === 'lower' ? '≤' : '≥'
-  if (row.ratio !== undefined) return `${sign} ${row.ratio}×`
-  return row.limit !== undefined ? `${sign} ${row.limit}` : ''
+  const goals = [row.limit, row.ratio && `${row.ratio}×`].filter(goal => goal !== undefined)
+  return goals.map(goal => `${sign} ${goal}`).join(', ')
 }
 
 export function ratioText({ ratio }: Figure): string {
@@ -108,6 +108,17 @@ export function table(figures: readonly Figure[]): string {
     goalText(figure),
   ])
   return aligned([['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal'], ...rows])
+}
+
+/** Formats the figures of these peers for the terminal, one per line. */
+export function tableOfPeers(figures: readonly Figure[], peers: readonly PeerName[]): string {
+  const rows = figures.map(figure => [
+    figure.row.what,
+    figure.row.unit,
+    ...peers.map(peer => spread(figure.values[peer])),
+    goalText(figure),
+  ])
+  return aligned([['what', 'unit', ...peers, 'goal'], ...rows])
 }
 
 export function aligned(all: readonly (readonly string[])[]): string {

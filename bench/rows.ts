@@ -1,5 +1,5 @@
 // All rows of the table of figures, in order, with their goals.
-// A goal is either a ratio of the medians, Ottla / Apache Kafka, or a value for Ottla alone.
+// A goal is a ratio of the medians, Ottla / Apache Kafka, or a value for Ottla alone, or both.
 
 import { NEWEST_NODE } from '../test/system/compat/install.ts'
 
@@ -56,6 +56,23 @@ function limping(id: string, trouble: string, limit?: number): Row[] {
   return [
     { id: `limping.${id}.p50`, what, unit: 'p50 ms', better: 'lower' },
     { id: `limping.${id}.p99`, what, unit: 'p99 ms', better: 'lower', ...(limit === undefined ? {} : { limit }) },
+  ]
+}
+
+function fault(cell: string, what: string, goal: Pick<Row, 'limit' | 'ratio'>, goalOfJava = goal): Row[] {
+  return [
+    { id: `${cell}.java`, what, unit: 'longest wait ms, Java', better: 'lower', ...goalOfJava },
+    { id: `${cell}.librdkafka`, what, unit: 'longest wait ms, librdkafka', better: 'lower', ...goal },
+  ]
+}
+
+function busyNodes(what: string): Row[] {
+  return [
+    ...fault('busy-nodes', what, { limit: 5000 }),
+    { id: 'busy-nodes.seconds', what, unit: 's for the creation', better: 'lower' },
+    ...['errors', 'elections', 'fencings', 'demotions'].map(
+      (unit): Row => ({ id: `busy-nodes.${unit}`, what, unit, better: 'lower', limit: 0 }),
+    ),
   ]
 }
 
@@ -201,6 +218,15 @@ export const ROWS: readonly Row[] = [
     better: 'lower',
     limit: 30_000,
   },
+  ...fault('hung-leader', "the leader's disk hangs", { limit: 5000 }),
+  ...fault('hung-controller', "the leader's disk hangs, on the controller's node", { limit: 5000 }),
+  ...fault('hung-coordinator', "the disk of a group's coordinator hangs: commits", { limit: 5000 }),
+  ...fault('hung-follower', "a follower's disk hangs", {}),
+  ...fault('cut-off-leader', 'the leader is cut off from its followers, not from the controller', { limit: 5000 }),
+  ...fault('large-packets', "one node's link drops large packets", { limit: 10_000 }),
+  ...fault('repeated-kills', 'the leader is killed three times, 7 s apart, and restarts after 3 s', { limit: 450 }, {}),
+  ...busyNodes('10,000 partitions are created on 0.2 cores a node, beside writes'),
+  ...fault('large-failover', 'kill -9 of one node with 10,000 partitions', { limit: 2000, ratio: 0.2 }),
   { id: 'python.first', what: 'pytest: collection begins → the first test has its broker', unit: 'ms', better: 'lower', limit: 1000 },
   { id: 'python.next', what: 'pytest: a test ends → the next one has a clean broker', unit: 'ms', better: 'lower', limit: 30 },
   {

@@ -11,15 +11,19 @@ import { fastestTable } from './fastest/table.ts'
 import { MANUAL_CELLS, MANUAL_IDS, manualFigures, manualTable } from './manual.ts'
 import { localKafka, stopAll } from './peers.ts'
 import { report } from './report.ts'
-import { aligned, type Figure, table, tableOfBuilds } from './results.ts'
-import { save } from './saved.ts'
+import { aligned, type Figure, type PeerName, table, tableOfBuilds, tableOfPeers } from './results.ts'
+import { save, withSavedPeers } from './saved.ts'
+import { FAULT_CELLS } from './waits/faults.ts'
 
 const NAMES = Object.keys(CELLS)
+const FAULT_NAMES = Object.keys(FAULT_CELLS)
 
 const HELP = `npm run bench [-- options]
 Measures the rows of docs/operate/performance.md beside Apache Kafka, in 15 to 20 minutes.
   --all              the rows of bench/README.md instead: every cell in full, in about two hours
   --only CELL,CELL   these cells alone: ${NAMES.join(', ')}
+                     "faults" stands for the cells from ${FAULT_NAMES[0]} to ${FAULT_NAMES.at(-1)}
+  --peers NAME,NAME  the brokers in those cells: ottla, kafka, and with --against: other, mixed (a cluster with nodes of both builds)
   --rounds N         counted rounds of each cell (default: as many as it needs)
   --quick            one short round of each cell: a trial, which is not saved
   --against FOLDER   beside another built checkout of Ottla instead of other brokers, not saved; "." shows the spread
@@ -36,6 +40,7 @@ const OPTIONS = {
   only: { type: 'string' },
   against: { type: 'string' },
   alone: { type: 'boolean', default: false },
+  peers: { type: 'string' },
   rounds: { type: 'string' },
   'tiered-gb': { type: 'string' },
   archive: { type: 'string' },
@@ -63,7 +68,7 @@ if (values.help) {
   process.stdout.write(HELP)
   process.exit(0)
 }
-const wanted = values.only?.split(',') ?? (values.all ? NAMES : [...MANUAL_CELLS])
+const wanted = values.only?.split(',').flatMap(name => (name === 'faults' ? FAULT_NAMES : name)) ?? (values.all ? NAMES : [...MANUAL_CELLS])
 const unknown = wanted.filter(name => !NAMES.includes(name))
 if (unknown.length > 0) refuse(`--only ${unknown.join(',')}: there are ${NAMES.join(', ')}`)
 const rounds = values.rounds === undefined ? undefined : Number(values.rounds)
@@ -75,13 +80,20 @@ if (against !== undefined && !existsSync(join(against, 'dist', 'bin', 'ottla.js'
   refuse(`--against ${values.against}: no build of Ottla is in this folder; run npm ci there`)
 }
 if (against !== undefined && values.alone) refuse('--alone and --against exclude each other')
+const peers = values.peers?.split(',') as PeerName[] | undefined
+const possiblePeers = against === undefined ? ['ottla', 'kafka'] : ['ottla', 'kafka', 'other', 'mixed']
+if (peers?.some(peer => !possiblePeers.includes(peer)))
+  refuse(`--peers ${values.peers}: there are ottla, kafka, and with --against: other, mixed`)
+if (peers !== undefined && values.alone) refuse('--alone and --peers exclude each other')
+if (peers !== undefined && wanted.some(name => !FAULT_NAMES.includes(name)))
+  refuse(`--peers needs --only with some of ${FAULT_NAMES.join(', ')}`)
 const isSaved = !values.quick && !values.alone && against === undefined
 
 /** @returns the cells that failed, each with its reason */
 async function measure(): Promise<string[]> {
   if (process.platform !== 'linux') refuse('The benchmarks need Linux: they read CPU time and memory from /proc.')
   await localKafka().catch((error: Error) => refuse(error.message))
-  const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive, against, alone: values.alone })
+  const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive, against, alone: values.alone, peers })
   const failures: string[] = []
   const whole: Figure[] = []
   for (const name of NAMES.filter(name => wanted.includes(name))) {
@@ -97,7 +109,7 @@ async function measure(): Promise<string[]> {
     const figures = bench.results.figures().filter(({ row }) => row.id.startsWith(`${name}.`) && (bench.inFull || MANUAL_IDS.has(row.id)))
     whole.push(...figures)
     // A run that is interrupted keeps the figures of its finished cells.
-    if (isSaved) save(bench.inFull ? 'all' : 'manual', figures)
+    if (isSaved) save(bench.inFull ? 'all' : 'manual', peers === undefined ? figures : withSavedPeers('all', figures))
   }
   print(whole)
   return failures
@@ -106,7 +118,8 @@ async function measure(): Promise<string[]> {
 function print(figures: readonly Figure[]): void {
   if (figures.length === 0) return
   const say = (text: string) => process.stdout.write(`\n${text.trimEnd()}\n`)
-  if (against !== undefined) say(tableOfBuilds(figures))
+  if (peers !== undefined) say(tableOfPeers(figures, peers))
+  else if (against !== undefined) say(tableOfBuilds(figures))
   else if (figures.some(({ row }) => !MANUAL_IDS.has(row.id))) say(table(figures))
   else say(aligned(manualTable(manualFigures(figures).filter(({ ottla }) => ottla !== undefined))))
   if (figures.some(({ values }) => values.floor !== undefined)) say(fastestTable(figures))

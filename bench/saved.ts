@@ -21,6 +21,12 @@ export function savedFigures(page: Page): Figure[] {
   return figuresOf(new Map(rows))
 }
 
+/** Adds the saved values of the peers that took no part. */
+export function withSavedPeers(page: Page, figures: readonly Figure[]): Figure[] {
+  const saved = new Map(savedFigures(page).map(({ row, values }) => [row.id, values]))
+  return figuresOf(new Map(figures.map(({ row, values, origin }) => [row.id, { values: { ...saved.get(row.id), ...values }, origin }])))
+}
+
 /** Replaces the saved values of these rows. */
 export function save(page: Page, figures: readonly Figure[]): void {
   if (figures.length === 0) return

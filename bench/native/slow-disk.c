@@ -1,6 +1,7 @@
 // A library for LD_PRELOAD that makes a disk slow, in the same way for any broker. While the file SLOW_DISK_FLAG exists, each write and
 // each flush of a file below the folder SLOW_DISK takes 200 ms longer. Reads and mapped files are not delayed.
 // If the flag file holds a number, only flushes are delayed, by that many milliseconds.
+// With -1 the disk hangs: no write or flush returns until the flag file is deleted.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -34,12 +35,13 @@ static long delay_ms(int is_flush) {
   long flush_ms;
   int has_number = fscanf(stream, "%ld", &flush_ms) == 1;
   fclose(stream);
-  return !has_number ? DELAY_MS : is_flush ? flush_ms : 0;
+  return !has_number ? DELAY_MS : is_flush || flush_ms < 0 ? flush_ms : 0;
 }
 
 static void delay(int file, int is_flush) {
   int error = errno;
   long ms = is_slow(file) ? delay_ms(is_flush) : 0;
+  while (ms < 0 && access(flag, F_OK) == 0) usleep(20000);
   struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
   while (ms > 0 && nanosleep(&left, &left) != 0) continue;
   errno = error;

@@ -52,7 +52,7 @@ export async function measure(cluster: HostedCluster, { periodMs, note }: { peri
   const steady = { pace: 'steady', topic: 'steady', partitionCount: PARTITIONS, isIdempotent: false } as const
   await cluster.createTopic(steady.topic, PARTITIONS)
   await cluster.whenInSync(steady.topic)
-  const upsets = () => VOTERS.flatMap(id => eventsOf(cluster, id)).filter(({ event }) => UPSETS.includes(event)).length
+  const upsets = () => VOTERS.flatMap(id => cluster.events(id)).filter(({ event }) => UPSETS.includes(event)).length
   const before = upsets()
   await pause(periodMs)
   const [waits, calm] = await producing(cluster, steady, () => settledPeriod(periodMs))
@@ -93,11 +93,7 @@ async function settledPeriod(ms: number): Promise<Period> {
 
 /** @returns the wall time at which the last of these nodes was ready for clients */
 export async function whenStarted(cluster: HostedCluster, ids: readonly number[]): Promise<number> {
-  const times = () => ids.map(id => Date.parse(eventsOf(cluster, id).find(({ event }) => event === 'started node')?.time ?? ''))
+  const times = () => ids.map(id => Date.parse(cluster.events(id).find(({ event }) => event === 'started node')?.time ?? ''))
   await cluster.until(`nodes ${ids.join()} have started`, async () => times().every(Number.isFinite))
   return Math.max(...times())
-}
-
-function eventsOf(cluster: HostedCluster, id: number): { event: string; time?: string }[] {
-  return (cluster.log(id).match(/^\{.*\}$/gm) ?? []).map(line => JSON.parse(line))
 }

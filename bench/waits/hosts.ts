@@ -49,8 +49,18 @@ export class Hosts {
 
   /** The host drops this part of the packets from other nodes, at random. Packets from clients arrive. */
   async lose(host: number, percent: number): Promise<void> {
-    const rule = `ip saddr != { ${addressOf(CLIENTS)}, ${addressOf(host)}, 127.0.0.1 } numgen random mod 100 <= ${percent - 1} drop`
-    await run(...this.on(host, ['nft', `add table ip loss; add chain ip loss in { type filter hook input priority 0; ${rule}; }`]))
+    await this.#drop(host, `ip saddr != { ${addressOf(CLIENTS)}, ${addressOf(host)}, 127.0.0.1 } numgen random mod 100 <= ${percent - 1}`)
+  }
+
+  /** Drops the packets between a host and the others, in both directions. Each of these hosts has to be healed. */
+  async cut(host: number, others: readonly number[], { aboveBytes } = { aboveBytes: 0 }): Promise<void> {
+    const from = (senders: readonly number[]) => `ip saddr { ${senders.map(addressOf).join()} } meta length > ${aboveBytes}`
+    await Promise.all([this.#drop(host, from(others)), ...others.map(other => this.#drop(other, from([host])))])
+  }
+
+  /** The receiver drops the packets, because a sender's TCP would learn of it. */
+  async #drop(host: number, packets: string): Promise<void> {
+    await run(...this.on(host, ['nft', `add table ip loss; add chain ip loss in { type filter hook input priority 0; ${packets} drop; }`]))
   }
 
   async heal(host: number): Promise<void> {

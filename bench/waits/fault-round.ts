@@ -1,0 +1,106 @@
+// The rounds of the cells in faults.ts. Each has a new cluster with default settings, and both clients write at the same time.
+// The figure is a client's longest wait. A round ends when writes flow again, or 60 s after the fault. Then the fault ends too, and all
+// records are read: a cell fails if one is lost or duplicated. The nodes' logs are kept if a round fails or misses its goal.
+import type { Bench } from '../bench.ts'
+import { compiled } from '../native.ts'
+import { pause } from '../peers.ts'
+import type { PeerName } from '../results.ts'
+import { rowOf } from '../rows.ts'
+import { HostedCluster, SEPARATE_CONTROLLER, VOTERS } from './hosted-cluster.ts'
+import { Hosts } from './hosts.ts'
+import { nowMs } from './load.ts'
+import { Writers, type Writing } from './writers.ts'
+import { CLIENT_NAMES, harmedRecords, longestWaitMs, lostCommits, type Write } from './writes.ts'
+
+export const TOPIC = 'orders'
+const ROUNDS = 5
+const LIMIT_MS = 60_000
+const QUICK_LIMIT_MS = 15_000
+/** The clients write on for this time after the fault has ended, so a flush or a packet that comes late meets new records. */
+const HEALED_MS = 500
+/** The nodes of a mixed cluster that run this build, round by round. */
+const UPGRADED = [[3], [1, 2, SEPARATE_CONTROLLER], [2, 3, SEPARATE_CONTROLLER], [1]]
+
+export interface FaultCell {
+  readonly hasSeparateController?: true
+  readonly isWithoutKafka?: true
+  /** Gets a cluster with `TOPIC`, which has a partition for each broker. */
+  prepare(cluster: HostedCluster, bench: Bench): Promise<Plan>
+}
+
+interface Plan {
+  readonly writing: Writing
+  /** Is called when writes flow. */
+  strike(): Promise<Struck>
+}
+
+export interface Struck {
+  /** For the line of progress. */
+  readonly what: string
+  /** Further figures, by the last part of their row's id. */
+  figures?(): Readonly<Record<string, number>>
+  heal?(): Promise<void> | void
+}
+
+export async function benchFault(bench: Bench, name: string, cell: FaultCell): Promise<void> {
+  const whyNot = await Hosts.whyNot(hosts => hosts.cut(1, [2]))
+  if (whyNot !== undefined) return bench.say(`left out, because it needs root, iproute2 and nftables: ${whyNot}`)
+  const slowDisk = await compiled('slow-disk.c', ['-shared', '-fPIC', '-ldl'])
+  const { hasSeparateController = false } = cell
+  for (let round = 0; round < bench.rounds(ROUNDS); round++) {
+    const takesPart = (peer: PeerName) => peer !== 'kafka' || (round === 0 && !cell.isWithoutKafka)
+    for (const peer of bench.peerNames.filter(takesPart)) {
+      await Hosts.with(hasSeparateController ? SEPARATE_CONTROLLER : VOTERS.length, hosts =>
+        HostedCluster.with(bench, hosts, { peer, slowDisk, hasSeparateController }, cluster =>
+          playRound(bench, cluster, { name, cell, round }).catch((cause: Error) => {
+            throw new Error(`${peer}: ${cause.message} (logs: ${cluster.keepLogs()})`, { cause })
+          }),
+        ),
+      )
+    }
+  }
+}
+
+async function playRound(bench: Bench, cluster: HostedCluster, o: { name: string; cell: FaultCell; round: number }): Promise<void> {
+  const { peer } = cluster
+  await cluster.createTopic(TOPIC, VOTERS.length)
+  const upgraded = peer === 'mixed' ? UPGRADED[o.round % UPGRADED.length]!.filter(id => cluster.nodeIds.includes(id)) : []
+  for (const id of upgraded) await cluster.upgrade(id)
+  const { figures, what } = await measure(cluster, await o.cell.prepare(cluster, bench), bench.quick ? QUICK_LIMIT_MS : LIMIT_MS)
+  for (const [figure, value] of figures) bench.results.add(`${o.name}.${figure}`, peer, value)
+  const misses = peer === 'ottla' && figures.some(([figure, value]) => value > (rowOf(`${o.name}.${figure}`).limit ?? value))
+  const who = peer === 'mixed' ? `mixed (this build on ${upgraded.join()})` : peer
+  const shown = figures.map(([figure, value]) => `${figure} ${Math.round(value)}`).join(', ')
+  bench.say(`round ${o.round + 1}, ${who}: ${shown}; ${what}${misses ? `; misses its goal (logs: ${cluster.keepLogs()})` : ''}`)
+}
+
+function measure(cluster: HostedCluster, plan: Plan, limitMs: number): Promise<{ figures: [string, number][]; what: string }> {
+  return Writers.with(cluster, plan.writing, async writers => {
+    if (!(await writers.untilFlowing(LIMIT_MS))) throw new Error('writes do not flow before the fault')
+    const [fromMs, began] = [nowMs(), new Date().toISOString().slice(11, -1)]
+    const struck = await plan.strike()
+    writers.writeNow()
+    await writers.untilFlowing(limitMs)
+    const figures = CLIENT_NAMES.map((client): [string, number] => {
+      const own = writers.writes.filter(write => write.client === client)
+      return [client, Math.min(limitMs, longestWaitMs(own, { fromMs, toMs: nowMs() }))]
+    })
+    figures.push(...Object.entries(struck.figures?.() ?? {}))
+    await struck.heal?.()
+    await pause(HEALED_MS)
+    await writers.drain(LIMIT_MS)
+    // An acknowledgement that comes during the check may be for a record behind the end that was read.
+    return { figures, what: `${struck.what} at ${began}; ${await check(cluster, plan.writing, structuredClone(writers.writes))}` }
+  })
+}
+
+/** @returns a summary for the line of progress */
+async function check(cluster: HostedCluster, { group, partitions }: Writing, writes: readonly Write[]): Promise<string> {
+  const harms =
+    group === undefined
+      ? harmedRecords(writes, await cluster.records(partitions))
+      : lostCommits(writes, (await cluster.group(group)).partitions)
+  if (harms.length > 0) throw new Error(`${harms.length} anomalies, such as ${harms.slice(0, 3).join('; ')}`)
+  const errors = writes.flatMap(({ client, end }) => (end?.offset === undefined ? `${client}: ${end?.error ?? 'no response'}` : []))
+  return [`${writes.length - errors.length} of ${writes.length} writes acknowledged, no anomaly`, ...new Set(errors)].join('; ')
+}

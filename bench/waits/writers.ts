@@ -1,0 +1,99 @@
+// Java's client (../native/Writer.java) and librdkafka (../native/writer.c), which write at the same time from the clients' host.
+// Each reads lines `ID TOPIC PARTITION`, and writes a record with that id as its key, or commits the id as an offset.
+// It then prints `ID OFFSET`, or `ID ERROR`. A record has 2,000 bytes, so it needs a full packet.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import type { PartitionName } from '../../src/products/chaos/judge/history.ts'
+import { lastLines } from '../../test/system/compat/process.ts'
+import { compiled, javaCommand } from '../native.ts'
+import { pause } from '../peers.ts'
+import { BOOTSTRAP, type HostedCluster } from './hosted-cluster.ts'
+import { CLIENTS } from './hosts.ts'
+import { nowMs } from './load.ts'
+import { CLIENT_NAMES, type ClientName, isFlowing, type Write } from './writes.ts'
+
+export interface Writing {
+  /** Each client writes to all of them. With `group`, it commits for the one at its own index. */
+  readonly partitions: readonly PartitionName[]
+  readonly everyMs: number
+  /** True if a client waits for its acknowledgements before it writes again. */
+  readonly waitsForAcks?: boolean
+  readonly group?: string
+}
+
+export const librdkafkaWriter = (): Promise<string> => compiled('writer.c', ['-lrdkafka', '-pthread'])
+
+export class Writers {
+  /** The index of a write is its id. */
+  readonly writes: Write[] = []
+  readonly #writing: Writing
+  readonly #children = new Map<ClientName, ChildProcess>()
+  #timer: NodeJS.Timeout | undefined
+  #failure: Error | undefined
+
+  private constructor(writing: Writing) {
+    this.#writing = writing
+  }
+
+  /** Runs `work` while both clients write. A client also exits when its input ends with this process. */
+  static async with<T>(cluster: HostedCluster, writing: Writing, work: (writers: Writers) => Promise<T>): Promise<T> {
+    const commands = { java: await javaCommand('Writer'), librdkafka: [await librdkafkaWriter()] }
+    const args = writing.group === undefined ? ['produce', BOOTSTRAP] : ['commit', BOOTSTRAP, writing.group]
+    const writers = new Writers(writing)
+    try {
+      for (const client of CLIENT_NAMES) writers.#start(client, cluster.hosts.on(CLIENTS, [...commands[client], ...args]))
+      writers.writeNow()
+      if (!(await writers.drain(120_000))) throw new Error(`${cluster.peer} did not acknowledge the first writes`)
+      writers.#timer = setInterval(() => writers.writeNow(), writing.everyMs)
+      return await work(writers)
+    } finally {
+      clearInterval(writers.#timer)
+      for (const child of writers.#children.values()) child.kill('SIGKILL')
+    }
+  }
+
+  writeNow(): void {
+    const { partitions, waitsForAcks, group } = this.#writing
+    for (const [index, client] of CLIENT_NAMES.entries()) {
+      if (waitsForAcks && this.writes.some(write => write.client === client && write.end === undefined)) continue
+      const lines = (group === undefined ? partitions : [partitions[index]!]).map(
+        ({ topic, partition }) => `${this.writes.push({ client, topic, partition, sentMs: nowMs() }) - 1} ${topic} ${partition}\n`,
+      )
+      this.#children.get(client)!.stdin!.write(lines.join(''))
+    }
+  }
+
+  /** Waits until writes have flowed for a while from now on. @returns false after `limitMs` */
+  untilFlowing(limitMs: number): Promise<boolean> {
+    const fromMs = nowMs()
+    return this.#until(limitMs, () => isFlowing(this.writes, { fromMs, toMs: nowMs() }))
+  }
+
+  /** Ends the writing, and waits for all responses. @returns false after `limitMs` */
+  drain(limitMs: number): Promise<boolean> {
+    clearInterval(this.#timer)
+    return this.#until(limitMs, () => this.writes.every(({ end }) => end !== undefined))
+  }
+
+  async #until(limitMs: number, holds: () => boolean): Promise<boolean> {
+    for (const deadline = nowMs() + limitMs; nowMs() < deadline; await pause(50)) {
+      if (this.#failure !== undefined) throw this.#failure
+      if (holds()) return true
+    }
+    return false
+  }
+
+  #start(client: ClientName, command: [string, string[]]): void {
+    const child = spawn(...command)
+    this.#children.set(client, child)
+    let said = ''
+    child.stderr.on('data', chunk => (said = `${said}${chunk}`.slice(-4000)))
+    for (const emitter of [child, child.stdin]) emitter.on('error', (error: Error) => (said += `\n${error.message}`))
+    child.once('close', () => (this.#failure = new Error(`the writer with ${client} has exited; it said: ${lastLines(said)}`)))
+    createInterface({ input: child.stdout }).on('line', line => {
+      const [id, result] = line.split(' ') as [string, string]
+      const offset = Number(result)
+      this.writes[Number(id)]!.end = { atMs: nowMs(), ...(Number.isNaN(offset) ? { error: result } : { offset }) }
+    })
+  }
+}
