@@ -266,8 +266,8 @@ function addPartition(ottla: Command): void {
       'after',
       `
 If the last in-sync replica of a partition is damaged or lost with its broker, the partition has no leader and cannot be read or written. An
-election with --unclean makes another replica the leader, and new records follow the ones that it has. Damaged bytes are kept in
-logs/set-aside of the broker's data directory.`,
+election with --unclean shows each replica's log end, and elects the running replica with the best log: the latest epoch of the last record,
+then the highest offset. It waits up to 10 s for them. Damaged bytes are kept in logs/set-aside of the broker's data directory.`,
     )
     .action(async options => (await import('./partition.ts')).elect(options))
   client(partition.command('reassign'))

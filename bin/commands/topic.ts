@@ -3,8 +3,9 @@
 import { counted } from '../../src/index/command-line/printing.ts'
 import { withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
-import { type ClientOptions, withAdmin } from './connection.ts'
+import { type ClientOptions, withAdmin, withKafka } from './connection.ts'
 import { whole } from './failure.ts'
+import { aboutLeaderless, logEndsOf } from './log-ends.ts'
 import { print, printJson, visible } from './output.ts'
 import { table } from './table.ts'
 import { settingsWithUnits } from './typed/quantity.ts'
@@ -65,9 +66,9 @@ export async function list(options: ClientOptions & { readonly internal?: true }
 const ASK_TIMEOUT_MS = 3000
 
 export async function describe(name: string, options: ClientOptions): Promise<void> {
-  await withAdmin(
+  await withKafka(
     options,
-    async admin => {
+    async (_, admin, connection) => {
       const [topic] = await admin.describeTopics([name])
       const [described] = await admin.describeConfigs([{ type: 'topic', name }])
       const made = described!.entries.filter(({ source }) => source === 'topic')
@@ -93,19 +94,11 @@ export async function describe(name: string, options: ClientOptions): Promise<vo
       ])
       await print(`\n${table(['PARTITION', 'LEADER', 'REPLICAS', 'IN SYNC', 'START', 'END'], rows)}`)
       for (const failure of failures) await print(`\n${failure}\n`)
-      const leaderless = partitions.filter(({ leader }) => leader < 0).map(({ partition }) => partition)
-      if (leaderless.length > 0) await print(`\n${aboutLeaderless(name, leaderless)}`)
+      const ends = await logEndsOf(connection, [topic!])
+      if (ends.length > 0) await print(`\n${aboutLeaderless(name, ends)}`)
     },
     { answerTimeoutMs: ASK_TIMEOUT_MS },
   )
-}
-
-function aboutLeaderless(name: string, partitions: readonly number[]): string {
-  const which = partitions.length === 1 ? `Partition ${partitions[0]} has` : `Partitions ${partitions.join(', ')} have`
-  const only = partitions.length === 1 ? ` --partition ${partitions[0]}` : ''
-  return `${which} no leader: no broker with a sound copy is running. Start the brokers that are missing. Where one of them is gone for good, or the
-last copy is damaged (the log of its broker says how), give up what is lost, and go on with the rest, by
-  ottla partition elect --unclean --topic ${name}${only}\n`
 }
 
 export async function alter(name: string, options: ClientOptions & { readonly partitions: string }): Promise<void> {

@@ -79,7 +79,7 @@ export interface OpenedPartition {
   readonly verdict: Verdict
   /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
-  /** It is loose, and the last shutdown was not orderly. */
+  /** It is loose, and the last shutdown was not orderly; or a search for a better log was interrupted. */
   readonly isDoubted: boolean
   /** The last high watermark known from before the restart; at least the local start. */
   readonly highWatermark: number
@@ -272,7 +272,7 @@ export class LogStore {
     this.#folders.made(folderName)
     return {
       ...opened,
-      isDoubted: opened.loose && !clean,
+      isDoubted: (opened.loose && !clean) || state.marks.has('uncompared'),
       highWatermark: inheritedHighWatermark(opened.log, [state.highWatermark, contents.highWatermark]),
     }
   }

@@ -223,6 +223,14 @@ export class PartitionLog {
     return epochsStored(this.#log)
   }
 
+  /** Sets or clears the mark `uncompared` (directory/durable-state.ts). Durable soon after the call. */
+  markUncompared(isUncompared: boolean): void {
+    const log = this.#log
+    if (log.isUncompared === isUncompared) return
+    log.isUncompared = isUncompared
+    log.directory.durable.setMark('uncompared', isUncompared).catch((error: Error) => failLog(log, error))
+  }
+
   /** The disk has free space again: a log that was stopped by a full disk takes records again. */
   resume(): void {
     resume(this.#log)
@@ -449,6 +457,7 @@ function openState(
     epochWrites: { count: 0, hasFailed: false, waiting: [] },
     isNamed: state.marks.has('created'),
     hasGaps: state.marks.has('gaps'),
+    isUncompared: state.marks.has('uncompared'),
     hasLostStart: state.marks.has('startLost'),
     gapBarrier: Number.POSITIVE_INFINITY,
     loose: { isWanted: config.flushMessages !== 1, isMarked: isLoose, isDurable: isLoose, acknowledgedTo: 0 },

@@ -18,6 +18,7 @@ import { HighWatermarks } from './high-watermarks.ts'
 import { type FollowerAnswer, FollowerFetches } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
 import type { BrokerState } from './leader/leader.ts'
+import { type SearchReason, searchReasonOf } from './leader/longest-log.ts'
 import { type Lifecycle, type LifecycleEvent, type LifecycleWork, newLifecycle, step } from './lifecycle.ts'
 import { type AppendBudget, type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
 import type { FollowerPeer, FollowerSettings, ReplicationWorld } from './replication-world.ts'
@@ -37,6 +38,8 @@ interface Slot {
   readonly partition: number
   readonly lifecycle: Lifecycle
   replica: LocalReplica | undefined
+  /** Set from an election that needs a search for the best log until the leadership begins. */
+  searchReason: SearchReason | undefined
   /** Settles when no work on this partition is under way. */
   settling: Promise<void> | undefined
 }
@@ -174,7 +177,7 @@ export class Replicas {
           else this.#brokerChanged(change.brokerId)
           break
         case 'partitionChanged':
-          if (this.#isOurs(change.partition)) this.#want(this.#slotFor(change.topic, change.partition), change.partition)
+          if (this.#isOurs(change.partition)) this.#partitionChanged(change)
           else if (this.#isOurs(change.previous)) this.#want(this.#slotFor(change.topic, change.previous!), undefined)
           break
         case 'topicDeleted':
@@ -388,8 +391,16 @@ export class Replicas {
       partition: state.partition,
       lifecycle: newLifecycle({ nodeId: this.#options.nodeId, brokerEpoch: this.#brokerEpoch, isClosed: this.#closed }),
       replica: undefined,
+      searchReason: undefined,
       settling: undefined,
     })
+  }
+
+  #partitionChanged({ topic, partition, previous }: Extract<ImageChange, { type: 'partitionChanged' }>): void {
+    const slot = this.#slotFor(topic, partition)
+    if (partition.leader === this.#options.nodeId) slot.searchReason ??= previous && searchReasonOf(previous, partition)
+    else if (partition.leader !== -1) slot.searchReason = undefined
+    this.#want(slot, partition)
   }
 
   #want(slot: Slot, state: PartitionImage | undefined): void {
@@ -536,6 +547,8 @@ export class Replicas {
   #lead(slot: Slot, state: PartitionImage): void {
     const replica = slot.replica!
     replica.log.beginEpoch(state.leaderEpoch)
+    if (slot.searchReason !== undefined) replica.comparison.elected(slot.searchReason)
+    slot.searchReason = undefined
     replica.lead({
       brokerId: this.#options.nodeId,
       brokerEpoch: this.#brokerEpoch,

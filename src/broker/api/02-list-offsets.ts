@@ -2,7 +2,8 @@
 // - read_committed: only offsets below the last stable offset are found, and latest is that offset. KIP-98
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
 //   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 answer timestamp -1
-// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log. Other ids count as a consumer's
+// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log. Other ids count as a consumer's.
+//   Without a leader, latest comes with the epoch of the last record: an unclean election compares these two
 // - a search by time that waits too long for remote records: REQUEST_TIMED_OUT. KIP-1075
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
@@ -132,6 +133,12 @@ function lookUp(
   const topic = broker.image.topics.get(name)
   if (topic === undefined) return UNKNOWN_TOPIC_OR_PARTITION
   if (asked.isOfCopy && (question.timestamp === LATEST || question.timestamp === EARLIEST)) {
+    const idle =
+      topic.partitions[question.partitionIndex]?.leader === -1
+        ? broker.replicas.replicaOf(topic.topicId, question.partitionIndex)
+        : undefined
+    if (idle !== undefined && question.timestamp === LATEST)
+      return { ...at(idle.log, idle.log.logEndOffset - 1), offset: idle.log.logEndOffset }
     const copy = broker.replicas.readableOf(topic, question.partitionIndex, question.currentLeaderEpoch)
     if (typeof copy === 'number') return copy
     return at(copy.log, question.timestamp === LATEST ? copy.log.logEndOffset : copy.log.logStartOffset)

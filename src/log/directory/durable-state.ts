@@ -1,6 +1,6 @@
 // The part of the `meta` database that belongs to each log. It cannot be rebuilt from the segments: the start offsets, the leader epochs
 // with their start offsets, the edition of the files, the offset up to which they were flushed when it began, the offset up to which
-// compaction compared keys, and five marks. Each write is synced before anything that depends on it. `meta` also has the last high
+// compaction compared keys, and six marks. Each write is synced before anything that depends on it. `meta` also has the last high
 // watermark that this replica knew: a leader that asks it to cut the log below that lacks acknowledged records.
 //
 // Keys: "log/" · topic id (16) · partition u32 · kind (1) · for an epoch its number u32. Values: float64; two of them for the high
@@ -17,8 +17,9 @@ import type { Edition } from '../segments/edition.ts'
  * damaged: bytes of this log were lost or set aside, and nobody has accepted the rest yet.
  * gaps: this log may hold gaps between offsets (compaction), so a gap is not damage.
  * startLost: the first segments of this log were lost, and nobody has accepted the rest yet.
+ * uncompared: this replica was elected although it may lack records, and its search for a better log has not ended.
  */
-export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost'
+export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost' | 'uncompared'
 
 const KIND = {
   epoch: 0x65,
@@ -32,6 +33,7 @@ const KIND = {
   damaged: 0x64,
   gaps: 0x67,
   startLost: 0x73,
+  uncompared: 0x6e,
   highWatermark: 0x68,
 } as const
 
@@ -65,7 +67,7 @@ export interface DurableLogState {
 /** Values that are written together with a new edition. undefined: the old value stays. */
 export type EditionFacts = { readonly [Fact in 'comparedTo' | 'flushedTo']?: number | undefined }
 
-const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost'] as const
+const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost', 'uncompared'] as const
 const PREFIX = Buffer.from('log/')
 const ID_BYTES = 20
 const EMPTY = Buffer.alloc(0)

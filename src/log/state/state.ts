@@ -75,6 +75,8 @@ export interface LogState {
   readonly loose: LooseMark
   /** The mark `startLost` in `meta`: the log start is later than it should be. */
   hasLostStart: boolean
+  /** The mark `uncompared` is set in `meta`, or is being written. */
+  isUncompared: boolean
 }
 
 /** Tells the owner of the log. Never called from within a call to the log. */

@@ -15,7 +15,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { BrokerImage, MetadataImage } from '../image/image.ts'
-import type { BrokerListener, InternalListener, MetadataRecord, SupportedFeature } from '../image/records.ts'
+import type { BrokerListener, InternalListener, MetadataRecord, PartitionState, SupportedFeature } from '../image/records.ts'
 import { supports } from '../image/release.ts'
 import {
   type ApiError,
@@ -264,7 +264,7 @@ export interface ClosedLeader extends BrokerIncarnation {
   readonly leaderEpoch: number
   /** The replicas that may lead next. Empty: any. */
   readonly successors?: readonly number[]
-  /** The successor has all of the leader's log and more, and the leader serves nobody in this epoch. Then it need not be eligible. */
+  /** The successor has a better log than the leader, and the leader serves nobody in this epoch. Then it need not be eligible. */
   readonly hasLongestLog?: boolean
 }
 
@@ -288,8 +288,8 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   if (leader.hasLongestLog === true) {
     // The epoch ends in any case, so that a late duplicate of this request cannot replace a leader that serves by then.
     const id = successors.find(id => before.replicas.includes(id) && isServing(id))
-    const state = id === undefined ? ledBy(before, brokerId) : { ...ledBy(before, id), isr: [id], elr: [] }
-    return { records: [{ type: 'partitionChanged', topicId, state }], response: SUCCESS }
+    const states = id === undefined ? [ledBy(before, brokerId)] : handedOver(before, id)
+    return { records: states.map(state => ({ type: 'partitionChanged', topicId, state })), response: SUCCESS }
   }
   const mayLead = (id: number) => successors.length === 0 || successors.includes(id)
   const state = changePartition(before, {
@@ -303,6 +303,17 @@ export function decideYieldLeadership(image: MetadataImage, leader: ClosedLeader
   if (state === undefined || state.leader === brokerId || state.leader === -1)
     return { records: [], response: apiError(ELIGIBLE_LEADERS_NOT_AVAILABLE, `No other replica of ${topic.name}-${partition} can lead.`) }
   return { records: [{ type: 'partitionChanged', topicId, state }], response: SUCCESS }
+}
+
+/** The successor becomes eligible first. So its election is no second unclean one, and it does not repeat the search. */
+function handedOver(before: PartitionState, successor: number): PartitionState[] {
+  const eligible = {
+    ...before,
+    isr: [before.leader],
+    elr: successor === before.leader ? [] : [successor],
+    partitionEpoch: before.partitionEpoch + 1,
+  }
+  return [eligible, { ...ledBy(eligible, successor), isr: [successor], elr: [] }]
 }
 
 /** Returns the registered broker if the epoch is that of its process; otherwise BROKER_ID_NOT_REGISTERED or STALE_BROKER_EPOCH. */

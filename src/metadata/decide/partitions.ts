@@ -141,7 +141,9 @@ function elect(
   const last = fit.isr.length === 0 && fit.elr.length === 0 ? first(fit.lastKnown) : undefined
   if (last !== undefined) return { leader: last, unclean: true }
   if (!event.uncleanElectionEnabled && event.uncleanRequested !== true) return undefined
-  const any = first(before.replicas.filter(id => id !== event.ruined)) ?? first(before.replicas)
+  // This replica only leads the search for the best log (src/replication/leader/longest-log.ts).
+  const sound = before.replicas.filter(id => id !== event.ruined)
+  const any = first(sound.filter(id => !event.isDemoted(id))) ?? first(sound) ?? first(before.replicas)
   return any === undefined ? undefined : { leader: any, unclean: true }
 }
 

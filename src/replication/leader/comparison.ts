@@ -1,10 +1,11 @@
 // A new process may find less in a log than the replica had. If it leads, it compares the log with others before it serves clients:
 // with one witness if other replicas still count (witnesses.ts), and with all replicas if none does (longest-log.ts).
+// The winner of an unclean election compares its log with all running replicas.
 import type { Timer } from '../../env/env.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
 import type { LeaderReplica } from './leader.ts'
-import { LongestLogSearch } from './longest-log.ts'
+import { LongestLogSearch, type SearchReason } from './longest-log.ts'
 import { COMPARISON_MS, type Witnesses, witnessesOf } from './witnesses.ts'
 
 /** The doubts about one replica's log, from the start of the process until they are settled. */
@@ -17,6 +18,9 @@ export class LogComparison {
   readonly #hadRecords: boolean
   /** The log may have lost its end, and has not been compared with another since. */
   #isDoubted: boolean
+  /** The replica was elected uncleanly, and its log has not been compared with another since. */
+  #isUnclean = false
+  readonly #openedAtMs: number
   /** The witnesses of the last leadership, until the replica follows a leader that answers. */
   #witnesses: Witnesses | undefined
   #waitForWitness: Timer | undefined
@@ -29,6 +33,7 @@ export class LogComparison {
     this.#world = world
     this.#hadRecords = replica.log.logEndOffset > 0
     this.#isDoubted = o.isDoubted === true
+    this.#openedAtMs = world.clock.now()
   }
 
   /** The replica leads, and must not serve clients yet. */
@@ -39,6 +44,14 @@ export class LogComparison {
   /** Set while it must not serve followers either. */
   get search(): LongestLogSearch | undefined {
     return this.#search
+  }
+
+  /** The leader epoch that is about to begin needs a search. */
+  elected(reason: SearchReason): void {
+    // When a whole cluster starts, the first broker that serves is elected, and the others follow in a moment.
+    const isStarting = !this.#hadRole && this.#world.clock.now() < this.#openedAtMs + COMPARISON_MS
+    this.#isDoubted ||= reason === 'doubted' || isStarting
+    this.#isUnclean ||= reason === 'unclean'
   }
 
   /** For the leader epoch that is about to begin. */
@@ -54,7 +67,7 @@ export class LogComparison {
     if (!this.#hadRole && leader.witnesses !== undefined)
       this.#waitForWitness = this.#world.clock.setTimer(COMPARISON_MS, () => this.endWaitForWitness())
     this.#hadRole = true
-    if (this.#isDoubted) this.#beginSearch(leader, state)
+    if (this.#isDoubted || this.#isUnclean) this.#beginSearch(leader, state)
   }
 
   resigned(leader: LeaderReplica): void {
@@ -67,7 +80,7 @@ export class LogComparison {
   /** Another leader has accepted this log. */
   followed(): void {
     this.#hadRole = true
-    this.#isDoubted = false
+    this.#endDoubts()
     this.#witnesses = undefined
   }
 
@@ -111,16 +124,29 @@ export class LogComparison {
     const { followers } = leader
     const untilMs = this.#search?.untilMs ?? clock.now() + COMPARISON_MS
     this.#search?.cancel()
-    this.#isDoubted = leaderEpoch > 0 && followers.size > 0 && isr.length + elr.length === 1
+    if (leaderEpoch === 0 || followers.size === 0 || isr.length + elr.length > 1) {
+      this.#endDoubts()
+      return
+    }
+    const { log } = this.#replica
+    // This replica is the ISR now. After a restart it would be elected again, and that election would look clean.
+    log.markUncompared(true)
     const found = (id: number | undefined) => void this.#endSearch(leader, id)
-    this.#search = this.#isDoubted ? new LongestLogSearch({ clock, untilMs, log: this.#replica.log, followers, found }) : undefined
+    const reason = this.#isUnclean ? 'unclean' : 'doubted'
+    this.#search = new LongestLogSearch({ clock, untilMs, reason, awaitsFenced: this.#isDoubted, log, followers, found })
+    this.#search.review()
   }
 
   async #endSearch(leader: LeaderReplica, longestId: number | undefined): Promise<void> {
     const isEpochOver = await (longestId !== undefined && this.#world.yieldsTo(this.#replica, longestId, { hasLongestLog: true }))
     if (isEpochOver || this.#replica.leader !== leader) return
-    this.#isDoubted = false
-    this.#search = undefined
+    this.#endDoubts()
     this.#replica.announceRole()
+  }
+
+  #endDoubts(): void {
+    this.#isDoubted = this.#isUnclean = false
+    this.#search = undefined
+    this.#replica.log.markUncompared(false)
   }
 }

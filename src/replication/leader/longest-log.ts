@@ -1,11 +1,29 @@
-// When no replica is in sync or eligible, the last known leader is elected, although it may have lost the end of its log.
-// A replica that left the in-sync set a moment earlier may still have that end. So the leader first asks for the longest log.
+// The controller knows no log ends. When no replica is in sync or eligible, it elects the last known leader, which may have lost the end of
+// its log, or any running replica in an unclean election. So such a leader first searches for the best log, and hands over to its replica.
 // Meanwhile it serves neither clients nor followers: no log grows, and none is cut.
 import type { Clock, Timer } from '../../env/env.ts'
 import type { EpochEntry, LeaderEpochs } from '../../log/state/epochs.ts'
+import type { PartitionImage } from '../../metadata/image/image.ts'
+
+/**
+ * The reason for a search.
+ * - doubted: the log may lack its end. Its records may be committed, so only a log that continues it can replace it.
+ * - unclean: the log counts no more than any other. The later epoch of the last record wins, and then the later end offset.
+ */
+export type SearchReason = 'doubted' | 'unclean'
+
+/** @returns undefined unless this change elects a replica that was neither in sync nor eligible */
+export function searchReasonOf(before: PartitionImage, { leader, replicas, partitionEpoch }: PartitionImage): SearchReason | undefined {
+  if (before.isr.includes(leader) || before.elr.includes(leader)) return undefined
+  // The change that completes a move takes the new replica into the ISR, and may elect it too.
+  if (before.removingReplicas.includes(before.leader) && !replicas.includes(before.leader)) return undefined
+  // A snapshot skips changes, in which the replica may have joined the ISR.
+  return before.lastKnownElr.includes(leader) || partitionEpoch > before.partitionEpoch + 1 ? 'doubted' : 'unclean'
+}
 
 /** A follower's log, as its fetch describes it. */
 export interface LogEnd {
+  readonly logStartOffset: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
   /** From the epoch of its last committed record on. Followers of 0.4.0 and before send none. */
@@ -16,9 +34,12 @@ export interface SearchOptions {
   readonly clock: Clock
   /** After this time, replicas that have not fetched, or whose brokers are fenced, are passed over. */
   readonly untilMs: number
+  readonly reason: SearchReason
+  /** True if the search also waits for replicas whose brokers do not serve, because they may be about to start. */
+  readonly awaitsFenced: boolean
   readonly log: { readonly logStartOffset: number; readonly logEndOffset: number; readonly epochs: Pick<LeaderEpochs, 'epochAt'> }
   readonly followers: ReadonlyMap<number, { readonly isLive: boolean }>
-  /** Called once. @param brokerId  undefined: no log goes on behind the leader's */
+  /** Called once. @param brokerId  undefined: no log is better than the leader's */
   readonly found: (brokerId: number | undefined) => void
 }
 
@@ -42,9 +63,10 @@ export class LongestLogSearch {
     this.review()
   }
 
-  /** Ends the search if all replicas were heard, and the one with the longest log can lead. */
+  /** Ends the search if all awaited replicas were heard, and the one with the longest log can lead. */
   review(): void {
-    if (this.#timer === undefined || [...this.#o.followers.keys()].some(id => !this.#ends.has(id))) return
+    const { followers, awaitsFenced } = this.#o
+    if (this.#timer === undefined || [...followers].some(([id, { isLive }]) => (isLive || awaitsFenced) && !this.#ends.has(id))) return
     const [longest] = this.#longer()
     if (longest === undefined || this.#isLive(longest)) this.#end(longest)
   }
@@ -54,12 +76,23 @@ export class LongestLogSearch {
     this.#timer = undefined
   }
 
-  /** The best first. A later epoch beats a later offset: its leader had all that was committed before. */
+  /** The logs that beat the leader's, the best first. A later epoch beats a later offset: its leader had all that was committed before. */
   #longer(): number[] {
-    return [...this.#ends]
-      .filter(([, end]) => continues(end, this.#o.log))
-      .sort(([, a], [, b]) => lastEpochOf(b) - lastEpochOf(a) || b.fetchOffset - a.fetchOffset)
-      .map(([id]) => id)
+    const { log, reason } = this.#o
+    const own = {
+      id: -1,
+      endOffset: log.logEndOffset,
+      epoch: log.logEndOffset > log.logStartOffset ? log.epochs.epochAt(log.logEndOffset - 1) : -1,
+    }
+    const others = [...this.#ends]
+      .filter(([, end]) => reason === 'unclean' || continues(end, log))
+      .map(([id, end]) => ({ id, endOffset: end.fetchOffset, epoch: lastEpochOf(end) }))
+    const logs = [own, ...others]
+    // A log that retention has emptied has no last record. It beats the logs that end before it, so that no offset is used twice.
+    const epochOf = ({ epoch, endOffset }: typeof own) =>
+      epoch >= 0 ? epoch : Math.max(-1, ...logs.filter(other => other.endOffset < endOffset).map(other => other.epoch))
+    const ranked = logs.toSorted((a, b) => epochOf(b) - epochOf(a) || b.endOffset - a.endOffset)
+    return ranked.slice(0, ranked.indexOf(own)).map(({ id }) => id)
   }
 
   #isLive(brokerId: number): boolean {
@@ -82,9 +115,9 @@ function continues(end: LogEnd, { logStartOffset, logEndOffset, epochs }: Search
   return epochAt(end, logEndOffset - 1) === epoch
 }
 
-/** An epoch that has begun and has no records does not count. */
+/** An epoch that has begun and has no records does not count. -1: the log is empty. */
 function lastEpochOf(end: LogEnd): number {
-  return epochAt(end, end.fetchOffset - 1)
+  return end.fetchOffset > end.logStartOffset ? epochAt(end, end.fetchOffset - 1) : -1
 }
 
 function epochAt({ recentEpochs, lastFetchedEpoch }: LogEnd, offset: number): number {

@@ -61,9 +61,16 @@ export const OPENING: readonly Mutant[] = [
   {
     name: 'damage: a last known leader serves without asking for the longest log',
     file: 'src/log/log-store.ts',
-    text: 'isDoubted: opened.loose && !clean',
+    text: 'isDoubted: (opened.loose && !clean)',
     replacement: 'isDoubted: false',
     caughtBy: 'test/node/recovery/longest-log.test.ts',
+  },
+  {
+    name: 'damage: a restart ends the search after an unclean election',
+    file: 'src/replication/leader/comparison.ts',
+    text: 'log.markUncompared(true)',
+    replacement: 'log.markUncompared(false)',
+    caughtBy: 'test/node/recovery/unclean-election.test.ts',
   },
   {
     name: 'damage: a follower does not tell a searching leader its epochs',
