@@ -45,7 +45,7 @@ export function outlastFaults(world: LivenessWorld): void {
     const leader = majority.find(hasCommitted)
     return (
       leader !== undefined &&
-      majority.every(({ state }) => state.leaderId === leader.nodeId && state.hasFetched !== (state === leader.state))
+      majority.every(({ state }) => state.leaderId === leader.nodeId && state.follower.hasFetched !== (state === leader.state))
     )
   })
   const { epoch } = majority[0]!.state

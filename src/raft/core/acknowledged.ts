@@ -47,7 +47,8 @@ export function forgetOtherHistories(state: RaftState): void {
 
 /** Leader only: the offsets that it reports to its followers. */
 export function acknowledgedByVoters(state: RaftState): readonly Acknowledged[] {
-  const { log, highWatermark, replicas, voters } = state
+  const { log, highWatermark, voters } = state
+  const { replicas } = state.leader
   const own = { nodeId: state.nodeId, directoryId: state.directoryId, flushedOffset: log.flushedOffset, isVoter: isCounted(state) }
   for (const { nodeId, directoryId, flushedOffset, isVoter } of [own, ...replicas.values()])
     if (isVoter) noteAcknowledged(state, { nodeId, directoryId, offset: Math.min(flushedOffset, highWatermark) })

@@ -28,10 +28,10 @@ export function startPreVote(step: Step): void {
   const { state, now } = step
   if (isOnlyVoter(state)) return void becomeCandidate(step)
   loseLeader(state)
-  if (hasLostEntries(state) || isRefilling(state)) return void (state.electionAt = now + electionWait(step))
+  if (hasLostEntries(state) || isRefilling(state)) return void (state.election.dueAt = now + electionWait(step))
   state.role = 'prospective'
-  state.granted.add(state.nodeId)
-  state.electionAt = now + electionWait(step)
+  state.election.granted.add(state.nodeId)
+  state.election.dueAt = now + electionWait(step)
   askVoters(step)
 }
 
@@ -40,36 +40,36 @@ export function becomeCandidate(step: Step): void {
   const { state, now } = step
   enterEpoch(step, state.epoch + 1, state.nodeId)
   state.role = 'candidate'
-  state.electionAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : now + resultWait(step)
+  state.election.dueAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : now + resultWait(step)
 }
 
 export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly votedFor: number }): void {
   const { state, now, effects } = step
-  state.savedEpoch = o.epoch
+  state.disk.savedEpoch = o.epoch
   state.publicEpoch = Math.max(state.publicEpoch, o.epoch)
-  state.savedVotedFor = o.votedFor
+  state.disk.savedVotedFor = o.votedFor
   if (!voteIsSaved(state)) return
-  for (const message of state.heldAnswers.splice(0)) effects.push({ type: 'send', message })
+  for (const message of state.disk.heldAnswers.splice(0)) effects.push({ type: 'send', message })
   // The round has waited for the disk so far.
-  const othersMs = Math.min(SLOWER_VOTE.times * (now - state.savingSince), SLOWER_VOTE.mostMs)
+  const othersMs = Math.min(SLOWER_VOTE.times * (now - state.disk.savingSince), SLOWER_VOTE.mostMs)
   const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
-  if (!state.gone.has(state.votedFor)) state.electionAt = Math.max(state.electionAt, now + waitMs)
-  state.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
-  state.awaitsResultUntil = now + Math.min(now - state.savingSince, state.fetchTimeoutMs)
-  if (state.role !== 'candidate' || state.granted.size > 0) return
-  state.granted.add(state.nodeId)
-  state.votes.add(state.nodeId)
-  if (isMajority(state, state.votes)) becomeLeader(step)
+  if (!state.gone.has(state.votedFor)) state.election.dueAt = Math.max(state.election.dueAt, now + waitMs)
+  state.preferences.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
+  state.preferences.awaitsResultUntil = now + Math.min(now - state.disk.savingSince, state.fetchTimeoutMs)
+  if (state.role !== 'candidate' || state.election.granted.size > 0) return
+  state.election.granted.add(state.nodeId)
+  state.election.votes.add(state.nodeId)
+  if (isMajority(state, state.election.votes)) becomeLeader(step)
   else askVoters(step)
 }
 
 /** Starts an election that is due, or another one if the last was not decided in time. */
 export function onElectionTick(step: Step): void {
   const { state, now } = step
-  if (now >= state.electionAt) {
-    if (!voteIsSaved(state) || isDiskStalled(state, now)) state.electionAt = now + electionWait(step)
+  if (now >= state.election.dueAt) {
+    if (!voteIsSaved(state) || isDiskStalled(state, now)) state.election.dueAt = now + electionWait(step)
     else startPreVote(step)
-  } else if (now >= state.resendAt) askVoters(step)
+  } else if (now >= state.election.resendAt) askVoters(step)
 }
 
 /**
@@ -81,7 +81,7 @@ export function onPreVote(step: Step, request: PreVote): void {
   const { from, epoch } = request
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
   const isFit = judgeCandidate(step, request)
-  const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)
+  const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.follower.hasFetched)
   const isBusy = !voteIsSaved(state) || awaitsResult(step)
   const isEligible =
     request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isBusy && !isDiskStalled(state, now)
@@ -89,16 +89,16 @@ export function onPreVote(step: Step, request: PreVote): void {
   const granted = isEligible && isFit && !canWin && !prefersOthers(step, from)
   const isVoting = state.votedFor !== -1 && isBusy && !isDiskStalled(state, now)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
-  if (granted && state.role === 'prospective' && from < state.nodeId && !state.gaveWayTo.has(from)) giveWay(step, from)
+  if (granted && state.role === 'prospective' && from < state.nodeId && !state.preferences.endedRoundFor.has(from)) giveWay(step, from)
   // We will not elect this candidate, but an election is needed. So this node starts one at once, unless it has given way.
-  const mayHurry = state.role === 'unattached' && state.isHasty && state.gaveWayTo.size === 0
-  if (isEligible && !granted && mayHurry) state.electionAt = Math.min(state.electionAt, now)
+  const mayHurry = state.role === 'unattached' && state.preferences.isLeaderGone && state.preferences.endedRoundFor.size === 0
+  if (isEligible && !granted && mayHurry) state.election.dueAt = Math.min(state.election.dueAt, now)
 }
 
 /** The other voters have lost patience during a slow write, and their pre-votes would overthrow the leader that this vote elects. */
 function awaitsResult({ state, now }: Step): boolean {
   const { votedFor } = state
-  return now < state.awaitsResultUntil && votedFor !== -1 && votedFor !== state.nodeId && !state.gone.has(votedFor)
+  return now < state.preferences.awaitsResultUntil && votedFor !== -1 && votedFor !== state.nodeId && !state.gone.has(votedFor)
 }
 
 /**
@@ -107,9 +107,9 @@ function awaitsResult({ state, now }: Step): boolean {
  */
 function prefersOthers({ state, now }: Step, candidateId: number): boolean {
   const { voters, gone } = state
-  const formerLeaderIds = state.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
+  const formerLeaderIds = state.preferences.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
   const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId))
-  return now < state.prefersOthersUntil && formerLeaderIds.includes(candidateId) && others.length >= majorityOf(voters)
+  return now < state.preferences.prefersOthersUntil && formerLeaderIds.includes(candidateId) && others.length >= majorityOf(voters)
 }
 
 /**
@@ -120,21 +120,24 @@ function prefersOthers({ state, now }: Step, candidateId: number): boolean {
 function giveWay(step: Step, to: number): void {
   const { state, now } = step
   loseLeader(state)
-  state.gaveWayTo.add(to)
-  state.electionAt = now + electionWait(step)
+  state.preferences.endedRoundFor.add(to)
+  state.election.dueAt = now + electionWait(step)
 }
 
 export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, isVoting }: PreVoteAnswer): void {
   const { state, now } = step
   if (epoch !== state.epoch || state.role === 'leader') return
-  state.gaveWayTo.delete(from)
-  if (isVoting === true && now < Math.max(state.savingSince, state.leaderLostAt) + SLOWER_VOTE.mostMs)
-    state.prefersOthersUntil = Math.max(state.prefersOthersUntil, now + state.electionTimeoutMs + state.fetchTimeoutMs)
+  state.preferences.endedRoundFor.delete(from)
+  if (isVoting === true && now < Math.max(state.disk.savingSince, state.preferences.leaderLostAt) + SLOWER_VOTE.mostMs)
+    state.preferences.prefersOthersUntil = Math.max(
+      state.preferences.prefersOthersUntil,
+      now + state.electionTimeoutMs + state.fetchTimeoutMs,
+    )
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
   count(state, from, granted)
-  if (isMajority(state, state.granted)) becomeCandidate(step)
+  if (isMajority(state, state.election.granted)) becomeCandidate(step)
   else backOffWhenLost(step)
 }
 
@@ -148,13 +151,13 @@ export function onVote(step: Step, request: Vote): void {
   const granted = isEligible && isFree && isFit
   if (!granted) return void send(step, from, { type: 'voteAnswer', granted, leaderId: state.leaderId })
   // A repeated request must not shorten the wait for slow voters.
-  const notBefore = state.votedFor === from ? state.electionAt : now
+  const notBefore = state.votedFor === from ? state.election.dueAt : now
   if (state.votedFor === -1) {
     loseLeader(state)
     state.votedFor = from
     saveVote(step)
   }
-  if (state.isVoter) state.electionAt = Math.max(notBefore, now + resultWait(step))
+  if (state.isVoter) state.election.dueAt = Math.max(notBefore, now + resultWait(step))
   sendWhenVoteIsSaved(step, from)
 }
 
@@ -162,9 +165,9 @@ export function onVoteAnswer(step: Step, { from, epoch, granted, leaderId }: Vot
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
   if (!granted && hearOfLeader(step, leaderId, from)) return
-  if (state.votes.size === 0 || hasLostEntries(state)) return
-  if (granted) state.votes.add(from)
-  if (isMajority(state, state.votes)) return void becomeLeader(step)
+  if (state.election.votes.size === 0 || hasLostEntries(state)) return
+  if (granted) state.election.votes.add(from)
+  if (isMajority(state, state.election.votes)) return void becomeLeader(step)
   if (state.role !== 'candidate') return
   count(state, from, granted)
   backOffWhenLost(step)
@@ -178,7 +181,7 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
   const { state } = step
   if (epoch !== state.epoch || (state.leaderId !== -1 && state.leaderId !== from)) return
   if (state.role === 'leader' || state.role === 'candidate') return
-  state.lastLeaderId = from
+  state.follower.lastLeaderId = from
   const place = successors.indexOf(state.nodeId)
   leaderIsGone(step, place < 0 ? successors.length : place)
   if (place === 0 && state.isVoter && !isRefilling(state) && !isDiskStalled(state, step.now)) becomeCandidate(step)
@@ -187,10 +190,10 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
 /** Asks all voters that have not answered in this round. */
 export function askVoters(step: Step, only?: number): void {
   const { state, now } = step
-  state.resendAt = now + state.electionTimeoutMs / 4
+  state.election.resendAt = now + state.electionTimeoutMs / 4
   const type = state.role === 'candidate' ? 'vote' : 'preVote'
   for (const { nodeId, directoryId: voterDirectoryId } of peersOf(state)) {
-    if (state.granted.has(nodeId) || state.refused.has(nodeId) || (only ?? nodeId) !== nodeId) continue
+    if (state.election.granted.has(nodeId) || state.election.refused.has(nodeId) || (only ?? nodeId) !== nodeId) continue
     const voterHadOffset = acknowledgedBy(state, { nodeId, directoryId: voterDirectoryId })
     const known = { history: claimOf(state), ...(voterHadOffset > 0 && { voterHadOffset }) }
     send(step, nodeId, { type, lastEpoch: lastEpochOf(state.log), endOffset: state.log.endOffset, voterDirectoryId, ...known })
@@ -202,12 +205,12 @@ function sendWhenVoteIsSaved(step: Step, to: number): void {
   const { nodeId: from, directoryId, epoch } = state
   const body = { type: 'voteAnswer', granted: true, leaderId: -1 } as const
   if (voteIsSaved(state)) send(step, to, body)
-  else state.heldAnswers.push({ ...body, from, directoryId, to, epoch })
+  else state.disk.heldAnswers.push({ ...body, from, directoryId, to, epoch })
 }
 
 function count(state: RaftState, from: number, granted: boolean): void {
-  if (granted) state.granted.add(from)
-  else state.refused.add(from)
+  if (granted) state.election.granted.add(from)
+  else state.election.refused.add(from)
 }
 
 /** If this node is removed from the voters, its own vote does not count. */
@@ -217,9 +220,10 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
 
 /** True if too many voters have refused or are gone. */
 function isRoundLost({ state, now }: Step): boolean {
-  const { voters, granted, refused, gone } = state
+  const { voters, gone } = state
+  const { granted, refused } = state.election
   // Voters that are gone count only at the beginning of an election, or rounds would follow closely during a whole outage.
-  const isGone = (nodeId: number) => gone.has(nodeId) && now < state.prefersOthersUntil
+  const isGone = (nodeId: number) => gone.has(nodeId) && now < state.preferences.prefersOthersUntil
   const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
   return possible.length < majorityOf(voters)
 }
@@ -229,8 +233,8 @@ function backOffWhenLost(step: Step): void {
   const { state, now, random } = step
   if (!isRoundLost(step)) return
   const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
-  state.electionAt = now + (state.isHasty ? soon : electionWait(step))
-  state.resendAt = Number.POSITIVE_INFINITY
+  state.election.dueAt = now + (state.preferences.isLeaderGone ? soon : electionWait(step))
+  state.election.resendAt = Number.POSITIVE_INFINITY
 }
 
 /** Takes note of what the request says about the logs. @returns true if both logs allow a vote for this candidate */

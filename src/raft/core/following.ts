@@ -10,7 +10,7 @@ import { forgetOtherHistories, noteAcknowledged } from './acknowledged.ts'
 import { claimOf, epochsBefore, epochsOfSnapshot, historyOf, isLeadersHistory, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, type LogIndex, lastEpochOf, restartAt, truncateTo } from './log-index.ts'
 import { askNamedLeader, awaitLeader, becomeFollower, hearOfLeader, leaderIsGone, loseLeader, send } from './roles.ts'
-import type { RaftState, Step } from './state.ts'
+import type { FollowerState, RaftState, Step } from './state.ts'
 import { forgetVotersFrom, noteVoters, restartVoters } from './voter-sets.ts'
 
 /** A hint does not repeat a request that was sent less than this many milliseconds ago. */
@@ -21,14 +21,15 @@ const SEARCH_MS = 100
 /** Asks the leader for the next entries. Without a leader, an observer asks the next voter who leads. */
 export function ask(step: Step): void {
   const { state, now } = step
-  const { log, receiving } = state
+  const { log } = state
+  const { receiving } = state.follower
   const to = state.leaderId === -1 ? nextToAsk(state) : state.leaderId
-  if (to === undefined) return void (state.askAt = Number.POSITIVE_INFINITY)
+  if (to === undefined) return void (state.follower.askAt = Number.POSITIVE_INFINITY)
   // A repeated request has high watermark 0, so that the leader answers at once instead of waiting for a change.
   // With another configuration, the leader may hold requests for longer than this node waits.
-  const highWatermark = state.hasAsked ? 0 : state.highWatermark
-  state.hasAsked = true
-  state.askAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
+  const highWatermark = state.follower.hasAsked ? 0 : state.highWatermark
+  state.follower.hasAsked = true
+  state.follower.askAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
   if (receiving !== undefined) {
     send(step, to, { type: 'fetchSnapshot', snapshot: receiving.snapshot, index: receiving.chunks.length })
   } else {
@@ -50,16 +51,16 @@ export function onHint(step: Step, { epoch, leaderId, committedOffset }: RaftEve
     if (epoch === state.epoch && state.leaderId !== -1) return
     askNamedLeader(step, leaderId)
   } else if (epoch > state.epoch || committedOffset > state.highWatermark) {
-    const askedAt = state.askAt - state.fetchTimeoutMs / 2
-    if (state.wasHurried || now < askedAt + HINT_REST_MS) return
-    state.wasHurried = true
-    state.askAt = now
+    const askedAt = state.follower.askAt - state.fetchTimeoutMs / 2
+    if (state.follower.wasRepeatedOnHint || now < askedAt + HINT_REST_MS) return
+    state.follower.wasRepeatedOnHint = true
+    state.follower.askAt = now
   }
 }
 
 export function onFollowerTick(step: Step): void {
   const { state, now } = step
-  if (now < state.fetchDeadline) return
+  if (now < state.follower.fetchDeadline) return
   assert(state.role === 'observer', `a ${state.role} looks for another leader`)
   loseLeader(state)
 }
@@ -68,7 +69,7 @@ export function onFetchAnswer(step: Step, answer: FetchAnswer): void {
   const { state } = step
   const { log } = state
   // This node was looking for the leader and has found it.
-  const wasSought = state.role === 'observer' || state.namedLeaderId === answer.from
+  const wasSought = state.role === 'observer' || state.follower.namedLeaderId === answer.from
   if (wasSought && state.role !== 'leader' && state.leaderId === -1 && answer.epoch === state.epoch)
     return void becomeFollower(step, answer.from)
   if (!isExpected(state, answer)) return
@@ -97,7 +98,7 @@ export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   state.lostOffset = 0
   Object.assign(state.history, { storedOffset: 0, usedOffset: 0, yieldedEpoch: state.epoch, compared: undefined })
   install(step, { snapshot: { endOffset: 0, epoch: 0 }, chunks: [encodeVoters(voters)] })
-  state.askAt = step.now
+  state.follower.askAt = step.now
 }
 
 /** A leader of an older release does not compare histories. It shows another one only by asking this node to cut committed entries. */
@@ -110,7 +111,7 @@ function lackOf(state: RaftState, { diverging, highWatermark }: FetchAnswer): Om
 function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void {
   const { state, now, effects } = step
   wasAnswered(step)
-  state.askAt = now + SEARCH_MS
+  state.follower.askAt = now + SEARCH_MS
   state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: false }
   effects.push({ type: 'metOtherHistory', nodeId: state.leaderId, ...other })
 }
@@ -122,23 +123,23 @@ export function onFetchRefused(step: Step, { from, epoch, leaderId }: FetchRefus
   if (state.leaderId === from && leaderId !== from) leaderIsGone(step)
   else if (hearOfLeader(step, leaderId, from)) return
   else if (state.leaderId !== -1) return
-  if (state.role === 'observer') state.askAt = now + SEARCH_MS
+  if (state.role === 'observer') state.follower.askAt = now + SEARCH_MS
 }
 
 export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chunkCount, chunk }: SnapshotChunk): void {
   const { state, now } = step
-  const { receiving } = state
+  const { receiving } = state.follower
   if (!isExpected(state, { from, epoch }) || receiving === undefined) return
   if (!isSame(receiving.snapshot, snapshot) || index !== receiving.chunks.length) return
   wasAnswered(step)
   if (chunkCount === 0) {
-    state.receiving = undefined
-    state.askAt = now + SEARCH_MS
+    state.follower.receiving = undefined
+    state.follower.askAt = now + SEARCH_MS
     return
   }
   receiving.chunks.push(chunk)
   if (receiving.chunks.length < chunkCount) return
-  state.receiving = undefined
+  state.follower.receiving = undefined
   if (snapshot.endOffset > state.highWatermark) install(step, receiving)
 }
 
@@ -146,31 +147,31 @@ export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chun
 export function tellFlushed(step: Step): void {
   const { state } = step
   const { endOffset: fetchOffset, flushedOffset } = state.log
-  if (state.role !== 'follower' || !state.hasFetched || !state.hasAsked || isLeadersHistory(state) === false) return
+  if (state.role !== 'follower' || !state.follower.hasFetched || !state.follower.hasAsked || isLeadersHistory(state) === false) return
   send(step, state.leaderId, { type: 'flushReport', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset })
 }
 
 function nextToAsk(state: RaftState): number | undefined {
   const others = state.voters.filter(({ nodeId }) => nodeId !== state.nodeId)
-  return others.length === 0 ? undefined : others[state.nextToAsk++ % others.length]!.nodeId
+  return others.length === 0 ? undefined : others[state.follower.nextToAsk++ % others.length]!.nodeId
 }
 
 /** True if this is the leader's answer to a request that is under way. */
 function isExpected(state: RaftState, { from, epoch }: { readonly from: number; readonly epoch: number }): boolean {
-  return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.hasAsked
+  return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.follower.hasAsked
 }
 
 function wasAnswered(step: Step): void {
   const { state, now } = step
   const limitMs = state.fetchTimeoutMs
   // After half of the fetch timeout a request is repeated, and answered at once.
-  if (state.hasFetched) noteLate(state.lateness, { lateMs: now - state.answeredAt - limitMs / 2, limitMs }, now)
-  state.answeredAt = now
-  state.hasFetched = true
-  state.hasAsked = false
-  state.wasHurried = false
+  if (state.follower.hasFetched) noteLate(state.lateness, { lateMs: now - state.follower.answeredAt - limitMs / 2, limitMs }, now)
+  state.follower.answeredAt = now
+  state.follower.hasFetched = true
+  state.follower.hasAsked = false
+  state.follower.wasRepeatedOnHint = false
   awaitLeader(step)
-  state.askAt = now
+  state.follower.askAt = now
 }
 
 /** Appends the batches only if they continue exactly where the log ends. */
@@ -212,10 +213,10 @@ function endOfCommon(log: LogIndex, diverging: NonNullable<FetchAnswer['divergin
 function startReceiving(state: RaftState, snapshot: SnapshotId): void {
   // A snapshot that is not ahead of us is useless, or was offered for an earlier state of our log.
   // The entries after it are requested again.
-  if (snapshot.endOffset > state.highWatermark) state.receiving = { snapshot, chunks: [] }
+  if (snapshot.endOffset > state.highWatermark) state.follower.receiving = { snapshot, chunks: [] }
 }
 
-function install(step: Step, { snapshot, chunks }: NonNullable<RaftState['receiving']>): void {
+function install(step: Step, { snapshot, chunks }: NonNullable<FollowerState['receiving']>): void {
   const { state, effects } = step
   const { log } = state
   restartAt(log, snapshot.endOffset, snapshot.epoch)

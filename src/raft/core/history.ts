@@ -136,7 +136,7 @@ export function splitWith(
   const { offset, isExact, isEpochReused } = compare(ours, theirs)
   if (theirs.committedOffset <= offset && !isEpochReused) return undefined
   const isOnlyTheirsUsed = theirs.usedOffset > offset && ours.usedOffset <= offset
-  const voters = [...state.replicas.values()].filter(replica => replica.isVoter)
+  const voters = [...state.leader.replicas.values()].filter(replica => replica.isVoter)
   // No voter is left that could bring the other history back.
   const isDecided = voters.length > 0 && voters.every(({ flushedOffset }) => flushedOffset > offset)
   return {
@@ -164,8 +164,8 @@ export function standingOf(state: RaftState, theirs: History | undefined): 'comp
 }
 
 /** Leader only: notes how much of the committed log the observers have. */
-export function noteUse({ history, replicas, highWatermark }: RaftState): void {
-  for (const { isVoter, flushedOffset } of replicas.values())
+export function noteUse({ history, leader, highWatermark }: RaftState): void {
+  for (const { isVoter, flushedOffset } of leader.replicas.values())
     if (!isVoter) history.usedOffset = Math.max(history.usedOffset, Math.min(flushedOffset, highWatermark))
 }
 

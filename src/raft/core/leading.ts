@@ -21,19 +21,19 @@ type Question = Pick<Fetch, 'fetchOffset' | 'lastEpoch'>
 
 export function becomeLeader(step: Step): void {
   const { state, now } = step
-  assert(state.votedFor === state.nodeId && state.savedEpoch === state.epoch, `elected in epoch ${state.epoch} without a saved vote`)
+  assert(state.votedFor === state.nodeId && state.disk.savedEpoch === state.epoch, `elected in epoch ${state.epoch} without a saved vote`)
   loseLeader(state)
   state.role = 'leader'
   state.leaderId = state.nodeId
   endElections(state)
-  state.silenceCountsFrom = now
-  state.silences = newLateness()
-  state.replicas.clear()
+  state.leader.silenceCountsFrom = now
+  state.leader.silences = newLateness()
+  state.leader.replicas.clear()
   for (const voter of peersOf(state)) progressOf(state, voter).isVoter = true
-  for (const replica of state.replicas.values()) replica.followedAt = now
+  for (const replica of state.leader.replicas.values()) replica.followedAt = now
   // If this node is the only voter, everything on its disk is committed, because no other node could have committed anything.
   if (isOnlyVoter(state)) advanceHighWatermark(step, state.log.flushedOffset)
-  else state.announceAt = now + announceEveryMs(state)
+  else state.leader.announceAt = now + announceEveryMs(state)
   tellLeadership(step)
   for (const { nodeId } of peersOf(state)) send(step, nodeId, { type: 'beginQuorumEpoch' })
   appendProposals(step, [[Buffer.alloc(0)]])
@@ -47,16 +47,16 @@ export function becomeLeader(step: Step): void {
 export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
   if (state.role !== 'leader' || isOnlyVoter(state)) return
-  const hasLed = ({ nodeId }: ReplicaProgress) => Number(state.formerLeaderIds.includes(nodeId))
-  const successors = [...state.replicas.values()]
+  const hasLed = ({ nodeId }: ReplicaProgress) => Number(state.preferences.formerLeaderIds.includes(nodeId))
+  const successors = [...state.leader.replicas.values()]
     .filter(({ isVoter }) => isVoter)
     .sort((a, b) => b.flushedOffset - a.flushedOffset || hasLed(a) - hasLed(b) || a.nodeId - b.nodeId)
     .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId))
     .map(({ nodeId }) => nodeId)
   for (const to of successors) send(step, to, { type: 'endQuorumEpoch', successors })
-  state.lastLeaderId = state.nodeId
+  state.follower.lastLeaderId = state.nodeId
   loseLeader(state)
-  if (state.isVoter) state.electionAt = now + state.electionTimeoutMs + electionWait(step)
+  if (state.isVoter) state.election.dueAt = now + state.electionTimeoutMs + electionWait(step)
 }
 
 /** Each proposal becomes one batch. */
@@ -71,7 +71,7 @@ export function appendProposals(step: Step, proposals: readonly (readonly Uint8A
     return { baseOffset, epoch, payloads, ...(isMarked && { mark: history.mark }) }
   })
   history.epochs = withBatches(history.epochs, batches)
-  state.appendedAt = step.now
+  state.leader.appendedAt = step.now
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
   answerParked(step)
@@ -91,10 +91,10 @@ export function onFetch(step: Step, fetch: Fetch): void {
   if (replica.isVoter) noteWait(step, fetch)
   noteFetch(step, replica, fetchOffset)
   // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
-  if (highWatermark > 0 && replica.releasedAt >= state.silenceCountsFrom) replica.followedAt = replica.releasedAt
+  if (highWatermark > 0 && replica.releasedAt >= state.leader.silenceCountsFrom) replica.followedAt = replica.releasedAt
   if (verdict !== 'agrees') return void send(step, from, { ...answerTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
-  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark || replica.releasedAt < state.probedAt) {
+  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark || replica.releasedAt < state.leader.probedAt) {
     replica.releasedAt = now
     answer(step, from, fetch)
   } else replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
@@ -138,7 +138,7 @@ export function advanceHighWatermark(step: Step, offset: number): void {
 export function countFlushed(step: Step): void {
   const { state } = step
   if (state.role !== 'leader') return
-  const flushed = [...state.replicas.values()].filter(({ isVoter }) => isVoter).map(({ flushedOffset }) => flushedOffset)
+  const flushed = [...state.leader.replicas.values()].filter(({ isVoter }) => isVoter).map(({ flushedOffset }) => flushedOffset)
   if (isCounted(state)) flushed.push(state.log.flushedOffset)
   const offset = flushed.sort((a, b) => b - a)[majorityOf(state.voters) - 1]!
   if (offset > state.highWatermark && epochAt(state.log, offset - 1) === state.epoch) advanceHighWatermark(step, offset)
@@ -149,20 +149,20 @@ export function onLeaderTick(step: Step): void {
   if (now >= silenceEndsAt(state)) return void resign(step)
   // Requests that are due soon are answered too. Then all replicas ask at the same time, and an idle leader wakes up less often.
   if (now >= nextParkedUntil(state)) answerParked(step, holdMs(state) / 2)
-  for (const replica of state.replicas.values())
-    if (!replica.isVoter && replica.lastFetchAt <= now - OBSERVER_FORGOTTEN_MS) state.replicas.delete(replicaKey(replica))
+  for (const replica of state.leader.replicas.values())
+    if (!replica.isVoter && replica.lastFetchAt <= now - OBSERVER_FORGOTTEN_MS) state.leader.replicas.delete(replicaKey(replica))
   if (now < announcementDueAt(state)) return
   const every = announceEveryMs(state)
-  state.announceAt = now + every
-  for (const replica of state.replicas.values())
+  state.leader.announceAt = now + every
+  for (const replica of state.leader.replicas.values())
     if (silentSince(replica) <= now - every) send(step, replica.nodeId, { type: 'beginQuorumEpoch' })
 }
 
 /** Time at which the leader tells silent voters again that it leads; Infinity while all voters wait for its answers. */
 export function announcementDueAt(state: RaftState): number {
   let first = Number.POSITIVE_INFINITY
-  for (const replica of state.replicas.values()) first = Math.min(first, silentSince(replica))
-  return Math.max(state.announceAt, first + announceEveryMs(state))
+  for (const replica of state.leader.replicas.values()) first = Math.min(first, silentSince(replica))
+  return Math.max(state.leader.announceAt, first + announceEveryMs(state))
 }
 
 /** Time since which a voter could have fetched and has not; Infinity for one that waits for our answer, and for observers. */
@@ -183,7 +183,7 @@ export function silenceEndsAt(state: RaftState): number {
   const ownDelayMs = delayOf(state)
   return timeOfMajority(state, ({ lastFetchAt, lateness }) => {
     const delayMs = repeatedDelayMs(lateness, state.lastStepAt) > 0 ? Number.POSITIVE_INFINITY : ownDelayMs
-    return Math.max(lastFetchAt, state.silenceCountsFrom) + stretched(longestSilenceMs(state), { delayMs })
+    return Math.max(lastFetchAt, state.leader.silenceCountsFrom) + stretched(longestSilenceMs(state), { delayMs })
   })
 }
 
@@ -206,20 +206,21 @@ export function isMajoritySilent(state: RaftState, now: number): boolean {
  */
 export function isOftenCutOff(state: RaftState, now: number): boolean {
   return (
-    state.role === 'leader' && repeatedDelayMs(state.silences, now) > stretched(0.7 * state.fetchTimeoutMs, { delayMs: delayOf(state) })
+    state.role === 'leader' &&
+    repeatedDelayMs(state.leader.silences, now) > stretched(0.7 * state.fetchTimeoutMs, { delayMs: delayOf(state) })
   )
 }
 
 function noteSilence({ state, now }: Step): void {
-  let heardAt = state.silenceCountsFrom
-  for (const { lastFetchAt } of state.replicas.values()) heardAt = Math.max(heardAt, lastFetchAt)
-  noteLate(state.silences, { lateMs: now - heardAt, limitMs: state.fetchTimeoutMs }, now)
+  let heardAt = state.leader.silenceCountsFrom
+  for (const { lastFetchAt } of state.leader.replicas.values()) heardAt = Math.max(heardAt, lastFetchAt)
+  noteLate(state.leader.silences, { lateMs: now - heardAt, limitMs: state.fetchTimeoutMs }, now)
 }
 
 /** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */
 export function probe(step: Step): void {
   if (step.state.role !== 'leader' || isOnlyVoter(step.state)) return
-  step.state.probedAt = step.now
+  step.state.leader.probedAt = step.now
   answerParked(step, Number.POSITIVE_INFINITY)
 }
 
@@ -232,19 +233,19 @@ function timeOfMajority(state: RaftState, timeOf: (voter: ReplicaProgress) => nu
   const needed = majorityOf(state.voters) - (isCounted(state) ? 1 : 0)
   if (needed === 0) return Number.POSITIVE_INFINITY
   const times: number[] = []
-  for (const replica of state.replicas.values()) if (replica.isVoter) times.push(timeOf(replica))
+  for (const replica of state.leader.replicas.values()) if (replica.isVoter) times.push(timeOf(replica))
   return needed === 1 ? Math.max(...times) : times.sort((a, b) => b - a)[needed - 1]!
 }
 
-export function nextParkedUntil({ replicas }: RaftState): number {
+export function nextParkedUntil({ leader }: RaftState): number {
   let next = Number.POSITIVE_INFINITY
-  for (const { parked } of replicas.values()) if (parked !== undefined && parked.until < next) next = parked.until
+  for (const { parked } of leader.replicas.values()) if (parked !== undefined && parked.until < next) next = parked.until
   return next
 }
 
 /** This node no longer leads. Replicas that wait for its answer must look for the leader elsewhere. */
 export function refuseParked(step: Step): void {
-  for (const replica of step.state.replicas.values()) {
+  for (const replica of step.state.leader.replicas.values()) {
     if (replica.parked !== undefined) refuse(step, replica.nodeId)
     replica.parked = undefined
   }
@@ -257,7 +258,7 @@ function refuse(step: Step, to: number): void {
 /** Answers the fetch requests for which something has changed, or whose time is over or will be within `soonMs`. */
 function answerParked(step: Step, soonMs = 0): void {
   const { state, now } = step
-  for (const replica of state.replicas.values()) {
+  for (const replica of state.leader.replicas.values()) {
     const { parked } = replica
     if (parked === undefined) continue
     if (parked.fetchOffset >= state.log.endOffset && parked.highWatermark >= state.highWatermark && now < parked.until - soonMs) continue

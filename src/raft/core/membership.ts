@@ -50,7 +50,7 @@ export function refusalOf(state: RaftState, change: VoterChange, now: number): C
   if (refusal !== undefined) return refusal
   const noMajority = whyNoMajority(state, votersAfter(state, change), now)
   // A new leader has not heard from all nodes yet.
-  if (noMajority !== undefined) return isRecent(state, state.silenceCountsFrom, now) ? { why: 'notLeading' } : noMajority
+  if (noMajority !== undefined) return isRecent(state, state.leader.silenceCountsFrom, now) ? { why: 'notLeading' } : noMajority
   return isSameVoter(voter, state) ? { why: 'leads' } : undefined
 }
 
@@ -63,7 +63,7 @@ export function changeVoters(step: Step, change: VoterChange): void {
 function whyNotAdded(state: RaftState, voter: Voter, now: number): ChangeRefusal | undefined {
   const known = state.voters.find(({ nodeId }) => nodeId === voter.nodeId)
   if (known !== undefined) return { why: 'alreadyVotes', directoryId: known.directoryId }
-  const heard = [...state.replicas.values()].filter(
+  const heard = [...state.leader.replicas.values()].filter(
     ({ nodeId, lastFetchAt }) => nodeId === voter.nodeId && isRecent(state, lastFetchAt, now),
   )
   const observer = heard.find(replica => isSameVoter(replica, voter))
@@ -79,7 +79,7 @@ function whyNotRemoved(state: RaftState, voter: Voter): ChangeRefusal | undefine
 }
 
 function whyNoMajority(state: RaftState, voters: readonly Voter[], now: number): ChangeRefusal | undefined {
-  const heard = [...state.replicas.values()].filter(({ lastFetchAt }) => isRecent(state, lastFetchAt, now))
+  const heard = [...state.leader.replicas.values()].filter(({ lastFetchAt }) => isRecent(state, lastFetchAt, now))
   const silent = voters.filter(voter => !isSameVoter(voter, state) && !heard.some(replica => isSameVoter(replica, voter)))
   const needed = majorityOf(voters)
   return voters.length - silent.length >= needed ? undefined : { why: 'noMajority', silent: silent.map(({ nodeId }) => nodeId), needed }

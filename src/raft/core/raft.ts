@@ -80,7 +80,7 @@ export function step(state: RaftState, event: RaftEvent, now: number, random: Ra
   // A leader whose own removal was in its log leads only until the removal is committed.
   if (state.role === 'leader' && (!state.isVoter || isMajorityWaiting(at))) resign(at)
   if (state.role !== 'leader') refuseParked(at)
-  if (now >= state.askAt) ask(at)
+  if (now >= state.follower.askAt) ask(at)
   watchDisk(at, event.type === 'voteSaved' || event.type === 'flushed')
   tellLeadership(at)
   return at.effects
@@ -91,8 +91,10 @@ export function nextDeadline(state: RaftState): number {
   if (state.role === 'leader' && isOnlyVoter(state)) return nextParkedUntil(state)
   const pulse = state.lastStepAt + PULSE * state.fetchTimeoutMs
   const byRole =
-    state.role === 'leader' ? Math.min(announcementDueAt(state), silenceEndsAt(state), nextParkedUntil(state)) : state.fetchDeadline
-  return Math.min(pulse, byRole, state.askAt, state.electionAt, state.resendAt)
+    state.role === 'leader'
+      ? Math.min(announcementDueAt(state), silenceEndsAt(state), nextParkedUntil(state))
+      : state.follower.fetchDeadline
+  return Math.min(pulse, byRole, state.follower.askAt, state.election.dueAt, state.election.resendAt)
 }
 
 export function describe(state: RaftState): RaftDescription {
@@ -106,7 +108,7 @@ export function describe(state: RaftState): RaftDescription {
     lastCaughtUpAt: state.lastStepAt,
   }
   if (state.role !== 'leader') return { leaderId, epoch, highWatermark, replicas: [self] }
-  const others = [...state.replicas.values()].map(replica => ({
+  const others = [...state.leader.replicas.values()].map(replica => ({
     nodeId: replica.nodeId,
     directoryId: replica.directoryId,
     isVoter: replica.isVoter,
@@ -162,11 +164,11 @@ function handle(at: Step, event: RaftEvent): void {
 function start(at: Step): void {
   const { state } = at
   if (isOnlyVoter(state)) return void becomeCandidate(at)
-  if (!state.isVoter) return void (state.askAt = at.now)
+  if (!state.isVoter) return void (state.follower.askAt = at.now)
   const place = peersOf(state).filter(({ nodeId }) => nodeId < state.nodeId).length
   leaderIsGone(at, place)
   // No other voter has this place, so nothing speaks for a random wait.
-  if (place === 0) state.electionAt = at.now
+  if (place === 0) state.election.dueAt = at.now
 }
 
 function receive(at: Step, message: RaftMessage): void {
@@ -224,12 +226,12 @@ function receiveOther(at: Step, message: Other): void {
   switch (message.type) {
     case 'beginQuorumEpoch':
       // This candidate cannot follow that leader any more, but its broker must reach the controller, however long the disk takes.
-      if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.lingeringLeaderId = message.from
+      if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.election.lingeringLeaderId = message.from
       if (message.epoch !== state.epoch) return
       // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
       // A leader that can send but not receive would end every round of pre-votes. So a lost leader must answer a request.
-      else if (state.leaderId === -1 && state.lastLeaderId === message.from) askNamedLeader(at, message.from)
+      else if (state.leaderId === -1 && state.follower.lastLeaderId === message.from) askNamedLeader(at, message.from)
       else becomeFollower(at, message.from)
       return
     case 'endQuorumEpoch':
@@ -253,7 +255,7 @@ function tick(at: Step): void {
     case 'leader':
       return void onLeaderTick(at)
     case 'follower':
-      if (at.now >= state.fetchDeadline) leaderIsSilent(at)
+      if (at.now >= state.follower.fetchDeadline) leaderIsSilent(at)
       return
     case 'observer':
       return void onFollowerTick(at)
@@ -276,11 +278,12 @@ function flushed(at: Step, { endOffset, generation }: { readonly endOffset: numb
 function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why: 'refused' | 'restarted' }): void {
   const { state } = at
   if (why === 'refused') state.gone.add(nodeId)
-  if (state.namedLeaderId === nodeId) state.namedLeaderId = -1
+  if (state.follower.namedLeaderId === nodeId) state.follower.namedLeaderId = -1
   // Its next process does not know that it has just followed us, and may elect another leader at once.
-  for (const replica of state.replicas.values()) if (replica.nodeId === nodeId) replica.followedAt = Number.NEGATIVE_INFINITY
+  for (const replica of state.leader.replicas.values()) if (replica.nodeId === nodeId) replica.followedAt = Number.NEGATIVE_INFINITY
   const isLeader = state.leaderId === nodeId && state.role !== 'leader'
-  const wasLeader = state.leaderId === -1 && state.lastLeaderId === nodeId && !state.isHasty && state.role !== 'candidate'
+  const wasLeader =
+    state.leaderId === -1 && state.follower.lastLeaderId === nodeId && !state.preferences.isLeaderGone && state.role !== 'candidate'
   const wasChosen = state.leaderId === -1 && state.votedFor === nodeId && state.role === 'unattached'
   if (isLeader || wasChosen || (wasLeader && state.isVoter)) leaderIsGone(at)
 }
@@ -291,8 +294,8 @@ function connected(at: Step, nodeId: number): void {
   state.gone.delete(nodeId)
   if (state.role === 'leader') {
     if (state.voters.some(voter => voter.nodeId === nodeId)) send(at, nodeId, { type: 'beginQuorumEpoch' })
-  } else if (state.role === 'prospective' || (state.role === 'candidate' && state.granted.size > 0)) askVoters(at, nodeId)
-  else if (state.leaderId === nodeId) state.askAt = now
+  } else if (state.role === 'prospective' || (state.role === 'candidate' && state.election.granted.size > 0)) askVoters(at, nodeId)
+  else if (state.leaderId === nodeId) state.follower.askAt = now
 }
 
 /** If this step is late, the process could neither repeat a request nor read a response meanwhile. */
@@ -302,8 +305,8 @@ function allowForOwnDelay({ state, now }: Step): void {
   if (!(lateMs > 0)) return
   const sinceLastStepMs = now - state.lastStepAt
   // A deadline that has passed stays so, or a process that is always late would never find its leader silent.
-  if (now - lateMs < state.fetchDeadline) state.fetchDeadline += Math.min(lateMs, sinceLastStepMs)
-  if (state.watched !== undefined && lateMs > BUSY * state.fetchTimeoutMs) state.watched.pausedMs += sinceLastStepMs
+  if (now - lateMs < state.follower.fetchDeadline) state.follower.fetchDeadline += Math.min(lateMs, sinceLastStepMs)
+  if (state.leader.watched !== undefined && lateMs > BUSY * state.fetchTimeoutMs) state.leader.watched.pausedMs += sinceLastStepMs
 }
 
 /** This process was paused. So the fact that it heard nothing does not mean that the other nodes were silent. */
@@ -311,11 +314,11 @@ function startTimersAnew(at: Step): void {
   const { state, now } = at
   if (state.leaderId !== -1 && state.role !== 'leader') {
     awaitLeader(at)
-    state.askAt = now
+    state.follower.askAt = now
   }
-  if (state.role === 'leader') state.silenceCountsFrom = now
-  state.savingSince = now
-  state.writingSince = Math.max(state.writingSince, now)
-  state.watched = undefined
-  if (Number.isFinite(state.electionAt)) state.electionAt = now + electionWait(at)
+  if (state.role === 'leader') state.leader.silenceCountsFrom = now
+  state.disk.savingSince = now
+  state.disk.writingSince = Math.max(state.disk.writingSince, now)
+  state.leader.watched = undefined
+  if (Number.isFinite(state.election.dueAt)) state.election.dueAt = now + electionWait(at)
 }

@@ -7,7 +7,7 @@ import type { RaftState } from './state.ts'
 /** The progress of this node. An unknown one is added as an observer. */
 export function progressOf(state: RaftState, o: { readonly nodeId: number; readonly directoryId: string }): ReplicaProgress {
   const key = replicaKey(o)
-  const known = state.replicas.get(key)
+  const known = state.leader.replicas.get(key)
   if (known !== undefined) return known
   const progress: ReplicaProgress = {
     nodeId: o.nodeId,
@@ -23,7 +23,7 @@ export function progressOf(state: RaftState, o: { readonly nodeId: number; reado
     endOffsetAtLastFetch: Number.POSITIVE_INFINITY,
     parked: undefined,
   }
-  state.replicas.set(key, progress)
+  state.leader.replicas.set(key, progress)
   return progress
 }
 

@@ -23,7 +23,7 @@ export function send({ state, effects }: Step, to: number, body: Body<RaftMessag
 
 /** A random time between one and two election timeouts, in milliseconds. Longer on a busy machine, unless the leader is known to be gone. */
 export function electionWait({ state, random }: Step): number {
-  return stretched(state.electionTimeoutMs, { delayMs: state.isHasty ? 0 : delayOf(state) }) * (1 + random.fraction())
+  return stretched(state.electionTimeoutMs, { delayMs: state.preferences.isLeaderGone ? 0 : delayOf(state) }) * (1 + random.fraction())
 }
 
 /**
@@ -31,27 +31,28 @@ export function electionWait({ state, random }: Step): number {
  * back off: they disturb no other round, and a majority that returns after a long time should elect at once.
  */
 export function resultWait(step: Step): number {
-  return electionWait(step) * Math.min(2 ** Math.max(0, step.state.epochsWithoutLeader - 1), MAX_BACK_OFF)
+  return electionWait(step) * Math.min(2 ** Math.max(0, step.state.preferences.epochsWithoutLeader - 1), MAX_BACK_OFF)
 }
 
 /** The epoch has a leader: this node or another one. */
 export function endElections(state: RaftState): void {
-  const { voters, leaderId, formerLeaderIds } = state
-  state.formerLeaderIds = [...new Set([leaderId, ...formerLeaderIds])].slice(0, voters.length)
-  state.isHasty = false
-  state.electionAt = NEVER
-  state.epochsWithoutLeader = 0
-  state.votes.clear()
+  const { voters, leaderId } = state
+  const { formerLeaderIds } = state.preferences
+  state.preferences.formerLeaderIds = [...new Set([leaderId, ...formerLeaderIds])].slice(0, voters.length)
+  state.preferences.isLeaderGone = false
+  state.election.dueAt = NEVER
+  state.preferences.epochsWithoutLeader = 0
+  state.election.votes.clear()
 }
 
 /** From now on, the leader has the whole fetch timeout for its next answer. */
 export function awaitLeader({ state, now }: Step): void {
-  state.fetchDeadline = now + stretched(state.fetchTimeoutMs, { delayMs: delayOf(state) })
+  state.follower.fetchDeadline = now + stretched(state.fetchTimeoutMs, { delayMs: delayOf(state) })
 }
 
 export function tellLeadership({ state, effects }: Step): void {
   const { epoch, announced } = state
-  const knownId = state.publicEpoch < epoch ? state.lingeringLeaderId : state.leaderId
+  const knownId = state.publicEpoch < epoch ? state.election.lingeringLeaderId : state.leaderId
   // A controller with another history would answer this node's requests by metadata that the node does not have.
   const leaderId = isLeadersHistory(state) === false ? -1 : knownId
   const isLeader = state.role === 'leader'
@@ -69,37 +70,37 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   const hadLeader = state.leaderId !== -1
   state.epoch = epoch
   state.votedFor = votedFor
-  state.lastLeaderId = -1
-  state.namedLeaderId = -1
-  state.lingeringLeaderId = -1
-  state.heldAnswers = []
-  state.votes.clear()
-  state.epochsWithoutLeader++
-  state.gaveWayTo.clear()
+  state.follower.lastLeaderId = -1
+  state.follower.namedLeaderId = -1
+  state.election.lingeringLeaderId = -1
+  state.disk.heldAnswers = []
+  state.election.votes.clear()
+  state.preferences.epochsWithoutLeader++
+  state.preferences.endedRoundFor.clear()
   loseLeader(state)
   saveVote(step)
-  if (hadLeader && state.isVoter) state.electionAt = now + electionWait(step)
+  if (hadLeader && state.isVoter) state.election.dueAt = now + electionWait(step)
 }
 
 /** The node no longer leads or follows, but stays in the same epoch. */
 export function loseLeader(state: RaftState): void {
   if (state.leaderId !== -1) {
-    state.leaderLostAt = state.lastStepAt
-    state.prefersOthersUntil = state.lastStepAt + state.fetchTimeoutMs
+    state.preferences.leaderLostAt = state.lastStepAt
+    state.preferences.prefersOthersUntil = state.lastStepAt + state.fetchTimeoutMs
   }
   state.role = state.isVoter ? 'unattached' : 'observer'
   state.leaderId = -1
-  state.hasAsked = false
-  state.wasHurried = false
-  state.hasFetched = false
-  state.receiving = undefined
-  state.fetchDeadline = NEVER
-  state.askAt = state.isVoter ? NEVER : state.lastStepAt
-  state.announceAt = NEVER
-  state.watched = undefined
-  state.resendAt = NEVER
-  state.granted.clear()
-  state.refused.clear()
+  state.follower.hasAsked = false
+  state.follower.wasRepeatedOnHint = false
+  state.follower.hasFetched = false
+  state.follower.receiving = undefined
+  state.follower.fetchDeadline = NEVER
+  state.follower.askAt = state.isVoter ? NEVER : state.lastStepAt
+  state.leader.announceAt = NEVER
+  state.leader.watched = undefined
+  state.election.resendAt = NEVER
+  state.election.granted.clear()
+  state.election.refused.clear()
 }
 
 /** The leader of this epoch is known. A request is sent to it at the end of the step. */
@@ -110,12 +111,12 @@ export function becomeFollower(step: Step, leaderId: number): void {
   assert(state.role !== 'leader', `${state.nodeId} leads epoch ${state.epoch} and follows ${leaderId}`)
   loseLeader(state)
   state.role = state.isVoter ? 'follower' : 'observer'
-  state.leaderId = state.lastLeaderId = leaderId
-  state.gaveWayTo.clear()
-  state.namedLeaderId = -1
+  state.leaderId = state.follower.lastLeaderId = leaderId
+  state.preferences.endedRoundFor.clear()
+  state.follower.namedLeaderId = -1
   endElections(state)
   awaitLeader(step)
-  state.askAt = now
+  state.follower.askAt = now
 }
 
 /**
@@ -125,7 +126,7 @@ export function becomeFollower(step: Step, leaderId: number): void {
 export function hearOfLeader(step: Step, leaderId: number, from: number): boolean {
   const { state } = step
   if (leaderId === -1 || leaderId === state.nodeId || state.leaderId !== -1) return false
-  const isLost = state.gone.has(leaderId) || (state.isHasty && state.lastLeaderId === leaderId)
+  const isLost = state.gone.has(leaderId) || (state.preferences.isLeaderGone && state.follower.lastLeaderId === leaderId)
   if (isLost && from !== leaderId) {
     askNamedLeader(step, leaderId)
     return false
@@ -137,7 +138,7 @@ export function hearOfLeader(step: Step, leaderId: number, from: number): boolea
 /** Sends a fetch request that a leader answers at once. */
 export function askNamedLeader(step: Step, leaderId: number): void {
   const { state } = step
-  state.namedLeaderId = leaderId
+  state.follower.namedLeaderId = leaderId
   const { endOffset: fetchOffset, flushedOffset } = state.log
   send(step, leaderId, {
     type: 'fetch',
@@ -151,7 +152,7 @@ export function askNamedLeader(step: Step, leaderId: number): void {
 
 /** The leader's process has ended, or it has resigned. Elections are then repeated quickly. */
 export function leaderIsGone(step: Step, place?: number): void {
-  step.state.isHasty = step.state.isVoter
+  step.state.preferences.isLeaderGone = step.state.isVoter
   leaderIsSilent(step, place)
 }
 
@@ -159,15 +160,15 @@ export function leaderIsGone(step: Step, place?: number): void {
  * The voters must not start elections at the same time. The leader answers waiting fetch requests together,
  * so all voters would notice its silence together.
  */
-export function leaderIsSilent(step: Step, place = placeAfter(step.state, step.state.lastLeaderId)): void {
+export function leaderIsSilent(step: Step, place = placeAfter(step.state, step.state.follower.lastLeaderId)): void {
   const { state, now, random } = step
   loseLeader(state)
-  if (state.isVoter) state.electionAt = now + place * STAGGER_MS + random.fraction() * STAGGER_JITTER_MS
+  if (state.isVoter) state.election.dueAt = now + place * STAGGER_MS + random.fraction() * STAGGER_JITTER_MS
 }
 
 /** If one step saves several votes, only the last one matters. */
 export function saveVote({ state, now, effects }: Step): void {
-  state.savingSince = now
+  state.disk.savingSince = now
   if (effects.at(-1)?.type === 'saveVote') effects.pop()
   effects.push({ type: 'saveVote', epoch: state.epoch, votedFor: state.votedFor })
 }

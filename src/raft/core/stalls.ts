@@ -42,13 +42,14 @@ interface Wait {
 export function watchNextEntry(state: RaftState): void {
   const { endOffset, flushedOffset } = state.log
   const doneOffset = Math.min(state.highWatermark, flushedOffset)
-  if (state.watched !== undefined && state.watched.endOffset > doneOffset) return
-  state.watched = endOffset > doneOffset ? { endOffset, appendedAt: state.appendedAt, pausedMs: 0, waits: new Map() } : undefined
+  if (state.leader.watched !== undefined && state.leader.watched.endOffset > doneOffset) return
+  state.leader.watched =
+    endOffset > doneOffset ? { endOffset, appendedAt: state.leader.appendedAt, pausedMs: 0, waits: new Map() } : undefined
 }
 
 /** Leader only. Notes the request of a voter. */
 export function noteWait({ state, now }: Step, request: Fetch | FetchSnapshot): void {
-  const { watched } = state
+  const { watched } = state.leader
   if (watched === undefined) return
   const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
   const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetch' ? request.flushedOffset : 0)
@@ -62,7 +63,8 @@ export function noteWait({ state, now }: Step, request: Fetch | FetchSnapshot): 
 
 /** Leader only. True if a majority of the voters has waited too long for this node. */
 export function isMajorityWaiting({ state, now }: Step): boolean {
-  const { watched, voters, fetchTimeoutMs } = state
+  const { voters, fetchTimeoutMs } = state
+  const { watched } = state.leader
   if (watched === undefined || watched.waits.size < majorityOf(voters)) return false
   const limitMs = stretched(WAIT_TIMEOUTS * fetchTimeoutMs, { delayMs: delayOf(state) })
   const waiting = voters.filter(({ nodeId }) => {
@@ -76,13 +78,14 @@ export function isMajorityWaiting({ state, now }: Step): boolean {
 
 /** Call it after each event. @param hasWritten  true if the event was the end of a write */
 export function watchDisk({ state, now }: Step, hasWritten: boolean): void {
-  if (hasWritten && now > state.writingSince) state.longWriteMs = Math.max(now - state.writingSince, state.longWriteMs / 2)
+  if (hasWritten && now > state.disk.writingSince)
+    state.disk.longWriteMs = Math.max(now - state.disk.writingSince, state.disk.longWriteMs / 2)
   const hasWork = !voteIsSaved(state) || state.log.flushedOffset < state.log.endOffset
-  if (!hasWork) state.writingSince = Number.POSITIVE_INFINITY
-  else if (hasWritten || state.writingSince > now) state.writingSince = now
+  if (!hasWork) state.disk.writingSince = Number.POSITIVE_INFINITY
+  else if (hasWritten || state.disk.writingSince > now) state.disk.writingSince = now
 }
 
 /** True if the unfinished write of this node has taken far longer than its recent ones. A vote would wait behind it. */
-export function isDiskStalled({ writingSince, longWriteMs, fetchTimeoutMs }: RaftState, now: number): boolean {
-  return now - writingSince > Math.max(fetchTimeoutMs, FAR_SLOWER * longWriteMs)
+export function isDiskStalled({ disk, fetchTimeoutMs }: RaftState, now: number): boolean {
+  return now - disk.writingSince > Math.max(fetchTimeoutMs, FAR_SLOWER * disk.longWriteMs)
 }

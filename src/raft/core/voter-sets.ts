@@ -54,8 +54,8 @@ function adopt(step: Step): void {
 
 /** The leader counts the new voters from now on. Their silence before does not count. */
 function lead({ state, now }: Step): void {
-  for (const replica of state.replicas.values()) replica.isVoter = isVoter(state.voters, replica)
+  for (const replica of state.leader.replicas.values()) replica.isVoter = isVoter(state.voters, replica)
   for (const voter of state.voters) if (voter.nodeId !== state.nodeId) progressOf(state, voter).isVoter = true
-  state.silenceCountsFrom = now
-  state.announceAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : Math.min(state.announceAt, now + announceEveryMs(state))
+  state.leader.silenceCountsFrom = now
+  state.leader.announceAt = isOnlyVoter(state) ? Number.POSITIVE_INFINITY : Math.min(state.leader.announceAt, now + announceEveryMs(state))
 }

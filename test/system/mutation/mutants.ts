@@ -403,8 +403,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'observers count for the high watermark',
     file: 'src/raft/core/leading.ts',
-    text: '[...state.replicas.values()].filter(({ isVoter }) => isVoter).map(({ flushedOffset }) => flushedOffset)',
-    replacement: '[...state.replicas.values()].map(({ flushedOffset }) => flushedOffset)',
+    text: '[...state.leader.replicas.values()].filter(({ isVoter }) => isVoter).map(({ flushedOffset }) => flushedOffset)',
+    replacement: '[...state.leader.replicas.values()].map(({ flushedOffset }) => flushedOffset)',
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },
   {
@@ -445,7 +445,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a pre-vote is granted while the leader answers',
     file: 'src/raft/core/election.ts',
-    text: "state.role === 'leader' || (state.leaderId !== -1 && state.hasFetched)",
+    text: "state.role === 'leader' || (state.leaderId !== -1 && state.follower.hasFetched)",
     replacement: "state.role === 'leader'",
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },

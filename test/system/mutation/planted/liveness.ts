@@ -5,7 +5,7 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'liveness: an election times out while a vote is written',
     file: 'src/raft/core/election.ts',
-    text: 'if (!voteIsSaved(state) || isDiskStalled(state, now)) state.electionAt = now + electionWait(step)',
+    text: 'if (!voteIsSaved(state) || isDiskStalled(state, now)) state.election.dueAt = now + electionWait(step)',
     replacement: 'if (!voteIsSaved(state)) becomeCandidate(step)',
     caughtBy: 'liveness seeds',
   },
