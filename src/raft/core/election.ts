@@ -1,12 +1,13 @@
-// Elections: pre-votes, votes, and the answers of voters. Raft §5.2, §5.4.1; KIP-996. Two rules make them safe. A voter grants one vote per
-// epoch, and the vote is on disk before it is sent. And it grants no vote to a candidate whose log is older than its own.
+// Elections: pre-votes, votes, and the responses of voters. Raft §5.2, §5.4.1; KIP-996. Timing is in preferences.ts. The safety rules:
+// 1. A voter grants one vote per epoch, and the vote is on disk before it is sent. It counts whenever it arrives within its epoch.
+// 2. A voter grants no vote to a candidate whose log is older than its own: Raft's election restriction.
+// 3. A node that is known to lack committed entries is not elected. If it once had them, it does not vote either (acknowledged.ts).
 //
-// More rules let slow disks elect, however short the election timeout is:
-// - A node whose epoch or vote is on its way to the disk neither starts nor supports another election.
-// - After that write, it allows for the time that the other voters need for theirs.
-// - A candidate supports no other election while it can still win its own.
-// - Nor does a voter while its late vote is on its way to the candidate.
-// - A vote counts whenever it arrives within its epoch.
+// Rule 2 has two exceptions. They change a vote only after a voter has run on an old copy of its data directory (history.ts).
+// An older log gets the vote if it has committed entries that the voter lacks, and
+// - it also has all entries that the voter knows to be committed (`complete`), or
+// - a broker has used those entries, and none has used the committed entries that only the voter has (`prevailing`). Rule 3 does not
+//   apply then, because it would compare offsets of two histories.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
 import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
@@ -14,14 +15,20 @@ import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged
 import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
+import {
+  allowForOtherDisks,
+  backOffWhenLost,
+  giveWay,
+  hurryOwnRound,
+  isVoteUnderWay,
+  notePreVoteAnswer,
+  prefersAnother,
+  waitsForDisk,
+  waitsForVotes,
+} from './preferences.ts'
 import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, resultWait, saveVote, send } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
 import { type RaftState, type Step, voteIsSaved } from './state.ts'
-
-/** Wait in milliseconds after a round that was refused or split, if the leader is known to be gone. */
-const RETRY_MS = { least: 20, most: 60 }
-/** Another voter may need this many times as long for its vote as this node did: its disk may have to finish other writes first. */
-const SLOWER_VOTE = { times: 1.5, mostMs: 10_000 }
 
 /** A voter without a leader asks the others whether they would elect it. This changes no epoch. */
 export function startPreVote(step: Step): void {
@@ -44,18 +51,13 @@ export function becomeCandidate(step: Step): void {
 }
 
 export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly votedFor: number }): void {
-  const { state, now, effects } = step
+  const { state, effects } = step
   state.disk.savedEpoch = o.epoch
   state.publicEpoch = Math.max(state.publicEpoch, o.epoch)
   state.disk.savedVotedFor = o.votedFor
   if (!voteIsSaved(state)) return
   for (const message of state.disk.heldAnswers.splice(0)) effects.push({ type: 'send', message })
-  // The round has waited for the disk so far.
-  const othersMs = Math.min(SLOWER_VOTE.times * (now - state.disk.savingSince), SLOWER_VOTE.mostMs)
-  const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
-  if (!state.gone.has(state.votedFor)) state.election.dueAt = Math.max(state.election.dueAt, now + waitMs)
-  state.preferences.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
-  state.preferences.awaitsResultUntil = now + Math.min(now - state.disk.savingSince, state.fetchTimeoutMs)
+  allowForOtherDisks(step)
   if (state.role !== 'candidate' || state.election.granted.size > 0) return
   state.election.granted.add(state.nodeId)
   state.election.votes.add(state.nodeId)
@@ -67,7 +69,7 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
 export function onElectionTick(step: Step): void {
   const { state, now } = step
   if (now >= state.election.dueAt) {
-    if (!voteIsSaved(state) || isDiskStalled(state, now)) state.election.dueAt = now + electionWait(step)
+    if (waitsForDisk(step)) state.election.dueAt = now + electionWait(step)
     else startPreVote(step)
   } else if (now >= state.election.resendAt) askVoters(step)
 }
@@ -77,62 +79,22 @@ export function onElectionTick(step: Step): void {
  * voter there. A majority of a new voter set may need nodes that do not know this set yet (thesis §4.1; KIP-853).
  */
 export function onPreVote(step: Step, request: PreVote): void {
-  const { state, now } = step
+  const { state } = step
   const { from, epoch } = request
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
   const isFit = judgeCandidate(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.follower.hasFetched)
-  const isBusy = !voteIsSaved(state) || awaitsResult(step)
-  const isEligible =
-    request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !isBusy && !isDiskStalled(state, now)
-  const canWin = state.role === 'candidate' && !isRoundLost(step)
-  const granted = isEligible && isFit && !canWin && !prefersOthers(step, from)
-  const isVoting = state.votedFor !== -1 && isBusy && !isDiskStalled(state, now)
-  send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoting && { isVoting }) })
-  if (granted && state.role === 'prospective' && from < state.nodeId && !state.preferences.endedRoundFor.has(from)) giveWay(step, from)
-  // We will not elect this candidate, but an election is needed. So this node starts one at once, unless it has given way.
-  const mayHurry = state.role === 'unattached' && state.preferences.isLeaderGone && state.preferences.endedRoundFor.size === 0
-  if (isEligible && !granted && mayHurry) state.election.dueAt = Math.min(state.election.dueAt, now)
+  const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !waitsForVotes(step)
+  const granted = isEligible && isFit && !prefersAnother(step, from)
+  send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoteUnderWay(step) && { isVoting: true }) })
+  if (granted) giveWay(step, from)
+  else if (isEligible) hurryOwnRound(step)
 }
 
-/** The other voters have lost patience during a slow write, and their pre-votes would overthrow the leader that this vote elects. */
-function awaitsResult({ state, now }: Step): boolean {
-  const { votedFor } = state
-  return now < state.preferences.awaitsResultUntil && votedFor !== -1 && votedFor !== state.nodeId && !state.gone.has(votedFor)
-}
-
-/**
- * A node that fails again and again would win every election, because a former leader has the longest log. So the other voters have one
- * fetch timeout to elect one of themselves, unless they are known to be too few. They have longer while one of them writes its vote.
- */
-function prefersOthers({ state, now }: Step, candidateId: number): boolean {
-  const { voters, gone } = state
-  const formerLeaderIds = state.preferences.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
-  const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId))
-  return now < state.preferences.prefersOthersUntil && formerLeaderIds.includes(candidateId) && others.length >= majorityOf(voters)
-}
-
-/**
- * If messages take longer than the voters' turns, two voters ask for pre-votes at the same time. Both would get them, and then split the
- * vote. So the one with the higher id ends its round. It does so again only if the other one answers, because a voter that
- * hears nobody asks all the time, and cannot win.
- */
-function giveWay(step: Step, to: number): void {
-  const { state, now } = step
-  loseLeader(state)
-  state.preferences.endedRoundFor.add(to)
-  state.election.dueAt = now + electionWait(step)
-}
-
-export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, isVoting }: PreVoteAnswer): void {
-  const { state, now } = step
+export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, isVoting = false }: PreVoteAnswer): void {
+  const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
-  state.preferences.endedRoundFor.delete(from)
-  if (isVoting === true && now < Math.max(state.disk.savingSince, state.preferences.leaderLostAt) + SLOWER_VOTE.mostMs)
-    state.preferences.prefersOthersUntil = Math.max(
-      state.preferences.prefersOthersUntil,
-      now + state.electionTimeoutMs + state.fetchTimeoutMs,
-    )
+  notePreVoteAnswer(step, { from, isVoting })
   if (!granted && hearOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
@@ -216,25 +178,6 @@ function count(state: RaftState, from: number, granted: boolean): void {
 /** If this node is removed from the voters, its own vote does not count. */
 function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean {
   return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
-}
-
-/** True if too many voters have refused or are gone. */
-function isRoundLost({ state, now }: Step): boolean {
-  const { voters, gone } = state
-  const { granted, refused } = state.election
-  // Voters that are gone count only at the beginning of an election, or rounds would follow closely during a whole outage.
-  const isGone = (nodeId: number) => gone.has(nodeId) && now < state.preferences.prefersOthersUntil
-  const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
-  return possible.length < majorityOf(voters)
-}
-
-/** Plans the next round: soon if the leader is known to be gone, else after an election timeout. */
-function backOffWhenLost(step: Step): void {
-  const { state, now, random } = step
-  if (!isRoundLost(step)) return
-  const soon = RETRY_MS.least + random.fraction() * (RETRY_MS.most - RETRY_MS.least)
-  state.election.dueAt = now + (state.preferences.isLeaderGone ? soon : electionWait(step))
-  state.election.resendAt = Number.POSITIVE_INFINITY
 }
 
 /** Takes note of what the request says about the logs. @returns true if both logs allow a vote for this candidate */

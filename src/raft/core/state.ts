@@ -105,7 +105,7 @@ interface ElectionState {
   lingeringLeaderId: number
 }
 
-/** Decides when elections are held, and which voter goes first. No safety rule reads it. */
+/** Decides when elections are held, and which voter goes first (preferences.ts). No safety rule reads it. */
 interface PreferenceState {
   /** True if the leader is known to be gone, not just silent. Then elections are repeated quickly. Ends when a leader is followed. */
   isLeaderGone: boolean

@@ -5,8 +5,8 @@ export const LIVENESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'liveness: an election times out while a vote is written',
     file: 'src/raft/core/election.ts',
-    text: 'if (!voteIsSaved(state) || isDiskStalled(state, now)) state.election.dueAt = now + electionWait(step)',
-    replacement: 'if (!voteIsSaved(state)) becomeCandidate(step)',
+    text: 'if (waitsForDisk(step)) state.election.dueAt = now + electionWait(step)',
+    replacement: 'if (waitsForDisk(step)) becomeCandidate(step)',
     caughtBy: 'liveness seeds',
   },
   {
