@@ -161,7 +161,7 @@ function addStart(ottla: Command, forked: readonly ChildProcess[]): void {
     )
     .addOption(new Option('--member <id>').hideHelp())
     .addOption(new Option('--container <port>').hideHelp())
-    .addOption(new Option('--breakable').hideHelp())
+    .addOption(new Option('--breakable [layout]').choices(['with-controller']).hideHelp())
     .addOption(new Option('--in-image <data>').hideHelp())
     .addHelpText(
       'after',

@@ -6,6 +6,7 @@ import {
   FAULTS,
   type Fault,
   holdProcess,
+  layoutFor,
   picture,
   realNetworkEnv,
   recordingOf,
@@ -42,7 +43,8 @@ export async function run(options: ChaosOptions): Promise<void> {
   const faults = options.faults.split(',').map(faultOf)
   const schedule = options.against === undefined ? chaosSchedule(seed, { nodes, durationMs, faults }) : []
   if (options.report !== undefined) refuseUnwritable('--report', options.report)
-  const cluster = options.against === undefined ? await ChildCluster.start(nodes) : undefined
+  const layout = options.against === undefined ? layoutFor(faults, nodes) : undefined
+  const cluster = layout && (await ChildCluster.start(nodes, layout))
   const interrupted = new Promise<never>((_, reject) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => reject(new Error('interrupted: nothing was checked')))
   })
@@ -56,6 +58,7 @@ export async function run(options: ChaosOptions): Promise<void> {
     const done = withKafka({ bootstrapServer: options.against ?? cluster!.bootstrap }, kafka => {
       played = new ClusterRun(env, kafka, {
         ...plan,
+        controller: layout?.controller,
         interrupted: interrupted.catch(() => {}),
         onProgress: words => remark(`${words} …\n`),
       })

@@ -81,7 +81,11 @@ export function addChaos(ottla: Command): void {
     .option('-n, --nodes <n>', 'number of nodes', '3')
     .option('--seed <n>', 'repeat the faults of an earlier run with this seed (default: random)')
     .option('--duration <seconds>', 'duration of the load', '60s')
-    .option('--faults <name,…>', 'kinds of faults, separated by commas', 'kill,pause,partition,slow-disk')
+    .option(
+      '--faults <name,…>',
+      'kinds of faults, separated by commas; there are also one-way-partition, full-disk, clock-jump, hung-disk and cut-off-leader',
+      'kill,pause,partition,slow-disk',
+    )
     .option('--transactions', 'write transactions, and consume, transform and produce, instead of single records')
     .option('--against <host:port,…>', 'use this running Kafka cluster instead; run and check the load without faults')
     .addHelpText('after', HELP)

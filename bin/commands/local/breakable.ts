@@ -1,14 +1,16 @@
 // The side of a node process that causes faults for `ottla chaos run`, as its parent requests them.
 import { BreakableDoors } from '../../../src/index/breakable.ts'
-import type { MemberSettings, ToMember } from './messages.ts'
+import type { BreakableMember, ToMember } from './messages.ts'
 
 /** @returns I/O interfaces that stand in front of the node's real ones and cause the faults */
-export function hearFaults({ config }: MemberSettings): BreakableDoors {
-  const voters = config['controller.quorum.voters']!.split(',').map(voter => voter.split(/[@:]/))
-  const internalPorts = new Map(voters.map(([id, _host, port]) => [Number(port), Number(id)]))
-  const doors = new BreakableDoors({ id: Number(config['node.id']), internalPorts })
+export function hearFaults({ id, internalPorts, controller }: BreakableMember): BreakableDoors {
+  const doors = new BreakableDoors({ id, controller, internalPorts: new Map(internalPorts.map((port, i) => [port, i + 1])) })
+  // A node whose disk hangs could never stop in order.
+  const heal = () => doors.act('heal', id)
+  process.once('disconnect', heal)
   process.on('message', (message: ToMember) => {
     if (message.type === 'fault') doors.act(message.fault, message.node)
+    else if (message.type === 'stop') heal()
   })
   return doors
 }

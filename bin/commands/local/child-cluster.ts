@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import type { LoggedLead } from '../../../src/index/chaos.ts'
+import type { ClusterLayout, LoggedLead } from '../../../src/index/chaos.ts'
 import { readClusterFile } from './cluster-file.ts'
 import { askParent, type ControlRequest } from './control.ts'
 
@@ -17,22 +17,22 @@ export class ChildCluster {
   readonly #child: ChildProcess
   readonly #directory: string
 
-  static async start(nodes: number): Promise<ChildCluster> {
+  static async start(brokerCount: number, { hasDemotion, controller }: ClusterLayout): Promise<ChildCluster> {
     const directory = mkdtempSync(join(tmpdir(), 'ottla-chaos-'))
     const words = [
       process.argv[1]!,
       'start',
       '-n',
-      String(nodes),
+      String(brokerCount),
       '--data',
       directory,
       '--port',
       '0',
       '--json',
       '--breakable',
-      // A slow disk is meant to delay the load.
+      ...(controller === undefined ? [] : ['with-controller']),
       '-X',
-      'broker.demotion.enable=false',
+      `broker.demotion.enable=${hasDemotion}`,
       '--log-level',
       'info',
     ]
@@ -52,7 +52,9 @@ export class ChildCluster {
       createInterface({ input: child.stdout! }).on('line', line => resolve((JSON.parse(line) as { bootstrap: string }).bootstrap))
       child.on('close', () => resolve(undefined))
     })
-    if (bootstrap !== undefined) return new ChildCluster(bootstrap, { child, directory, leads, deaths })
+    // The last address may be that of the controller, which serves no clients.
+    const brokers = bootstrap?.split(',', brokerCount).join()
+    if (brokers !== undefined) return new ChildCluster(brokers, { child, directory, leads, deaths })
     rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
     throw new Error(`the cluster did not start; its output: ${said}`)
   }

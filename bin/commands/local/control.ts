@@ -6,7 +6,16 @@ import type { Running } from './cluster-file.ts'
 export const ACTIONS = ['list', 'kill', 'stop', 'pause', 'resume', 'start'] as const
 export type Action = (typeof ACTIONS)[number]
 /** Only for clusters of `ottla chaos run`; `ottla node` does not offer them. */
-export const DOOR_ACTIONS = ['partition', 'slow-disk', 'one-way-partition', 'full-disk', 'clock-jump', 'heal'] as const
+export const DOOR_ACTIONS = [
+  'partition',
+  'slow-disk',
+  'one-way-partition',
+  'full-disk',
+  'clock-jump',
+  'hung-disk',
+  'cut-off-leader',
+  'heal',
+] as const
 export type DoorAction = (typeof DOOR_ACTIONS)[number]
 
 export interface ControlRequest {

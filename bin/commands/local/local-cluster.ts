@@ -120,6 +120,7 @@ export class LocalCluster {
 
   async #act(action: ControlRequest['action'], id: number): Promise<void> {
     const member = this.#members.get(id)!
+    if (isDoorAction(action)) for (const each of this.members) each.tell(action, id)
     switch (action) {
       case 'kill':
         member.kill()
@@ -131,14 +132,6 @@ export class LocalCluster {
         return member.pause()
       case 'resume':
         return member.resume()
-      case 'partition':
-      case 'one-way-partition':
-      case 'slow-disk':
-      case 'full-disk':
-      case 'clock-jump':
-      case 'heal':
-        for (const each of this.members) each.tell(action, id)
-        return
       case 'start': {
         const again = this.#take(id, forkMember(id))
         again.start(this.#plan!.settingsOf(id))

@@ -13,10 +13,18 @@ export interface MemberSettings {
   readonly config: Readonly<Record<string, string>>
   readonly logLevel: LogLevel
   readonly json: boolean
-  /** True if faults of its network and disk will be caused. */
-  readonly breakable: boolean
+  /** Undefined unless faults of its network and disk will be caused. */
+  readonly breakable: BreakableMember | undefined
   /** Undefined: the node serves no console. */
   readonly console: MemberConsole | undefined
+}
+
+export interface BreakableMember {
+  readonly id: number
+  /** Those of all nodes, in the order of their ids. */
+  readonly internalPorts: readonly number[]
+  /** The node that is only a controller, if there is one. */
+  readonly controller: number | undefined
 }
 
 export interface MemberConsole {

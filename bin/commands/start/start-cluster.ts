@@ -72,8 +72,10 @@ const OWN_KEYS = [
 ]
 
 /** @param forked  processes that can become nodes; missing ones are forked here */
-export async function startCluster(typed: StartOptions, nodeCount: number, forked: readonly ChildProcess[]): Promise<void> {
+export async function startCluster(typed: StartOptions, brokerCount: number, forked: readonly ChildProcess[]): Promise<void> {
   refuseOptions(typed)
+  const controller = typed.breakable === 'with-controller' ? brokerCount + 1 : undefined
+  const nodeCount = controller ?? brokerCount
   checkRegistryOption(typed)
   // With TLS, only the nodes can tell whether the cluster has users.
   if (typed.tls !== true) refuseExposed(givenAddress(typed), '')
@@ -91,7 +93,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
   await refuseRunning(directory, found)
 
   const say = (text: string) => warn(options.json ? JSON.stringify({ event: 'said', text }) : `ottla: ${text}`)
-  const breakable = options.breakable === true
+  const breakable = options.breakable !== undefined
   if (breakable) endWithOwner()
   const cluster = new LocalCluster({ directory, nodeCount, forked, json: options.json === true, breakable, say })
   // The cluster of `chaos run` shares its terminal.
@@ -119,7 +121,7 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
       ...config,
       ...monitoredAt(http, id),
       ...ownConfigs.get(id),
-      ...placeOf(id, { clusterId, directory, ports }),
+      ...placeOf(id, { clusterId, directory, ports, controller }),
     })
     const services = [options.schemaRegistry, ...ports.map((_, i) => configOf(i + 1)['http.listener'])]
     const consoles = await openConsoles(options, { directory, ports, services })
@@ -131,10 +133,10 @@ export async function startCluster(typed: StartOptions, nodeCount: number, forke
       config: configOf(id),
       logLevel: options.logLevel,
       json: options.json === true,
-      breakable,
+      breakable: breakable ? { id, controller, internalPorts: ports.map(({ internalPort }) => internalPort) } : undefined,
       console: consoles?.ofMember(id),
     })
-    if (found?.formed !== true) await form(directory, { clusterId, ports, before: found })
+    if (found?.formed !== true) await form(directory, { clusterId, ports, controller, before: found })
     // A restored cluster has none yet.
     else secretIn(directory)
     cluster.plan({ clusterId, ports, running, settingsOf }, true)
@@ -216,10 +218,17 @@ function leftOver(file: ClusterFile): readonly NodeEntry[] {
   })
 }
 
+interface Membership {
+  readonly clusterId: string
+  readonly ports: readonly NodePorts[]
+  /** The only voter, which is no broker. Undefined: each node is both. */
+  readonly controller: number | undefined
+}
+
 /** Writes ids, voters and the secret to disk before any node starts. */
 async function form(
   directory: string,
-  { clusterId, ports, before }: { clusterId: string; ports: readonly NodePorts[]; before: ClusterFile | undefined },
+  { clusterId, ports, controller, before }: Membership & { before: ClusterFile | undefined },
 ): Promise<void> {
   if (before !== undefined) clearUnformed(directory, before)
   const nodes = ports.map((each, i) => ({ id: i + 1, ...each, state: 'starting' as const }))
@@ -231,7 +240,7 @@ async function form(
     host: HOST,
     port: internalPort,
     directory: nodeDirectory(directory, id),
-    isVoter: true,
+    isVoter: controller === undefined || id === controller,
   }))
   await prepareCluster(planned, { clusterId, secret })
 }
@@ -249,15 +258,14 @@ function monitoredAt(http: string | undefined, id: number): Record<string, strin
   return { 'http.listener': formatAddress({ ...address, port: address.port === 0 ? 0 : address.port + id - 1 }) }
 }
 
-function placeOf(
-  id: number,
-  { clusterId, directory, ports }: { clusterId: string; directory: string; ports: readonly NodePorts[] },
-): Record<string, string> {
+function placeOf(id: number, { clusterId, directory, ports, controller }: Membership & { directory: string }): Record<string, string> {
+  const addresses = ports.map(({ internalPort }, i) => `${i + 1}@${HOST}:${internalPort}`)
   return {
     'node.id': String(id),
     'cluster.id': clusterId,
     'cluster.secret.file': secretFile(directory),
-    'controller.quorum.voters': ports.map(({ internalPort }, i) => `${i + 1}@${HOST}:${internalPort}`).join(),
+    'controller.quorum.voters': controller === undefined ? addresses.join() : addresses[controller - 1]!,
+    ...(controller !== undefined && { 'process.roles': id === controller ? 'controller' : 'broker' }),
     'internal.port': String(ports[id - 1]!.internalPort),
   }
 }

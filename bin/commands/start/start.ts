@@ -55,8 +55,11 @@ export interface StartOptions extends PlaceOptions, ConsoleOption {
   readonly nodes?: string
   /** Id of the node, if `start -n` forked this process. */
   readonly member?: string
-  /** With -n, for `ottla chaos run`: supports network and disk faults. The cluster ends with that process and its data is deleted. */
-  readonly breakable?: true
+  /**
+   * With -n, for `ottla chaos run`: supports network and disk faults. The cluster ends with that process and its data is deleted.
+   * `with-controller`: one more node is the only controller.
+   */
+  readonly breakable?: true | 'with-controller'
   readonly config?: string
   readonly set: readonly string[]
   /** Each as NAME:SECRET. */
@@ -213,13 +216,17 @@ async function startMember(): Promise<void> {
   await preloadNode()
   const settings = await parent.settings
   const { directory, port, tls, config, logLevel, json } = settings
-  const doors = settings.breakable ? (await import('../local/breakable.ts')).hearFaults(settings) : undefined
+  const doors = settings.breakable ? (await import('../local/breakable.ts')).hearFaults(settings.breakable) : undefined
   const logger = loggerTo(writeToStderr, logLevel, json)
   await runNode({
     start: { dataDirectory: directory, port, tls, config, logger },
     doors,
     async ready(node) {
-      const own = (await clusterOfNode(node, config))!
+      const own = await clusterOfNode(node, config)
+      if (own === undefined) {
+        parent.ready({ http: node.http, console: undefined, securityProtocol: 'PLAINTEXT', keys: undefined })
+        return []
+      }
       const wanted = settings.console
       const consolePort = wanted && (await openPortNear(wanted.address, wanted.avoided))
       const url = consolePort && serveOwnConsole(consolePort, { ...own, ...wanted.cluster }, { isReadOnly: wanted.isReadOnly, logger })

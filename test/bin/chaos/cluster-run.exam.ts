@@ -19,9 +19,22 @@ test('a run causes faults under load, checks the records, and deletes its data',
   const report = JSON.parse(running.out)
   expect({ code, anomalies: report.anomalies }).toEqual({ code: 0, anomalies: [] })
   expect(report.acked).toBeGreaterThan(50)
-  expect(report.faults).toMatchObject(chaosSchedule(7, { nodes: 3, durationMs: 4000, faults: FAULTS }))
+  expect(report.faults).toMatchObject(chaosSchedule(7, { nodes: 3, durationMs: 4000, faults: FAULTS.slice(0, 4) }))
   expect(report.faults).toHaveLength(1)
   expect(left()).toEqual(before)
+})
+
+test.each([
+  ['hung-disk', undefined],
+  ['cut-off-leader', 4],
+])('%s stalls a partition, and nothing is lost', { timeout: 300_000 }, async (fault, controller) => {
+  const running = new Running(['chaos', 'run', '--faults', fault, '--seed', '7', '--duration', '5', '--json'])
+  expect(await running.exit, running.err).toBe(0)
+  const report = JSON.parse(running.out)
+  expect(report).toMatchObject({ nodes: 3, anomalies: [], faults: [{ fault }] })
+  expect(report.controller).toBe(controller)
+  // No rule replaces a running leader this fast, and a busy machine only makes the stall longer.
+  expect(report.faults[0].longestStall.lastsMs).toBeGreaterThan(300)
 })
 
 test.each([

@@ -28,6 +28,7 @@ const STYLE = `
   .metadata-lead { fill: #1f2328 } .partition-lead { fill: #54aeff } .on-metadata-lead { fill: #ffffff } .on-partition-lead { fill: #0a3069 }
   .kill { fill: #cf222e } .pause { fill: #d4a72c } .partition { fill: #8250df } .slow-disk { fill: #1b7c83 }
   .one-way-partition { fill: #bf3989 } .full-disk { fill: #bc4c00 } .clock-jump { fill: #57606a }
+  .hung-disk { fill: #7d4e00 } .cut-off-leader { fill: #0550ae }
   .band { fill-opacity: 0.13 } .hit { fill-opacity: 0.5 }
   @media (prefers-color-scheme: dark) {
     text { fill: #f0f6fc } .quiet { fill: #9198a1 }
@@ -35,10 +36,11 @@ const STYLE = `
     .metadata-lead { fill: #f0f6fc } .partition-lead { fill: #1f6feb } .on-metadata-lead { fill: #0d1117 } .on-partition-lead { fill: #f0f6fc }
     .kill { fill: #f85149 } .pause { fill: #d29922 } .partition { fill: #a371f7 } .slow-disk { fill: #39c5cf }
     .one-way-partition { fill: #f778ba } .full-disk { fill: #db6d28 } .clock-jump { fill: #8b949e }
+    .hung-disk { fill: #e0b088 } .cut-off-leader { fill: #a5d6ff }
   }`
 
 export function picture(record: RunRecord): string {
-  const { command, nodes, durationMs, faults, leads, anomalies } = record
+  const { command, nodes, controller, durationMs, faults, leads, anomalies } = record
   const endMs = Math.max(durationMs, ...faults.map(({ overMs }) => overMs))
   const x = (ms: number) => Number((LEFT + (Math.min(endMs, Math.max(0, ms)) / endMs) * (WIDTH - LEFT - RIGHT)).toFixed(1))
   const logs = [...new Set(leads.map(({ log }) => log))].sort((a, b) => (a === 'metadata' ? -1 : b === 'metadata' ? 1 : a - b))
@@ -46,7 +48,7 @@ export function picture(record: RunRecord): string {
   const lanesTop = CHART_TOP + CHART_HEIGHT + 18
   const laneTop = (node: number) => lanesTop + (node - 1) * (laneHeight + LANE_GAP)
   // A run without faults uses an existing cluster, whose nodes are not known.
-  const lanes = leads.length === 0 ? 0 : nodes
+  const lanes = leads.length === 0 ? 0 : (controller ?? nodes)
   const kindsTop = laneTop(lanes + 1)
   const kinds = byKind(anomalies)
   const bottom = kindsTop + kinds.length * 20
@@ -54,7 +56,7 @@ export function picture(record: RunRecord): string {
   const band = (fault: Struck, cssClass: string, top: number, height: number) =>
     `<rect x="${x(fault.fromMs)}" y="${top}" width="${width(x(fault.fromMs), x(fault.overMs))}" height="${height}" class="${fault.fault} ${cssClass}"/>`
   const lane = (node: number) => [
-    `<text x="24" y="${laneTop(node) + laneHeight / 2 + 4}" class="strong">node ${node}</text>`,
+    `<text x="24" y="${laneTop(node) + laneHeight / 2 + 4}" class="strong">${node === controller ? 'controller' : `node ${node}`}</text>`,
     `<rect x="${x(0)}" y="${laneTop(node)}" width="${x(endMs) - x(0)}" height="${laneHeight}" rx="2" class="lane"/>`,
     ...faults.filter(fault => fault.node === node).map(fault => band(fault, 'hit', laneTop(node), laneHeight)),
     ...reigns(record, endMs)
@@ -87,6 +89,7 @@ ${[
     `<line x1="${x(at)}" y1="${CHART_TOP}" x2="${x(at)}" y2="${bottom}" class="grid"/>`,
     `<text x="${x(at)}" y="${bottom + 15}" text-anchor="middle" class="quiet small">${seconds(at)}</text>`,
   ]),
+  ...(faults.length === 0 ? [] : [`<text x="24" y="${CHART_TOP - 6}" class="quiet small">longest partition stall</text>`]),
   ...faultLabels(faults, x),
   ...writes(record, endMs, x),
   ...Array.from({ length: lanes }, (_, i) => lane(i + 1)).flat(),
@@ -109,15 +112,17 @@ function reigns({ leads, faults }: RunRecord, endMs: number): (Lead & { readonly
 
 function faultLabels(faults: readonly Struck[], x: (ms: number) => number): string[] {
   let free = 0
-  return faults.flatMap(({ fault, node, fromMs }) => {
+  return faults.flatMap(({ fault, node, fromMs, longestStall }) => {
     const name = fault === 'one-way-partition' ? 'one-way' : fault
-    const wide = LETTER_WIDTH * Math.max(name.length, `node ${node}`.length)
+    const stall = `${(longestStall.lastsMs / 1000).toFixed(1)} s`
+    const wide = LETTER_WIDTH * Math.max(name.length, `node ${node}`.length, stall.length)
     const at = Math.min(x(fromMs), Math.floor(WIDTH - RIGHT / 2 - wide))
     if (at < free) return []
     free = at + wide
     return [
-      `<text x="${at}" y="${CHART_TOP - 19}" class="strong small">${name}</text>`,
-      `<text x="${at}" y="${CHART_TOP - 6}" class="small">node ${node}</text>`,
+      `<text x="${at}" y="${CHART_TOP - 32}" class="strong small">${name}</text>`,
+      `<text x="${at}" y="${CHART_TOP - 19}" class="small">node ${node}</text>`,
+      `<text x="${at}" y="${CHART_TOP - 6}" class="quiet small">${stall}</text>`,
     ]
   })
 }

@@ -6,7 +6,10 @@ import type { ScheduledFault } from './schedule.ts'
 export interface RunRecord {
   /** Command line that repeats the run. */
   readonly command: string
+  /** Number of brokers. */
   readonly nodes: number
+  /** The id of the separate controller, if the run has one. */
+  readonly controller?: number | undefined
   readonly durationMs: number
   readonly sent: number
   /** Time at which each record was acknowledged, in this order. */
@@ -28,6 +31,15 @@ export interface Struck extends ScheduledFault {
   readonly overMs: number
   /** Longest time without an acknowledged record between this fault and the next one. */
   readonly stalledMs: number
+  /** The longest stall that began between this fault and the next one. Other partitions may have taken writes meanwhile. */
+  readonly longestStall: Stall
+}
+
+/** A time in which one partition acknowledged no record. */
+export interface Stall {
+  readonly partition: number
+  readonly fromMs: number
+  readonly lastsMs: number
 }
 
 /** A node became leader of a partition or of the metadata log. */
@@ -63,6 +75,13 @@ export function leadsOf(logged: readonly LoggedLead[], { topic, startedAt }: { t
   })
 }
 
+/** Returns the node if it leads a partition now, and else the next node that does. */
+export function leaderFrom(node: number, leads: readonly Lead[]): number {
+  const byPartition = new Map(leads.filter(({ log }) => log !== 'metadata').map(lead => [lead.log, lead.node]))
+  const leaders = [...byPartition.values()].sort((a, b) => a - b)
+  return leaders.find(leader => leader >= node) ?? leaders[0] ?? node
+}
+
 /** The state of a node that a fault has hit. */
 export const FAULT_STATES: Readonly<Record<Fault, string>> = {
   kill: 'down',
@@ -72,6 +91,8 @@ export const FAULT_STATES: Readonly<Record<Fault, string>> = {
   'one-way-partition': 'unheard by the others',
   'full-disk': 'no space for records',
   'clock-jump': 'clock 10 minutes ahead',
+  'hung-disk': 'its disk hangs',
+  'cut-off-leader': 'cut off from its followers',
 }
 
 /** Number of anomalies of each kind that the report describes. */
@@ -95,8 +116,8 @@ export function longestOutage({ acks, durationMs, faults }: RunRecord): { readon
 
 export function reportLines(record: RunRecord): string[] {
   const faults = record.faults.map(
-    ({ fault, node, fromMs, overMs, stalledMs }) =>
-      `${(fromMs / 1000).toFixed(1).padStart(6)} s  ${fault} node ${node} for ${((overMs - fromMs) / 1000).toFixed(1)} s: no write was acknowledged for ${stalledMs} ms`,
+    ({ fault, node, fromMs, overMs, stalledMs, longestStall }) =>
+      `${(fromMs / 1000).toFixed(1).padStart(6)} s  ${fault} node ${node} for ${((overMs - fromMs) / 1000).toFixed(1)} s: no write was acknowledged for ${stalledMs} ms; longest stall ${longestStall.lastsMs} ms (partition ${longestStall.partition})`,
   )
   return [...faults, ...examples(record.anomalies), verdict(record), `Again: ${record.command}`]
 }
@@ -116,6 +137,19 @@ export function byKind(anomalies: readonly Anomaly[]): (readonly [kind: string, 
 /** Returns the longest time between two acknowledgements in a period, in milliseconds. */
 export function longestGap(acks: readonly number[], from: number, to: number): number {
   return longestGapIn(acks, from, to).lastsMs
+}
+
+/**
+ * Finds the longest stall that begins in a period. It counts until the partition's next acknowledgement, or else until `endMs`.
+ * @param acks  for each partition, the times of its acknowledgements
+ */
+export function longestStallOf(
+  acks: readonly (readonly number[])[],
+  { fromMs, toMs, endMs }: { readonly fromMs: number; readonly toMs: number; readonly endMs: number },
+): Stall {
+  return acks
+    .map((own, partition) => ({ partition, ...longestGapIn(own, fromMs, own.find(at => at >= toMs) ?? endMs) }))
+    .reduce((longest, stall) => (stall.lastsMs > longest.lastsMs ? stall : longest))
 }
 
 function longestGapIn(acks: readonly number[], from: number, to: number): { readonly fromMs: number; readonly lastsMs: number } {

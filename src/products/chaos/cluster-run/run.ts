@@ -3,17 +3,19 @@
 import { type Env, sleep, within } from '../../../env/env.ts'
 import type { Fault } from '../../testing/faults/table.ts'
 import { checkHistory } from '../judge/check-history.ts'
-import { type LoggedLead, leadsOf, longestGap, type RunRecord, type Struck } from './record.ts'
-import type { ScheduledFault } from './schedule.ts'
+import { type LoggedLead, leaderFrom, leadsOf, longestGap, longestStallOf, type RunRecord, type Struck } from './record.ts'
+import { aimsAtLeader, type ScheduledFault } from './schedule.ts'
 import type { Traces } from './traces.ts'
 import { TransactionWorkload } from './transactions.ts'
 import { untestedOf } from './untested.ts'
-import { type Clients, Workload } from './workload.ts'
+import { type Clients, PARTITIONS, Workload } from './workload.ts'
 
 const EXTRA_MS = 20_000
 const POLL_MS = 200
 
-export interface RunPlan extends Pick<RunRecord, 'command' | 'nodes' | 'durationMs'> {
+type Caused = Omit<Struck, 'stalledMs' | 'longestStall'>
+
+export interface RunPlan extends Pick<RunRecord, 'command' | 'nodes' | 'controller' | 'durationMs'> {
   readonly schedule: readonly ScheduledFault[]
   readonly hasTransactions: boolean
   /** Undefined for a cluster that the run cannot break. The schedule is empty then. */
@@ -53,13 +55,14 @@ export class ClusterRun {
     const { durationMs, schedule, interrupted, onProgress } = this.#plan
     await this.#workload.start()
     const startedAt = clock.wallTime()
-    const struck: Omit<Struck, 'stalledMs'>[] = []
+    const struck: Caused[] = []
     for (const fault of schedule) struck.push(await this.#strike(fault, startedAt))
     await within(clock, Math.max(0, startedAt + durationMs - clock.wallTime()), interrupted)
     await this.#waitForWrites(struck, startedAt)
+    const endMs = clock.wallTime() - startedAt
     onProgress('reading all records')
     await this.#workload.finish()
-    return this.#recordOf(struck, startedAt)
+    return this.#recordOf(struck, { startedAt, endMs })
   }
 
   /** A short run, or one whose last fault is at its end, may have no acknowledged write yet. The load goes on for a while then. */
@@ -76,34 +79,48 @@ export class ClusterRun {
     return untestedOf(this.#workload.recorder.events, { lastFaultAtMs, needsFault, isSteady: !this.#plan.hasTransactions })
   }
 
-  async #strike(planned: ScheduledFault, startedAt: number): Promise<Omit<Struck, 'stalledMs'>> {
+  async #strike(planned: ScheduledFault, startedAt: number): Promise<Caused> {
     const { clock } = this.#env
     const { cluster, onProgress } = this.#plan
-    const { fault, node, atMs, lastsMs } = planned
+    const { fault, atMs, lastsMs } = planned
     await sleep(clock, Math.max(0, startedAt + atMs - clock.wallTime()))
+    const node = aimsAtLeader(fault) ? leaderFrom(planned.node, leadsOf(cluster!.leads, { topic: this.topic, startedAt })) : planned.node
     onProgress(`${fault} node ${node}`)
     const fromMs = clock.wallTime() - startedAt
     await cluster!.do(fault, node)
     await sleep(clock, lastsMs)
     await cluster!.do(fault === 'kill' ? 'start' : fault === 'pause' ? 'resume' : 'heal', node)
-    return { ...planned, fromMs, overMs: clock.wallTime() - startedAt }
+    return { ...planned, node, fromMs, overMs: clock.wallTime() - startedAt }
   }
 
-  #recordOf(struck: readonly Omit<Struck, 'stalledMs'>[], startedAt: number): RunRecord {
-    const { command, nodes, durationMs, hasTransactions, cluster } = this.#plan
+  #acksByPartition(startedAt: number): number[][] {
+    const acks = Array.from({ length: PARTITIONS }, (): number[] => [])
+    const acksById = new Map<string, number[]>()
+    for (const event of this.#workload.recorder.events) {
+      if (event.type === 'sent' && event.topic === this.topic) acksById.set(event.id, acks[event.partition]!)
+      else if (event.type === 'acked') acksById.get(event.id)?.push(event.timeMs! - startedAt)
+    }
+    return acks
+  }
+
+  #recordOf(struck: readonly Caused[], { startedAt, endMs }: { readonly startedAt: number; readonly endMs: number }): RunRecord {
+    const { command, nodes, controller, durationMs, hasTransactions, cluster } = this.#plan
     const { events } = this.#workload.recorder
     const acks = events.flatMap(({ type, timeMs }) => (type === 'acked' ? [timeMs! - startedAt] : []))
+    const byPartition = this.#acksByPartition(startedAt)
     const anomalies = checkHistory(events, { readersFinish: true, groupsGoForward: !hasTransactions, hasGaps: () => hasTransactions })
     return {
       undecided: anomalies.length > 0 ? undefined : this.#untested(struck, startedAt, cluster !== undefined),
       command,
       nodes,
+      controller,
       durationMs,
       sent: events.filter(({ type }) => type === 'sent').length,
       acks,
       faults: struck.map((fault, i) => ({
         ...fault,
         stalledMs: longestGap(acks, fault.fromMs, struck[i + 1]?.fromMs ?? Math.max(durationMs, fault.overMs)),
+        longestStall: longestStallOf(byPartition, { fromMs: fault.fromMs, toMs: struck[i + 1]?.fromMs ?? endMs, endMs }),
       })),
       leads: leadsOf(cluster?.leads ?? [], { topic: this.topic, startedAt }),
       anomalies: anomalies.map(anomaly => (anomaly.timeMs === undefined ? anomaly : { ...anomaly, timeMs: anomaly.timeMs - startedAt })),

@@ -122,6 +122,18 @@ export const FAULT_TABLE = {
     sentence: (target, amount) => `the clock of ${target} jumps ${amount}`,
     in: { cluster: 'clockJump', chaos: 'clock-jump', simulation: 'clockJump' },
   },
+  'hung-disk': {
+    target: 'node',
+    summary: 'Lets the disk of a leader hang: no operation returns',
+    sentence: (target, amount) => `the disk of ${target} hangs ${amount}`,
+    in: { chaos: 'hung-disk' },
+  },
+  'cut-off-leader': {
+    target: 'network',
+    summary: 'Cuts a leader off from the other brokers. The controller and the clients still reach it',
+    sentence: (target, amount) => `${target} is cut off from its followers ${amount}`,
+    in: { chaos: 'cut-off-leader' },
+  },
   fail: {
     target: 'requests',
     summary: 'Lets requests of clients fail: with an error of Kafka, without a response, or late',

@@ -1,9 +1,10 @@
 // The I/O interfaces for `ottla chaos run` pass the tests that all implementations pass, as long as there is no fault.
 // With faults, they behave as described.
 import { expect, test } from 'vitest'
-import type { DiskFile, Env } from '../../../../src/env/env.ts'
+import { type DiskFile, type Env, sleep } from '../../../../src/env/env.ts'
 import { memoryEnv } from '../../../../src/env/memory/env.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
+import { SimWorld } from '../../../../src/env/virtual/world.ts'
 import { BreakableDoors } from '../../../../src/products/chaos/cluster-run/breakable.ts'
 import { diskContract } from '../../../env/contract/disk.ts'
 import { kvContract } from '../../../env/contract/kv.ts'
@@ -75,4 +76,53 @@ test('a partition separates a node from the others, but not from clients, until 
   for (const { act } of [one, two]) act('heal', 2)
   await connect(internal.port)
   await Promise.all([internal.close(), clients.close()])
+})
+
+test('a hung disk reports no result until it is healed, and then those of a file in order', async () => {
+  const world = new SimWorld(1)
+  const breakable = new BreakableDoors({ id: 1, internalPorts: new Map() })
+  const env = breakable.inFrontOf(world.env(HOST))
+  const play = async () => {
+    await env.disk.makeDirectory('/data')
+    breakable.act('hung-disk', 2)
+    const [file, store] = [await env.disk.open('/data/file', 'create'), await env.kv.open('/data/store')]
+    const first = written(file, 'under way')
+    breakable.act('hung-disk', 1)
+    const operations = [
+      first,
+      written(file, 'second'),
+      new Promise(done => file.flush(done)),
+      file.read(0, 1),
+      env.disk.list('/data'),
+      store.batch([], { sync: true }),
+    ]
+    const finished: number[] = []
+    const all = Promise.all(operations.map((operation, index) => operation.then(() => finished.push(index))))
+    await sleep(env.clock, 60_000)
+    expect(finished).toEqual([])
+    breakable.act('heal', 1)
+    await all
+    expect(finished.filter(index => index < 2)).toEqual([0, 1])
+  }
+  await world.run(play, { maxMs: 600_000 })
+})
+
+test.each([
+  ['cut-off-leader', ['ETIMEDOUT', 'connected']],
+  ['partition', ['ETIMEDOUT', 'ETIMEDOUT']],
+] as const)('under %s, connections to a follower and to a separate controller end as %j', async (fault, ends) => {
+  const world = new SimWorld(1)
+  const internalPorts = new Map([2, 4].map(id => [9000 + id, id]))
+  const breakable = new BreakableDoors({ id: 1, internalPorts, controller: 4 })
+  const env = world.env(HOST)
+  const { net } = breakable.inFrontOf(env)
+  breakable.act(fault, 1)
+  const reach = async (port: number) => {
+    await env.net.listen({ host: HOST, port, onConnection: socket => socket.handle({ data: () => {}, close: () => {} }) })
+    return net.connect({ host: HOST, port, timeoutMs: 1000 }).then(
+      () => 'connected',
+      error => error.code,
+    )
+  }
+  expect(await world.run(() => Promise.all([...internalPorts.keys()].map(reach)), { maxMs: 60_000 })).toEqual(ends)
 })

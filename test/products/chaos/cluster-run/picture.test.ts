@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { FAULTS, type Fault } from '../../../../src/index/chaos.ts'
 import { picture } from '../../../../src/products/chaos/cluster-run/picture.ts'
-import { leadsOf, type RunRecord } from '../../../../src/products/chaos/cluster-run/record.ts'
+import { leadsOf, longestStallOf, type RunRecord } from '../../../../src/products/chaos/cluster-run/record.ts'
 import { recordingOf } from '../../../../src/products/chaos/cluster-run/recording.ts'
 
 const struck = (fault: Fault, node: number, fromMs: number, overMs: number) => ({
@@ -13,6 +13,7 @@ const struck = (fault: Fault, node: number, fromMs: number, overMs: number) => (
   fromMs,
   overMs,
   stalledMs: 0,
+  longestStall: { partition: 0, fromMs, lastsMs: (overMs - fromMs) / 2 },
 })
 
 /** One acknowledgement every 10 ms, but none from 2 s to 4 s. */
@@ -94,11 +95,12 @@ test('the page of a run tells its faults and leaders in their order', () => {
 })
 
 test('the legend of all kinds of faults, and the label of a fault at the end, stay within the picture', () => {
-  const svg = picture({ ...record, faults: FAULTS.map((fault, i) => struck(fault, 1, 3900 + i * 1000, 4000 + i * 1000)) })
+  const svg = picture({ ...record, faults: FAULTS.map((fault, i) => struck(fault, 1, i < FAULTS.length - 1 ? i * 1000 : 9900, 10_000)) })
   const ends = [...svg.matchAll(/<text x="([\d.]+)" y="[\d.]+" class="(?:strong )?small">([^<]+)</g)].map(
     ([, x, text]) => Number(x) + 6 * text!.length,
   )
-  expect(ends.length).toBe(3 * FAULTS.length)
+  // Two labels and an entry in the legend for each fault, and two entries for leaderships.
+  expect(ends.length).toBe(3 * FAULTS.length + 2)
   expect(Math.max(...ends)).toBeLessThanOrEqual(980)
 })
 
@@ -127,4 +129,29 @@ test('a leadership that a paused node reports late, for an old epoch, is ignored
     { atMs: 1000, node: 2, log: 0 },
     { atMs: 1300, node: 3, log: 'metadata' },
   ])
+})
+
+test.each([
+  ['ends before the next fault', [0, 11, 17, 19, 21], 11, 6],
+  ['outlasts the start of the next fault', [0, 11, 25], 11, 14],
+  ['never ends', [0], 10, 20],
+  ['is followed by a longer one under the next fault', [0, 15, 18, 20, 29], 10, 5],
+])('the stall of one partition counts while another one takes writes, if it %s', (_, own, fromMs, lastsMs) => {
+  const steady = Array.from({ length: 30 }, (_, at) => at)
+  expect(longestStallOf([steady, own], { fromMs: 10, toMs: 20, endMs: 30 })).toEqual({ partition: 1, fromMs, lastsMs })
+})
+
+test('the picture and the page have the longest stall of each fault', () => {
+  expect(picture(record).match(/(?<=quiet small">)\d+\.\d s/g)).toEqual(['1.5 s', '1.0 s'])
+  expect(
+    recordingOf(record, 'load')
+      .summary.join()
+      .match(/longest stall.*/g),
+  ).toEqual(['longest stall 1500 ms (partition 0)', 'longest stall 1000 ms (partition 0)'])
+})
+
+test('a separate controller has a lane of its own', () => {
+  const svg = picture({ ...record, controller: 4, leads: [{ atMs: 0, node: 4, log: 'metadata' }] })
+  expect(svg).toContain('>controller<')
+  expect(spans(svg, 'metadata-lead')).toEqual([[0, 10_000]])
 })

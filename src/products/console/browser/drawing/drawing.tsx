@@ -77,12 +77,13 @@ export function Unchanged({ of, children }: { readonly of: unknown; readonly chi
   return useMemo(() => children, [JSON.stringify(of)])
 }
 
-function Quorum({ frame: { quorum } }: { readonly frame: ClusterFrame }): VNode | null {
+function Quorum({ frame: { quorum, nodes } }: { readonly frame: ClusterFrame }): VNode | null {
   if (quorum === null) return null
   const { leaderId, epoch } = quorum
+  const kind = nodes.some(({ nodeId }) => nodeId === leaderId) ? 'broker' : 'node'
   return (
     <p class={`quorum small ${leaderId === null ? 'warning' : ''}`} data-controller={leaderId ?? 'none'} data-epoch={epoch}>
-      {leaderId === null ? 'No controller: it takes a majority of votes' : `Controller: broker ${leaderId}`}
+      {leaderId === null ? 'No controller: it takes a majority of votes' : `Controller: ${kind} ${leaderId}`}
       {leaderId !== null && epoch !== null && `, elected in epoch ${epoch}`}
     </p>
   )
