@@ -374,6 +374,7 @@ const LONG_BECAUSE: Readonly<Record<string, string>> = {
   'src/raft/driver.ts': 'it performs every effect of the core of the quorum, in their order',
   'src/replication/follower/follower.ts': 'it is one event machine, with its state, events and effects',
   'src/replication/leader/follower-session.ts': 'it is one event machine, with its state, events and effects',
+  'src/replication/leader/leader.ts': 'it is one event machine, with its state, events and effects',
   'src/replication/local-replica.ts': 'log, role and waiting requests of a partition change in the same step',
   'src/replication/replicas.ts': 'it performs every effect of lifecycle.ts',
   'test/tidy.test.ts': 'it is the list of all rules that the repository keeps',

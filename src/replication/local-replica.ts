@@ -342,7 +342,7 @@ export class LocalReplica implements FetchSource {
 
   /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
   tick(o: Slowness = {}): void {
-    if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick', ...o })
+    if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick', writtenOffset: this.#writtenOffset, ...o })
   }
 
   /** The lease was renewed after it was over. */

@@ -132,6 +132,8 @@ export interface FollowerSession {
   readonly pending: Set<FetchedPartition>
   /** Partitions that would get more records than the throttle allows. */
   readonly heldBack: Set<FetchedPartition>
+  /** Partitions whose in-sync set has changed, and lacks the follower. Its next request counts as a fetch of them, named or not. */
+  readonly outOfSync: Set<FetchedPartition>
   /** The request that waits for something to tell. */
   waiting: { readonly minBytes: number; readonly maxBytes: number } | undefined
   isTurnAwaited: boolean
@@ -223,6 +225,7 @@ export function beginSession(o: Pick<FollowerSession, 'id' | 'followerId' | 'bro
     stale: new Set(),
     pending: new Set(),
     heldBack: new Set(),
+    outOfSync: new Set(),
     waiting: undefined,
     isTurnAwaited: false,
     isHolding: false,
@@ -290,6 +293,7 @@ export function step(session: FollowerSession, event: SessionEvent): readonly Se
       const { copy, logCheck } = event.partition
       const isReplica = copy?.leader?.followers.has(session.followerId) === true
       if (isReplica ? logCheck === 'pending' : logCheck === 'good') judge(at, event.partition)
+      if (isReplica && !copy.leader.isr.includes(session.followerId)) session.outOfSync.add(event.partition)
       break
     }
     case 'closed':
@@ -340,7 +344,7 @@ function forget(at: Step, key: string): void {
   const partition = session.partitions.get(key)
   if (partition === undefined) return
   session.partitions.delete(key)
-  for (const set of [session.ready, session.stale, session.pending, session.heldBack]) set.delete(partition)
+  for (const set of [session.ready, session.stale, session.pending, session.heldBack, session.outOfSync]) set.delete(partition)
   unwatch(at, partition)
 }
 
@@ -447,6 +451,9 @@ function makeReady({ session, effects }: Step, partition: FetchedPartition): voi
 /** The answer to the first request is never delayed: it brings the session's id, without which the follower cannot go on. */
 function ask(at: Step, { maxWaitMs, minBytes, maxBytes }: Extract<SessionEvent, { type: 'asked' }>): void {
   const { session, effects } = at
+  // A follower names only the partitions in which it has moved, so it would never name an idle one again.
+  for (const partition of session.outOfSync) if (partition.logCheck === 'good' && !hasRecords(partition)) judge(at, partition)
+  session.outOfSync.clear()
   if (session.requestCount === 1 || maxWaitMs <= 0) {
     beginAnswer(at, maxBytes)
     return
@@ -621,6 +628,6 @@ function close(at: Step): void {
   const { session } = at
   session.isClosed = true
   for (const partition of session.partitions.values()) unwatch(at, partition)
-  for (const set of [session.partitions, session.ready, session.stale, session.pending, session.heldBack]) set.clear()
+  for (const set of [session.partitions, session.ready, session.stale, session.pending, session.heldBack, session.outOfSync]) set.clear()
   release(at)
 }

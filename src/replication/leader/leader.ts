@@ -74,6 +74,10 @@ export interface Follower {
   isDemoted: boolean
   /** The last time at which it was fenced, or was to leave the in-sync set. */
   failedMs: number
+  /** True if it has fetched since it last left the in-sync set. */
+  hasFetched: boolean
+  /** Its ackable offset when it was last dropped for lagging; -1: it was not. */
+  droppedAtOffset: number
   /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
   fetchOffset: number
   /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
@@ -122,7 +126,8 @@ export type ReplicaEvent =
   | { readonly type: 'isrRefused'; readonly partitionEpoch: number }
   | { readonly type: 'minIsrChanged'; readonly effectiveMinIsr: number }
   | { readonly type: 'leased'; readonly untilMs: number }
-  | ({ readonly type: 'tick' } & Slowness)
+  /** @param writtenOffset  followers can fetch up to here. Missing: the log end offset */
+  | ({ readonly type: 'tick'; readonly writtenOffset?: number } & Slowness)
 
 export type ReplicaEffect =
   | { readonly type: 'advancedHighWatermark'; readonly offset: number }
@@ -215,6 +220,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       if (event.partitionEpoch < replica.partitionEpoch) return NOTHING
       if (event.partitionEpoch > replica.partitionEpoch) replica.proposedIsr = undefined
       replica.partitionEpoch = event.partitionEpoch
+      for (const [id, follower] of replica.followers) if (replica.isr.includes(id) && !event.isr.includes(id)) follower.hasFetched = false
       replica.isr = event.isr
       // None of them counts any longer, so none is awaited.
       if (replica.witnesses?.brokerIds.some(id => event.isr.includes(id) || event.elr.includes(id)) === false) replica.witnesses = undefined
@@ -346,6 +352,7 @@ function noteFetch(
   // The follower's log got shorter, so its promise no longer holds for the removed records.
   if (event.fetchOffset < follower.fetchOffset) follower.promisedOffset = Math.min(follower.promisedOffset, event.fetchOffset)
   follower.fetchOffset = event.fetchOffset
+  follower.hasFetched = true
   follower.logStartOffset = event.logStartOffset
   const effects = progressed(replica, { brokerId: event.follower.brokerId, offsetBefore }, follower, now)
   if (replica.witnesses?.brokerIds.includes(event.follower.brokerId) !== true) return effects
@@ -383,7 +390,7 @@ function progressed(
 ): readonly ReplicaEffect[] {
   const offset = ackableOffsetOf(follower)
   if (offset >= replica.logEndOffset) follower.caughtUpMs = now
-  else if (offset >= follower.goalOffset) follower.caughtUpMs = follower.goalMs
+  else if (offset >= follower.goalOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.goalMs)
   if (offset >= follower.goalOffset) {
     const limitMs = replica.lagTimeMaxMs
     // The lag of a follower spans up to two goals, so a third of the limit for each is in good time.
@@ -409,6 +416,8 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         isLive: false,
         isDemoted: false,
         failedMs: broker.isLive ? Number.NEGATIVE_INFINITY : now,
+        hasFetched: false,
+        droppedAtOffset: UNKNOWN_OFFSET,
         fetchOffset: UNKNOWN_OFFSET,
         promisedOffset: UNKNOWN_OFFSET,
         logStartOffset: UNKNOWN_OFFSET,
@@ -434,7 +443,7 @@ function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerSt
 /** The follower has registered again: its progress is unknown, and it has lagTimeMaxMs to catch up. */
 function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: number, now: number): void {
   follower.brokerEpoch = brokerEpoch
-  follower.fetchOffset = follower.promisedOffset = follower.logStartOffset = UNKNOWN_OFFSET
+  follower.fetchOffset = follower.promisedOffset = follower.logStartOffset = follower.droppedAtOffset = UNKNOWN_OFFSET
   follower.caughtUpMs = follower.goalMs = now
   follower.goalOffset = replica.logEndOffset
 }
@@ -442,7 +451,7 @@ function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: 
 // ------------------------------------------------------------------------------------------------------------------------- in-sync set
 
 /** Proposes a set without the members that lacked records for too long. They count until the change is committed. */
-function shrink(replica: LeaderReplica, slowness: Slowness, now: number): readonly ReplicaEffect[] {
+function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tick' }>, now: number): readonly ReplicaEffect[] {
   const { lagTimeMaxMs } = replica
   const pausedMs = now - replica.lastTickMs - lagTimeMaxMs
   replica.lastTickMs = now
@@ -451,14 +460,20 @@ function shrink(replica: LeaderReplica, slowness: Slowness, now: number): readon
     for (const follower of replica.followers.values()) follower.caughtUpMs = Math.min(now, follower.caughtUpMs + pausedMs + lagTimeMaxMs)
     return NOTHING
   }
+  // Records that the leader's own disk has not taken count against no follower, or a hung leader would drop all its successors.
+  const { writtenOffset = replica.logEndOffset } = tick
+  for (const follower of replica.followers.values()) if (ackableOffsetOf(follower) >= writtenOffset) follower.caughtUpMs = now
   if (!mayPropose(replica, now)) return NOTHING
-  const left = withoutLagging(replica, slowness, now, brokerId => {
+  const left = withoutLagging(replica, tick, now, brokerId => {
     const follower = replica.followers.get(brokerId)
-    return follower === undefined || ackableOffsetOf(follower) >= replica.logEndOffset ? undefined : follower
+    return follower?.caughtUpMs === now ? undefined : follower
   })
   if (left.length === replica.isr.length) return NOTHING
-  for (const [brokerId, follower] of replica.followers)
-    if (replica.isr.includes(brokerId) && !left.includes(brokerId)) follower.failedMs = now
+  for (const [brokerId, follower] of replica.followers) {
+    if (!replica.isr.includes(brokerId) || left.includes(brokerId)) continue
+    follower.failedMs = now
+    follower.droppedAtOffset = ackableOffsetOf(follower)
+  }
   return propose(replica, left, 'lagging')
 }
 
@@ -472,6 +487,10 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
   return joined === undefined ? NOTHING : propose(replica, joined, 'caught up')
 }
 
+/**
+ * Reaching the high watermark is not enough, because it does not move while too few replicas are in sync. Say the log ends at 10, and the
+ * only follower is dropped at 7, where the high watermark then stays. The follower must fetch again, and get beyond 7.
+ */
 function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): boolean {
   const { witnesses } = replica
   if (witnesses !== undefined && now < witnesses.awaitedUntilMs && !witnesses.brokerIds.includes(brokerId)) return false
@@ -479,6 +498,7 @@ function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, n
     return false
   const { isLive, brokerEpoch, registeredEpoch } = follower
   const offset = ackableOffsetOf(follower)
+  if (!follower.hasFetched || (offset <= follower.droppedAtOffset && offset < replica.logEndOffset)) return false
   return isLive && brokerEpoch === registeredEpoch && offset >= replica.highWatermark && offset >= replica.epochStartOffset
 }
 
