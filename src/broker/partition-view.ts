@@ -1,8 +1,10 @@
 // A partition as clients see it (Metadata, DescribeTopicPartitions). It equals the state in the metadata log, except that a leader is
 // hidden while clients cannot reach it, or while this broker is the leader and does not serve the partition yet.
 import type { PartitionImage, TopicImage } from '../metadata/image/image.ts'
+import { CLIENT_SOFTWARE } from '../net/kafka/api-versions.ts'
 import { LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND, NONE, NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
 import type { Broker } from './broker.ts'
+import type { RequestContext } from './handler.ts'
 
 export interface PartitionView {
   readonly errorCode: number
@@ -38,6 +40,19 @@ export function leadersOf(topics: readonly { readonly partitions: readonly Pick<
 /** Whether another broker leads the partition, as far as this broker knows. A client may know of an election before this broker does. */
 export function isLedElsewhere({ replicas }: Broker, topic: TopicImage | undefined, partition: number): boolean {
   return topic !== undefined && replicas.leaderOf(topic, partition) === NOT_LEADER_OR_FOLLOWER
+}
+
+/**
+ * Ends the connection after this response if the metadata here may name the wrong leaders. Clients prefer a broker to which they have a
+ * connection, so they would ask this one again and again.
+ */
+export function sendOnIfOutdated({ replicas, config }: Broker, context: RequestContext): void {
+  const { software, refusedBatches } = context.session
+  // Our own client tries other brokers by itself.
+  if (software?.name === CLIENT_SOFTWARE.clientSoftwareName) return
+  // Without any controller, all brokers lose their leases. Consumers and tools can then do no better than to stay.
+  const isCutOff = refusedBatches !== undefined && config['broker.demotion.enable'] && replicas.all()[0]?.isLeaseLongOver === true
+  if (replicas.isOutdated || isCutOff) context.endsBecause = 'the metadata of this broker are out of date'
 }
 
 const NOBODY: readonly number[] = []

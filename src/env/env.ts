@@ -256,6 +256,8 @@ export interface Disk {
   syncDirectory(path: string): Promise<void>
   /** Size and free space of the file system that holds `path`. */
   space(path: string): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
+  /** The same disk, whose small writes do not block the event loop either. A disk that never blocks lacks this function. */
+  withoutBlocking?(): Disk
 }
 
 export interface DirectoryEntry {

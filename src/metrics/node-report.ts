@@ -18,6 +18,25 @@ export interface NodeReport {
   readonly voters?: readonly VoterReport[]
 }
 
+/** The work of a broker that has not moved for several seconds. Times are in milliseconds, and 0 without such a stall. */
+export interface StallReport {
+  /** A disk operation has not returned. */
+  readonly diskMs: number
+  /** The broker is behind the controller, and has received no metadata. */
+  readonly metadataMs: number
+  /** Brokers that are not fenced, and have not responded to fetches or round trips. */
+  readonly links: readonly { readonly nodeId: number; readonly stalledMs: number }[]
+  /** Some of the partitions that it leads and whose records wait. `awaitedIds`: the replicas that lack the next record. */
+  readonly partitions: readonly {
+    readonly topic: string
+    readonly partition: number
+    readonly stalledMs: number
+    readonly awaitedIds: readonly number[]
+  }[]
+  /** The number of all such partitions. */
+  readonly partitionCount: number
+}
+
 export interface VoterReport {
   readonly nodeId: number
   /** True if it is the reporting node, or connected to that node. */

@@ -8,7 +8,7 @@ import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import type { OpenArchive } from '../broker/maintenance/archive.ts'
-import { adminListener, type Config, clientListeners, hasRole } from '../config/config.ts'
+import { adminListener, type Config, clientListeners, hasRole, isAlone } from '../config/config.ts'
 import { type Env, EnvError, type TlsKeys } from '../env/env.ts'
 import { freeSpaceToStart } from '../limits/disk-reserve.ts'
 import { DiskSpace } from '../limits/disk-space.ts'
@@ -183,7 +183,9 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   const { hasSharedThread = intercept !== undefined } = options
   const withdrawLog = doors.warnOfMissingBinaries?.(doors.logger, 'server')
   lifetime.owns('warning of missing binaries', async () => withdrawLog?.())
-  const flushes = new FlushTimes(doors, directory)
+  // If the disk hangs, a node of a cluster must still send its clients to the new leaders.
+  const disk = isAlone(config) ? doors.disk : (doors.disk.withoutBlocking?.() ?? doors.disk)
+  const flushes = new FlushTimes({ ...doors, disk }, directory)
   lifetime.owns('flush times', async () => flushes.close())
   const { env } = flushes
   const listeners = clientListeners(config)

@@ -1,5 +1,5 @@
 // Measures how long appends to replicated partitions wait: for the disk of this broker, and on a leader for all in-sync replicas.
-// One append of each kind is timed at a time, so that the others cost a comparison. src/node/health/waits.ts uses the results.
+// One append of each kind is timed at a time, so that the others cost a comparison. src/node/health/progress-watch.ts uses the results.
 import type { Clock } from '../env/env.ts'
 import type { LocalReplica } from './local-replica.ts'
 
@@ -19,7 +19,7 @@ export class AppendTimes {
   readonly disk: Stopwatch
   readonly replication: Stopwatch
 
-  constructor(clock: Clock, { counts, durable, replicated }: AppendTimesOptions) {
+  constructor(clock: Pick<Clock, 'now'>, { counts, durable, replicated }: AppendTimesOptions) {
     this.disk = new Stopwatch(clock, { counts, reached: ({ log }) => log.ackableOffset, took: durable })
     this.replication = new Stopwatch(clock, {
       counts: replica => replica.leader !== undefined && counts(replica),
@@ -46,12 +46,12 @@ interface StopwatchOptions {
 }
 
 class Stopwatch {
-  readonly #clock: Clock
+  readonly #clock: Pick<Clock, 'now'>
   readonly #o: StopwatchOptions
   #timed: { readonly replica: LocalReplica; readonly leaderEpoch: number; readonly endOffset: number } | undefined
   #startedMs = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, options: StopwatchOptions) {
+  constructor(clock: Pick<Clock, 'now'>, options: StopwatchOptions) {
     this.#clock = clock
     this.#o = options
   }

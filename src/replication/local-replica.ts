@@ -62,7 +62,7 @@ export interface ReplicaWorld {
   readonly clock: Clock
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget | undefined
-  readonly appendTimes?: AppendTimes | undefined
+  appendTimes?: AppendTimes | undefined
   leaseUntil(): number
   /** @see ReplicationWorld.wasDemoted */
   wasDemoted?(brokerId: number): boolean
@@ -131,6 +131,7 @@ export class LocalReplica implements FetchSource {
   readonly #world: ReplicaWorld
   #leader: LeaderReplica | undefined
   #following: Following | undefined
+  #isSuspended = false
   /** The high watermark while the replica does not lead. */
   #highWatermark: number
   /** As LeaderReplica.visibleBytes, while the replica follows. */
@@ -166,7 +167,7 @@ export class LocalReplica implements FetchSource {
 
   /** Whether this broker leads the partition and answers clients. */
   get isServing(): boolean {
-    return this.#leader !== undefined && !this.comparison.isPending
+    return this.#leader !== undefined && !this.comparison.isPending && !this.#isSuspended
   }
 
   /** Set while this broker follows the partition's leader. */
@@ -276,6 +277,19 @@ export class LocalReplica implements FetchSource {
     this.#highWatermark = this.#leader.highWatermark
     this.comparison.resigned(this.#leader)
     this.#leader = undefined
+    this.#stopServing()
+  }
+
+  /** A suspended leader may have been replaced. It serves its followers, but no clients. */
+  setSuspended(isSuspended: boolean): void {
+    if (isSuspended === this.#isSuspended) return
+    this.#isSuspended = isSuspended
+    if (this.#leader === undefined) return
+    if (isSuspended) this.#stopServing()
+    else this.announceRole()
+  }
+
+  #stopServing(): void {
     for (const verification of this.#verifications) verification.isOver = true
     this.ackableWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.highWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
@@ -342,7 +356,8 @@ export class LocalReplica implements FetchSource {
 
   /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
   tick(o: Slowness = {}): void {
-    if (this.#leader !== undefined && this.#leader.followers.size > 0) this.#step({ type: 'tick', writtenOffset: this.#writtenOffset, ...o })
+    if (this.#leader !== undefined && this.#leader.followers.size > 0)
+      this.#step({ type: 'tick', writtenOffset: this.#writtenOffset, ...o })
   }
 
   /** The lease was renewed after it was over. */

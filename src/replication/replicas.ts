@@ -52,7 +52,6 @@ export interface ReplicasOptions {
   readonly settingsOf: (topic: string) => TopicSettings
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget
-  readonly appendTimes?: AppendTimes | undefined
   /**
    * Tells the controller that this broker's copy lost records, however long that takes. Then the partition is led elsewhere, or has no
    * leader.
@@ -97,6 +96,7 @@ export class Replicas {
   #brokerEpoch = -1
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
+  #isOutdated = false
   #tick: Timer | undefined
   #closed = false
 
@@ -132,7 +132,6 @@ export class Replicas {
       clock: env.clock,
       diskSpace: options.diskSpace,
       budget: options.budget,
-      appendTimes: options.appendTimes,
       leaseUntil: world.leaseUntil,
       wasDemoted: brokerId => world.wasDemoted?.(brokerId) === true,
       roleChanged: replica => options.roleChanged?.(replica),
@@ -274,6 +273,26 @@ export class Replicas {
       if (this.#env.clock.now() <= this.#lastLeaseMs) this.#watchLease()
       else for (const replica of this.all()) replica.leaseEnded()
     })
+  }
+
+  /** True while the controller has taken partitions from this broker, and the metadata here do not say which. */
+  get isOutdated(): boolean {
+    return this.#isOutdated
+  }
+
+  /** An outdated broker serves only the partitions that it commits alone: no other replica of those is eligible. */
+  setOutdated(isOutdated: boolean): void {
+    this.#isOutdated = isOutdated
+    for (const replica of this.all()) replica.setSuspended(isOutdated && !(replica.leader?.isr.length === 1 && replica.hasMinIsr))
+  }
+
+  timeAppends(appendTimes: AppendTimes): void {
+    this.#world.appendTimes = appendTimes
+  }
+
+  /** The number of the fetch response that this broker awaits from that leader; undefined if it awaits none. */
+  awaitedResponseFrom(leaderId: number): number | undefined {
+    return this.#leaders.awaitedResponseFrom(leaderId)
   }
 
   /** Undefined if this broker has no open log of the partition. */

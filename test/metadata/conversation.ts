@@ -2,7 +2,10 @@
 // resulting records follow as `> ` lines. Ids are assigned in order, and random numbers are always 0, so that the text stays readable.
 import { parseConfig } from '../../src/config/config.ts'
 import { decideHeartbeat } from '../../src/metadata/controller/heartbeats.ts'
-import { findLimps, hasLimped, newLimps, noteReport, review } from '../../src/metadata/controller/limping.ts'
+import { newEvidence, noteReport } from '../../src/metadata/controller/leadership/evidence.ts'
+import { noteOutage } from '../../src/metadata/controller/leadership/outages.ts'
+import { isAvoided, review, steadyForMs } from '../../src/metadata/controller/leadership/review.ts'
+import { findSlow } from '../../src/metadata/controller/leadership/slowness.ts'
 import { decideCreateAcls, decideDeleteAcls } from '../../src/metadata/decide/access/acls.ts'
 import { decideAlterUserScramCredentials } from '../../src/metadata/decide/access/scram-credentials.ts'
 import {
@@ -40,13 +43,14 @@ export class Conversation {
   #now = 0
   /** The difference between the wall clock of the controller and `#now`. */
   #clockOffsetMs = 0
-  #limps = newLimps(0)
+  #evidence = newEvidence(0, new Map())
   readonly #directories = new Map<number, string>()
 
   constructor() {
     this.#context = {
       config: parseConfig({}),
       nodeId: 1,
+      steadiness: () => id => steadyForMs(this.#evidence, id, this.#now),
       random: { integer: () => 0, fraction: () => 0, bytes: length => this.#bytes(length) },
     }
     applyRecord(this.image, { type: 'clusterFormed', clusterId: 'cluster' })
@@ -89,8 +93,13 @@ export class Conversation {
         return []
       case 'waits':
         return this.#waits(words)
+      case 'progress':
+        return this.#progress(words)
+      case 'failed':
+        noteOutage(this.#evidence.outages, Number(this.#at(words)[0]), this.#now)
+        return []
       case 'elected':
-        this.#limps = newLimps(this.#now)
+        this.#evidence = newEvidence(this.#now, this.#evidence.outages)
         this.#clockOffsetMs = Number(optionsOf(words)('clock') ?? 0) * 1000
         return []
       case 'ruin': {
@@ -111,7 +120,7 @@ export class Conversation {
       }
       case 'balance':
         return this.#take(
-          decideBalance(this.image, Number(words[0] ?? 1000), id => hasLimped(this.#limps, id, this.#now)),
+          decideBalance(this.image, Number(words[0] ?? 1000), id => isAvoided(this.#evidence, this.image, id, this.#now)),
           isMore => [isMore ? 'there are more' : 'all'],
         )
       case 'ids': {
@@ -275,20 +284,52 @@ export class Conversation {
    * The controller then reviews once.
    */
   #waits(words: readonly string[]): string[] {
-    const isTime = (word: string) => word.startsWith('at=')
-    if (words.some(isTime)) this.#now = Number(optionsOf(words)('at')) * 1000
-    const now = this.#now
-    for (const [id, ...rest] of split(words.filter(word => !isTime(word)))) {
+    for (const [id, ...rest] of split(this.#at(words))) {
       const waits = rest.map(pair).map(([of, ms]) => ({
         nodeId: Number(of === 'disk' ? id : of),
         meanMs: Number.parseFloat(ms),
         slowMs: ms.endsWith('!') ? Number.parseFloat(ms) : 0,
       }))
-      noteReport(this.#limps, Number(id), waits, now)
+      noteReport(this.#evidence, Number(id), { waits }, this.#now)
     }
-    const found = findLimps(this.#limps, now)
-    const records = review(this.#limps, this.image, { found, context: this.#context, now, wallTimeMs: now + this.#clockOffsetMs })
-    return this.#take({ records, response: found }, limps => limps.map(({ brokerId, reason }) => `${brokerId} limps: ${reason}`))
+    return this.#review(-1)
+  }
+
+  /**
+   * Parses `at=12 2 disk=300 3=200 & 1 commit=2000 disk=2000!`. A disk or link is proven that long ago, or with `!` stalled for that long.
+   * `pause=900!` marks repeated pauses. The controller then reviews the last broker's heartbeat.
+   */
+  #progress(words: readonly string[]): string[] {
+    const reports = split(this.#at(words))
+    for (const [id, ...rest] of reports) {
+      const { commit = '0', metadata = '0', pause = '0', ...others } = Object.fromEntries(rest.map(pair))
+      const markedMs = (ms: string) => (ms.endsWith('!') ? Number.parseFloat(ms) : 0)
+      const paths = Object.entries(others).map(([of, ms]) => ({
+        nodeId: Number(of === 'disk' ? id : of),
+        stalledMs: markedMs(ms),
+        provenAgoMs: Number.parseFloat(ms),
+      }))
+      const pauses = { pauseMs: Number.parseFloat(pause), slowPauseMs: markedMs(pause) }
+      const progress = { commitStalledMs: Number(commit), metadataStalledMs: Number(metadata), ...pauses, paths }
+      noteReport(this.#evidence, Number(id), { progress: rest.length === 0 ? [] : [progress] }, this.#now)
+    }
+    return this.#review(Number(reports.at(-1)![0]))
+  }
+
+  /** Takes the time in seconds from `at=12`. @returns the other words */
+  #at(words: readonly string[]): string[] {
+    const isTime = (word: string) => word.startsWith('at=')
+    if (words.some(isTime)) this.#now = Number(optionsOf(words)('at')) * 1000
+    return words.filter(word => !isTime(word))
+  }
+
+  #review(brokerId: number): string[] {
+    const now = this.#now
+    const controller = { isOftenCutOff: () => false, flushMs: () => 0, mayResign: () => false }
+    const occasion = { brokerId, hasLapsed: false, controller, context: this.#context, now, wallTimeMs: now + this.#clockOffsetMs }
+    const found = findSlow(this.#evidence, now)
+    const { records } = review(this.#evidence, this.image, occasion)
+    return this.#take({ records, response: found }, slow => slow.map(({ brokerId, reason }) => `${brokerId} limps: ${reason}`))
   }
 
   /** Parses `orders partitions=2 rf=1 assign=1,2;2,1 config:k=v & payments … validateOnly` */

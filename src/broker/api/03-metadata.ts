@@ -33,7 +33,7 @@ import { ZERO_UUID } from '../../util/uuid.ts'
 import { authorizedClusterOperations, authorizedOperations, NOT_ASKED } from '../authorization.ts'
 import type { Broker, BrokerEndpoint } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { leadersOf, type PartitionView, viewOf } from '../partition-view.ts'
+import { leadersOf, type PartitionView, sendOnIfOutdated, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof Metadata>
 type TopicAnswer = ResponseOf<typeof Metadata>['topics'][number]
@@ -41,6 +41,7 @@ type TopicAnswer = ResponseOf<typeof Metadata>['topics'][number]
 export const metadata = handler(Metadata, {
   async answer(broker, request, context) {
     const topics = await broker.departures.withLiveLeaders(context.session, () => topicsFor(broker, request, context), leadersOf)
+    sendOnIfOutdated(broker, context)
     return {
       brokers: brokersFor(broker, context),
       clusterId: broker.clusterId,

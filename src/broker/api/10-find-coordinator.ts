@@ -23,7 +23,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { requireOnCluster } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { viewOf } from '../partition-view.ts'
+import { sendOnIfOutdated, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof FindCoordinator>
 type Found = NonNullable<ResponseOf<typeof FindCoordinator>['coordinators']>[number]
@@ -44,6 +44,7 @@ export const findCoordinator = handler(FindCoordinator, {
     const needsTopic = topic !== undefined && !broker.image.topics.has(topic) && !broker.closing
     if (needsTopic && keysOf(request, context).some(key => mayFind(context, request.keyType, key)))
       await broker.topicCreation.make([{ name: topic }])
+    sendOnIfOutdated(broker, context)
     return broker.departures.withLiveLeaders(
       context.session,
       () => compose(request, context, key => find(broker, key, request.keyType, context)),

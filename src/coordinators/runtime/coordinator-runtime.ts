@@ -76,7 +76,7 @@ export class CoordinatorRuntime<S extends Shard> {
     if (replica.topic !== this.#o.topic) return
     this.#partitions.get(replica.partition)?.close()
     this.#partitions.delete(replica.partition)
-    if (replica.leader === undefined || this.#closed) return
+    if (!replica.isServing || this.#closed) return
     this.#partitions.set(replica.partition, new LedPartition(this.#o, this.#world, replica))
     this.#maintenance ??= this.#maintenanceLater()
   }

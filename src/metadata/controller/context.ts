@@ -4,11 +4,11 @@ import type { DecisionContext } from '../decide/decision.ts'
 import type { VoterFormats } from '../decide/features.ts'
 import type { KnownAddresses } from '../decide/voter-changes.ts'
 import type { ClockComparison } from './clocks.ts'
-import type { LimpWatch } from './limp-watch.ts'
+import type { LeadershipWatch } from './leadership/leadership-watch.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 
 /**
- * The controller has one such object. `sessions`, `clocks` and `limps` are new each time it becomes active, and undefined while it is not.
+ * The controller has one such object. `sessions`, `clocks` and `leaders` are new each time it becomes active, and undefined otherwise.
  */
 export interface ControllerContext extends DecisionContext, KnownAddresses {
   readonly wallTimeMs: () => number
@@ -17,5 +17,5 @@ export interface ControllerContext extends DecisionContext, KnownAddresses {
   readonly formatsOfVoters: () => VoterFormats
   sessions: SessionKeeper | undefined
   clocks: ClockComparison | undefined
-  limps: LimpWatch | undefined
+  leaders: LeadershipWatch | undefined
 }

@@ -23,7 +23,8 @@ import { ClockComparison } from './clocks.ts'
 import type { ControllerContext } from './context.ts'
 import type { HeartbeatAnswer, HeartbeatRequest } from './heartbeats.ts'
 import { LeaderBalance } from './leader-balance.ts'
-import { LimpWatch, type LimpWatchOptions } from './limp-watch.ts'
+import { LeadershipWatch } from './leadership/leadership-watch.ts'
+import { noteOutages, type Outages } from './leadership/outages.ts'
 import {
   type Answer,
   type ControllerOperations,
@@ -33,7 +34,6 @@ import {
   type OperationName,
   operationsBy,
 } from './operations.ts'
-import { flappingIds, noteOutages, type Outages } from './outages.ts'
 import { type Prober, SessionKeeper } from './session-keeper.ts'
 import { longestLeaseMs } from './sessions.ts'
 
@@ -75,7 +75,8 @@ export interface ControllerOptions {
   readonly incarnationId?: Uuid
   /** The disk of this node, which must have space for a change. Missing: no operation is refused for a full disk. */
   readonly diskSpace?: Pick<DiskSpace, 'require'>
-  readonly flushes?: LimpWatchOptions['flushes']
+  /** The longest recent flush of this node. Missing: 0. */
+  readonly flushes?: { readonly recentMs: number }
   /** Called with an internal error. The node must stop then. */
   readonly fail: (error: Error) => void
 }
@@ -88,7 +89,7 @@ const NEEDED_BYTES: { readonly [Space in Exclude<NeededSpace, 'none'>]: number }
 /** The same limit as in org.apache.kafka.controller.QuorumController. */
 const MAX_ELECTIONS_AT_ONCE = 1000
 
-/** A limping controller that is elected again stays this long, because elections without end would be worse. */
+/** A slow controller that is elected again stays this long, because elections without end would be worse. */
 const MAKES_WAY_EVERY_MS = 10_000
 /** A voter that has fetched within this time can take part in the next election. */
 const PRESENT_MS = 2000
@@ -121,7 +122,7 @@ export class Controller {
   #parked: { readonly run: () => void; readonly reject: (error: Error) => void }[] = []
   /** Ordered by offset. */
   #waiting: Waiting[] = []
-  /** The time at which this node last resigned because it limped. */
+  /** The time at which this node last resigned because it was slow. */
   #madeWayMs = Number.NEGATIVE_INFINITY
   #closed = false
 
@@ -141,7 +142,8 @@ export class Controller {
       formatsOfVoters: () => new Map(quorum.describe().voters.map(({ nodeId }) => [nodeId, formats(nodeId)])),
       sessions: undefined,
       clocks: undefined,
-      limps: undefined,
+      leaders: undefined,
+      steadiness: image => (demotesBrokers(image, this.#context) ? this.#context.leaders?.steadiness() : undefined),
     }
     options.publisher.subscribe(this.#fromPublisher)
   }
@@ -314,11 +316,11 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
-    this.#context.limps = new LimpWatch(this.#env, {
-      quorum,
-      flushes: this.#options.flushes,
-      outages: this.#outages,
-      resign: unfitIds => this.#makeWay(unfitIds),
+    this.#context.leaders = new LeadershipWatch(this.#env, this.#outages, {
+      isOftenCutOff: () => quorum.isOftenCutOff === true,
+      flushMs: () => this.#options.flushes?.recentMs ?? 0,
+      mayResign: unfitIds => this.#mayMakeWay(unfitIds),
+      resign: () => this.#makeWay(),
     })
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
@@ -343,30 +345,29 @@ export class Controller {
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
   }
 
-  /** @returns true if it is to be repeated soon, which it is as long as a broker flaps or is late */
+  /** @returns true if it is to be repeated soon, which it is as long as a broker is avoided or late */
   #decideBalance(image: MetadataImage, context: ControllerContext): Decision<boolean> {
-    const flapping = demotesBrokers(image, context) ? flappingIds(this.#outages, this.#env.clock.now()) : []
-    const doubtful = [...flapping, ...(context.sessions?.overdueIds() ?? [])]
-    const isUnfit = (id: number) => doubtful.includes(id) || context.limps?.hasLimped(image, id) === true
-    const { records, response } = decideBalance(image, MAX_ELECTIONS_AT_ONCE, isUnfit)
+    const avoided = demotesBrokers(image, context) ? (context.leaders?.avoidedIds(image) ?? []) : []
+    const doubtful = [...avoided, ...(context.sessions?.overdueIds() ?? [])]
+    const { records, response } = decideBalance(image, MAX_ELECTIONS_AT_ONCE, id => doubtful.includes(id))
     return { records, response: response || doubtful.length > 0 }
   }
 
-  /**
-   * Lets another voter lead, because this node limps.
-   * @returns false if every majority needs this node anyway, or if it was elected again
-   */
-  #makeWay(unfitIds: readonly number[]): boolean {
+  /** False if every majority needs this node anyway, or if it has just resigned and was elected again. */
+  #mayMakeWay(unfitIds: readonly number[]): boolean {
     const { quorum } = this.#options
     const { clock } = this.#env
     const { voters } = quorum.describe()
     const present = voters.filter(({ lastFetchMs }) => lastFetchMs > clock.wallTime() - PRESENT_MS)
     const others = present.filter(({ nodeId }) => nodeId !== quorum.nodeId && !unfitIds.includes(nodeId))
-    if (others.length <= voters.length / 2 || clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS) return false
+    return others.length > voters.length / 2 && clock.now() >= this.#madeWayMs + MAKES_WAY_EVERY_MS
+  }
+
+  #makeWay(): void {
+    const { clock } = this.#env
     this.#madeWayMs = clock.now()
     // Not from within a decision.
-    clock.turn(() => quorum.resign())
-    return true
+    clock.turn(() => this.#options.quorum.resign())
   }
 
   #answer(image: MetadataImage): void {
@@ -380,7 +381,7 @@ export class Controller {
     this.#context.sessions?.close()
     this.#context.sessions = undefined
     this.#context.clocks = undefined
-    this.#context.limps = undefined
+    this.#context.leaders = undefined
     this.#balance?.close()
     this.#balance = undefined
     const cutOff = [...this.#waiting.splice(0), ...(leadership?.isLeader === true ? [] : this.#parked.splice(0))]

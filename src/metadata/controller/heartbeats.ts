@@ -12,9 +12,10 @@ import type { ApiError, Decision, DecisionContext } from '../decide/decision.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import type { ControllerContext } from './context.ts'
-import type { Wait } from './limping.ts'
+import type { Report } from './leadership/evidence.ts'
+import { SUSPECT_MS } from './leadership/stalls.ts'
 
-export interface HeartbeatRequest extends BrokerIncarnation {
+export interface HeartbeatRequest extends BrokerIncarnation, Partial<Report> {
   /** End offset (exclusive) up to which the broker has applied the metadata log. */
   readonly metadataOffset: number
   readonly wantsFence: boolean
@@ -22,8 +23,6 @@ export interface HeartbeatRequest extends BrokerIncarnation {
   readonly wantsShutdown: boolean
   /** Wall time of the broker when it sent the heartbeat. Older releases leave it out. */
   readonly wallTimeMs?: number
-  /** The waits that the broker has measured of late. */
-  readonly waits?: readonly Wait[]
 }
 
 export interface HeartbeatAnswer {
@@ -36,6 +35,10 @@ export interface HeartbeatAnswer {
   readonly mayShutDown: boolean
   /** For this time after it sent the heartbeat, the broker is not fenced for silence. */
   readonly leaseMs: number
+  /** A broker has stalled, so all are to try out their disks and links. */
+  readonly wantsProof?: boolean
+  /** Metadata offset up to which the broker may have lost leaderships because it had stalled. It may not be committed yet. 0: none. */
+  readonly deposedOffset?: number
 }
 
 export interface HeartbeatFacts {
@@ -53,13 +56,13 @@ function refused({ errorCode }: ApiError): HeartbeatAnswer {
 
 /** Records that the broker is alive, then decides. */
 export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest, context: ControllerContext): Decision<HeartbeatAnswer> {
-  const { sessions, clocks, limps, config } = context
+  const { sessions, clocks, leaders, config } = context
   const broker = currentBroker(image, request)
   if ('errorCode' in broker) return { records: [], response: refused(broker) }
-  assert(sessions !== undefined, 'a heartbeat is decided by an active controller')
+  assert(sessions !== undefined && leaders !== undefined, 'a heartbeat is decided by an active controller')
   const session = sessions.contact(request)
   clocks?.heard(request.brokerId, request.wallTimeMs)
-  limps?.heard(request.brokerId, request.waits ?? [])
+  leaders.heard(request.brokerId, request)
   const decision = decideHeartbeat(image, request, context, {
     leaseMs: config['broker.session.timeout.ms'],
     shutdownOffset: session.shutdownOffset,
@@ -74,12 +77,18 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   if (records.length > 0) return decision
   // With slow disks other decisions take longer than a lease lasts, so a broker that just goes on serving does not wait for them.
   const goesOn = !response.isFenced && !request.wantsShutdown
-  const lapsedId = goesOn && session.hasLapsed ? request.brokerId : -1
-  if (goesOn && session.wasSpared) limps?.flaps(request.brokerId)
-  const reviewed = limps?.review(image, context, lapsedId) ?? []
+  const { records: remedy, stalledCount } = leaders.review(image, context, request.brokerId, goesOn ? session : undefined)
   // The broker must learn which partitions it loses before it gets a lease again.
-  if (lapsedId !== -1 && reviewed.length > 0) session.unfencedOffset = image.offset + reviewed.length
-  return { records: reviewed, response, ...(goesOn && { holdsFromOffset: session.unfencedOffset }) }
+  if (goesOn && session.hasLapsed && remedy.length > 0) session.unfencedOffset = image.offset + remedy.length
+  // An earlier controller may have deposed a broker that gets no metadata.
+  const mayNotKnow =
+    stalledCount === 0 && session.deposedOffset <= request.metadataOffset && request.progress![0]!.metadataStalledMs >= SUSPECT_MS
+  if (stalledCount || mayNotKnow) session.deposedOffset = image.offset + remedy.length
+  return {
+    records: remedy,
+    response: { ...response, wantsProof: leaders.wantsProof, deposedOffset: session.deposedOffset },
+    ...(goesOn && { holdsFromOffset: session.unfencedOffset }),
+  }
 }
 
 export function decideHeartbeat(

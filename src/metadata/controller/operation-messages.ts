@@ -50,8 +50,23 @@ export const HEARTBEAT = messages('heartbeat', {
     wantsShutdown: bool,
     wallTimeMs: i64.tag(FIRST_OWN_TAG, '0+', -1),
     waits: arr({ nodeId: i32, meanMs: f64, slowMs: f64 }).tag(FIRST_OWN_TAG + 1, '0+', []),
+    progress: arr({
+      commitStalledMs: i64,
+      metadataStalledMs: i64,
+      pauseMs: f64,
+      slowPauseMs: f64,
+      paths: arr({ nodeId: i32, stalledMs: i64, provenAgoMs: i32 }),
+    }).tag(FIRST_OWN_TAG + 2, '0+', []),
   },
-  response: { errorCode: i16, isFenced: bool, isCaughtUp: bool, mayShutDown: bool, leaseMs: i64 },
+  response: {
+    errorCode: i16,
+    isFenced: bool,
+    isCaughtUp: bool,
+    mayShutDown: bool,
+    leaseMs: i64,
+    wantsProof: bool.tag(FIRST_OWN_TAG, '0+', false),
+    deposedOffset: i64.tag(FIRST_OWN_TAG + 1, '0+', 0),
+  },
 })
 
 export const CONFIRM_METADATA = messages('confirmMetadata', { request: {}, response: {} })

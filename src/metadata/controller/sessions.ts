@@ -23,6 +23,8 @@ export interface Session {
   metadataOffset: number
   /** Metadata offset at which this controller last unfenced the broker, or took partitions from it after a lapse; else 0. */
   unfencedOffset: number
+  /** Metadata offset at which this controller last took partitions from the broker because they had stalled; else 0. */
+  deposedOffset: number
   /** Metadata offset at which its partitions got other leaders, when the broker shuts down. */
   shutdownOffset: number | undefined
 }
@@ -163,6 +165,7 @@ function begin({ byBroker }: Sessions, { brokerId, brokerEpoch }: BrokerIncarnat
     lateness: newLateness(),
     metadataOffset: -1,
     unfencedOffset: 0,
+    deposedOffset: 0,
     shutdownOffset: undefined,
   }
   byBroker.set(brokerId, session)

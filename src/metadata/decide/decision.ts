@@ -21,6 +21,8 @@ export interface DecisionContext {
   /** Node id of the controller. */
   readonly nodeId: number
   readonly random: Random
+  /** Returns `PartitionEvent.steadyForMs` for one decision. */
+  readonly steadiness?: (image: MetadataImage) => ((brokerId: number) => number) | undefined
   /** Missing: only the brokers are known. */
   readonly quorum?: () => { readonly voters: readonly { readonly nodeId: number }[] }
 }

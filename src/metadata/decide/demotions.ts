@@ -1,5 +1,5 @@
 // A *demoted* broker keeps partitions waiting, so it leads, and is in sync, only where no other replica can stand in for it. It goes on
-// copying. partitions.ts enforces that in every change of a partition; src/metadata/controller/limping.ts says which broker limps.
+// copying. partitions.ts enforces that in every change of a partition; src/metadata/controller/leadership/ says which broker is slow.
 // - An in-sync set keeps two copies and min.insync.replicas. If it has fewer, its leader takes a demoted broker in again.
 // - It keeps two racks too: a distant site is slow, but is there to hold every acknowledged record.
 // - At most a minority of the brokers is demoted.
@@ -11,7 +11,7 @@ import { DEMOTION_LEVEL, type Demotion, type MetadataRecord } from '../image/rec
 import { formatLevel } from '../image/release.ts'
 import { configLayers, type DecisionContext } from './decision.ts'
 import { changedPartitions } from './hosted-partitions.ts'
-import { isPreferable, ledBy, presence } from './partitions.ts'
+import { presence } from './partitions.ts'
 
 /** The shortest time of the first, the second and all later demotions in a row. An hour has room for at most eight. */
 const TERMS_MS = [60_000, 240_000, 570_000]
@@ -19,7 +19,7 @@ const TERMS_MS = [60_000, 240_000, 570_000]
 const FORGOTTEN_MS = 3_600_000
 
 /** A broker that is far slower than the others. */
-export interface Limp extends Pick<Demotion, 'waitMs' | 'peersWaitMs'> {
+export interface SlowBroker extends Pick<Demotion, 'waitMs' | 'peersWaitMs'> {
   readonly brokerId: number
   readonly reason: NonNullable<Demotion['reason']>
 }
@@ -47,8 +47,8 @@ export function isNeeded(image: MetadataImage, brokerId: number): boolean {
 }
 
 /** @returns no records if the broker is demoted already, or the cluster cannot do without it */
-export function demote(image: MetadataImage, limp: Limp, context: DecisionContext & { readonly atMs: number }): MetadataRecord[] {
-  const { brokerId, reason, waitMs, peersWaitMs } = limp
+export function demote(image: MetadataImage, slow: SlowBroker, context: DecisionContext & { readonly atMs: number }): MetadataRecord[] {
+  const { brokerId, reason, waitMs, peersWaitMs } = slow
   const { atMs } = context
   const broker = image.brokers.get(brokerId)
   if (broker === undefined || broker.shuttingDown || isDemoted(broker)) return []
@@ -61,21 +61,6 @@ export function demote(image: MetadataImage, limp: Limp, context: DecisionContex
     marked(broker, { reason, waitMs, peersWaitMs, count, atMs }),
     ...changedPartitions(image, context, { brokerId, presence: after }, () => ({})),
   ]
-}
-
-/** Gives the leaderships of these brokers to in-sync replicas that are not unfit, where there are any. The brokers stay in sync. */
-export function relieve(
-  image: MetadataImage,
-  { brokerIds, unfitIds }: Record<'brokerIds' | 'unfitIds', readonly number[]>,
-): MetadataRecord[] {
-  if (brokerIds.length === 0) return []
-  const mayLead = isPreferable(image)
-  return [...image.topics.values()].flatMap(({ topicId, partitions }) =>
-    partitions.flatMap((before): MetadataRecord[] => {
-      const leader = brokerIds.includes(before.leader) ? before.isr.find(id => mayLead(id) && !unfitIds.includes(id)) : undefined
-      return leader === undefined ? [] : [{ type: 'partitionChanged', topicId, state: ledBy(before, leader) }]
-    }),
-  )
 }
 
 /** Ends a demotion. No partition changes: the leaders take the broker in again when it has caught up. */

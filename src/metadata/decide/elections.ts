@@ -61,12 +61,12 @@ export function isUnbalanced({ leader, replicas, isr }: PartitionImage, isPrefer
  * Returns leaderships to preferred replicas that are in sync again.
  * Facts: ReplicationControlManager.maybeBalancePartitionLeaders; leader.imbalance.per.broker.percentage is ignored, as in KRaft.
  * @param maxElections  largest number of elections in this decision
- * @param limps  names brokers that flap, or still limp although their demotion has lapsed
+ * @param isAvoided  true for a broker that has failed, stalled or been slow of late
  * @returns true if more elections are needed
  */
-export function decideBalance(image: MetadataImage, maxElections: number, limps: (brokerId: number) => boolean): Decision<boolean> {
+export function decideBalance(image: MetadataImage, maxElections: number, isAvoided: (brokerId: number) => boolean): Decision<boolean> {
   const mayLead = isPreferable(image)
-  const preferable = (id: number) => mayLead(id) && !limps(id)
+  const preferable = (id: number) => mayLead(id) && !isAvoided(id)
   const records: MetadataRecord[] = []
   for (const { topicId, partitions } of image.topics.values()) {
     for (const before of partitions) {

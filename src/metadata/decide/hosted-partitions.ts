@@ -15,11 +15,13 @@ export function changedPartitions(
   eventOf: (topicId: Uuid, partition: number) => Partial<PartitionEvent>,
 ): PartitionChanged[] {
   const records: PartitionChanged[] = []
+  const steadyForMs = context.steadiness?.(image)
   for (const { name, topicId, partitions } of image.topics.values()) {
     const own = partitions.filter(({ replicas }) => replicas.includes(o.brokerId))
     if (own.length === 0) continue
     const rules = {
       ...o.presence,
+      steadyForMs,
       minInsyncReplicas: minInsyncReplicas(image, context, name),
       uncleanElectionEnabled: uncleanElectionEnabled(image, context, name),
     }

@@ -25,6 +25,8 @@ export interface PartitionEvent extends Presence {
   /** Value of min.insync.replicas for the topic. */
   readonly minInsyncReplicas: number
   readonly uncleanElectionEnabled: boolean
+  /** The time since a broker last failed; the same for all that count as healthy. Missing: all do. */
+  readonly steadyForMs?: ((brokerId: number) => number) | undefined
   /** Broker that is no longer in sync, but still has all records that were acknowledged so far. */
   readonly leaving?: number
   /** Broker whose replica may lack acknowledged records, so that it is neither in sync nor eligible. */
@@ -134,7 +136,13 @@ function elect(
     (ids.includes(before.leader) && event.isServing(before.leader) ? before.leader : candidate(ids, event.isServing))
   const isPreferable = (id: number) => event.isAvailable(id) && !event.isDemoted(id)
   const stays = fit.isr.includes(before.leader) && event.isAvailable(before.leader)
-  const inSync = stays && isPreferable(before.leader) ? before.leader : candidate(fit.isr, isPreferable)
+  const inSync =
+    stays && isPreferable(before.leader)
+      ? before.leader
+      : steadiest(
+          before.replicas.filter(id => fit.isr.includes(id) && isPreferable(id)),
+          event,
+        )
   if (inSync !== undefined || stays) return { leader: inSync ?? before.leader, unclean: false }
   const safe = first(fit.isr) ?? first(fit.elr)
   if (safe !== undefined) return { leader: safe, unclean: false }
@@ -145,6 +153,11 @@ function elect(
   const sound = before.replicas.filter(id => id !== event.ruined)
   const any = first(sound.filter(id => !event.isDemoted(id))) ?? first(sound) ?? first(before.replicas)
   return any === undefined ? undefined : { leader: any, unclean: true }
+}
+
+/** Clients still back off from a broker that has just failed, and it may fail again. Among equals, the first one is taken. */
+function steadiest(ids: number[], { steadyForMs }: PartitionEvent): number | undefined {
+  return steadyForMs === undefined ? ids[0] : ids.sort((a, b) => steadyForMs(b) - steadyForMs(a))[0]
 }
 
 /** @param leader  a member of the ISR */

@@ -132,6 +132,10 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     return this.#flow.loginDueAtMs !== undefined
   }
 
+  get awaitsResponse(): boolean {
+    return this.#pipeline.inFlightCount > 0
+  }
+
   onClose(listener: () => void): () => void {
     if (this.closed) listener()
     else this.#closeListeners.add(listener)

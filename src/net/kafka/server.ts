@@ -273,6 +273,11 @@ export class Server {
     return this.#connections.size
   }
 
+  /** Closes the connections that wait for a response, so that their clients do not wait until their own timeouts. */
+  dropWaiting(reason: string): void {
+    for (const connection of this.#connections) if (connection.awaitsResponse) connection.destroy(reason)
+  }
+
   /** Stops accepting connections, answers accepted requests within `graceMs`, then closes the remaining connections. Idempotent. */
   close(options: { readonly graceMs: number }): Promise<void> {
     this.#closing ??= this.#close(options.graceMs)

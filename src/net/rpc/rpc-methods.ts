@@ -13,7 +13,7 @@ export const RPC_PROMISE = 5
 export const RPC_CLUSTER_INFO = 7
 /** Request: the gossip address of a node. The request contains that of the sender (src/node/membership/gossiping.ts). */
 export const RPC_GOSSIP = 8
-/** Request without an effect, whose round trip is measured (src/node/health/waits.ts). */
+/** Request without an effect, whose round trip is measured (src/node/health/round-trips.ts). */
 export const RPC_ROUND_TRIP = 19
 /** Request: the address of a controller's admin listener, as HOST:PORT (src/node/admin-listener.ts). */
 export const RPC_ADMIN_ADDRESS = 23

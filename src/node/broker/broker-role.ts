@@ -50,7 +50,6 @@ import { DirectoryMemory } from '../directory/directory-memory.ts'
 import { markClean } from '../directory/identity.ts'
 import type { FlushTimes } from '../health/flush-times.ts'
 import { RELEASE_FEATURE, releasesOf } from '../health/releases.ts'
-import { Waits } from '../health/waits.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import { endOrphans } from '../recovery/split-transactions.ts'
@@ -63,6 +62,7 @@ import type { ListenerKeys } from './listener-keys.ts'
 import type { ClientTraffic } from './load-meter.ts'
 import { type JudgedLogs, judgeLogs } from './log-verdicts.ts'
 import { NodeBroker } from './node-broker.ts'
+import { BrokerProgress } from './progress.ts'
 import { Registration, untilAnswered } from './registration.ts'
 import { followerSettings, replicationWorld } from './replication-links.ts'
 
@@ -100,8 +100,6 @@ export interface BrokerRoleOptions {
 
 interface Storage {
   readonly registration: Registration
-  /** Undefined on a node alone. */
-  readonly waits: Waits | undefined
   readonly store: LogStore
   readonly archive: BrokerArchive | undefined
 }
@@ -114,6 +112,7 @@ interface Replication extends Storage {
   readonly shareStates: ShareCoordinator
   readonly grants: Grants
   readonly replicas: Replicas
+  readonly progress: BrokerProgress
 }
 
 interface Serving extends Replication {
@@ -156,10 +155,8 @@ async function openStorage(
   { config, directory, meta, lifetime, member, diskSpace }: BrokerRoleOptions,
   archive: BrokerArchive | undefined,
 ): Promise<Storage> {
-  const { identity, publisher, controller, quorum, alone, others } = member
+  const { identity, publisher, controller, quorum, alone } = member
   const { fail } = lifetime
-  const waits = others && new Waits(env, { nodeId: identity.nodeId, config, image: () => publisher.image, network: others.network })
-  lifetime.owns('waits', () => void waits?.close())
   const registration = new Registration(env, {
     nodeId: identity.nodeId,
     controller,
@@ -169,7 +166,6 @@ async function openStorage(
     alone,
     isOnController: quorum.isLeader,
     slept: () => quorum.resign(),
-    waits: () => waits?.report() ?? [],
     fail,
   })
   lifetime.owns('clean mark', () =>
@@ -188,7 +184,7 @@ async function openStorage(
     fail,
   })
   lifetime.owns('log store', () => store.close())
-  return { registration, waits, store, archive }
+  return { registration, store, archive }
 }
 
 function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replication {
@@ -221,7 +217,6 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
     },
     diskSpace,
     budget: grants,
-    appendTimes: storage.waits?.appendTimes,
     ruin: copy => reportRuined(env, o, copy),
     yieldLeadership: leader => yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
@@ -237,7 +232,10 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
   })
   registration.onLeaseRenewed(lease => replicas.leaseRenewed(lease))
   lifetime.owns('replicas', () => replicas.close())
-  return { ...storage, config, groups, transactions, shareStates, grants, replicas }
+  const progress = new BrokerProgress(env, { ...o, replicas })
+  registration.onHeartbeat(progress)
+  lifetime.owns('progress', () => void progress.close())
+  return { ...storage, config, groups, transactions, shareStates, grants, replicas, progress }
 }
 
 /**
@@ -312,6 +310,7 @@ function openBroker(
       archives: archiveReports(replication.archive, replicas),
       voters: member.voterWatch?.report() ?? [],
     }),
+    stalls: () => replication.progress.stalls(),
     unsentBytes: () => unsent.bytes,
   })
   transactions.serve(broker)
@@ -361,6 +360,7 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
     isHeavy,
     onRequest: request => gate.receive(request),
   })
+  serving.progress.onDeposed(reason => server.dropWaiting(reason))
   keys.watch((name, changed) => server.changeKeys(name, changed))
   lifetime.owns('server', () => {
     keys.close()

@@ -8,7 +8,7 @@
 import { type ClockReading, type Env, EnvError, readClock, sleep, sleptSince, type Timer } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import type { HeartbeatAnswer } from '../../metadata/controller/heartbeats.ts'
-import type { Wait } from '../../metadata/controller/limping.ts'
+import type { Report } from '../../metadata/controller/leadership/evidence.ts'
 import type { ControllerOperations } from '../../metadata/controller/operations.ts'
 import type { BrokerRegistration } from '../../metadata/decide/brokers.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
@@ -36,9 +36,15 @@ export interface RegistrationOptions {
   readonly isOnController?: boolean
   /** Called when the machine was suspended. Other nodes may have taken over this node's leaderships. */
   readonly slept?: () => void
-  /** Called for each heartbeat, which carries the result. */
-  readonly waits?: () => readonly Wait[]
   readonly fail: (error: Error) => void
+}
+
+/** The part of a heartbeat that is about the broker's progress. */
+export interface HeartbeatListener {
+  /** Called for each heartbeat, which carries the result. */
+  report(): Report
+  /** @param committedOffset  the metadata log is committed up to here */
+  responded(response: HeartbeatAnswer, committedOffset: number): void
 }
 
 type LeaseListener = (o: { readonly wasOver: boolean }) => void
@@ -47,6 +53,7 @@ export class Registration {
   readonly #env: Env
   readonly #o: RegistrationOptions
   #leaseRenewed: LeaseListener = () => {}
+  #heartbeats: HeartbeatListener | undefined
   #brokerEpoch = -1
   #leaseUntil: number
   /** The time when the heartbeat that gave the lease was sent; undefined without a lease that could end. */
@@ -98,6 +105,10 @@ export class Registration {
   /** The one listener is called when the lease has been extended. `wasOver` is true if it had ended before. */
   onLeaseRenewed(listener: LeaseListener): void {
     this.#leaseRenewed = listener
+  }
+
+  onHeartbeat(listener: HeartbeatListener): void {
+    this.#heartbeats = listener
   }
 
   /** Epoch of this process's registration; -1 before it. */
@@ -221,7 +232,7 @@ export class Registration {
         wantsFence: false,
         wantsShutdown: this.#wantsShutdown,
         wallTimeMs: this.#env.clock.wallTime(),
-        waits: this.#o.waits?.() ?? [],
+        ...this.#heartbeats?.report(),
       })
       // An error may come from a deposed controller that does not know this process. Only the metadata log says who is registered.
       if (response.errorCode === NONE) answer = response
@@ -233,6 +244,7 @@ export class Registration {
     if (answer !== undefined) {
       this.#answeredAt = this.#env.clock.now()
       this.#heartbeatIntervalMs = Math.min(heartbeatIntervalMs, answer.leaseMs / 2)
+      this.#heartbeats?.responded(answer, decidedOffset)
     }
     if (answer?.isFenced === false && !this.#hasSleptSince(sentAt)) this.#renew(answer, { sentAt, decidedOffset })
     const waits = !this.#isServing || this.#wantsShutdown

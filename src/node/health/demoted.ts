@@ -1,4 +1,6 @@
-// Remembers demotions beyond the end of a broker's process, where the image forgets them.
+// Follows the demotions of brokers: for the log, and beyond the end of a broker's process, where the image forgets them.
+import type { Logger } from '../../env/env.ts'
+import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 
 /**
@@ -18,4 +20,26 @@ export function followDemotions(publisher: MetadataPublisher): ReadonlySet<numbe
     },
   })
   return demoted
+}
+
+/** Logs the demotions that have begun or ended. @param logged  the brokers that were demoted at the last call; it is updated */
+export function logDemotions(logger: Logger, { brokers }: MetadataImage, logged: Set<number>): void {
+  for (const nodeId of logged) {
+    if (isDemoted(brokers.get(nodeId))) continue
+    logged.delete(nodeId)
+    logger.log('info', 'ended the demotion of a node', { nodeId })
+  }
+  for (const [nodeId, broker] of brokers) {
+    if (!isDemoted(broker) || logged.has(nodeId)) continue
+    logged.add(nodeId)
+    const { reason, waitMs, peersWaitMs } = broker.demotion!
+    logger.log('warn', 'demoted a node that keeps partitions waiting', {
+      nodeId,
+      reason,
+      waitMs,
+      peersWaitMs,
+      effect: 'it leads, and is in sync, only where no other replica can stand in for it',
+      advice: `check the ${reason === 'disk' ? 'disk' : 'network'} and the CPU load of that node`,
+    })
+  }
 }

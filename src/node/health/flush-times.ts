@@ -1,83 +1,132 @@
-// Measures how long the flushes of a node take, those of files and those of its databases, and names a slow disk in the log.
-// A disk is slow if it was slow again and again. One long flush says little: the process may have been paused meanwhile.
+// Measures how long the flushes of a node take, those of files and those of its databases, and notices an operation that does not return.
+// It names a slow or hung disk in the log. A disk is slow if it was slow again and again. One long flush says little: the process may have
+// been paused meanwhile.
 
-import type { Disk, DiskFile, Env, Kv, KvStore, Timer } from '../../env/env.ts'
-import { diskThrough, fileThrough, kvThrough } from '../../env/through.ts'
+import { type Env, EnvError, type Timer } from '../../env/env.ts'
+import { flushFile, isMissing, writeFile } from '../../env/files.ts'
 import { Durations } from '../../metrics/durations.ts'
+import { watchedStorage } from './watched-storage.ts'
 
 /** A healthy disk flushes within a few milliseconds. */
 const SLOW_FLUSH_MS = 500
 /** The disk is slow if at least two slow flushes in a row took SLOW_TOTAL_MS within WINDOW_MS, and until a window has none. */
 const SLOW_TOTAL_MS = 2000
 const WINDOW_MS = 30_000
-/** Time between two checks for a flush that does not end. */
-const POLL_MS = 5000
+/** Time between two checks for an operation that does not return. */
+const POLL_MS = 200
+/** The disk hangs if it has stalled for this long. */
+const HUNG_MS = 5000
 /** A flush counts as recent for this many times its own duration. */
 const RECENT_FOR = 8
+/** The file in the data directory that `probe` writes. Earlier releases ignore hidden files. */
+const PROBE_FILE = '.probe'
 
-interface Flush {
+interface Operation {
   readonly startedAt: number
-  /** True if it was under way at the last poll. */
-  wasSeen: boolean
+  /** The time for which it has been the oldest one. It counts polls, so that a pause of the process adds only one. */
+  oldestForMs: number
 }
 
 export class FlushTimes {
   readonly durations = new Durations()
-  /** The same interfaces, with flushes that are measured. */
+  /** The same interfaces, with operations that are measured. */
   readonly env: Env
+  /** The monotonic time at which the newest flush that has ended began. */
+  provenMs: number = Number.NEGATIVE_INFINITY
   readonly #directory: string
-  /** Oldest first. */
-  readonly #underWay = new Set<Flush>()
+  /** All operations under way, and the flushes among them. Oldest first. */
+  readonly #underWay = { all: new Set<Operation>(), flushes: new Set<Operation>() }
   /** Slow flushes that did not overlap, oldest first. */
   #slow: { readonly endedAt: number; readonly tookMs: number }[] = []
   #longest = { tookMs: 0, recentUntil: 0 }
   #isReportedSlow = false
   #timer: Timer | undefined
+  #probing: Promise<void> | undefined
   #isClosed = false
 
   constructor(env: Env, directory: string) {
-    const begin = () => this.#begin()
-    this.env = { ...env, userFiles: env.userFiles ?? env.disk, disk: measuredDisk(env.disk, begin), kv: measuredStore(env.kv, begin) }
+    this.env = { ...env, userFiles: env.userFiles ?? env.disk, ...watchedStorage(env, kind => this.#begin(kind)) }
     this.#directory = directory
   }
 
-  /** The longest recent flush in milliseconds, one that has not ended included; 0 if the disk is not slow. */
+  get isIdle(): boolean {
+    return this.#underWay.all.size === 0
+  }
+
+  /** The time for which the same operation has been the oldest one under way. In a long queue that moves, it stays short. */
+  get stalledMs(): number {
+    const [oldest] = this.#underWay.all
+    return oldest?.oldestForMs ?? 0
+  }
+
+  /** `stalledMs` if the disk counts as hung; else 0. */
+  get hungMs(): number {
+    return this.stalledMs >= HUNG_MS ? this.stalledMs : 0
+  }
+
+  /** The longest recent flush in milliseconds, or the time for which the disk has hung; 0 if the disk is not slow. */
   get slowMs(): number {
     const now = this.env.clock.now()
-    const [oldest] = this.#underWay
-    const stuckMs = oldest !== undefined && now - oldest.startedAt > POLL_MS && oldest.wasSeen ? now - oldest.startedAt : 0
     const recent = this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS).map(({ tookMs }) => tookMs)
     const isSlow = this.#isReportedSlow || (recent.length >= 2 && recent.reduce((sum, ms) => sum + ms) >= SLOW_TOTAL_MS)
-    return Math.round(Math.max(stuckMs, ...(isSlow ? recent : [])))
+    return Math.round(Math.max(this.hungMs, ...(isSlow ? recent : [])))
   }
 
   /** The longest flush of late in milliseconds, one that has not ended included. Time limits grow with it. */
   get recentMs(): number {
     const now = this.env.clock.now()
-    const [oldest] = this.#underWay
+    const [oldest] = this.#underWay.flushes
     return Math.max(now - (oldest?.startedAt ?? now), now < this.#longest.recentUntil ? this.#longest.tookMs : 0)
   }
 
-  close(): void {
+  /** Writes and flushes one byte, unless other flushes show whether the disk works. */
+  probe(): void {
+    if (this.#isClosed || this.#underWay.flushes.size > 0 || this.env.clock.now() < this.provenMs + POLL_MS) return
+    this.#probing ??= this.#writeProbe()
+      .catch(error => {
+        // A disk that is full or broken stays unproven. The next write of data meets the error too.
+        if (!(error instanceof EnvError)) throw error
+      })
+      .finally(() => void (this.#probing = undefined))
+  }
+
+  async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
+    await this.#probing
   }
 
-  /** @returns the function to call when the flush has ended */
-  #begin(): () => void {
-    const flush = { startedAt: this.env.clock.now(), wasSeen: false }
-    this.#underWay.add(flush)
+  async #writeProbe(): Promise<void> {
+    const { disk } = this.env
+    const path = `${this.#directory}/${PROBE_FILE}`
+    const file = await disk.open(path, 'readWrite').catch(error => (isMissing(error) ? disk.open(path, 'create') : Promise.reject(error)))
+    try {
+      await writeFile(file, Buffer.alloc(1), 0)
+      await flushFile(file)
+    } finally {
+      await file.close()
+    }
+  }
+
+  #begin(kind: 'flush' | 'other'): () => void {
+    const { all, flushes } = this.#underWay
+    const operation = { startedAt: kind === 'flush' ? this.env.clock.now() : 0, oldestForMs: 0 }
+    all.add(operation)
+    if (kind === 'flush') flushes.add(operation)
     this.#pollLater()
-    return () => this.#end(flush)
+    return () => {
+      all.delete(operation)
+      if (flushes.delete(operation)) this.#flushed(operation)
+    }
   }
 
-  #end(flush: Flush): void {
+  #flushed({ startedAt }: Operation): void {
     const now = this.env.clock.now()
-    const tookMs = now - flush.startedAt
-    this.#underWay.delete(flush)
+    const tookMs = now - startedAt
+    this.provenMs = Math.max(this.provenMs, startedAt)
     this.durations.add(tookMs, now)
     if (now + RECENT_FOR * tookMs > this.#longest.recentUntil) this.#longest = { tookMs, recentUntil: now + RECENT_FOR * tookMs }
-    if (tookMs < SLOW_FLUSH_MS || flush.startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
+    if (tookMs < SLOW_FLUSH_MS || startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
     this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs }]
     this.#report()
   }
@@ -86,9 +135,10 @@ export class FlushTimes {
     if (this.#timer !== undefined || this.#isClosed) return
     this.#timer = this.env.clock.setTimer(POLL_MS, () => {
       this.#timer = undefined
+      const [oldest] = this.#underWay.all
+      if (oldest !== undefined) oldest.oldestForMs += POLL_MS
       this.#report()
-      for (const flush of this.#underWay) flush.wasSeen = true
-      if (this.#underWay.size > 0 || this.#isReportedSlow) this.#pollLater()
+      if (oldest !== undefined || this.#isReportedSlow) this.#pollLater()
     })
   }
 
@@ -106,35 +156,4 @@ export class FlushTimes {
         advice: 'check the disk, the other programs that use it, and the CPU load',
       })
   }
-}
-
-type Begin = () => () => void
-
-function measuredDisk(disk: Disk, begin: Begin): Disk {
-  const measured = (file: DiskFile): DiskFile =>
-    fileThrough(file, {
-      flush(done) {
-        const end = begin()
-        file.flush(error => {
-          end()
-          done(error)
-        })
-      },
-    })
-  return { ...diskThrough(disk), open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : disk.open(path, mode).then(measured)) }
-}
-
-function measuredStore(store: KvStore, begin: Begin): KvStore {
-  const measured = (kv: Kv): Kv => ({
-    ...kvThrough(kv),
-    batch: (operations, options) => {
-      const written = kv.batch(operations, options)
-      if (options.sync) {
-        const end = begin()
-        written.then(end, end)
-      }
-      return written
-    },
-  })
-  return { open: (path, options) => store.open(path, options).then(measured) }
 }

@@ -1,5 +1,5 @@
 // The recent waits of one kind, which do not overlap, and whether they were long again and again.
-import { LONG_WAIT_MS, type Wait } from '../../metadata/controller/limping.ts'
+import { LONG_WAIT_MS, type Wait } from '../../metadata/controller/leadership/evidence.ts'
 
 /** A series is slow if its long waits add up to this. */
 const SLOW_TOTAL_MS = 2000

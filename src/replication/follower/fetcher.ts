@@ -92,6 +92,7 @@ export class Fetcher {
   /** Settles when all answers so far are processed. */
   #processed: Promise<void> = Promise.resolve()
   #leaderTimer: Timer | undefined
+  #responseCount = 0
   #closed = false
 
   constructor(env: Env, o: FetcherOptions) {
@@ -99,6 +100,12 @@ export class Fetcher {
     this.#o = o
     this.leaderId = o.leaderId
     this.#state = followLeader({ settings: o.settings, maxBacklogBytes: memoryFor(env, 'unwrittenFetches') })
+  }
+
+  /** The number of the response that is awaited; undefined if nothing is followed, or if this broker's disk holds the next request back. */
+  get awaitedResponse(): number | undefined {
+    const { partitions, underWay, failures } = this.#state
+    return partitions.size > 0 && underWay + failures > 0 ? this.#responseCount : undefined
   }
 
   follow(replica: LocalReplica, leaderEpoch: number): void {
@@ -229,6 +236,7 @@ export class Fetcher {
     this.#processed = answered
       .then(
         async ({ payload, lease }) => {
+          this.#responseCount++
           await before
           this.#take(effect.request, payload, lease)
           lease?.release()

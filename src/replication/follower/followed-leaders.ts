@@ -58,6 +58,10 @@ export class FollowedLeaders {
     this.#fetchers.get(brokerId)?.retryNow()
   }
 
+  awaitedResponseFrom(leaderId: number): number | undefined {
+    return this.#fetchers.get(leaderId)?.awaitedResponse
+  }
+
   close(): void {
     this.#closed = true
     for (const fetcher of this.#fetchers.values()) fetcher.close()

@@ -202,8 +202,8 @@ const EXAMPLES: Examples = {
     response: { errorCode: 0, topics: [{ topicId, partitions: [{ partition: 0, errorCode: 95 }] }] },
   },
   heartbeat: {
-    request: { ...incarnation, metadataOffset: 12, wantsFence: false, wantsShutdown: true, wallTimeMs: -1, waits: [] },
-    response: { errorCode: 0, isFenced: true, isCaughtUp: false, mayShutDown: true, leaseMs: 1500 },
+    request: { ...incarnation, metadataOffset: 12, wantsFence: false, wantsShutdown: true, wallTimeMs: -1, waits: [], progress: [] },
+    response: { errorCode: 0, isFenced: true, isCaughtUp: false, mayShutDown: true, leaseMs: 1500, wantsProof: false, deposedOffset: 0 },
   },
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },
   reportOldLeader: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7 }, response: refused },

@@ -1,4 +1,4 @@
-// Whole nodes with a slow disk or a lossy link, as a producer sees them. The rules alone: src/metadata/controller/limping.ts.
+// Whole nodes with a slow disk or a lossy link, as a producer sees them. The rules alone: src/metadata/controller/leadership/.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import { isDemoted } from '../../../src/metadata/image/image.ts'

@@ -106,7 +106,12 @@ export class Conversation {
         return this.#step({ type: 'leased', untilMs: Number(plain[0]) })
       case 'tick':
         if (plain[0] !== undefined) this.#now = Number(plain[0])
-        return this.#step({ type: 'tick', writtenOffset: number('written', this.#replica.logEndOffset), flushMs: number('flush', 0), paces: pacesOf(named['fetching'] ?? '') })
+        return this.#step({
+          type: 'tick',
+          writtenOffset: number('written', this.#replica.logEndOffset),
+          flushMs: number('flush', 0),
+          paces: pacesOf(named['fetching'] ?? ''),
+        })
       case 'produce':
         return [hasEnoughReplicas(this.#replica, this.#now) ? 'may begin' : 'NOT_ENOUGH_REPLICAS']
       case 'hw':

@@ -24,10 +24,12 @@ const BREAKER_MS = 100
 /** Decides whether small writes may be synchronous. After a slow one, all writes go to the thread pool for BREAKER_MS. */
 export class Breaker {
   readonly #clock: Clock
-  #openUntil = 0
+  #openUntil: number
 
-  constructor(clock: Clock) {
+  /** @param openUntil  no write is synchronous before this time */
+  constructor(clock: Clock, openUntil = 0) {
     this.#clock = clock
+    this.#openUntil = openUntil
   }
 
   allowsSync(): boolean {
@@ -53,10 +55,14 @@ export class RealDisk implements Disk {
   readonly #secondCore = new SecondCore()
   readonly #blockSizes = new BlockSizes()
 
-  constructor(clock: Clock, pool: Pool) {
+  constructor(clock: Clock, pool: Pool, breaker: Breaker = new Breaker(clock)) {
     this.#clock = clock
     this.#pool = pool
-    this.#breaker = new Breaker(clock)
+    this.#breaker = breaker
+  }
+
+  withoutBlocking(): Disk {
+    return new RealDisk(this.#clock, this.#pool, new Breaker(this.#clock, Number.POSITIVE_INFINITY))
   }
 
   open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile> {

@@ -2,6 +2,7 @@
 // cache less than 1 µs. So a write of at most 256 KiB runs synchronously if no other write to the file is under way (at that size 70 µs,
 // against 105 µs of two threads through the pool). A larger write goes to the pool, so that the event loop does not wait for the copy.
 // So do writes from 32 KiB on while the event loop is the limit (second-core.ts). Writes that arrive meanwhile follow as one group.
+// A node of a cluster has no synchronous writes at all (`Disk.withoutBlocking`).
 
 import * as fs from 'node:fs'
 import { type Clock, type DiskFile, EnvError } from '../../env.ts'

@@ -1,7 +1,7 @@
 // The recent failures of brokers. A broker that fails again and again (it *flaps*) looks healthy in between, but the controller must not
 // rely on it: it gets no leaderships back, and no slow broker is demoted in its favour. Each voter takes the failures from the metadata
 // log, so a new controller knows them too. The active controller adds those that ended a lease, but led to no fencing.
-import type { ImageChange } from '../image/image.ts'
+import type { ImageChange } from '../../image/image.ts'
 
 const REMEMBERED_MS = 30_000
 /** Failures that are applied within this time count as one, because a node that starts applies all old ones at once. */

@@ -1,0 +1,89 @@
+// The observations that brokers send with their heartbeats (src/node/health/progress-watch.ts), and the controller's memory of them.
+// Waits and stalls leave out the time in which the observer itself did not run.
+import type { Outages } from './outages.ts'
+
+/** A shorter wait troubles no application. */
+export const LONG_WAIT_MS = 100
+/** An older report is ignored. Heartbeats to a slow controller can take seconds. */
+export const REPORT_MS = 4000
+/** A broker counts as healthy again after this time without a fault. */
+export const HEALED_MS = 30_000
+/** The `provenAgoMs` of a disk or link that has not been seen to work. */
+export const NEVER_MS = 2 ** 31 - 1
+
+/** Waits of one kind, as a broker has measured them in the last seconds. */
+export interface Wait {
+  /** The broker at the other end of round trips. The id of the reporting broker stands for its own disk. */
+  readonly nodeId: number
+  readonly meanMs: number
+  /** The mean of the long waits, if they came again and again; else 0. */
+  readonly slowMs: number
+}
+
+/** Whether a disk or a link works right now. An idle one neither stalls nor is proven. */
+export interface Path {
+  /** The broker at the other end of the link. The id of the reporting broker stands for its own disk. */
+  readonly nodeId: number
+  /** The time for which it has had work, and has made no progress. */
+  readonly stalledMs: number
+  /** The time since the start of the newest flush or round trip that has ended. */
+  readonly provenAgoMs: number
+}
+
+export interface Progress {
+  /** The longest time for which a partition that this broker leads has committed nothing, while records waited or were refused. */
+  readonly commitStalledMs: number
+  /** The time for which this broker has been behind the controller, and has received no metadata. */
+  readonly metadataStalledMs: number
+  /** The longest recent pause of the broker's event loop. */
+  readonly pauseMs: number
+  /** The mean of its pauses that were longer than a heartbeat interval, if they came again and again; else 0. */
+  readonly slowPauseMs: number
+  readonly paths: readonly Path[]
+}
+
+export interface Report {
+  readonly waits: readonly Wait[]
+  /** At most one. None from a broker that has no cause to measure, or has a release before 0.6.0. That is no evidence either way. */
+  readonly progress: readonly Progress[]
+}
+
+/** The knowledge of one active controller. All times are monotonic. */
+export interface Evidence {
+  readonly activeMs: number
+  /** Outlives the active controller. */
+  readonly outages: Outages
+  /** The brokers that have sent this controller a heartbeat. */
+  readonly heardIds: Set<number>
+  /** The recent reports that are not empty, by broker id. */
+  readonly reports: Map<number, Report & { readonly atMs: number }>
+  /** The time at which each direction of a link was last interrupted again and again. */
+  readonly interruptedMs: Map<string, number>
+  /** The time at which each broker was last found slow. */
+  readonly slowMs: Map<number, number>
+  /** The time at which each broker was last found stalled, and the number of its stalls in a row. */
+  readonly stalls: Map<number, { readonly atMs: number; readonly count: number }>
+  /** The time at which this controller demoted each broker. */
+  readonly demotedMs: Map<number, number>
+}
+
+export function newEvidence(now: number, outages: Outages): Evidence {
+  return {
+    activeMs: now,
+    outages,
+    heardIds: new Set(),
+    reports: new Map(),
+    interruptedMs: new Map(),
+    slowMs: new Map(),
+    stalls: new Map(),
+    demotedMs: new Map(),
+  }
+}
+
+export function noteReport({ reports, heardIds }: Evidence, brokerId: number, report: Partial<Report>, now: number): void {
+  const { waits = [], progress = [] } = report
+  heardIds.add(brokerId)
+  if (waits.length + progress.length === 0) reports.delete(brokerId)
+  else reports.set(brokerId, { atMs: now, waits, progress })
+  for (const [id, { atMs }] of reports) if (now - atMs > REPORT_MS) reports.delete(id)
+}

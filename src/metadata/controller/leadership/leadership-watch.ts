@@ -1,0 +1,74 @@
+// Passes heartbeats to the decision in review.ts, and carries out the part of a remedy that is no metadata record.
+import type { Env } from '../../../env/env.ts'
+import type { DecisionContext } from '../../decide/decision.ts'
+import type { MetadataImage } from '../../image/image.ts'
+import type { Session } from '../sessions.ts'
+import { type Evidence, newEvidence, noteReport, type Report } from './evidence.ts'
+import { noteOutage, type Outages } from './outages.ts'
+import { type ControllerNode, isAvoided, type Remedy, review, steadyForMs } from './review.ts'
+import { isAnySuspect } from './stalls.ts'
+
+type Controller = ControllerNode & { readonly resign: () => void }
+
+/** Lives as long as the controller is active. */
+export class LeadershipWatch {
+  readonly #env: Env
+  readonly #controller: Controller
+  readonly #evidence: Evidence
+
+  constructor(env: Env, outages: Outages, controller: Controller) {
+    this.#env = env
+    this.#controller = controller
+    this.#evidence = newEvidence(env.clock.now(), outages)
+  }
+
+  /** True while brokers are to try out their disks and links. */
+  get wantsProof(): boolean {
+    return isAnySuspect(this.#evidence)
+  }
+
+  heard(brokerId: number, report: Partial<Report>): void {
+    noteReport(this.#evidence, brokerId, report, this.#env.clock.now())
+  }
+
+  avoidedIds(image: MetadataImage): number[] {
+    return [...image.brokers.keys()].filter(id => isAvoided(this.#evidence, image, id, this.#env.clock.now()))
+  }
+
+  steadiness(): (brokerId: number) => number {
+    const now = this.#env.clock.now()
+    return brokerId => steadyForMs(this.#evidence, brokerId, now)
+  }
+
+  /** @param session  undefined if the broker is fenced or stops */
+  review(image: MetadataImage, context: DecisionContext, brokerId: number, session: Session | undefined): Remedy {
+    const { clock, logger } = this.#env
+    const now = clock.now()
+    const { hasLapsed = false, wasSpared = false } = session ?? {}
+    const { outages } = this.#evidence
+    // A lapse of two whole sessions counts as two failures.
+    if (wasSpared) outages.set(brokerId, [now, now])
+    else if (hasLapsed) noteOutage(outages, brokerId, now)
+    const wallTimeMs = Math.floor(clock.wallTime())
+    const remedy = review(this.#evidence, image, { brokerId, hasLapsed, controller: this.#controller, context, now, wallTimeMs })
+    const { resignsFor, stalledCount = 0 } = remedy
+    if (stalledCount > 0)
+      logger.log('warn', 'replaced a leader that cannot commit', {
+        nodeId: brokerId,
+        partitions: stalledCount,
+        advice: 'check the disk of that node, and its links to the other brokers',
+      })
+    if (resignsFor !== undefined) this.#resign(resignsFor, context.nodeId)
+    return remedy
+  }
+
+  #resign(cause: NonNullable<Remedy['resignsFor']>, nodeId: number): void {
+    const { logger } = this.#env
+    this.#controller.resign()
+    if (cause === 'cut off') logger.log('warn', 'resigned as active controller: this node is cut off again and again', { nodeId })
+    else {
+      const { brokerId: _, ...waits } = cause
+      logger.log('warn', 'resigned as active controller: this node is far slower than the others', { nodeId, ...waits })
+    }
+  }
+}

@@ -1,0 +1,123 @@
+// Finds the partitions that cannot commit under their leader, and could under another replica.
+// A commit needs the leader, and min.insync.replicas − 1 followers with their links to it. `commitMs` takes the worst of these parts.
+// It is used twice: for the length of the stall under the leader, and for the age of the proof that it works under a successor.
+//
+// Example: broker 1 leads replicas 1, 2 and 3, with min.insync.replicas=2. Its disk has stalled for 1,600 ms. Brokers 2 and 3 have finished
+// flushes, and a round trip between them, that began at most 500 ms ago. That is in the second half of the stall, so broker 2 takes over.
+// If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
+import type { ReplicaSet } from '../../decide/successors.ts'
+import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, REPORT_MS } from './evidence.ts'
+
+/** From a stall of this length on, all brokers try out their disks and links. */
+export const SUSPECT_MS = 700
+/** A stall must be this many times as old as the proof that others work. */
+const MARGIN = 2
+/** Each stall in a row doubles the time for which a broker is avoided, up to this many. */
+const MOST_STALLS = 5
+
+export interface StallContext {
+  readonly evidence: Evidence
+  /** A shorter stall moves nothing. */
+  readonly limitMs: number
+  readonly now: number
+}
+
+interface Measure {
+  readonly ofBroker: (id: number) => number
+  readonly ofLink: (a: number, b: number) => number
+}
+
+export function isSuspect({ metadataStalledMs, paths }: Progress): boolean {
+  return metadataStalledMs >= SUSPECT_MS || paths.some(({ stalledMs }) => stalledMs >= SUSPECT_MS)
+}
+
+export function isAnySuspect({ reports }: Evidence): boolean {
+  for (const { progress } of reports.values()) if (progress.some(isSuspect)) return true
+  return false
+}
+
+/** False if no partition of this leader has stalled, so that none needs a closer look. */
+export function mayHaveStalled({ evidence, limitMs }: StallContext, leaderId: number): boolean {
+  const commitStalledMs = progressOf(evidence, leaderId)?.commitStalledMs ?? 0
+  return ownStallMs(evidence, leaderId) >= limitMs || (commitStalledMs >= limitMs && isAnySuspect(evidence))
+}
+
+/** True if the broker's disk or its metadata have stalled, while those of another broker work. */
+export function hasStalledItself(context: StallContext, brokerId: number): boolean {
+  const stalledMs = ownStallMs(context.evidence, brokerId)
+  return stalledMs >= context.limitMs && [...context.evidence.reports.keys()].some(id => MARGIN * proofs(context).ofBroker(id) <= stalledMs)
+}
+
+/** Returns the replicas under which the partition would commit; none unless it has stalled under this leader. */
+export function betterLeaders(context: StallContext, leaderId: number, replicas: ReplicaSet): number[] {
+  const { evidence, limitMs, now } = context
+  const ownMs = ownStallMs(evidence, leaderId)
+  // Links and followers count only while writes wait for them.
+  const waitedMs = progressOf(evidence, leaderId)?.commitStalledMs ?? 0
+  const stalledMs = Math.max(ownMs, Math.min(waitedMs, commitMs(stalls(evidence), leaderId, replicas)))
+  if (stalledMs < limitMs) return []
+  // A round trip does not prove that a link carries records. Without a back-off, a leadership would go round among such links.
+  const isDue = (id: number) => ownMs >= limitMs || stalledMs >= limitMs * 2 ** (stallCountOf(evidence, id, now) - 1)
+  return replicas.availableIds.filter(id => id !== leaderId && isDue(id) && MARGIN * commitMs(proofs(context), id, replicas) <= stalledMs)
+}
+
+export function noteStall(evidence: Evidence, brokerId: number, now: number): void {
+  const count = stallCountOf(evidence, brokerId, now) + (isStalled(evidence, brokerId, now) ? 0 : 1)
+  evidence.stalls.set(brokerId, { atMs: now, count: Math.min(count, MOST_STALLS) })
+}
+
+export function isStalled({ stalls }: Evidence, brokerId: number, now: number): boolean {
+  return now - (stalls.get(brokerId)?.atMs ?? Number.NEGATIVE_INFINITY) < REPORT_MS
+}
+
+/** True for 30 s after a broker's first stall, and twice as long after each further one, up to 8 minutes. */
+export function hasStalledOfLate({ stalls }: Evidence, brokerId: number, now: number): boolean {
+  const last = stalls.get(brokerId)
+  return last !== undefined && now - last.atMs < HEALED_MS * 2 ** (last.count - 1)
+}
+
+/** Stalls are in a row unless the broker was healthy for twice the time for which it was avoided. */
+function stallCountOf({ stalls }: Evidence, brokerId: number, now: number): number {
+  const last = stalls.get(brokerId)
+  return last !== undefined && now - last.atMs < HEALED_MS * 2 ** last.count ? last.count : 0
+}
+
+/** The worst value among the parts that a commit needs, if the leader takes its best followers. */
+function commitMs({ ofBroker, ofLink }: Measure, leaderId: number, { availableIds, minIsr }: ReplicaSet): number {
+  const followersMs = availableIds.filter(id => id !== leaderId).map(id => Math.max(ofBroker(id), ofLink(leaderId, id)))
+  return Math.max(ofBroker(leaderId), minIsr <= 1 ? 0 : (followersMs.sort((a, b) => a - b)[minIsr - 2] ?? NEVER_MS))
+}
+
+/** A link has stalled if either end says so. */
+function stalls(evidence: Evidence): Measure {
+  const stalledMs = (from: number, to: number) => pathOf(evidence, from, to)?.stalledMs ?? 0
+  return { ofBroker: id => ownStallMs(evidence, id), ofLink: (a, b) => Math.max(stalledMs(a, b), stalledMs(b, a)) }
+}
+
+/** A proof is no better than a stall of the same part, or than its repeated long waits: a bad link lets a round trip pass by chance. */
+function proofs({ evidence, now }: StallContext): Measure {
+  const stalled = stalls(evidence)
+  const provenAgoMs = (from: number, to: number) => {
+    const path = pathOf(evidence, from, to)
+    if (path === undefined) return NEVER_MS
+    const { atMs, waits } = evidence.reports.get(from)!
+    return Math.max(path.provenAgoMs + now - atMs, MARGIN * (waits.find(({ nodeId }) => nodeId === to)?.slowMs ?? 0))
+  }
+  return {
+    ofBroker: id => Math.max(stalled.ofBroker(id), provenAgoMs(id, id)),
+    ofLink: (a, b) => Math.max(stalled.ofLink(a, b), provenAgoMs(a, b), provenAgoMs(b, a)),
+  }
+}
+
+/** Metadata count half, because writes go on without them until an in-sync set or a leader changes. */
+function ownStallMs(evidence: Evidence, id: number): number {
+  return Math.max(pathOf(evidence, id, id)?.stalledMs ?? 0, (progressOf(evidence, id)?.metadataStalledMs ?? 0) / 2)
+}
+
+function progressOf({ reports }: Evidence, brokerId: number): Progress | undefined {
+  return reports.get(brokerId)?.progress[0]
+}
+
+function pathOf(evidence: Evidence, from: number, to: number): Path | undefined {
+  return progressOf(evidence, from)?.paths.find(({ nodeId }) => nodeId === to)
+}

@@ -1,0 +1,81 @@
+// The broker's side of the rule that leadership follows progress (src/metadata/controller/leadership/review.ts): it reports with each
+// heartbeat, and lets its clients go when the response says that it has been deposed. Most often the metadata log has said so before,
+// which needs no disk, and the replicas have failed their waiting requests. Two cases are left:
+// - The metadata do not arrive. The broker does not know which partitions it has lost, and suspends all that it may have lost.
+// - Requests wait for the hung disk itself: reads, and writes to partitions without a successor. The responses behind them on the same
+//   connection wait too, so these connections are closed.
+import type { Config } from '../../config/config.ts'
+import type { Env } from '../../env/env.ts'
+import type { HeartbeatAnswer } from '../../metadata/controller/heartbeats.ts'
+import type { Report } from '../../metadata/controller/leadership/evidence.ts'
+import { SUSPECT_MS } from '../../metadata/controller/leadership/stalls.ts'
+import type { StallReport } from '../../metrics/node-report.ts'
+import type { Replicas } from '../../replication/replicas.ts'
+import type { FlushTimes } from '../health/flush-times.ts'
+import { ProgressWatch } from '../health/progress-watch.ts'
+import { Stalls } from '../health/stalls.ts'
+import type { Member } from '../membership/member.ts'
+import type { HeartbeatListener } from './registration.ts'
+
+interface Options {
+  readonly config: Config
+  readonly member: Member
+  readonly replicas: Replicas
+  readonly flushes: FlushTimes
+}
+
+export class BrokerProgress implements HeartbeatListener {
+  readonly #env: Env
+  readonly #o: Options
+  readonly #stalls: Stalls
+  /** Undefined on a node alone. */
+  readonly #watch: ProgressWatch | undefined
+  /** The metadata offset of the last committed deposition; 0: none. */
+  #deposedOffset = 0
+  #dropWaiting: (reason: string) => void = () => {}
+
+  constructor(env: Env, options: Options) {
+    const { config, member, replicas, flushes } = options
+    const { identity, publisher, quorum, others } = member
+    const parts = { nodeId: identity.nodeId, replicas, flushes }
+    this.#env = env
+    this.#o = options
+    this.#stalls = new Stalls({ ...parts, quorum, image: () => publisher.image, fetchWaitMs: config['replica.fetch.wait.max.ms'] })
+    this.#watch = others && new ProgressWatch(env, { ...parts, config, publisher, network: others.network, stalls: this.#stalls })
+  }
+
+  /** @param dropWaiting  closes the connections of clients that wait for a response */
+  onDeposed(dropWaiting: (reason: string) => void): void {
+    this.#dropWaiting = dropWaiting
+  }
+
+  report(): Report {
+    return this.#watch?.report() ?? { waits: [], progress: [] }
+  }
+
+  responded({ wantsProof = false, deposedOffset = 0 }: HeartbeatAnswer, committedOffset: number): void {
+    const { member, replicas, flushes } = this.#o
+    this.#stalls.controllerOffset = committedOffset
+    if (wantsProof) this.#watch?.prove()
+    if (deposedOffset <= this.#deposedOffset || deposedOffset > committedOffset) return
+    this.#deposedOffset = deposedOffset
+    if (flushes.stalledMs >= SUSPECT_MS) this.#dropWaiting('the disk of this broker hangs')
+    if (member.publisher.image.offset >= deposedOffset) return
+    this.#env.logger.log('warn', 'stopped serving partitions: the metadata that name their new leaders have not arrived', {
+      advice: 'check the link to the active controller, also with large packets',
+    })
+    replicas.setOutdated(true)
+    member.publisher.whenApplied(deposedOffset).then(
+      () => this.#deposedOffset === deposedOffset && replicas.setOutdated(false),
+      () => {}, // The node closes.
+    )
+  }
+
+  stalls(): StallReport[] {
+    return this.#stalls.report(id => this.#watch?.linkStalledMs(id) ?? 0)
+  }
+
+  close(): void {
+    this.#watch?.close()
+  }
+}

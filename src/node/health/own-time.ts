@@ -1,0 +1,45 @@
+// A clock that stands still while the event loop of this process does not run: the process is paused, short of CPU time, or busy.
+// Waits that are measured with it blame no disk and no link for that time. It finds the pauses by a timer that comes late.
+import type { Clock, Timer } from '../../env/env.ts'
+
+/** Timers of an idle process come this late. */
+const USUAL_MS = 2
+
+export class OwnTime {
+  readonly #clock: Clock
+  readonly #paused: (pauseMs: number) => void
+  #pausedMs = 0
+  /** From this time on the timer is late. */
+  #dueMs = Number.POSITIVE_INFINITY
+  #timer: Timer | undefined
+
+  /** @param paused  called after each pause */
+  constructor(clock: Clock, paused: (pauseMs: number) => void) {
+    this.#clock = clock
+    this.#paused = paused
+  }
+
+  /** The sum of all pauses so far. */
+  get pausedMs(): number {
+    return this.#pausedMs + Math.max(0, this.#clock.now() - this.#dueMs)
+  }
+
+  now(): number {
+    return Math.min(this.#clock.now(), this.#dueMs) - this.#pausedMs
+  }
+
+  /** Replaces the timer. A pause that ends within `delayMs` goes unnoticed. `pulse` must set the next timer. */
+  setPulse(delayMs: number, pulse: () => void): void {
+    const now = this.#clock.now()
+    const pauseMs = Math.max(0, now - this.#dueMs)
+    this.#pausedMs += pauseMs
+    this.#dueMs = now + delayMs + USUAL_MS
+    this.#timer?.cancel()
+    this.#timer = this.#clock.setTimer(delayMs, pulse)
+    if (pauseMs > 0) this.#paused(pauseMs)
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+}

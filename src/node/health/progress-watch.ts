@@ -1,0 +1,180 @@
+// Makes the report that a broker sends with each heartbeat. The controller compares the reports (src/metadata/controller/leadership/).
+// A report needs neither the disk nor a thread of libuv's pool. Measuring has three levels, so that it costs a healthy cluster little:
+// - always: a sample of the stalls for each heartbeat, and the time of some appends
+// - while partitions wait or a broker is demoted: round trips to the other brokers, and short pauses of the event loop
+// - while a stall lasts on any broker: a flush for each heartbeat, to prove that an idle disk works
+import type { Config } from '../../config/config.ts'
+import type { Env } from '../../env/env.ts'
+import { LONG_WAIT_MS, NEVER_MS, type Progress, type Report } from '../../metadata/controller/leadership/evidence.ts'
+import { isSuspect } from '../../metadata/controller/leadership/stalls.ts'
+import { demotesBrokers } from '../../metadata/decide/demotions.ts'
+import { isDemoted } from '../../metadata/image/image.ts'
+import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
+import { AppendTimes } from '../../replication/append-times.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Replicas } from '../../replication/replicas.ts'
+import { logDemotions } from './demoted.ts'
+import type { FlushTimes } from './flush-times.ts'
+import { OwnTime } from './own-time.ts'
+import { RoundTrips, type RoundTripsOptions } from './round-trips.ts'
+import { Settling } from './settling.ts'
+import type { Stalls } from './stalls.ts'
+import { noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
+
+/** Round trips are measured for this long after a partition has waited. */
+const MEASURED_MS = 10_000
+/** The interval at which the event loop is checked meanwhile. */
+const PULSE_MS = 40
+/** Samples are taken without a heartbeat if it is late by this part of its interval. */
+const LATE_HEARTBEAT = 1.25
+
+export interface ProgressWatchOptions {
+  readonly nodeId: number
+  readonly config: Config
+  readonly publisher: MetadataPublisher
+  readonly network: RoundTripsOptions['network']
+  readonly replicas: Replicas
+  readonly flushes: FlushTimes
+  readonly stalls: Stalls
+}
+
+export class ProgressWatch {
+  readonly #env: Env
+  readonly #o: ProgressWatchOptions
+  readonly #ownTime: OwnTime
+  readonly #settling: Settling
+  readonly #roundTrips: RoundTrips
+  readonly #appendTimes: AppendTimes
+  readonly #disk: WaitSeries = []
+  readonly #pauses: WaitSeries = []
+  /** The last time at which a partition has waited: one that this broker leads, and one that another broker leads. */
+  readonly #waitedMs = { here: Number.NEGATIVE_INFINITY, elsewhere: Number.NEGATIVE_INFINITY }
+  /** The demoted brokers, as the log has named them. */
+  readonly #demoted = new Set<number>()
+  #sampledMs = Number.NEGATIVE_INFINITY
+  /** `off` follows broker.demotion.enable at each sample. Stalls are still sampled then, for the status. */
+  #phase: 'off' | 'calm' | 'measuring' | 'closed' = 'off'
+
+  constructor(env: Env, options: ProgressWatchOptions) {
+    const { clock } = env
+    const { nodeId, network, publisher, replicas } = options
+    this.#env = env
+    this.#o = options
+    this.#settling = new Settling(clock, nodeId)
+    this.#ownTime = new OwnTime(clock, pauseMs => pauseMs >= PULSE_MS && this.#note(this.#pauses, pauseMs))
+    this.#roundTrips = new RoundTrips(env, {
+      network,
+      ownTime: this.#ownTime,
+      isSettling: () => this.#settling.isUnderWay,
+      partitionsWait: () => clock.now() < this.#waitedMs.here + MEASURED_MS,
+      partitionsWaitElsewhere: () => this.#partitionWaited('elsewhere'),
+    })
+    this.#appendTimes = new AppendTimes(this.#ownTime, {
+      counts: replica => this.#phase !== 'off' && this.#isAwaited(replica),
+      durable: waitMs => {
+        this.#note(this.#disk, waitMs)
+        // Only the short pulse tells a slow disk from short pauses.
+        if (waitMs >= LONG_WAIT_MS) this.#partitionWaited('here')
+      },
+      replicated: waitMs => waitMs >= LONG_WAIT_MS && this.#partitionWaited('here'),
+    })
+    replicas.timeAppends(this.#appendTimes)
+    publisher.subscribe({ applied: changes => this.#settling.applied(changes) })
+  }
+
+  /** Call it for each heartbeat. */
+  report(): Report {
+    this.#sample()
+    if (this.#phase === 'off' || this.#phase === 'closed') return { waits: [], progress: [] }
+    const disk = summaryOf(this.#disk, this.#appendTimes.disk.poll(), this.#env.clock.now())
+    const waits = [...(disk === undefined ? [] : [{ nodeId: this.#o.nodeId, ...disk }]), ...this.#roundTrips.waits()]
+    const progress = this.#progress()
+    return { waits, progress: this.#phase === 'measuring' || isSuspect(progress) ? [progress] : [] }
+  }
+
+  /** The controller knows of a stall, and looks for brokers that would do better. */
+  prove(): void {
+    this.#partitionWaited('elsewhere')
+    if (this.#phase === 'measuring') this.#o.flushes.probe()
+  }
+
+  /** The time for which a broker has not responded to fetches or round trips. */
+  linkStalledMs(brokerId: number): number {
+    return Math.max(this.#o.stalls.fetchMs(brokerId), this.#roundTrips.stalledMs(brokerId))
+  }
+
+  close(): void {
+    this.#phase = 'closed'
+    this.#ownTime.close()
+    this.#roundTrips.measure([])
+  }
+
+  #progress(): Progress {
+    const { nodeId, config, stalls, flushes } = this.#o
+    const now = this.#env.clock.now()
+    const agoMs = (atMs: number) => Math.round(Math.min(now - atMs, NEVER_MS))
+    const links = stalls.peerIds.map(id => ({
+      nodeId: id,
+      stalledMs: this.linkStalledMs(id),
+      provenAgoMs: agoMs(this.#roundTrips.provenMs(id)),
+    }))
+    const hasPauses = summaryOf(this.#pauses, 0, now) !== undefined
+    const longPauses = this.#pauses.filter(({ waitMs }) => waitMs > config['broker.heartbeat.interval.ms'])
+    return {
+      commitStalledMs: stalls.commitMs,
+      metadataStalledMs: stalls.metadataMs,
+      pauseMs: hasPauses ? Math.max(...this.#pauses.map(({ waitMs }) => waitMs)) : 0,
+      slowPauseMs: summaryOf(longPauses, 0, now)?.slowMs ?? 0,
+      paths: [{ nodeId, stalledMs: stalls.diskMs, provenAgoMs: agoMs(flushes.provenMs) }, ...links],
+    }
+  }
+
+  #note(series: WaitSeries, waitMs: number): void {
+    if (!this.#settling.isUnderWay) noteWait(series, waitMs, this.#env.clock.now())
+  }
+
+  /** The replicas of a demoted broker count as if they were in sync: they show whether its disk has healed. */
+  #isAwaited({ topicId, partition }: LocalReplica): boolean {
+    const { nodeId, publisher } = this.#o
+    const { topicsById, brokers } = publisher.image
+    const state = topicsById.get(topicId)?.partitions[partition]
+    return state !== undefined && state.replicas.length > 1 && (state.isr.includes(nodeId) || isDemoted(brokers.get(nodeId)))
+  }
+
+  #partitionWaited(where: 'here' | 'elsewhere'): void {
+    this.#waitedMs[where] = this.#env.clock.now()
+    if (this.#phase === 'calm') this.#choosePhase()
+  }
+
+  #sample(): void {
+    if (this.#phase === 'closed') return
+    const { publisher, replicas, stalls } = this.#o
+    this.#sampledMs = this.#env.clock.now()
+    stalls.sample(this.#ownTime.now())
+    this.#settling.sample(publisher.image, () => replicas.allSettled())
+    logDemotions(this.#env.logger, publisher.image, this.#demoted)
+    if (this.#appendTimes.replication.poll() >= LONG_WAIT_MS) this.#waitedMs.here = this.#sampledMs
+    this.#choosePhase()
+  }
+
+  #choosePhase(): void {
+    const { image } = this.#o.publisher
+    const { here, elsewhere } = this.#waitedMs
+    const hasCause = this.#env.clock.now() < Math.max(here, elsewhere) + MEASURED_MS || this.#demoted.size > 0
+    this.#phase = !demotesBrokers(image, this.#o) ? 'off' : hasCause ? 'measuring' : 'calm'
+    // Two brokers have only one link, which cannot be compared.
+    const hasLinks = this.#phase === 'measuring' && image.brokers.size > 2
+    this.#roundTrips.measure(hasLinks ? [...image.brokers.keys()].filter(id => id !== this.#o.nodeId) : [])
+    this.#setPulse()
+  }
+
+  /** In a calm cluster each heartbeat replaces the timer before it fires, so an idle process does not wake up more often. */
+  #setPulse(): void {
+    const intervalMs = LATE_HEARTBEAT * this.#o.config['broker.heartbeat.interval.ms']
+    const isMeasuring = this.#phase === 'measuring'
+    this.#ownTime.setPulse(isMeasuring ? PULSE_MS : intervalMs, () => {
+      if (isMeasuring && this.#env.clock.now() < this.#sampledMs + intervalMs) this.#setPulse()
+      else this.#sample()
+    })
+  }
+}

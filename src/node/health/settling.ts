@@ -1,0 +1,67 @@
+// A broker is *settling* while it does work that the cluster has given it: it catches up after its start or for a move of replicas, or it
+// carries out a large change of the metadata. Long waits are expected then, and are no evidence that it is slow. A stall still counts.
+import type { Clock } from '../../env/env.ts'
+import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage } from '../../metadata/image/image.ts'
+
+/** A change is large if this many partitions come, go or get another leader between two samples. */
+const LARGE_CHANGE = 50
+/** Waits that began during the work end within this time after it. */
+const AFTERMATH_MS = 2000
+/** A broker that takes longer to catch up may well have a slow disk. */
+const LONGEST_CATCH_UP_MS = 60_000
+
+export class Settling {
+  readonly #clock: Clock
+  readonly #nodeId: number
+  #changedCount = 0
+  /** Large changes that are not carried out yet. */
+  #underWayCount = 0
+  /** Undefined when the broker has caught up. */
+  #catchesUpUntilMs: number | undefined
+  #untilMs = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock, nodeId: number) {
+    this.#clock = clock
+    this.#nodeId = nodeId
+  }
+
+  get isUnderWay(): boolean {
+    return this.#underWayCount > 0 || this.#changedCount >= LARGE_CHANGE || this.#clock.now() < this.#untilMs
+  }
+
+  applied(changes: readonly ImageChange[]): void {
+    for (const change of changes) {
+      if (change.type === 'topicDeleted') this.#changedCount += change.topic.partitions.length
+      if (change.type === 'partitionChanged' && change.partition.leader !== change.previous?.leader) this.#changedCount++
+      if (this.#beginsCatchUp(change)) this.#catchesUpUntilMs = this.#clock.now() + LONGEST_CATCH_UP_MS
+    }
+  }
+
+  /** @param carriedOut  settles when the replicas have carried out all changes so far */
+  sample(image: MetadataImage, carriedOut: () => Promise<void>): void {
+    if (this.#changedCount >= LARGE_CHANGE) {
+      this.#underWayCount++
+      void carriedOut().then(() => {
+        this.#underWayCount--
+        this.#untilMs = this.#clock.now() + AFTERMATH_MS
+      })
+    }
+    this.#changedCount = 0
+    if (this.#catchesUpUntilMs === undefined) return
+    if (this.#clock.now() < this.#catchesUpUntilMs && this.#lags(image)) this.#untilMs = this.#clock.now() + AFTERMATH_MS
+    else this.#catchesUpUntilMs = undefined
+  }
+
+  #beginsCatchUp(change: ImageChange): boolean {
+    const id = this.#nodeId
+    if (change.type === 'brokerChanged') return change.brokerId === id && change.broker?.brokerEpoch !== change.previous?.brokerEpoch
+    return change.type === 'partitionChanged' && change.partition.replicas.includes(id) && change.previous?.replicas.includes(id) === false
+  }
+
+  /** A demoted broker stays out of sync, however far it has copied. */
+  #lags({ topics, brokers }: MetadataImage): boolean {
+    const id = this.#nodeId
+    const isBehind = ({ leader, replicas, isr }: PartitionImage) => leader !== -1 && replicas.includes(id) && !isr.includes(id)
+    return !isDemoted(brokers.get(id)) && [...topics.values()].some(({ partitions }) => partitions.some(isBehind))
+  }
+}

@@ -1,0 +1,108 @@
+// The work of a broker that does not move: commits of the partitions that it leads, appends, fetches from leaders, and its metadata.
+import type { MetadataImage } from '../../metadata/image/image.ts'
+import type { StallReport } from '../../metrics/node-report.ts'
+import { ackableOffsetOf } from '../../replication/leader/leader.ts'
+import type { LocalReplica } from '../../replication/local-replica.ts'
+import type { Replicas } from '../../replication/replicas.ts'
+import type { FlushTimes } from './flush-times.ts'
+import { StallTimes } from './stall-times.ts'
+
+/** The status leaves out shorter stalls, which the cluster ends by itself. */
+const SHOWN_FROM_MS = 3000
+const SHOWN_PARTITIONS = 20
+
+export interface StallsOptions {
+  readonly nodeId: number
+  readonly image: () => MetadataImage
+  readonly replicas: Replicas
+  readonly flushes: FlushTimes
+  readonly quorum: { readonly logEndOffset: number }
+  /** replica.fetch.wait.max.ms: a leader without new records responds only after this time. */
+  readonly fetchWaitMs: number
+}
+
+export class Stalls {
+  /** The metadata offset that the controller had applied at its last response. */
+  controllerOffset = 0
+  readonly #o: StallsOptions
+  readonly #commits = new StallTimes<LocalReplica>()
+  readonly #appends = new StallTimes<LocalReplica>()
+  readonly #fetches = new StallTimes<number>()
+  readonly #metadata = new StallTimes<MetadataImage>()
+
+  constructor(options: StallsOptions) {
+    this.#o = options
+  }
+
+  /** @param now  without the pauses of this process */
+  sample(now: number): void {
+    const { replicas, image, quorum, flushes } = this.#o
+    this.#commits.sample(replicas.all(), replica => (awaitsCommit(replica) ? replica.highWatermark : undefined), now)
+    this.#appends.sample(
+      flushes.isIdle ? [] : replicas.all(),
+      replica => (awaitsDisk(replica) ? replica.log.ackableOffset : undefined),
+      now,
+    )
+    this.#fetches.sample(this.peerIds, id => replicas.awaitedResponseFrom(id), now)
+    this.#metadata.sample([image()], ({ offset }) => (offset < this.controllerOffset ? offset + quorum.logEndOffset : undefined), now)
+  }
+
+  /** The other brokers that are not fenced. */
+  get peerIds(): number[] {
+    const { image, nodeId } = this.#o
+    return [...image().brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId).map(({ brokerId }) => brokerId)
+  }
+
+  get commitMs(): number {
+    return this.#commits.longestMs
+  }
+
+  /** A long operation for which no append waits, such as the flush of a compacted segment, counts only when the disk counts as hung. */
+  get diskMs(): number {
+    const { hungMs, stalledMs } = this.#o.flushes
+    return Math.max(hungMs, Math.min(stalledMs, this.#appends.longestMs))
+  }
+
+  get metadataMs(): number {
+    return this.#metadata.longestMs
+  }
+
+  fetchMs(leaderId: number): number {
+    return Math.max(0, this.#fetches.of(leaderId) - this.#o.fetchWaitMs)
+  }
+
+  /** For `ottla cluster status`. @param linkMs  returns the stall of the link to a broker */
+  report(linkMs: (brokerId: number) => number): StallReport[] {
+    const diskMs = this.#o.flushes.hungMs
+    const isShown = ({ stalledMs }: { readonly stalledMs: number }) => stalledMs >= SHOWN_FROM_MS
+    const metadataMs = this.metadataMs >= SHOWN_FROM_MS ? this.metadataMs : 0
+    const links = this.peerIds.map(nodeId => ({ nodeId, stalledMs: linkMs(nodeId) })).filter(isShown)
+    const stuck = this.#o.replicas
+      .all()
+      .filter(({ isServing, highWatermark, log }) => isServing && highWatermark < log.logEndOffset)
+      // A single node takes no samples.
+      .map(replica => ({ replica, stalledMs: this.#commits.of(replica) || (awaitsDisk(replica) ? diskMs : 0) }))
+      .filter(isShown)
+    if (diskMs + metadataMs + links.length + stuck.length === 0) return []
+    const partitions = stuck
+      .slice(0, SHOWN_PARTITIONS)
+      .map(({ replica, stalledMs }) => ({ topic: replica.topic, partition: replica.partition, stalledMs, awaitedIds: awaitedIds(replica) }))
+    return [{ diskMs, metadataMs, links, partitions, partitionCount: stuck.length }]
+  }
+}
+
+/** With too few replicas in sync, writes are refused before they reach the log. */
+function awaitsCommit({ leader }: LocalReplica): boolean {
+  return leader !== undefined && (leader.highWatermark < leader.logEndOffset || leader.isr.length < leader.effectiveMinIsr)
+}
+
+function awaitsDisk({ log }: LocalReplica): boolean {
+  return log.ackableOffset < log.logEndOffset
+}
+
+/** Followers cannot have a record that the leader's disk has not taken. */
+function awaitedIds({ leader }: LocalReplica): number[] {
+  const { brokerId, ackableOffset, highWatermark, followers } = leader!
+  if (ackableOffset <= highWatermark) return [brokerId]
+  return [...followers].filter(([, follower]) => ackableOffsetOf(follower) <= highWatermark).map(([id]) => id)
+}

@@ -1,0 +1,154 @@
+// Whole nodes whose disks hang or whose links stall, as clients see them. Times are virtual. The rules alone: test/metadata/scenarios.
+import { describe, expect, test } from 'vitest'
+import { sleep } from '../../../src/env/env.ts'
+import { type ClusterOptions, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
+
+const properties = { 'broker.demotion.enable': 'true', 'offsets.topic.num.partitions': '1' }
+/** Node 1 is the only voter, and has no replica. */
+const SEPARATE = { voters: [1] }
+const LARGE = 'x'.repeat(4000)
+
+interface Scene {
+  readonly cluster: TestCluster
+  /** The replicas of each partition of `orders`, the leader first. */
+  readonly ids: [number, number, number]
+  /** Writes to the first partition. @returns the time that this took */
+  write(topic?: string): Promise<number>
+  pass(ms: number): Promise<void>
+  /** By the newest metadata. */
+  leaderOf(topic?: string): number
+}
+
+type Options = ClusterOptions & { leads?: 'the controller' | 'another node'; minIsr?: number; partitions?: number; acks?: 1 }
+
+function withScene(o: Options, body: (scene: Scene) => Promise<void>): Promise<void> {
+  return withCluster(
+    async cluster => {
+      const { kafka, world, voters, controllerId } = cluster
+      const first = controllerId! + (o.leads === 'the controller' ? 0 : 1)
+      const ids = (voters.length === 1 ? [2, 3, 4] : [0, 1, 2].map(nth => ((first + nth - 1) % 3) + 1)) as Scene['ids']
+      if (voters.length === 1) await Promise.all(ids.map(id => cluster.start(id)))
+      await kafka.admin().createTopics([
+        { name: 'orders', assignments: Array(o.partitions ?? 1).fill(ids), configs: { 'min.insync.replicas': `${o.minIsr ?? 2}` } },
+        { name: 'single', assignments: [[ids[0]]] },
+      ])
+      const producer = kafka.producer(o.acks && { acks: o.acks })
+      const write = async (topic = 'orders') => {
+        const sentMs = world.now
+        await producer.send({ topic, partition: 0, value: LARGE })
+        return world.now - sentMs
+      }
+      const pass = (ms: number) => sleep(cluster.clientEnv.clock, ms)
+      const newest = () => cluster.nodes.reduce((a, b) => (b.image.offset > a.image.offset ? b : a)).nodeId
+      await write()
+      await pass(1000)
+      await body({ cluster, ids, write, pass, leaderOf: (topic = 'orders') => cluster.partition(topic, 0, newest())!.leader })
+      cluster.heal()
+      for (const id of ids) cluster.healDisk(id)
+      await cluster.until('all replicas are in sync', () => cluster.partition('orders')!.isr.length === 3)
+    },
+    { ...o, properties: { ...properties, ...o.properties } },
+  )
+}
+
+describe.each(['the controller', 'another node'] as const)('if %s leads', leads => {
+  test.each([
+    ['its disk hangs', {}, {}],
+    ['its flushes hang', { type: 'flush' }, {}],
+    ['one write hangs', { type: 'write', path: '.log', count: 1 }, {}],
+    ['its disk hangs under min.insync.replicas=1', {}, { minIsr: 1 }],
+    ['its disk hangs under acks=1', {}, { acks: 1 }],
+  ] as const)('and %s, a write takes less than 5 s', (_, hang, options) =>
+    withScene({ leads, ...options }, async ({ cluster, ids, write, leaderOf }) => {
+      cluster.hangDisk(ids[0], hang)
+      expect(await write()).toBeLessThan(5000)
+      expect(leaderOf()).not.toBe(ids[0])
+      expect(leaderOf('single')).toBe(ids[0])
+    }),
+  )
+
+  // With 100 partitions, the metadata that depose it are a large message too.
+  test.each([1, 100])('%d partitions and its links drop large packets, a write takes less than 10 s', partitions =>
+    withScene({ leads, partitions }, async ({ cluster, ids, write, pass }) => {
+      cluster.dropLargePackets(ids[0])
+      expect(await write()).toBeLessThan(10_000)
+      await pass(40_000)
+      expect(await write()).toBeLessThan(100)
+    }),
+  )
+})
+
+test('a commit of a group takes less than 5 s if the disk of its coordinator hangs', () =>
+  withScene({}, async ({ cluster, leaderOf }) => {
+    const admin = cluster.kafka.admin()
+    const commit = (offset: number) => admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset }])
+    await commit(1)
+    cluster.hangDisk(leaderOf('__consumer_offsets'))
+    const hungMs = cluster.world.now
+    await commit(2)
+    expect(cluster.world.now - hungMs).toBeLessThan(5000)
+    expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 2 }])
+  }))
+
+test('a write to a partition without a successor does not hold up the next one on its connection', () =>
+  withScene({}, async ({ cluster, ids, write }) => {
+    await write('single')
+    cluster.hangDisk(ids[0])
+    const stuck = write('single')
+    expect(await write()).toBeLessThan(5000)
+    cluster.healDisk(ids[0])
+    await stuck
+  }))
+
+test.each([
+  { minIsr: 2, stays: false },
+  { minIsr: 1, stays: true },
+])('a leader that is cut off from its followers stays only if it commits alone: min.insync.replicas=$minIsr', ({ minIsr, stays }) =>
+  withScene({ ...SEPARATE, minIsr }, async ({ cluster, ids: [leader, ...followers], write, pass, leaderOf }) => {
+    cluster.isolate(leader, followers)
+    expect(await write()).toBeLessThan(5000)
+    await pass(10_000)
+    expect(leaderOf() === leader).toBe(stays)
+  }),
+)
+
+test('a leader that gets no metadata serves only the partitions that it commits alone, until they arrive', () =>
+  withScene({ partitions: 100 }, async ({ cluster, ids, write }) => {
+    const { replicas } = cluster.node(ids[0]).broker
+    cluster.world.network.dropLargePackets(hostOf(cluster.controllerId!), hostOf(ids[0]))
+    cluster.hangDisk(ids[0], { type: 'write', path: '.log', count: 1 })
+    expect(await write()).toBeLessThan(5000)
+    await cluster.until('a heartbeat tells the leader', () => replicas.isOutdated, 1000)
+    expect(replicas.all().filter(({ isServing }) => isServing)).toMatchObject([{ topic: 'single' }])
+    expect(await write('single')).toBeLessThan(500)
+    cluster.heal()
+    await cluster.until('the metadata arrive', () => !replicas.isOutdated)
+  }))
+
+test('a demoted broker stands in for a follower whose disk hangs', () =>
+  withScene({}, async ({ cluster, ids: [, slow, hung], write }) => {
+    cluster.world.host(hostOf(slow)).flushDelayMs = 200
+    while (cluster.partition('orders')!.isr.includes(slow)) await write()
+    cluster.hangDisk(hung)
+    expect(await write()).toBeLessThan(7000)
+  }))
+
+test.each<[string, Options, (scene: Scene) => void]>([
+  ['all disks hang', SEPARATE, ({ cluster, ids }) => ids.map(id => cluster.hangDisk(id))],
+  ['all disks hang, those of the voters too', {}, ({ cluster, ids }) => ids.map(id => cluster.hangDisk(id))],
+  ['two of three disks hang', SEPARATE, ({ cluster, ids }) => ids.slice(0, 2).map(id => cluster.hangDisk(id))],
+  ['all links are cut', SEPARATE, ({ cluster, ids }) => ids.map((id, nth) => cluster.isolate(id, ids.slice(nth + 1)))],
+  ['demotion is off', { properties: { 'broker.demotion.enable': 'false' } }, ({ cluster, ids }) => cluster.hangDisk(ids[0])],
+])('nothing moves if %s', (_, options, fault) =>
+  withScene(options, async scene => {
+    const { cluster, ids, write, pass } = scene
+    fault(scene)
+    const written = write()
+    await pass(20_000)
+    for (const id of ids) cluster.healDisk(id)
+    await pass(2000)
+    expect(cluster.partition('orders')!.leaderEpoch).toBe(0)
+    cluster.heal()
+    await written
+  }),
+)
