@@ -44,15 +44,18 @@ test.each([
 )
 
 test('a demoted node with flushes of 400 ms stands in for a killed controller within 5 s', () =>
-  withCluster(async cluster => {
-    const write = await writer(cluster)
-    const slow = afterController(cluster, 1)
-    slowDown(cluster, [slow], 400)
-    while (!isDemoted(cluster.node(slow).image.brokers.get(slow))) await write()
-    await write()
-    cluster.kill(cluster.controllerId!)
-    expect(await write()).toBeLessThan(5000)
-  }, DEMOTES))
+  withCluster(
+    async cluster => {
+      const write = await writer(cluster)
+      const slow = afterController(cluster, 1)
+      slowDown(cluster, [slow], 400)
+      while (!isDemoted(cluster.node(slow).image.brokers.get(slow))) await write()
+      await write()
+      cluster.kill(cluster.controllerId!)
+      expect(await write()).toBeLessThan(5000)
+    },
+    { ...DEMOTES, retryBackoffMaxMs: 100 },
+  ))
 
 test('when all flushes take 2 s, no replica leaves the in-sync set, and changes of the metadata end no lease', () =>
   withCluster(async cluster => {

@@ -28,6 +28,8 @@ export interface ClusterOptions {
   readonly brokers?: readonly number[]
   /** Configuration of all nodes. */
   readonly properties?: Readonly<Record<string, string>>
+  /** The longest pause of the client between two attempts. Default: the client's. */
+  readonly retryBackoffMaxMs?: number
   /** Network for gossip. Default: none. */
   readonly gossip?: GossipDoor
   /** Limit for the virtual time of the test. Default: 10 minutes. */
@@ -51,7 +53,8 @@ export class TestCluster {
     this.clientEnv = world.env('client')
     const brokers = options.brokers ?? this.voters
     const bootstrapServers = brokers.map(id => `${hostOf(id)}:${CLIENT_PORT}`).join(',')
-    this.kafka = new Kafka(this.clientEnv, { bootstrapServers }, () => () => {})
+    const { retryBackoffMaxMs } = options
+    this.kafka = new Kafka(this.clientEnv, { bootstrapServers, retryBackoffMaxMs }, () => () => {})
   }
 
   get voters(): readonly number[] {
