@@ -1,8 +1,8 @@
 // One process of `npm run sim` (test/fuzz/run.ts):
-// [--cluster | --limping | --liveness] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail]
+// [--cluster | --limping | --liveness | --overload] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail]
 // [--minutes M] [--only-troubles 2,5]
 // A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp;
-// with --liveness a cluster whose majority must make progress under faults that stay.
+// with --liveness a cluster whose majority must make progress under faults that stay; with --overload one that is short of CPU time.
 // --transactions passes over the seeds without transactions.
 // Every K-th seed runs twice (default: each) and must give the same result both times.
 // The output has the failures with the command that repeats them, and names the fewest faults that cause each, unless --bail is given.
@@ -12,16 +12,23 @@ import type { SimWorld } from '../src/env/virtual/world.ts'
 import { clusterPlanOf } from './cluster/cluster-plan.ts'
 import { limpingPlanOf } from './cluster/limping-plan.ts'
 import { livenessPlanOf } from './liveness/liveness-plan.ts'
+import { overloadPlanOf } from './overload/overload-plan.ts'
 import { brokerPlanOf, type Plan, type Steady } from './plan.ts'
 import { reasonsOf, shrinkTroubles, withTroubles } from './shrink.ts'
 import { type SimulationResult, simulate } from './simulation.ts'
 import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
 
 const USAGE =
-  'npm run sim -- [--cluster | --limping | --liveness] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] [--minutes M] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout]'
+  'npm run sim -- [--cluster | --limping | --liveness | --overload] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] [--minutes M] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout] [--steady-stalls]'
 
 /** The plans of seeds, by the argument that chooses them. */
-const PLANS = { '': brokerPlanOf, '--cluster': clusterPlanOf, '--limping': limpingPlanOf, '--liveness': livenessPlanOf } as const
+const PLANS = {
+  '': brokerPlanOf,
+  '--cluster': clusterPlanOf,
+  '--limping': limpingPlanOf,
+  '--liveness': livenessPlanOf,
+  '--overload': overloadPlanOf,
+} as const
 
 interface Arguments {
   readonly first: number
@@ -55,7 +62,7 @@ function parseArguments(words: readonly string[]): Arguments {
     const word = words[i]!
     if (word === '--trace') trace = true
     else if (word === '--bail') bail = true
-    else if (word === '--cluster' || word === '--limping' || word === '--liveness') plans = word
+    else if (word === '--cluster' || word === '--limping' || word === '--liveness' || word === '--overload') plans = word
     else if (word === '--transactions') transactions = true
     else if (word === '--seed') first = last = numberOf(word, words[++i])
     else if (word === '--minutes') minutes = numberOf(word, words[++i])
@@ -63,6 +70,7 @@ function parseArguments(words: readonly string[]): Arguments {
     else if (word === '--steady-storage') steady = { ...steady, storage: true }
     else if (word === '--steady-transactions') steady = { ...steady, transactions: true }
     else if (word === '--steady-layout') steady = { ...steady, layout: true }
+    else if (word === '--steady-stalls') steady = { ...steady, stalls: true }
     else if (word === '--only-troubles') onlyTroubles = listOf(word, words[++i])
     else if (word === '--twice') twice = numberOf(word, words[++i])
     else if (word === '--seeds') [first, last] = pairOf(word, /^(\d+)\.\.(\d+)$/, words[++i])
@@ -72,8 +80,8 @@ function parseArguments(words: readonly string[]): Arguments {
     } else throw new Error(`unknown argument ${word}: ${USAGE}`)
   }
   if (transactions && steady.transactions === true) throw new Error(`--transactions and --steady-transactions leave no seed: ${USAGE}`)
-  if ((plans === '--limping' || plans === '--liveness') && Object.keys(steady).length > 0)
-    throw new Error(`${plans} goes with no --steady argument: ${USAGE}`)
+  if (plans !== '' && plans !== '--cluster' && Object.keys(steady).some(part => plans !== '--liveness' || part !== 'stalls'))
+    throw new Error(`${plans} does not go with this --steady argument: ${USAGE}`)
   return { first, last, trace, twice, share, bail, plans, transactions, minutes, onlyTroubles, steady }
 }
 

@@ -5,6 +5,7 @@ import type { SeededRandom } from '../src/env/virtual/random.ts'
 import { SimWorld, type WorldOptions } from '../src/env/virtual/world.ts'
 import type { DiskFault, Fault, RefusedBatches } from '../src/products/simulation/cluster/faults.ts'
 import type { LivenessPlan } from './liveness/liveness-plan.ts'
+import type { OverloadPlan } from './overload/overload-plan.ts'
 import { type TransactionsPlan, withTransactions } from './transactions/transactions-plan.ts'
 
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
@@ -58,8 +59,8 @@ export interface GroupPlan {
 /** The affected node: the active controller, the leader of the partition with most writes, a node that is starting, or any node. */
 export type Aim = 'controller' | 'leader' | 'starting' | 'any'
 
-/** The side from which the node is cut off. */
-export type Parted = 'nodes' | 'clients' | 'all'
+/** The side from which the node is cut off. `brokers` spares the active controller. */
+export type Parted = 'nodes' | 'brokers' | 'clients' | 'all'
 
 /** A fault whose node is chosen when it occurs. A cut names the side from which the node is cut off; other peers are the other nodes. */
 type Aimed<F> = F extends Fault
@@ -144,6 +145,8 @@ export interface Plan {
   readonly transactions?: TransactionsPlan
   /** If set, the faults that come and go are followed by faults that stay (liveness/phase.ts). */
   readonly liveness?: LivenessPlan
+  /** If set, the nodes are short of CPU time for a while (overload/phase.ts). */
+  readonly overload?: OverloadPlan
   /** Shortest duration of the load, in milliseconds. */
   readonly durationMs: number
   /** Faults. Each one occurs after this many further events. */
@@ -193,6 +196,8 @@ export interface Steady {
   readonly transactions?: boolean
   /** Without separate controllers. */
   readonly layout?: boolean
+  /** Without hung disks, links that drop large packets, and cuts between brokers only. */
+  readonly stalls?: boolean
 }
 
 /** Share of the seeds of a single broker that have transactions. */

@@ -20,8 +20,10 @@ import { restoreBackup } from './cluster/backups.ts'
 import { damageDisk } from './cluster/bad-disks.ts'
 import { ClusterTroubles } from './cluster/cluster-troubles.ts'
 import { DemotionRules } from './cluster/demotion-rules.ts'
+import { MetadataFeed } from './cluster/metadata-feed.ts'
 import { leadsWith } from './cluster/partition-troubles.ts'
 import { changeVoters, type QuorumWork, replaceDisks } from './cluster/quorum-operator.ts'
+import { TrueIsr } from './cluster/true-isr.ts'
 import { Damages } from './damage.ts'
 import { DRAINING_PRODUCER, DrainingProducer, keepsAll } from './draining-producer.ts'
 import { ClusterGroups, MEMBERS_HOST } from './groups/cluster-groups.ts'
@@ -29,6 +31,7 @@ import { Groups } from './groups/groups.ts'
 import { readOffsets } from './groups/offset-reader.ts'
 import { LivenessPhase } from './liveness/phase.ts'
 import { observe } from './observer.ts'
+import { OverloadPhase } from './overload/phase.ts'
 import { BUSY_MAINTENANCE, type GroupPlan, type Plan } from './plan.ts'
 import { Transactions } from './transactions/transactions.ts'
 import { type Calm, type Counts, consume, produce, readAll, readDamaged, type Stage } from './workloads.ts'
@@ -78,7 +81,7 @@ export interface SimulationOptions {
   readonly onWorld?: (world: SimWorld) => void
 }
 
-/** @param plan  the plan of the seed, from `brokerPlanOf`, `clusterPlanOf`, `limpingPlanOf` or `livenessPlanOf`, or a changed one */
+/** @param plan  the plan of the seed, from a function such as `clusterPlanOf`, or a changed one */
 export async function simulate(seed: number, plan: Plan, options: SimulationOptions = {}): Promise<SimulationResult> {
   const world = new SimWorld(seed, plan.world)
   world.trace.sink = options.trace
@@ -116,8 +119,15 @@ function countGroups({ events }: History): Record<string, number> {
   return Object.fromEntries(counts.filter(([, count]) => count > 0))
 }
 
-function countOperations({ operations, demotions, transactions, liveness }: Simulation): Record<string, number> {
-  const counts = { ...operations, demotions: demotions.count, ...transactions?.counts, ...liveness?.counts }
+function countOperations({ operations, demotions, trueIsr, transactions, liveness, overload }: Simulation): Record<string, number> {
+  const counts = {
+    ...operations,
+    demotions: demotions.count,
+    rejoins: trueIsr.rejoins,
+    ...transactions?.counts,
+    ...liveness?.counts,
+    ...overload?.counts,
+  }
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 }
 
@@ -142,7 +152,10 @@ class Simulation {
   readonly nodes: readonly ClusterNode[]
   readonly transactions: Transactions | undefined
   readonly liveness: LivenessPhase | undefined
+  readonly overload: OverloadPhase | undefined
   readonly demotions: DemotionRules
+  readonly trueIsr: TrueIsr
+  readonly #feed: MetadataFeed
   readonly #world: SimWorld
   readonly #cluster: SimulatedCluster
   readonly #plan: Plan
@@ -187,8 +200,10 @@ class Simulation {
     this.#damages = new Damages(this.nodes[0]!, { history: this.history, topics, random: this.#random })
     const clients = [...CLIENT_HOSTS, ...(plan.transactions?.participants.map(({ name }) => name) ?? [])]
     this.#troubles = new ClusterTroubles(this.#cluster, { clients, plan, damages: this.#damages })
-    const healthyForMs = (id: number) => Math.min(this.#troubles.healthyForMs(id), this.liveness?.healthyForMs ?? Number.POSITIVE_INFINITY)
-    this.demotions = new DemotionRules(this.nodes, { healthyForMs, fail })
+    // The overload phase has its own rule for demotions.
+    const healthyForMs = (id: number) =>
+      plan.overload ? 0 : Math.min(this.#troubles.healthyForMs(id), this.liveness?.healthyForMs(id) ?? Number.POSITIVE_INFINITY)
+    this.demotions = new DemotionRules({ healthyForMs, fail })
     this.#stage = {
       bootstrapServers: this.#cluster.brokers.join(','),
       requestTimeoutMs: plan.requestTimeoutMs,
@@ -198,13 +213,16 @@ class Simulation {
       ...(plan.isAlone ? {} : { topicIdOf: (name: string) => this.#invariants.newest?.topics.get(name)?.topicId }),
       leadsWith: (leadership, b) => leadsWith(this.nodes, leadership, b),
       damages: plan.damages,
-      restMs: () => (!plan.isAlone && this.#troubles.longOver ? REST_MS : 0),
+      restMs: () => (!plan.isAlone && !plan.overload && this.#troubles.longOver ? REST_MS : 0),
       calm: () => this.#calm,
       running: () => this.#running,
       fail,
     }
     this.transactions = plan.transactions && new Transactions(world, plan.transactions, this.#stage)
     this.liveness = plan.liveness && new LivenessPhase(this.#cluster, plan.liveness, this.#stage)
+    this.overload = plan.overload && new OverloadPhase(this.#cluster, plan.overload, this.#stage)
+    this.trueIsr = new TrueIsr(this.#cluster)
+    this.#feed = new MetadataFeed([this.demotions, this.trueIsr, ...(this.overload ? [this.overload] : [])], fail)
   }
 
   get #healMs(): number {
@@ -280,6 +298,11 @@ class Simulation {
       while (this.#troubles.isRolling) await sleep(admin.clock, POLL_MS)
       await this.#within(this.#healMs, this.liveness.ready(), 'all nodes to serve, and each probe to succeed once')
       await this.liveness.play()
+    }
+    if (this.overload !== undefined) {
+      await this.#allInSync(admin)
+      await this.overload.play(() => void (this.#calm = { writable: new Set() }))
+      this.#calm = undefined
     }
     await (this.#plan.demotionsEnd === undefined ? this.#allInSync(admin) : this.#inSyncButDemoted(admin))
     if (this.#plan.backups) {
@@ -367,7 +390,11 @@ class Simulation {
     } catch (error) {
       this.#fail((error as Error).stack ?? String(error))
     }
-    if (!this.#plan.isAlone) this.demotions.afterEvent(host)
+    const { node, broker } = this.nodes.find(({ name }) => name === host?.name) ?? {}
+    if (!this.#plan.isAlone && node !== undefined) {
+      this.#feed.follow(node)
+      this.demotions.afterEvent(broker)
+    }
     this.#troubles.afterEvent()
   }
 
@@ -375,7 +402,7 @@ class Simulation {
     const until = env.clock.now() + TROUBLE_MS
     const notBefore = env.clock.now() + this.#plan.durationMs
     if (!this.#plan.isAlone) this.#troubles.begin()
-    while (!this.#troubles.over && env.clock.now() < until) await sleep(env.clock, POLL_MS)
+    while ((!this.#troubles.over && env.clock.now() < until) || this.#troubles.isStalling) await sleep(env.clock, POLL_MS)
     if (env.clock.now() < notBefore) await sleep(env.clock, notBefore - env.clock.now())
   }
 

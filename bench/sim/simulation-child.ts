@@ -68,5 +68,5 @@ async function speedOf(first: number, count: number, planOf: (seed: number) => P
 
 await speedOf(1, WARM_UP_SEEDS, () => CALM)
 const calm = await speedOf(1, CALM_SEEDS, () => CALM)
-const troubled = await speedOf(1, Number(process.argv[2]), seed => clusterPlanOf(seed, { layout: true }))
+const troubled = await speedOf(1, Number(process.argv[2]), seed => clusterPlanOf(seed, { layout: true, stalls: true }))
 process.stdout.write(JSON.stringify({ calm, troubled } satisfies SimulationFigures))

@@ -1,5 +1,6 @@
 // Draws the plan of a seed for a whole cluster: its size, the load and the faults.
 
+import type { Hang } from '../../src/env/virtual/hangs.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
 import type { DiskFault } from '../../src/products/simulation/cluster/faults.ts'
@@ -36,6 +37,8 @@ const STOPPING_FAULTS: readonly DiskFault[] = [
 
 /** Share of the seeds that have transactions. */
 const TRANSACTIONS_SHARE = 0.3
+/** Share of the seeds that have stalls. */
+const STALLS_SHARE = 0.3
 
 /** Returns the plan of a seed for a whole cluster. */
 export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
@@ -46,7 +49,42 @@ export function clusterPlanOf(seed: number, steady: Steady = {}): Plan {
   const leased = steady.leases === true ? plan : withLostLeases(world.stream('leases'), plan)
   const troubled = () => withPartitionTroubles(world.stream('partition'), withSlowNetwork(leased))
   const tried = steady.storage === true ? leased : withBadDisks(world.stream('bad disk count'), troubled())
-  return steady.transactions === true ? tried : withTransactions(world.stream('transactions'), tried, TRANSACTIONS_SHARE)
+  const whole = steady.transactions === true ? tried : withTransactions(world.stream('transactions'), tried, TRANSACTIONS_SHARE)
+  return steady.stalls === true ? whole : withStalls(world.stream('stalls'), whole)
+}
+
+/**
+ * Inserts one or two faults under which a node runs on and cannot commit. They last for their whole time, so most outlast the other faults.
+ * @param random  a separate stream, so that the plans of all other seeds stay the same
+ */
+function withStalls(random: SeededRandom, plan: Plan): Plan {
+  if (!random.chance(STALLS_SHARE)) return plan
+  const troubles = [...plan.troubles]
+  for (let left = random.pick([1, 1, 2]); left > 0; left--)
+    troubles.splice(random.integer(troubles.length + 1), 0, { afterEvents: drawEventCount(random), trouble: drawStall(random) })
+  const needsLargeRecords = troubles.some(({ trouble }) => trouble.type === 'blackHole')
+  const producers = plan.producers.map((producer, i) => (i === 0 && needsLargeRecords ? { ...producer, maxValueBytes: 5000 } : producer))
+  return { ...plan, troubles, producers }
+}
+
+function drawStall(random: SeededRandom): Trouble {
+  const aim = drawAim(random)
+  const ms = random.pick([2000, 6000, 6000, 15_000]) * random.between(0.5, 1)
+  const way = random.fraction()
+  if (way < 0.6) return { type: 'hungDisk', aim, operations: drawHungOperations(random), ms: random.chance(0.05) ? 130_000 : ms }
+  if (way < 0.8) return { type: 'blackHole', aim, ...drawDirections(random), ms }
+  return { type: 'cut', aim, from: 'brokers', ...drawDirections(random), refusing: false, ms, resendMs: 300 }
+}
+
+/** All operations, all flushes, or a single operation. */
+export function drawHungOperations(random: SeededRandom): Omit<Hang, 'ms'> {
+  if (random.chance(0.6)) return random.chance(0.7) ? {} : { type: 'flush' }
+  return { count: 1, type: random.pick(['write', 'flush', 'flush'] as const), path: random.pick(['.log', '.log', '/meta', '/index', '']) }
+}
+
+export function drawDirections(random: SeededRandom): { readonly inward: boolean; readonly outward: boolean } {
+  const direction = random.pick(['both', 'both', 'inward', 'outward'] as const)
+  return { inward: direction !== 'outward', outward: direction !== 'inward' }
 }
 
 /**
@@ -241,13 +279,12 @@ export function drawTrouble(random: SeededRandom): Trouble {
   if (way < 0.55) return { type: 'roll' }
   if (way < 0.64) return { type: 'pause', aim, ms }
   if (way < 0.82) {
-    const direction = random.pick(['both', 'both', 'inward', 'outward'] as const)
+    const directions = drawDirections(random)
     return {
       type: 'cut',
       aim,
       from: random.pick(['nodes', 'nodes', 'all', 'clients'] as const),
-      inward: direction !== 'outward',
-      outward: direction !== 'inward',
+      ...directions,
       refusing: random.chance(0.15),
       ms,
       resendMs: random.pick([0, 300, 1000]),

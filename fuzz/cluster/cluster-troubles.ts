@@ -38,6 +38,7 @@ export class ClusterTroubles {
   #next: number | undefined
   /** The last fault: the number of events until then, and the process of a single broker. */
   #last: { readonly eventCount: number; readonly process?: SimProcess } = { eventCount: 0 }
+  #stallsUntilMs = 0
   #rolling = false
   #healed = false
 
@@ -62,6 +63,11 @@ export class ClusterTroubles {
   /** True during a rolling restart, which goes on after `heal`. */
   get isRolling(): boolean {
     return this.#rolling
+  }
+
+  /** True while a disk hangs, or links between brokers stall. Such a fault shows its effects only after seconds. */
+  get isStalling(): boolean {
+    return this.#world.now < this.#stallsUntilMs
   }
 
   get healed(): boolean {
@@ -109,7 +115,9 @@ export class ClusterTroubles {
     const victim = 'aim' in trouble ? this.#victim(trouble.aim) : this.#nodes[0]!
     this.#world.trace.sink?.(`${this.#world.now.toFixed(3)} world ${victim.name} ${JSON.stringify(trouble)}`)
     this.#world.trace.number(victim.id)
-    if (trouble.type === 'slowDisk' || trouble.type === 'slowLink' || trouble.type === 'lossyLink')
+    const stalls = trouble.type === 'hungDisk' || trouble.type === 'blackHole' || (trouble.type === 'cut' && trouble.from === 'brokers')
+    if (stalls) this.#stallsUntilMs = Math.max(this.#stallsUntilMs, this.#world.now + trouble.ms)
+    if (stalls || trouble.type === 'slowDisk' || trouble.type === 'slowLink' || trouble.type === 'lossyLink')
       this.#limpsUntil.set(victim.id, Math.max(this.#limpsUntil.get(victim.id) ?? 0, this.#world.now + trouble.ms))
     if (trouble.type === 'sleep' || trouble.type === 'pause') this.#suspended(victim.id, trouble.ms)
     switch (trouble.type) {
@@ -136,6 +144,7 @@ export class ClusterTroubles {
       case 'disconnect':
       case 'slowLink':
       case 'lossyLink':
+      case 'blackHole':
         this.#cluster.apply({ ...trouble, host: victim.name, peers: this.#others(victim, 'from' in trouble ? trouble.from : 'nodes') })
         break
       default:
@@ -168,7 +177,9 @@ export class ClusterTroubles {
   }
 
   #others(victim: ClusterNode, from: Parted): string[] {
-    const nodes = this.#nodes.filter(node => node !== victim).map(({ name }) => name)
+    const others = this.#nodes.filter(node => node !== victim)
+    if (from === 'brokers') return others.filter(({ isBroker, node }) => isBroker && node?.quorum.isLeader !== true).map(({ name }) => name)
+    const nodes = others.map(({ name }) => name)
     return from === 'nodes' ? nodes : from === 'clients' ? [...this.#o.clients] : [...nodes, ...this.#o.clients]
   }
 

@@ -1,7 +1,7 @@
 // Rules for demoted brokers (src/metadata/decide/demotions.ts), checked record by record as nodes apply the metadata log.
 // They are written without the controller's functions, so that a mistake in one of those is not made here too.
 
-import type { SimHost } from '../../src/env/virtual/host.ts'
+import type { Broker } from '../../src/broker/broker.ts'
 import {
   type BrokerImage,
   brokerResource,
@@ -11,8 +11,7 @@ import {
   topicResource,
 } from '../../src/metadata/image/image.ts'
 import { formatLevel } from '../../src/metadata/image/release.ts'
-import type { Node } from '../../src/node/node.ts'
-import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
+import type { MetadataRule, PartitionChange } from './metadata-feed.ts'
 
 /** Nodes of 0.3.0 support the levels below this one. */
 const FIRST_LEVEL = 5
@@ -28,35 +27,26 @@ export interface DemotionRulesOptions {
 
 /** The brokers as they were at the record that is checked. */
 type Brokers = Map<number, BrokerImage>
-type PartitionChange = Extract<ImageChange, { type: 'partitionChanged' }>
 
-export class DemotionRules {
+export class DemotionRules implements MetadataRule {
   /** Number of demotions so far. */
   count = 0
   /** Ids of the brokers that are demoted, by the newest metadata. */
   demoted: readonly number[] = []
-  readonly #byHost: ReadonlyMap<SimHost, ClusterNode>
   readonly #o: DemotionRulesOptions
-  readonly #subscribed = new WeakSet<Node>()
   /** The followers that a leader has proposed to drop, because they lagged. @see keyOf */
   readonly #lagging = new Set<string>()
-  /** The metadata log is checked up to here. */
-  #offset = 0
 
-  constructor(nodes: readonly ClusterNode[], options: DemotionRulesOptions) {
-    this.#byHost = new Map(nodes.map(node => [node.host, node]))
+  constructor(options: DemotionRulesOptions) {
     this.#o = options
   }
 
-  /** @param host  the host that had the event */
-  afterEvent(host: SimHost | undefined): void {
+  /** @param broker  the broker that had the event */
+  afterEvent(broker: Broker | undefined): void {
     for (const id of this.demoted) {
       const ms = this.#o.healthyForMs(id)
       if (ms > BACK_WITHIN_MS) this.#o.fail(`broker ${id} is still demoted ${Math.round(ms)} ms after it has healed`)
     }
-    const { node, broker } = (host && this.#byHost.get(host)) ?? {}
-    if (node === undefined) return
-    if (!this.#subscribed.has(node)) this.#subscribe(node)
     for (const { leader, topicId, partition } of broker?.replicas.all() ?? []) {
       if (leader?.proposedIsr === undefined) continue
       const { isr, proposedIsr, partitionEpoch } = leader
@@ -64,30 +54,14 @@ export class DemotionRules {
     }
   }
 
-  #subscribe(node: Node): void {
-    this.#subscribed.add(node)
-    let brokers: Brokers = new Map(node.image.brokers)
-    this.#applied([], node.image, brokers)
-    node.subscribe({
-      applied: (changes, image) => {
-        this.#applied(changes, image, brokers)
-        brokers = new Map(image.brokers)
-      },
-    })
-  }
-
-  /** Only the first node that reaches an offset is checked: later ones may get there by a snapshot, which hides the single records. */
-  #applied(changes: readonly ImageChange[], image: MetadataImage, brokers: Brokers): void {
-    if (image.offset <= this.#offset) return
-    this.#offset = image.offset
-    const before = new Map(brokers)
+  check(changes: readonly ImageChange[], image: MetadataImage, before: ReadonlyMap<number, BrokerImage>): string | undefined {
+    const brokers = new Map(before)
     const faults = changes.map(change => this.#follow(change, image, brokers))
     const demoted = [...image.brokers.values()].filter(isDemoted).map(({ brokerId }) => brokerId)
     this.count += demoted.filter(id => !this.demoted.includes(id)).length
     this.demoted = demoted
     faults.push(...demoted.flatMap(id => [missedLapse(image, id, before), needlessLeadership(image, id)]))
-    const fault = faults.find(each => each !== undefined)
-    if (fault !== undefined) this.#o.fail(`${fault}, before offset ${image.offset} of the metadata log`)
+    return faults.find(each => each !== undefined)
   }
 
   /** Applies the change to `brokers`. @returns the rule that it breaks, if any */
@@ -128,7 +102,7 @@ export class DemotionRules {
 }
 
 /** @param before  the brokers before these decisions */
-function missedLapse(image: MetadataImage, id: number, before: Brokers): string | undefined {
+function missedLapse(image: MetadataImage, id: number, before: ReadonlyMap<number, BrokerImage>): string | undefined {
   const failed = [...image.brokers.values()].find(broker => {
     const earlier = before.get(broker.brokerId)
     const wasHealthy = earlier !== undefined && !isDown(earlier) && !isDemoted(earlier)

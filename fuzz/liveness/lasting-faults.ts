@@ -3,7 +3,8 @@
 import type { SimWorld } from '../../src/env/virtual/world.ts'
 import type { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
-import type { LivenessPlan, Outage, Slowness } from './liveness-plan.ts'
+import type { LivenessPlan, Slowness } from './liveness-plan.ts'
+import type { Victim } from './victims.ts'
 
 const FOR_EVER = Number.POSITIVE_INFINITY
 /** A pause without end is renewed at this interval, because the events of a paused process are put off until its end. */
@@ -34,11 +35,11 @@ export class LastingFaults {
     }
   }
 
-  break(node: ClusterNode, outage: Outage): void {
+  break(victim: Victim): void {
     if (this.#isOver) return
-    const { flaps } = outage
-    this.#begin(node, outage, flaps?.downMs ?? FOR_EVER)
-    if (flaps !== undefined) this.#world.schedule(flaps.downMs + flaps.upMs, 'fault', () => this.break(node, outage))
+    const { flaps } = victim.outage
+    this.#begin(victim, flaps?.downMs ?? FOR_EVER)
+    if (flaps !== undefined) this.#world.schedule(flaps.downMs + flaps.upMs, 'fault', () => this.break(victim))
   }
 
   end(): void {
@@ -52,14 +53,14 @@ export class LastingFaults {
     }
   }
 
-  #begin(node: ClusterNode, { type }: Outage, ms: number): void {
+  #begin({ node, outage, peers }: Victim, ms: number): void {
+    const { type, operations = {}, directions = { inward: type !== 'mute', outward: type !== 'deaf' } } = outage
+    const links = { host: node.name, peers: peers.map(({ name }) => name), ...directions }
     if (type === 'killed' || type === 'vanished') node.kill({ power: type === 'vanished', silent: type === 'vanished', downMs: ms })
     else if (type === 'paused') this.#pause(node, ms)
-    else {
-      const peers = this.#cluster.nodes.filter(other => other !== node).map(({ name }) => name)
-      const directions = { inward: type !== 'mute', outward: type !== 'deaf' }
-      this.#cluster.apply({ type: 'cut', host: node.name, peers, ...directions, refusing: false, ms, resendMs: 300 })
-    }
+    else if (type === 'hung disk') this.#cluster.apply({ type: 'hungDisk', host: node.name, operations, ms })
+    else if (type === 'black hole') this.#cluster.apply({ type: 'blackHole', ...links, ms })
+    else this.#cluster.apply({ type: 'cut', ...links, refusing: false, ms, resendMs: 300 })
   }
 
   #pause(node: ClusterNode, ms: number): void {

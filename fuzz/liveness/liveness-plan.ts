@@ -1,14 +1,26 @@
 // Draws the plan of a seed with a liveness phase: a few faults that come and go, and then faults that stay (phase.ts).
 // The phase takes up to minutes of virtual time, so the load is light.
 
+import type { Hang } from '../../src/env/virtual/hangs.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
-import { drawPlan, withLayout } from '../cluster/cluster-plan.ts'
-import type { Plan } from '../plan.ts'
+import { drawDirections, drawHungOperations, drawPlan, withLayout } from '../cluster/cluster-plan.ts'
+import type { Plan, Steady } from '../plan.ts'
+
+const ROLES = ['controller', 'leader', 'group coordinator', 'transaction coordinator'] as const
+export type Role = (typeof ROLES)[number]
 
 /** A fault of a node outside the majority. A flapping node has its outage for `downMs`, works for `upMs`, and so on. */
 export interface Outage {
-  readonly type: 'killed' | 'vanished' | 'paused' | 'deaf' | 'mute' | 'cut off'
+  readonly type: 'killed' | 'vanished' | 'paused' | 'deaf' | 'mute' | 'cut off' | 'hung disk' | 'black hole'
+  /** The role of the node, in plans with stalls. Default: any. */
+  readonly role?: Role
+  /** The other ends of the links that fail. The active controller is not among these brokers. Default: all nodes. */
+  readonly from?: 'brokers' | 'one broker'
+  /** The directions in which a black hole drops large packets. */
+  readonly directions?: { readonly inward: boolean; readonly outward: boolean }
+  /** The operations that hang. */
+  readonly operations?: Omit<Hang, 'ms'>
   readonly flaps?: { readonly downMs: number; readonly upMs: number }
 }
 
@@ -30,11 +42,15 @@ export interface LivenessPlan {
   readonly loss: Slowness
   /** The majority is slow for this long before the other nodes break. With 0, the nodes have not measured their slowness yet. */
   readonly slowBeforeMs: number
+  /** Set if nodes run on and cannot commit. Each of `outages` then occurs, and they last for at least `leastMs`. */
+  readonly stalls?: { readonly leastMs: number }
 }
 
 const MOST_OUTAGES = 3
+/** Share of the seeds that have stalls. */
+const STALLS_SHARE = 0.6
 
-export function livenessPlanOf(seed: number): Plan {
+export function livenessPlanOf(seed: number, steady: Pick<Steady, 'stalls'> = {}): Plan {
   const world = new SimWorld(seed)
   const random = world.stream('liveness')
   const drawn = drawPlan(world.stream('plan'))
@@ -66,7 +82,7 @@ export function livenessPlanOf(seed: number): Plan {
     durationMs: random.integerBetween(200, 1000),
     troubles: drawn.troubles.slice(0, random.integer(3)).map(({ afterEvents, trouble }) => ({ afterEvents: afterEvents >> 2, trouble })),
     demotionsEnd: 'setting',
-    liveness: drawLiveness(random),
+    liveness: steady.stalls === true ? drawLiveness(random) : withStalls(world.stream('stalls'), drawLiveness(random)),
   })
 }
 
@@ -83,6 +99,26 @@ function drawLiveness(random: SeededRandom): LivenessPlan {
     loss: slowness(0.35, [0.02, 0.1, 0.1]),
     slowBeforeMs: random.chance(0.6) ? 0 : random.between(0, 8000),
   }
+}
+
+/** @param random  a separate stream, so that the plans of all other seeds stay the same */
+function withStalls(random: SeededRandom, plan: LivenessPlan): LivenessPlan {
+  if (!random.chance(STALLS_SHARE)) return plan
+  const outages = [drawStall(random)]
+  if (random.chance(0.4)) outages.push(random.chance(0.6) ? drawStall(random) : drawOutage(random))
+  const none = { amount: 0, of: 'all' } as const
+  const speed = random.chance(0.75) ? { flushMs: none, roundTripMs: none, loss: none, slowBeforeMs: 0 } : {}
+  // A few stalls outlast the first term of a demotion.
+  return { ...plan, ...speed, outages, stalls: { leastMs: random.chance(0.04) ? 130_000 : 6000 } }
+}
+
+function drawStall(random: SeededRandom): Outage {
+  const role = random.pick(ROLES)
+  const way = random.fraction()
+  if (way < 0.5) return { type: 'hung disk', role, operations: drawHungOperations(random) }
+  const from = random.pick(['brokers', 'brokers', 'one broker'] as const)
+  if (way < 0.75) return { type: 'black hole', role, directions: drawDirections(random), ...(random.chance(0.3) ? { from } : {}) }
+  return { type: random.pick(['cut off', 'cut off', 'deaf', 'mute'] as const), role, from }
 }
 
 function drawOutage(random: SeededRandom): Outage {

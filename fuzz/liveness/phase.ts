@@ -1,13 +1,13 @@
 // The liveness phase of a seed, as in TigerBeetle's simulator. A majority is chosen, and may be slow. The other nodes are broken, and
-// nothing heals before the verdict. Within the limit, 10 s plus 20 times (flush + round trip):
+// nothing heals before the verdict. Within the limit (`limitMsOf`):
 // - a controller is elected, and no other one after that;
-// - each probe succeeds whose partitions have enough replicas in the majority, and it goes on succeeding;
+// - each probe succeeds whose partitions could commit under a leader from the ISR or the ELR, and it goes on succeeding;
 // - no leader is elected that was neither in sync nor eligible.
 // The phase ends when the controller has stayed for half of the limit, and these probes have done a whole operation under it.
 
 import { type Env, sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import type { ImageChange, MetadataImage } from '../../src/metadata/image/image.ts'
+import type { ImageChange, MetadataImage, PartitionImage } from '../../src/metadata/image/image.ts'
 import type { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import { createTopics } from '../administration.ts'
@@ -15,19 +15,23 @@ import type { Stage } from '../workloads.ts'
 import { LastingFaults } from './lasting-faults.ts'
 import type { LivenessPlan } from './liveness-plan.ts'
 import { PROBED_TOPICS, type Probe, Probes } from './probes.ts'
+import { chooseVictims, type Victim } from './victims.ts'
 
 const POLL_MS = 100
 /** min.insync.replicas of the probed topics and of the internal ones. */
 const MIN_IN_SYNC = 2
+/** A record of this size does not pass a link that drops large packets. */
+const LARGE_VALUE_BYTES = 2000
 
 /** The active controller that all nodes of the majority follow, and the time since which they do. */
 interface Reign {
   readonly epoch: number
+  readonly leaderId: number
   readonly sinceMs: number
 }
 
 export class LivenessPhase {
-  /** Numbers of the probes that had to succeed, by kind. */
+  /** Numbers of the probes that had to succeed, and of the outages, by kind. */
   readonly counts: Record<string, number> = {}
   readonly #cluster: SimulatedCluster
   readonly #plan: LivenessPlan
@@ -38,6 +42,7 @@ export class LivenessPhase {
   readonly #limitMs: number
   /** The time at which the lasting faults ended: -Infinity before they begin, and Infinity while they last. */
   #healedMs = Number.NEGATIVE_INFINITY
+  #victims: readonly Victim[] = []
 
   constructor(cluster: SimulatedCluster, plan: LivenessPlan, stage: Stage) {
     const slowMs = plan.flushMs.amount + plan.roundTripMs.amount
@@ -46,14 +51,19 @@ export class LivenessPhase {
     this.#stage = stage
     this.#env = cluster.world.env('probes')
     this.#random = cluster.world.stream('majority')
-    this.#limitMs = 10_000 + 20 * slowMs
+    this.#limitMs = limitMsOf(plan)
+    const valueBytes = plan.outages.some(({ type }) => type === 'black hole') ? LARGE_VALUE_BYTES : 1
     // A client that has asked a paused broker must give up in time to ask another one.
-    this.#probes = new Probes(this.#env, { bootstrapServers: stage.bootstrapServers, requestTimeoutMs: 2500 + 5 * slowMs })
+    this.#probes = new Probes(this.#env, { valueBytes, bootstrapServers: stage.bootstrapServers, requestTimeoutMs: 2500 + 5 * slowMs })
   }
 
   /** @see DemotionRulesOptions.healthyForMs */
-  get healthyForMs(): number {
-    return Math.max(0, this.#cluster.world.now - this.#healedMs)
+  healthyForMs(nodeId: number): number {
+    const { flushMs, roundTripMs, loss } = this.#plan
+    // If only some links of a node fail, either end may be blamed.
+    const suspects = this.#victims.flatMap(({ node, outage, peers }) => (outage.from === undefined ? [node] : [node, ...peers]))
+    const isSpared = flushMs.amount + roundTripMs.amount + loss.amount === 0 && !suspects.some(({ id }) => id === nodeId)
+    return isSpared ? Number.POSITIVE_INFINITY : Math.max(0, this.#cluster.world.now - this.#healedMs)
   }
 
   /** Runs the probes from before the first fault until the end of the phase. */
@@ -71,35 +81,31 @@ export class LivenessPhase {
 
   /** Plays the phase, and heals the cluster. @throws if the majority does not make progress */
   async play(): Promise<void> {
-    const { outages, slowBeforeMs } = this.#plan
+    const { slowBeforeMs } = this.#plan
     const faults = new LastingFaults(this.#cluster)
-    const broken = this.#chooseBroken()
-    const majority = this.#cluster.nodes.filter(node => !broken.includes(node))
+    this.#victims = chooseVictims(this.#cluster, this.#plan, this.#random)
+    const majority = this.#cluster.nodes.filter(node => !this.#victims.some(victim => victim.node === node))
     const slow = this.#random.pick(majority)
     this.#healedMs = Number.POSITIVE_INFINITY
     await this.#asWorld(() => faults.slowDown(this.#plan, slow))
     await sleep(this.#env.clock, slowBeforeMs)
-    await this.#asWorld(() => broken.forEach((node, i) => void faults.break(node, outages[i]!)))
+    await this.#asWorld(() => this.#victims.forEach(victim => void faults.break(victim)))
     const unclean: string[] = []
     majority[0]!.node!.subscribe({ applied: changes => void unclean.push(...changes.flatMap(uncleanElectionIn)) })
     const violation = (await this.#watch(majority)) ?? unclean[0]
     if (violation !== undefined) {
-      const story = { broken: broken.map(({ id }, i) => ({ id, ...outages[i] })), ...this.#plan, outages: undefined, one: slow.id }
+      const broken = this.#victims.map(({ node, outage, peers }) => ({
+        id: node.id,
+        ...outage,
+        peers: outage.from && peers.map(({ id }) => id),
+      }))
+      const story = { broken, ...this.#plan, outages: undefined, one: slow.id }
       throw new Error(`no liveness: ${violation}\n${JSON.stringify(story)}\n${partitionsText(newestImage(majority))}`)
     }
+    for (const { outage } of this.#victims) this.#count(`lasting ${outage.type}`)
     await this.#asWorld(() => faults.end())
     this.#healedMs = this.#cluster.world.now
     this.#probes.stop()
-  }
-
-  /** As many voters as the quorum can do without, and fewer than half of the brokers that do not vote. */
-  #chooseBroken(): ClusterNode[] {
-    const shuffled = this.#cluster.nodes.map(node => ({ node, place: this.#random.fraction() })).sort((a, b) => a.place - b.place)
-    const nodes = shuffled.map(({ node }) => node)
-    const rank = ({ node }: ClusterNode) => (node!.quorum.isLeader ? (this.#plan.breaksController ? -1 : 1) : 0)
-    const voters = nodes.filter(({ isFirstVoter }) => isFirstVoter).sort((a, b) => rank(a) - rank(b))
-    const others = nodes.filter(({ isFirstVoter }) => !isFirstVoter)
-    return [voters, others].flatMap(kind => kind.slice(0, Math.max(0, (kind.length - 1) >> 1)))
   }
 
   /** @returns the rule that was violated; undefined if all held */
@@ -107,6 +113,11 @@ export class LivenessPhase {
     const { clock } = this.#env
     const beganMs = clock.now()
     const limit = `${Math.round(this.#limitMs)} ms`
+    const { stalls } = this.#plan
+    /** A stall may hit a controller only at a later write. So each stalled node may resign once at any time. */
+    const mayResign = new Set(stalls === undefined ? [] : this.#victims.map(({ node }) => node.id))
+    const excusedMs = new Map<Probe, number>()
+    let electionMs = beganMs
     let reign: Reign | undefined
     let leaderlessSinceMs: number | undefined
     for (; ; await sleep(clock, POLL_MS)) {
@@ -117,20 +128,27 @@ export class LivenessPhase {
       // A follower that asks its leader again has none for a round trip.
       const isLeaderless = majority.every(({ node }) => node!.quorum.leaderId === -1)
       leaderlessSinceMs = isLeaderless ? (leaderlessSinceMs ?? now) : undefined
+      if (reign !== undefined && (isLeaderless || elected !== reign.epoch) && mayResign.delete(reign.leaderId)) electionMs = now
       if (leaderlessSinceMs !== undefined && now > leaderlessSinceMs + this.#plan.roundTripMs.amount) reign = undefined
       if (elected !== reign?.epoch) {
-        if (now > beganMs + this.#limitMs) return `no controller was elected and stayed within ${limit}`
-        reign = isFollowed(majority, elected) ? { epoch: elected, sinceMs: now } : undefined
+        if (now > electionMs + this.#limitMs) return `no controller was elected and stayed within ${limit}`
+        reign = isFollowed(majority, elected) ? { epoch: elected, leaderId: majority[0]!.node!.quorum.leaderId, sinceMs: now } : undefined
       }
       const image = newestImage(majority)
-      const due = this.#probes.all.filter(probe => isPossible(probe, image, majority))
-      const late = due.find(({ last }) => now > Math.max(beganMs, last!.nextMs) + this.#limitMs)
+      for (const probe of this.#probes.all) if (areLeadersApart(probe, image, this.#victims)) excusedMs.set(probe, now)
+      const due = this.#probes.all.filter(probe => excusedMs.get(probe) !== now && isPossible(probe, image, this.#victims))
+      const late = due.find(probe => now > Math.max(excusedMs.get(probe) ?? beganMs, probe.last!.nextMs) + this.#limitMs)
       if (late !== undefined) return `${late.name} did not succeed within ${limit}`
       if (reign === undefined || now < reign.sinceMs + this.#limitMs / 2) continue
-      if (due.some(({ last }) => last!.beganMs < reign!.sinceMs)) continue
-      for (const { kind } of due) this.counts[`live ${kind}`] = (this.counts[`live ${kind}`] ?? 0) + 1
+      const fromMs = Math.max(reign.sinceMs, beganMs + (stalls?.leastMs ?? 0))
+      if (now < fromMs || due.some(({ last }) => last!.beganMs < fromMs)) continue
+      for (const { kind } of due) this.#count(`live ${kind}`)
       return undefined
     }
+  }
+
+  #count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1
   }
 
   /** Faults must begin in an event of the world itself. */
@@ -157,13 +175,37 @@ function newestImage(majority: readonly ClusterNode[]): MetadataImage {
   return majority.map(({ node }) => node!.image).reduce((newest, image) => (image.offset > newest.offset ? image : newest))
 }
 
-/** True if each partition of the probe has enough replicas in the majority, and one of them may lead. The others can catch up. */
-function isPossible({ needs }: Probe, image: MetadataImage, majority: readonly ClusterNode[]): boolean {
-  const inMajority = (ids: readonly number[]) => ids.filter(id => majority.some(node => node.id === id)).length
+/** The time for an election and for a probe. Each outage of a plan with stalls adds the time in which a leader is to be replaced. */
+function limitMsOf({ stalls, outages, flushMs, roundTripMs }: LivenessPlan): number {
+  const leastMs = stalls === undefined ? 10_000 : outages.reduce((sum, { type }) => sum + (type === 'black hole' ? 10_000 : 5000), 5000)
+  return leastMs + 20 * (flushMs.amount + roundTripMs.amount)
+}
+
+/** True if each partition of the probe has an eligible replica that could commit with one follower. That follower can catch up. */
+function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Victim[]): boolean {
+  // A broker that has lost only its links to brokers that do not vote is as good as any other.
+  const works = (id: number) =>
+    victims.every(({ node, outage, peers }) => node.id !== id || (outage.from !== undefined && !peers.some(peer => peer.isFirstVoter)))
   return needs.every(({ topic, partition }) => {
     const { replicas, isr, elr } = image.topics.get(topic)!.partitions[partition]!
-    return inMajority(replicas) >= Math.min(MIN_IN_SYNC, replicas.length) && inMajority([...isr, ...elr]) > 0
+    const reachedBy = (leader: number) => replicas.filter(id => works(id) && !isLinkBroken(victims, [leader, id]))
+    return [...isr, ...elr].some(id => works(id) && reachedBy(id).length >= Math.min(MIN_IN_SYNC, replicas.length))
   })
+}
+
+/**
+ * True if the coordinator of a transaction cannot reach the leader of its partition, while each of the two has a follower to commit with.
+ * No partition's writes wait then, so no leader has to move.
+ */
+function areLeadersApart({ needs }: Probe, image: MetadataImage, victims: readonly Victim[]): boolean {
+  const partitions = needs.map(({ topic, partition }) => image.topics.get(topic)!.partitions[partition]!)
+  const commits = ({ leader, isr }: PartitionImage) => isr.filter(id => !isLinkBroken(victims, [leader, id])).length >= MIN_IN_SYNC
+  const leaders = partitions.map(({ leader }) => leader)
+  return isLinkBroken(victims, leaders) && partitions.every(commits)
+}
+
+function isLinkBroken(victims: readonly Victim[], ends: readonly number[]): boolean {
+  return victims.some(({ node, peers }) => ends.includes(node.id) && peers.some(({ id }) => ends.includes(id)))
 }
 
 function uncleanElectionIn(change: ImageChange): string[] {

@@ -15,7 +15,7 @@ const POLL_MS = 250
 /** Longer than a phase, so that no operation ends because its client gives up. */
 const PATIENCE_MS = 600_000
 
-const topicOf = (name: string, partitions: number): TopicPlan => ({
+export const replicatedTopic = (name: string, partitions: number): TopicPlan => ({
   name,
   partitions,
   replicationFactor: 3,
@@ -24,8 +24,8 @@ const topicOf = (name: string, partitions: number): TopicPlan => ({
   retains: false,
   compacts: false,
 })
-const WRITTEN = topicOf('probed', PARTITIONS)
-const TRANSACTED = topicOf('probed-in-transactions', COORDINATED.length)
+export const WRITTEN = replicatedTopic('probed', PARTITIONS)
+const TRANSACTED = replicatedTopic('probed-in-transactions', COORDINATED.length)
 export const PROBED_TOPICS: readonly TopicPlan[] = [WRITTEN, TRANSACTED]
 
 export interface Probe {
@@ -43,10 +43,15 @@ export class Probes {
   readonly #env: Env
   readonly #open: (clientId: string) => Kafka
   readonly #running: Promise<void>[] = []
+  readonly #value: string
   #isStopped = false
 
-  constructor(env: Env, o: { readonly bootstrapServers: string; readonly requestTimeoutMs: number }) {
+  constructor(
+    env: Env,
+    { valueBytes, ...o }: { readonly valueBytes: number; readonly bootstrapServers: string; readonly requestTimeoutMs: number },
+  ) {
     this.#env = env
+    this.#value = 'a'.repeat(valueBytes)
     this.#open = clientId => new Kafka(env, { ...o, clientId, connectTimeoutMs: 1000 })
   }
 
@@ -67,7 +72,7 @@ export class Probes {
     const producer = kafka.producer({ deliveryTimeoutMs: PATIENCE_MS })
     const place = { topic: WRITTEN.name, partition }
     const probe = { kind: 'writes', name: `a write to ${WRITTEN.name}-${partition}`, needs: [place] } as const
-    await this.#repeat(probe, () => producer.send({ ...place, value: 'a' }))
+    await this.#repeat(probe, () => producer.send({ ...place, value: this.#value }))
     await kafka.close()
   }
 
@@ -96,7 +101,7 @@ export class Probes {
     const stableOffset = async () =>
       (await admin.listOffsets([{ ...place, spec: 'latest' }], { isolationLevel: 'read_committed' }))[0]!.offset
     await this.#repeat({ kind: 'transactions', name: `a transaction of ${transactionalId}`, needs }, async () => {
-      const { offset } = await producer.transaction(transaction => transaction.send({ ...place, value: 'a' }))
+      const { offset } = await producer.transaction(transaction => transaction.send({ ...place, value: this.#value }))
       while ((await stableOffset()) <= offset) await sleep(this.#env.clock, POLL_MS)
     })
     await kafka.close()

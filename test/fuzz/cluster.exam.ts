@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { clusterPlanOf } from '../../fuzz/cluster/cluster-plan.ts'
 import { livenessPlanOf } from '../../fuzz/liveness/liveness-plan.ts'
+import { overloadPlanOf } from '../../fuzz/overload/overload-plan.ts'
 import type { Plan, Trouble } from '../../fuzz/plan.ts'
 import { reasonsOf, shrinkTroubles, withTroubles } from '../../fuzz/shrink.ts'
 import { simulate } from '../../fuzz/simulation.ts'
@@ -36,7 +37,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     // Two combined nodes form the cluster before they meet the third voter, which is no broker.
     { seed: 9100920, steady: {} },
   ])('seed $seed $steady', async ({ seed, steady }) => {
-    const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, steady))
+    const { failures, anomalies, counts } = await simulate(seed, clusterPlanOf(seed, { ...steady, stalls: true }))
     expect(failures).toEqual([])
     expect(anomalies).toEqual([])
     expect(counts.acked).toBeGreaterThan(0)
@@ -57,7 +58,23 @@ describe('a cluster with faults keeps its guarantees', () => {
     [12777, 'a broker that is cut off again and again for just under its session'],
     [172479328, 'followers that find their controller again within a round trip'],
   ])('liveness seed %d, with %s', async seed => {
+    expect(reasonsOf(await simulate(seed, livenessPlanOf(seed, { stalls: true })))).toEqual([])
+  })
+
+  test.each([
+    [84, 'a leader whose disk hangs'],
+    [62, 'an active controller whose disk hangs'],
+    [21, 'one flush that never returns'],
+    [8, 'a leader that is cut off from its followers, which must not rejoin without a fetch'],
+    [86, 'a leader whose links drop large packets'],
+  ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
+  })
+
+  test('overload seed 118, in which the busy controller looks slower than its equals, stays calm', async () => {
+    const result = await simulate(118, overloadPlanOf(118))
+    expect(reasonsOf(result)).toEqual([])
+    expect(result.troubles['calm overloads']).toBe(1)
   })
 
   test('a seed gives the same result twice', async () => {
@@ -70,7 +87,7 @@ describe('a cluster with faults keeps its guarantees', () => {
 
 /** Three nodes with one slow producer, and only these faults. */
 function three(seed: number, ...troubles: Trouble[]): Plan {
-  const drawn = clusterPlanOf(seed, { transactions: true, layout: true })
+  const drawn = clusterPlanOf(seed, { transactions: true, layout: true, stalls: true })
   return {
     ...drawn,
     nodes: 3,

@@ -51,6 +51,8 @@ interface Listener {
 export class SimNetwork {
   readonly world: SimWorld
   readonly random: SeededRandom
+  /** Sees all bytes just before a process reads them. It must not keep or change them. */
+  onRead: ((socket: SimSocket, bytes: Buffer) => void) | undefined
   readonly #listeners = new Map<SimHost, Map<number, Listener>>()
   readonly #sockets = new Map<SimProcess, Set<SimSocket>>()
   /** Cut links, by "from→to". */

@@ -266,6 +266,7 @@ export class SimSocket implements Socket {
   #deliver(chunk: Buffer): void {
     const events = this.#events!
     const space = this.#space
+    this.#network.onRead?.(this, chunk)
     events.data(space !== undefined && chunk.length <= space.length ? space.subarray(0, chunk.copy(space)) : chunk)
     // The real socket overwrites its own memory with a later read. Here it is overwritten at once,
     // so that a receiver that kept a view is noticed.

@@ -103,7 +103,7 @@ class Copy {
    */
   failingSeed(count: number, { simulation, known }: { readonly simulation: string; readonly known: readonly number[] }): number | 'late' {
     this.#build()
-    for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation, ['--steady-layout']) === seed) return seed
+    for (const seed of known) if (this.#failingSeedIn(seed, seed, simulation, ['--steady-layout', '--steady-stalls']) === seed) return seed
     return this.#failingSeedIn(1, count, simulation)
   }
 

@@ -1,6 +1,7 @@
 // Faults of a simulated cluster, as plain values. A fault names its host and says how long it lasts, so it can be stored, shown and
 // applied again. A fault whose time is Infinity lasts until `SimulatedCluster.heal`.
 
+import type { Hang } from '../../../env/virtual/hangs.ts'
 import type { FaultyOperation } from '../../../env/virtual/storage.ts'
 import type { SimWorld } from '../../../env/virtual/world.ts'
 
@@ -16,6 +17,9 @@ export type HostFault = { readonly host: string } & (
   | { readonly type: 'disconnect'; readonly peers: readonly string[]; readonly way: 'reset' | 'forget' | 'half-open' }
   | SlowLink
   | LossyLink
+  /** The links drop large packets. @see SimNetwork.dropLargePackets */
+  | ({ readonly type: 'blackHole' } & Pick<Cut, 'peers' | 'inward' | 'outward' | 'ms'>)
+  | { readonly type: 'hungDisk'; readonly operations: Omit<Hang, 'ms'>; readonly ms: number }
   | { readonly type: 'slowDisk'; readonly factor: number; readonly ms: number }
   /** The wall clock is off by `offsetMs` from now on. */
   | { readonly type: 'clockJump'; readonly offsetMs: number }
@@ -115,6 +119,15 @@ export function applyHostFault(world: SimWorld, fault: HostFault): void {
       network.endAfter(fault, links, (from, to) => network.lose(from, to, 0))
       break
     }
+    case 'blackHole': {
+      const links = linksOf(fault, fault)
+      for (const [from, to] of links) network.dropLargePackets(from, to)
+      network.endAfter(fault, links, (from, to) => network.passLargePackets(from, to))
+      break
+    }
+    case 'hungDisk':
+      host.hangs.start({ ...fault.operations, ms: fault.ms })
+      break
     case 'slowDisk':
       host.diskSlowness = fault.factor
       healAfter(world, fault.ms, () => {

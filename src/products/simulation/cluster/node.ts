@@ -208,6 +208,7 @@ export class ClusterNode {
   /** Makes the disk work again. A planned failure is cancelled. A failure that has occurred still has its consequences. */
   healDisk(): void {
     this.host.storage.heal()
+    this.host.hangs.end()
     this.host.diskSlowness = 1
   }
 
