@@ -40,6 +40,8 @@ export async function elect({ topic, all, partition, unclean, ...options }: Elec
       const leader = leaders.get(nameOf(result)) ?? -1
       const { topic: name, partition: number, elected, error } = result
       if (options.json) await printJson({ topic: name, partition: number, elected, leader, error: error?.codeName ?? null })
+      else if (unclean && elected && leader < 0)
+        await print(`${nameOf(result)}: the elected broker does not serve. Run the command again.\n`)
       else if (error === undefined) await print(`${nameOf(result)}: broker ${leader} ${elected ? 'was elected' : 'leads already'}.\n`)
     }
     if (results.length === 0 && !options.json) await print(`Every partition already has ${unclean ? 'a' : 'its preferred'} leader.\n`)
