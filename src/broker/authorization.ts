@@ -1,6 +1,5 @@
 // Rules on ACLs that several handlers share. Facts: kafka.server.AuthHelper, kafka.server.ControllerApis.
 import { BROKER_LOGGER_RESOURCE, BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../metadata/decide/configs.ts'
-import { duplicatesOf } from '../metadata/decide/decision.ts'
 import { errorMessage, KafkaError, NONE, SECURITY_DISABLED, TOPIC_AUTHORIZATION_FAILED } from '../protocol/errors.ts'
 import { type AclOperation, OPERATION_CODES, RESOURCE_TYPES, type ResourceType } from '../security/authorizer.ts'
 import type { Broker } from './broker.ts'
@@ -76,22 +75,18 @@ export function refusalOfConfigs(
   return context.may(operation, owner, owner === 'CLUSTER' ? undefined : resourceName) ? undefined : refusalOn(owner)
 }
 
-/**
- * The resources whose configs the client may change, and the answers for the others. A resource that is named twice is left to the
- * controller, which refuses it.
- */
+/** The resources whose configs the client may change, and the responses for the others. */
 export function sortOutResources<R extends ConfigResource>(context: Permissions, resources: readonly R[]) {
-  const keyOf = ({ resourceType, resourceName }: ConfigResource) => `${resourceType}/${resourceName}`
-  const duplicates = duplicatesOf(resources.map(keyOf))
   return sortOut(resources, resource => {
-    const refusal = duplicates.has(keyOf(resource)) ? undefined : refusalOfConfigs(context, 'ALTER_CONFIGS', resource)
+    const refusal = refusalOfConfigs(context, 'ALTER_CONFIGS', resource)
     const { resourceType, resourceName } = resource
     return refusal && { ...refusal, resourceType, resourceName }
   })
 }
 
 /**
- * For requests whose parts succeed or fail alone.
+ * For requests whose parts succeed or fail alone. The controller checks no permissions, so a denied part must never reach it, even as a
+ * duplicate that it would refuse: a later check may take the other duplicate out.
  * @param refusalOf  the answer to a part that this client may not touch
  */
 export function sortOut<T, R>(parts: readonly T[], refusalOf: (part: T) => R | undefined): { allowed: T[]; refused: R[] } {

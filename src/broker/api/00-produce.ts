@@ -48,6 +48,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { RESTORE_CLIENT_ID } from '../../protocol/stored/restored-batches.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
+import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { type Answer, CloseConnection, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
 import { isLedElsewhere } from '../partition-view.ts'
@@ -66,6 +67,17 @@ type Request = RequestOf<typeof Produce>
 type Response = ResponseOf<typeof Produce>
 type PartitionAnswer = Mutable<Response['responses'][number]['partitionResponses'][number]>
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
+
+/** A request whose topics are resolved and authorized. That happens once, before any step that waits or changes something. */
+interface Admitted extends Omit<Request, 'topicData'> {
+  readonly targets: readonly Target[]
+}
+
+interface Target {
+  readonly sent: Request['topicData'][number]
+  /** The id of the topic if the client may write to it; else the error code for all its partitions. */
+  readonly allowed: Uuid | number
+}
 
 /** A batch that is in the log and waits for its acknowledgement. */
 interface Appended {
@@ -93,8 +105,11 @@ export const produce = handler(Produce, {
   answer(broker, request, context) {
     if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
-    const elected = broker.departures.newLeadersInOrder(context.connection, () => needsOtherLeader(broker, request, context))
-    return elected === undefined ? verifyAndAppend(broker, request, context) : elected.then(() => verifyAndAppend(broker, request, context))
+    const admitted = admit(broker, request, context)
+    const elected = broker.departures.newLeadersInOrder(context.connection, () => needsOtherLeader(broker, admitted))
+    return elected === undefined
+      ? verifyAndAppend(broker, admitted, context)
+      : elected.then(() => verifyAndAppend(broker, admitted, context))
   },
   failed: (request, { errorCode, errorMessage }, context) => refuseAll(request, errorCode, context, errorMessage),
 })
@@ -107,13 +122,35 @@ function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Requ
   return transactions !== undefined && transactionalId !== null && context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId)
 }
 
+function admit({ image }: Broker, { transactionalId, acks, timeoutMs, topicData }: Request, context: RequestContext): Admitted {
+  const byId = context.version >= 13
+  const targets = topicData.map((sent): Target => {
+    const topic = byId ? image.topicsById.get(sent.topicId) : image.topics.get(sent.name)
+    if (byId && topic === undefined) return { sent, allowed: UNKNOWN_TOPIC_ID }
+    if (!context.may('WRITE', 'TOPIC', topic?.name ?? sent.name)) return { sent, allowed: TOPIC_AUTHORIZATION_FAILED }
+    return { sent, allowed: topic?.topicId ?? UNKNOWN_TOPIC_OR_PARTITION }
+  })
+  return { transactionalId, acks, timeoutMs, targets }
+}
+
+/** Undefined if the topic was refused, or was deleted while the request waited. */
+function topicOf({ image }: Broker, { allowed }: Target): TopicImage | undefined {
+  return typeof allowed === 'number' ? undefined : image.topicsById.get(allowed)
+}
+
+/** The error for every well-formed batch of the request in this topic, or NONE. */
+function errorOfTopic({ name }: TopicImage, acks: number, { clientId }: RequestContext): number {
+  if (acks !== -1 && acks !== 0 && acks !== 1) return INVALID_REQUIRED_ACKS
+  return isInternalTopic(name) && clientId !== '__admin_client' ? INVALID_TOPIC_EXCEPTION : NONE
+}
+
 /**
  * Before the first batch of a transaction in a partition the transaction coordinator is asked, and a disk budget may have to
  * free space. Later requests of the connection wait behind this one.
  */
-function verifyAndAppend(broker: Broker, request: Request, context: RequestContext): LaterAnswer {
+function verifyAndAppend(broker: Broker, request: Admitted, context: RequestContext): LaterAnswer {
   const { session } = context
-  if (session.appending === undefined && firstBatches(broker, request, context).length === 0 && !needsSpace(broker, request, context))
+  if (session.appending === undefined && firstBatches(broker, request, context).length === 0 && !needsSpace(broker, request))
     return appendAll(broker, request, context, NOTHING_VERIFIED)
   const turn = (session.appending ?? Promise.resolve()).then(async () => {
     const { transactionalId } = request
@@ -123,7 +160,7 @@ function verifyAndAppend(broker: Broker, request: Request, context: RequestConte
         ? NOTHING_VERIFIED
         : await verifyAll(broker, broker.transactions!, { transactionalId, version: context.version, batches })
     const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
-    while (needsSpace(broker, request, context)) await broker.grants.changed(dueMs)
+    while (needsSpace(broker, request)) await broker.grants.changed(dueMs)
     // The object keeps `await` from waiting for the acknowledgement.
     const answered: { readonly answer: LaterAnswer } = { answer: appendAll(broker, request, context, verified) }
     for (const [replica, { verification }] of verified) replica.endVerification(verification)
@@ -141,11 +178,12 @@ function verifyAndAppend(broker: Broker, request: Request, context: RequestConte
 }
 
 /** Whether the request must wait until a disk budget grants more bytes. */
-function needsSpace({ grants, image, replicas, closing }: Broker, { topicData }: Request, { version }: RequestContext): boolean {
+function needsSpace(broker: Broker, { targets }: Admitted): boolean {
+  const { grants, replicas, closing } = broker
   if (grants.isEmpty || closing) return false
-  return topicData.some(({ name, topicId, partitionData }) => {
-    const topic = version >= 13 ? image.topicsById.get(topicId) : image.topics.get(name)
-    return partitionData.some(({ index }) => {
+  return targets.some(target => {
+    const topic = topicOf(broker, target)
+    return target.sent.partitionData.some(({ index }) => {
       const replica = topic && replicas.leaderOf(topic, index)
       return typeof replica === 'object' && grants.mustWait(replica)
     })
@@ -155,16 +193,16 @@ function needsSpace({ grants, image, replicas, closing }: Broker, { topicData }:
 const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()
 
 /** The batches that begin a transaction in their partition. Batches that are refused anyway, or stored already, are left out. */
-function firstBatches(broker: Broker, { transactionalId, topicData }: Request, { version, clientId }: RequestContext): FirstBatch[] {
+function firstBatches(broker: Broker, { transactionalId, acks, targets }: Admitted, context: RequestContext): FirstBatch[] {
   const found: FirstBatch[] = []
   // Restored batches belong to no transaction of this cluster, and their sender's right to the transactional id was not checked.
-  if (transactionalId === null || clientId === RESTORE_CLIENT_ID) return found
-  for (const { name, topicId, partitionData } of topicData) {
-    const topic = version >= 13 ? broker.image.topicsById.get(topicId) : broker.image.topics.get(name)
-    if (topic === undefined) continue
-    for (const { index, records } of partitionData) {
+  if (transactionalId === null || context.clientId === RESTORE_CLIENT_ID) return found
+  for (const target of targets) {
+    const topic = topicOf(broker, target)
+    if (topic === undefined || errorOfTopic(topic, acks, context) !== NONE) continue
+    for (const { index, records } of target.sent.partitionData) {
       const replica = hasHeader(records) ? broker.replicas.leaderOf(topic, index) : undefined
-      if (typeof replica === 'object' && beginsTransaction(replica, records!))
+      if (typeof replica === 'object' && beginsTransaction(replica, records!) && readSingleBatch(records, context.version).ok)
         found.push({ replica, producerId: batch.producerId(records!, 0), producerEpoch: batch.producerEpoch(records!, 0) })
     }
   }
@@ -181,7 +219,7 @@ function beginsTransaction({ log: { producers } }: LocalReplica, b: Buffer): boo
 }
 
 /** @param verified  answers of the transaction coordinator */
-function appendAll(broker: Broker, request: Request, context: RequestContext, verified: ReadonlyMap<LocalReplica, Verified>): LaterAnswer {
+function appendAll(broker: Broker, request: Admitted, context: RequestContext, verified: ReadonlyMap<LocalReplica, Verified>): LaterAnswer {
   const appended: Appended[] = []
   const response = append(broker, request, context, { appended, verified })
   if (request.acks === 0) {
@@ -191,31 +229,30 @@ function appendAll(broker: Broker, request: Request, context: RequestContext, ve
   return appended.length === 0 ? response : acknowledged(broker, request, context, appended, response)
 }
 
-function needsOtherLeader(broker: Broker, { topicData }: Request, { version }: RequestContext): boolean {
-  const { image } = broker
-  return topicData.some(({ name, topicId, partitionData }) => {
-    const topic = version >= 13 ? image.topicsById.get(topicId) : image.topics.get(name)
-    return partitionData.some(({ index }) => isLedElsewhere(broker, topic, index))
+function needsOtherLeader(broker: Broker, { targets }: Admitted): boolean {
+  return targets.some(target => {
+    const topic = topicOf(broker, target)
+    return target.sent.partitionData.some(({ index }) => isLedElsewhere(broker, topic, index))
   })
 }
 
-function append(broker: Broker, request: Request, context: RequestContext, shared: Pick<OnePartition, 'appended' | 'verified'>): Response {
+function append(broker: Broker, request: Admitted, context: RequestContext, shared: Pick<OnePartition, 'appended' | 'verified'>): Response {
   const byId = context.version >= 13
   const responses: Response['responses'][number][] = []
   const leadersElsewhere = new Set<number>()
   const unpacking = { leftBytes: UNPACKED_PER_REQUEST_BYTES }
-  for (const { name, topicId, partitionData } of request.topicData) {
-    const topic = byId ? broker.image.topicsById.get(topicId) : broker.image.topics.get(name)
+  for (const target of request.targets) {
+    const { name, topicId, partitionData } = target.sent
+    const topic = topicOf(broker, target)
     const partitionResponses: PartitionAnswer[] = []
-    // An unknown id has no name to check; appendOne refuses it.
-    const mayWrite = (byId && topic === undefined) || context.may('WRITE', 'TOPIC', topic?.name ?? name)
     for (const { index, records } of partitionData) {
       const answer = newAnswer(index)
       partitionResponses.push(answer)
       const topicKey = byId ? topicId : name
-      const outcome = mayWrite
-        ? appendOne(broker, { topic, topicKey, byId, acks: request.acks, index, records, context, answer, unpacking, ...shared })
-        : TOPIC_AUTHORIZATION_FAILED
+      const outcome =
+        typeof target.allowed !== 'number'
+          ? appendOne(broker, { topic, topicKey, byId, acks: request.acks, index, records, context, answer, unpacking, ...shared })
+          : target.allowed
       if (outcome === NONE) continue
       if (typeof outcome === 'number' && isRetriable(outcome) && hasHeader(records))
         noteRefusal(context.session, { topic: topicKey, index, b: records, errorCode: outcome })
@@ -260,8 +297,8 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   if (context.clientId === RESTORE_CLIENT_ID) return appendRestored(broker, topic, one)
   const single = readSingleBatch(one.records, context.version)
   if (!single.ok) return refuse(answer, single)
-  if (acks !== -1 && acks !== 0 && acks !== 1) return INVALID_REQUIRED_ACKS
-  if (isInternalTopic(topic.name) && context.clientId !== '__admin_client') return INVALID_TOPIC_EXCEPTION
+  const topicError = errorOfTopic(topic, acks, context)
+  if (topicError !== NONE) return topicError
   const replica = broker.replicas.leaderOf(topic, index)
   if (typeof replica === 'number') return replica
   const b = single.batch
@@ -375,7 +412,7 @@ function newAnswer(index: number): PartitionAnswer {
 
 function acknowledged(
   broker: Broker,
-  { acks, timeoutMs }: Request,
+  { acks, timeoutMs }: Admitted,
   { connection, session }: RequestContext,
   appended: readonly Appended[],
   response: Response,

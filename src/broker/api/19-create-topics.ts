@@ -2,7 +2,6 @@
 // We differ from Kafka: the answer waits (within the request's timeout) until the new leaders serve, so a client can produce at once. If
 // they take longer, the topic exists all the same and the answer is a success.
 
-import { duplicatesOf } from '../../metadata/decide/decision.ts'
 import { MAX_NEW_PARTITIONS } from '../../metadata/image/assignments.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED } from '../../protocol/errors.ts'
@@ -21,7 +20,7 @@ const FIRST_VERSION_WITH_QUOTAS = 6
 export const createTopics = handler(CreateTopics, {
   async answer(broker, request, context) {
     if (request.topics.length > MAX_NEW_PARTITIONS) return { topics: await refuseAll(request.topics, context.slices) }
-    const mayCreate = sortOut(request.topics, refusalOf(request, context))
+    const mayCreate = sortOut(request.topics, refusalOf(context))
     const overQuota = beyondQuota(context.allowance, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: topicPartitions(broker.config['num.partitions']),
@@ -45,11 +44,9 @@ const topicPartitions =
   ({ assignments, numPartitions }: Request['topics'][number]): number =>
     assignments.length > 0 ? assignments.length : numPartitions === -1 ? byDefault : numPartitions
 
-/** A name that the request holds twice is left to the controller, which has an error of its own for it. */
-function refusalOf({ topics }: Request, context: RequestContext): (topic: Request['topics'][number]) => TopicAnswer | undefined {
+function refusalOf(context: RequestContext): (topic: Request['topics'][number]) => TopicAnswer | undefined {
   if (context.maySilently('CREATE', 'CLUSTER')) return () => undefined
-  const duplicates = duplicatesOf(topics.map(({ name }) => name))
-  return ({ name }) => (duplicates.has(name) || context.may('CREATE', 'TOPIC', name) ? undefined : { name, ...refusalOn('TOPIC') })
+  return ({ name }) => (context.may('CREATE', 'TOPIC', name) ? undefined : { name, ...refusalOn('TOPIC') })
 }
 
 /** Leaves out the configs of the new topic if the client may not see them. KIP-525. */

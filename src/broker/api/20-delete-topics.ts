@@ -2,9 +2,9 @@
 // - the data is renamed at once and removed after file.delete.delay.ms
 // - TOPIC_DELETION_DISABLED is sent as INVALID_REQUEST below v3, because these clients do not know it
 // - a client that may not describe a topic does not learn its name, nor whether it exists
-import { duplicatesOf } from '../../metadata/decide/decision.ts'
+import { apiError } from '../../metadata/decide/decision.ts'
 import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
-import { INVALID_REQUEST, TOPIC_DELETION_DISABLED } from '../../protocol/errors.ts'
+import { INVALID_REQUEST, TOPIC_DELETION_DISABLED, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
 import { refusalOn, sortOut } from '../authorization.ts'
@@ -21,7 +21,7 @@ const FIRST_VERSION_WITH_QUOTAS = 5
 export const deleteTopics = adminHandler(DeleteTopics, {
   async answer(broker, request, context) {
     const targets = [...request.topics, ...request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))]
-    const mayDelete = sortOut(targets, refusalOf(broker, targets, context))
+    const mayDelete = sortOut(targets, refusalOf(broker, context))
     const overQuota = beyondQuota(context.allowance, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: ({ name, topicId }: Target) =>
@@ -32,8 +32,10 @@ export const deleteTopics = adminHandler(DeleteTopics, {
       return refusal && { ...target, ...refusal }
     })
     const refused: TopicAnswer[] = [...mayDelete.refused, ...late]
-    if (allowed.length === 0 && refused.length > 0) return { responses: refused }
-    const response = await broker.agreed(broker.controller.deleteTopics({ ...request, topics: allowed, topicNames: [] }))
+    const response =
+      allowed.length === 0 && refused.length > 0
+        ? { responses: [] }
+        : await broker.agreed(broker.controller.deleteTopics({ ...request, topics: allowed, topicNames: [] }))
     const responses = [...response.responses, ...refused]
     if (context.version >= 3) return { ...response, responses }
     return {
@@ -49,24 +51,19 @@ export const deleteTopics = adminHandler(DeleteTopics, {
   }),
 })
 
-/** Targets that are wrong in themselves, or unknown, are left to the controller, which has errors of its own for them. */
-function refusalOf(
-  { config, image }: AdminNode,
-  targets: readonly Target[],
-  context: RequestContext,
-): (target: Target) => TopicAnswer | undefined {
-  if (!config['delete.topic.enable'] || context.maySilently('DELETE', 'CLUSTER')) return () => undefined
-  const duplicateNames = duplicatesOf(targets.map(({ name }) => name).filter(name => name !== null))
-  const duplicateIds = duplicatesOf(targets.map(({ topicId }) => topicId).filter(id => id !== ZERO_UUID))
+/** A topic that this broker does not know is refused here too: the controller may know it already. */
+function refusalOf({ config, image }: AdminNode, context: RequestContext): (target: Target) => TopicAnswer | undefined {
+  if (context.maySilently('DELETE', 'CLUSTER')) return () => undefined
   return ({ name, topicId }) => {
     const byId = topicId !== ZERO_UUID
-    const known = byId ? image.topicsById.get(topicId)?.name : name
-    if (known === undefined || known === null || (byId && name !== null)) return undefined
-    if (duplicateNames.has(known) || duplicateIds.has(topicId)) return undefined
-    const mayDescribe = context.may('DESCRIBE', 'TOPIC', known)
-    const mayDelete = context.may('DELETE', 'TOPIC', known)
-    if (byId) return mayDelete ? undefined : { name: mayDescribe ? known : null, topicId, ...refusalOn('TOPIC') }
-    const isUnknown = mayDescribe && !image.topics.has(known)
-    return isUnknown || (mayDescribe && mayDelete) ? undefined : { name, topicId, ...refusalOn('TOPIC') }
+    // The controller refuses a target with both a name and an id, or with neither.
+    if (byId === (name !== null)) return undefined
+    const known = name ?? image.topicsById.get(topicId)?.name
+    const mayDescribe = known !== undefined && context.may('DESCRIBE', 'TOPIC', known)
+    if (known !== undefined && context.may('DELETE', 'TOPIC', known) && (byId || mayDescribe)) return undefined
+    if (!config['delete.topic.enable']) return { name, topicId, ...apiError(TOPIC_DELETION_DISABLED) }
+    if (known === undefined) return { name, topicId, ...apiError(UNKNOWN_TOPIC_ID) }
+    if (mayDescribe && !image.topics.has(known)) return { name, topicId, ...apiError(UNKNOWN_TOPIC_OR_PARTITION) }
+    return { name: mayDescribe ? known : name, topicId, ...refusalOn('TOPIC') }
   }
 }

@@ -39,11 +39,17 @@ export const txnOffsetCommit = handler(TxnOffsetCommit, {
       return refused(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
     if (!context.may('READ', 'GROUP', request.groupId)) return refused(request, GROUP_AUTHORIZATION_FAILED, context)
     // Topics may change during this wait, so they are checked afterwards. Their errors still go first, as in Kafka.
-    const errorCode = await whyNot(broker, request, context)
+    const errorCode = namesReadableTopic(broker, request, context) ? await whyNot(broker, request, context) : TOPIC_AUTHORIZATION_FAILED
     return (context.version < FIRST_VERSION_WITH_IDS ? commitByNames : commitByIds)(broker, request, context, errorCode)
   },
   failed: (request, { errorCode }, context) => refused(request, errorCode, context),
 })
+
+/** Without one, nothing is committed, and the group's partition must not join the transaction. */
+function namesReadableTopic({ image }: Broker, { topics }: Request, context: RequestContext): boolean {
+  const named = context.version < FIRST_VERSION_WITH_IDS ? topics : nameTopics(image, topics).named
+  return named.some(({ name }) => context.maySilently('READ', 'TOPIC', name))
+}
 
 async function commitByIds(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
   const { named, unknown } = nameTopics(broker.image, request.topics)

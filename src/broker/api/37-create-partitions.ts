@@ -1,6 +1,5 @@
 // CreatePartitions: adds partitions to topics; their number never shrinks. KIP-195. src/metadata/decide/new-partitions.ts decides. As for
 // CreateTopics, the answer waits for the new leaders.
-import { duplicatesOf } from '../../metadata/decide/decision.ts'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
@@ -15,16 +14,13 @@ const FIRST_VERSION_WITH_QUOTAS = 3
 
 export const createPartitions = handler(CreatePartitions, {
   async answer(broker, request, context) {
-    // A name that the request holds twice is left to the controller, which has an error of its own for it.
-    const duplicates = duplicatesOf(request.topics.map(({ name }) => name))
     const overQuota = beyondQuota(context.allowance, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: ({ name, count }: Topic) => Math.max(0, count - (broker.image.topics.get(name)?.partitions.length ?? count)),
     })
     const { allowed, refused } = sortOut(request.topics, topic => {
       const { name } = topic
-      const isAllowed = duplicates.has(name) || context.may('ALTER', 'TOPIC', name)
-      const refusal = isAllowed ? overQuota(topic) : refusalOn('TOPIC')
+      const refusal = context.may('ALTER', 'TOPIC', name) ? overQuota(topic) : refusalOn('TOPIC')
       return refusal && { name, ...refusal }
     })
     if (allowed.length === 0 && refused.length > 0) return { results: refused }
