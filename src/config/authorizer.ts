@@ -2,6 +2,7 @@
 // same rules.
 import type { AuthorizerOptions } from '../security/acl/standard-authorizer.ts'
 import type { Config } from './config.ts'
+import { invalidValue } from './values.ts'
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 /** Names from Kafka's time with ZooKeeper. */
@@ -12,9 +13,10 @@ export function whyNoAuthorizer(name: string): string | undefined {
   return `Only ${STANDARD} is available. Classes of Java cannot be loaded, and without the rules of this one, clients could do what it forbids`
 }
 
-export function whyNoPrincipals(text: string): string | undefined {
-  const wrong = principalsOf(text).find(principal => !/^[^:]+:./.test(principal))
-  return wrong === undefined ? undefined : `Expected User:NAME;User:NAME;…, got ${wrong}`
+/** Without an authorizer, super.users has no effect and may be anything. @throws ConfigError */
+export function checkSuperUsers(config: Config): void {
+  const wrong = authorizerOptions(config)?.superUsers.find(principal => !/^[^:]+:./.test(principal))
+  if (wrong !== undefined) throw invalidValue('super.users', config['super.users'], `Expected User:NAME;User:NAME;…, got ${wrong}`)
 }
 
 /** @returns undefined if every client may do everything */

@@ -7,6 +7,7 @@
 
 import type { LogConfig, Tiering } from '../log/config.ts'
 import { assert } from '../util/assert.ts'
+import { checkSuperUsers } from './authorizer.ts'
 import { checkCluster } from './cluster.ts'
 import { CONFIG_KEYS, type ConfigKey, definitionOf, isConfigKey, type TopicKey, type ValueAt } from './keys.ts'
 import { listenerKeyOf } from './listener-settings.ts'
@@ -115,7 +116,16 @@ export function parseConfig(
     for (const [key, value] of Object.entries(KAFKA_TIMING)) if (!given.has(key)) given.set(key, value)
   const config = readBrokerKeys([given], given)
   checkCluster(config)
+  checkSuperUsers(config)
   return config
+}
+
+/** The settings whose value cannot take effect, each with the value that is used in its place. */
+export function substitutesIn({ properties }: Config): { key: string; given: string; used: string }[] {
+  return [...properties].flatMap(([key, given]) => {
+    const used = isConfigKey(key) ? definitionOf(key).substitute?.(given.trim()) : undefined
+    return used === undefined ? [] : [{ key, given, used }]
+  })
 }
 
 /**

@@ -14,14 +14,17 @@ import { MECHANISMS, SCRAM_MECHANISMS } from '../security/sasl/mechanisms.ts'
 import { whyNoUsers } from '../security/sasl/users.ts'
 import { parseServiceAddress, whyNoHostName } from '../util/address.ts'
 import { isUuid } from '../util/uuid.ts'
-import { whyNoAuthorizer, whyNoPrincipals } from './authorizer.ts'
+import { whyNoAuthorizer } from './authorizer.ts'
 import { whyNoFeatureLevels } from './feature-levels.ts'
 import { TIMINGS } from './timing.ts'
 import { type ConfigValue, type Dynamic, type KeyDefinition, LONG_MAX, parseOverrides, type Scope, type ValueType } from './values.ts'
 import { whyNoAddresses, whyNoVoters } from './voters.ts'
 
 type Rules = Partial<
-  Pick<KeyDefinition, 'min' | 'max' | 'except' | 'oneOf' | 'filled' | 'fixed' | 'hidden' | 'listedIfSet' | 'synonyms' | 'kafkaSynonym'>
+  Pick<
+    KeyDefinition,
+    'min' | 'max' | 'except' | 'oneOf' | 'substitute' | 'filled' | 'fixed' | 'hidden' | 'listedIfSet' | 'synonyms' | 'kafkaSynonym'
+  >
 > & {
   readonly dynamic?: Dynamic
   readonly check?: (value: never) => string | undefined
@@ -125,17 +128,17 @@ export const KEYS = {
   // -------------------------------------------------------------------------------------------------------------------------------- logins
   'users': password('broker', 'Users who can log in at every listener with a SASL protocol, by PLAIN and SCRAM: NAME:SECRET, separated by commas, or a JSON object of names and secrets.', { check: (users: string) => whyNoUsers(users) }),
   'users.file': text('broker', null, 'A file with users, instead of users: NAME:SECRET, one a line, or a JSON object.'),
-  'sasl.enabled.mechanisms': list('broker', ['PLAIN', ...SCRAM_MECHANISMS], `The mechanisms by which clients can log in at a listener with a SASL protocol: ${MECHANISMS.join(', ')}.`, { filled: true }),
+  'sasl.enabled.mechanisms': list('broker', ['PLAIN', ...SCRAM_MECHANISMS], `The mechanisms by which clients can log in at a listener with a SASL protocol: ${MECHANISMS.join(', ')}.`),
   'sasl.jaas.config': password('broker', 'Users in the form of Java: MODULE required user_NAME="SECRET";. The module decides on the mechanism. Usually set as listener.name.NAME.MECHANISM.sasl.jaas.config.'),
-  'sasl.server.max.receive.size': int('broker', 16 * 1024, 'The most bytes of a client that are kept before it has logged in.', { min: 512 }),
+  'sasl.server.max.receive.size': int('broker', 16 * 1024, 'The most bytes of a client that are kept before it has logged in: at least 512.'),
   'sasl.server.callback.handler.class': key<string | null, 'broker'>('class', 'broker', null, 'The class that checks tokens. There is only org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler, for signed tokens.'),
   'connections.max.reauth.ms': long('broker', 0, 'Clients have to log in again on their connection within this time; 0: never, unless their token expires.'),
   'connection.failed.authentication.delay.ms': int('broker', 100, 'How long the response to a refused login is held back.', { min: 0 }),
-  'sasl.oauthbearer.jwks.endpoint.url': text('broker', null, 'The keys by which tokens are checked (OAUTHBEARER): an http, https or file URL of a JSON Web Key Set.', { check: (url: string) => (/^(https?|file):\/\/./.test(url) ? undefined : 'Expected an http, https or file URL') }),
-  'sasl.oauthbearer.jwks.endpoint.refresh.ms': long('broker', HOUR, 'How often the keys are fetched again. They are also fetched when a token names an unknown key.', { min: 1000 }),
+  'sasl.oauthbearer.jwks.endpoint.url': text('broker', null, 'The keys by which tokens are checked (OAUTHBEARER): an http, https or file URL of a JSON Web Key Set.'),
+  'sasl.oauthbearer.jwks.endpoint.refresh.ms': long('broker', HOUR, 'How often the keys are fetched again: at least 1000 ms apart. They are also fetched when a token names an unknown key.'),
   'sasl.oauthbearer.expected.audience': list('broker', [], 'A token must name one of these audiences (aud). Empty: it must name none.'),
   'sasl.oauthbearer.expected.issuer': text('broker', null, 'A token must name this issuer (iss). Not set: any.'),
-  'sasl.oauthbearer.clock.skew.seconds': int('broker', 30, 'How far the clock of the issuer may differ.', { min: 0 }),
+  'sasl.oauthbearer.clock.skew.seconds': int('broker', 30, 'How far the clock of the issuer may differ.'),
   'sasl.oauthbearer.scope.claim.name': text('broker', 'scope', 'The claim with the scopes of a token.'),
   'sasl.oauthbearer.sub.claim.name': text('broker', 'sub', 'The claim with the name of the user.'),
   // ------------------------------------------------------------------------------------------------- TLS (also listener.name.NAME.ssl.*)
@@ -197,7 +200,7 @@ export const KEYS = {
 
   // ------------------------------------------------------------------------------------------------------------------------ access control
   'authorizer.class.name': text('broker', '', 'Decides what each client may do: org.apache.kafka.metadata.authorizer.StandardAuthorizer decides by ACLs. Empty: every client may do everything.', { check: (name: string) => whyNoAuthorizer(name) }),
-  'super.users': text('broker', '', 'Users who may do everything, whatever the ACLs say: User:NAME, separated by semicolons.', { check: (users: string) => whyNoPrincipals(users) }),
+  'super.users': text('broker', '', 'Users who may do everything, whatever the ACLs say: User:NAME, separated by semicolons.'),
   'allow.everyone.if.no.acl.found': bool('broker', false, 'Every client may use a topic, group or other resource for which there is no ACL at all.'),
 
   // -------------------------------------------------------------------------------------------------------------------------------- topics
@@ -225,7 +228,7 @@ export const KEYS = {
   'log.flush.interval.messages': long('broker', 1, 'flush.messages of topics that do not set it. 9223372036854775807 is Kafka\'s default: never.', { min: 1, ...everywhere }),
   'flush.ms': long('topic', LONG_MAX, 'With flush.messages above 1: the longest time until a written record is flushed.', { min: 0, ...from('log.flush.interval.ms') }),
   'log.flush.interval.ms': long('broker', null, 'flush.ms of topics that do not set it; not set: no limit.', { min: 0, ...everywhere }),
-  'producer.id.expiration.check.interval.ms': int('broker', 600_000, 'Time between two checks for idle producers. Each check of the retention looks for them too.', { min: 1, hidden: true }),
+  'producer.id.expiration.check.interval.ms': int('broker', 600_000, 'Time between two checks for idle producers. Each check of the retention looks for them too.', { min: 1, substitute: (ms: string) => (ms !== '' && Number(ms) < 1 ? '600000' : undefined), hidden: true }),
   'producer.id.expiration.ms': int('broker', DAY, 'A partition forgets an idle producer\'s sequence numbers after this long.', { min: 1, ...everywhere }),
 
   // ------------------------------------------------------------------------------------------------------------------- segments, retention
@@ -294,9 +297,9 @@ export const KEYS = {
   'group.consumer.assignment.interval.ms': int('broker', 0, 'The shortest time between two assignments of a group with the consumer protocol. Members that join meanwhile wait for the next one. Kafka\'s default is 1000.', { min: 0, ...everywhere }),
   'group.consumer.min.assignment.interval.ms': int('broker', 0, 'The shortest consumer.assignment.interval.ms that can be set for a single group.', { min: 0 }),
   'group.consumer.max.assignment.interval.ms': int('broker', 15_000, 'The longest consumer.assignment.interval.ms that can be set for a single group.', { min: 0 }),
-  'group.consumer.regex.refresh.interval.ms': int('broker', 600_000, 'How often the topics of a regular expression are looked up again, so that changed ACLs take effect. New topics are found sooner.', { min: 10_000 }),
+  'group.consumer.regex.refresh.interval.ms': int('broker', 600_000, 'How often the topics of a regular expression are looked up again, so that changed ACLs take effect. New topics are found sooner.', raisedTo(10_000)),
   'group.consumer.max.size': int('broker', 2_147_483_647, 'The most members of a group with the consumer protocol.', { min: 1 }),
-  'group.coordinator.rebalance.protocols': list('broker', ['classic', 'consumer', 'streams'], 'The protocols of groups that this broker serves: classic, which cannot be left out, consumer and streams. share is accepted, but share groups depend only on the feature share.version.', { oneOf: ['consumer', 'classic', 'share', 'streams'], check: (names: readonly string[]) => (names.includes('classic') ? undefined : "Disabling the 'classic' protocol is not supported") }),
+  'group.coordinator.rebalance.protocols': list('broker', ['classic', 'consumer', 'streams'], 'The protocols of groups that this broker serves: classic, which is always served, consumer and streams. share is accepted, but share groups depend only on the feature share.version.', { oneOf: ['consumer', 'classic', 'share', 'streams'], substitute: withClassic }),
   'group.consumer.migration.policy': text('broker', 'bidirectional', 'Whether a group that has members may change its protocol: upgrade (from classic to consumer), downgrade, bidirectional or disabled. An empty group always may.', { check: (value: string) => ['bidirectional', 'upgrade', 'downgrade', 'disabled'].includes(value.toLowerCase()) ? undefined : 'String must be one of (case insensitive): BIDIRECTIONAL, UPGRADE, DOWNGRADE, DISABLED' }),
   'group.consumer.assignors': list('broker', ['uniform', 'range'], 'The assignors of groups with the consumer protocol: uniform and range. The first one is used if the members want none. Others are ignored.'),
 
@@ -344,7 +347,7 @@ export const KEYS = {
   'group.streams.num.standby.replicas': int('broker', 0, 'How many members keep a copy of the state of each task of a streams group, besides the one that works on it.', { min: 0 }),
   'group.streams.max.standby.replicas': int('broker', 2, 'The highest streams.num.standby.replicas that can be set for a single group.', { min: 0 }),
   'group.streams.rack.aware.assignment.tags': list('broker', [], 'Keys of client tags, for example zone (client.tag.zone in Kafka Streams). A task and its copies go to members whose tags have different values, if there are some. Apache Kafka 4.4 does not regard them yet.', { check: (tags: readonly string[]) => (tags.includes('') || new Set(tags).size < tags.length ? 'Each tag needs a name of its own' : undefined) }),
-  'group.streams.assignors': list('broker', ['sticky'], 'The assignors of streams groups. There is only sticky.', fixed),
+  'group.streams.assignors': list('broker', ['sticky'], 'The assignors of streams groups. There is only sticky.', { ...fixed, substitute: (names: string) => (names === 'sticky' ? undefined : 'sticky') }),
   'group.streams.max.size': int('broker', 2_147_483_647, 'The most members of a streams group.', { min: 1 }),
 
   // -------------------------------------------------------------------------------------------------------------------------- transactions
@@ -400,4 +403,13 @@ export const TOPIC_KEYS: readonly TopicKey[] = Object.keys(KEYS).filter(isTopicK
 /** The definition without the type of its value, for code that handles all keys in the same way. */
 export function definitionOf(name: AnyKey): KeyDefinition {
   return KEYS[name] as KeyDefinition
+}
+
+function withClassic(protocols: string): string | undefined {
+  const names = protocols.split(/\s*,\s*/).filter(name => name !== '')
+  return names.includes('classic') ? undefined : ['classic', ...names].join()
+}
+
+function raisedTo(min: number) {
+  return { min, substitute: (text: string) => (text !== '' && Number(text) < min ? String(min) : undefined) }
 }

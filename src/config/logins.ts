@@ -5,7 +5,7 @@ import { MECHANISMS, type Mechanism } from '../security/sasl/mechanisms.ts'
 import type { UnsecuredRules } from '../security/sasl/oauthbearer.ts'
 import type { Config } from './config.ts'
 import { listenerValue } from './listener-settings.ts'
-import { ConfigError } from './values.ts'
+import { ConfigError, invalidValue } from './values.ts'
 
 export interface LoginSettings {
   readonly mechanisms: readonly Mechanism[]
@@ -28,8 +28,12 @@ export interface SignedRules {
 
 const USER = 'user_'
 
-/** @throws ConfigError if tokens are enabled, but nothing says how they are checked */
+/**
+ * Values are checked here, and not in the table of keys: a node without logins starts whatever its file says about them.
+ * @throws ConfigError also if tokens are enabled, but nothing says how they are checked
+ */
 export function loginSettings(config: Config, listener: string): LoginSettings {
+  requireAtLeast('sasl.server.max.receive.size', config['sasl.server.max.receive.size'], 512)
   const mechanisms = mechanismsOf(config, listener)
   const maxSessions = new Map(
     mechanisms.map(mechanism => [mechanism, listenerValue(config, 'connections.max.reauth.ms', { listener, mechanism })]),
@@ -50,12 +54,18 @@ export function loginSettings(config: Config, listener: string): LoginSettings {
 /** Checked only for listeners with logins: a file for Kafka may name others, such as GSSAPI, for listeners that it does not open. */
 function mechanismsOf(config: Config, listener: string): readonly Mechanism[] {
   const names = listenerValue(config, 'sasl.enabled.mechanisms', { listener })
+  if (names.length === 0) throw invalidValue('sasl.enabled.mechanisms', '', 'The list must not be empty')
   const odd = names.find(name => !(MECHANISMS as readonly string[]).includes(name))
   if (odd === undefined) return names as readonly Mechanism[]
   throw new ConfigError(
     'sasl.enabled.mechanisms',
     `Listener ${listener} has the SASL mechanism ${odd}, which is not supported: expected some of ${MECHANISMS.join(', ')}`,
   )
+}
+
+function requireAtLeast(key: string, value: number, min: number): number {
+  if (value < min) throw invalidValue(key, String(value), `Value must be at least ${min}`)
+  return value
 }
 
 function jaasOf(config: Config, listener: string, mechanism: Mechanism): JaasEntry | undefined {
@@ -68,13 +78,17 @@ function jaasOf(config: Config, listener: string, mechanism: Mechanism): JaasEnt
 function tokenRules(config: Config, listener: string): LoginSettings['tokens'] {
   const place = { listener, mechanism: 'OAUTHBEARER' } as const
   const keysUrl = listenerValue(config, 'sasl.oauthbearer.jwks.endpoint.url', place)
+  if (keysUrl !== null && !/^(https?|file):\/\/./.test(keysUrl))
+    throw invalidValue('sasl.oauthbearer.jwks.endpoint.url', keysUrl, 'Expected an http, https or file URL')
+  const atLeast = (key: `sasl.oauthbearer.${'jwks.endpoint.refresh.ms' | 'clock.skew.seconds'}`, min: number) =>
+    requireAtLeast(key, listenerValue(config, key, place), min)
   if (keysUrl !== null)
     return {
       keysUrl,
-      refreshMs: listenerValue(config, 'sasl.oauthbearer.jwks.endpoint.refresh.ms', place),
+      refreshMs: atLeast('sasl.oauthbearer.jwks.endpoint.refresh.ms', 1000),
       audiences: listenerValue(config, 'sasl.oauthbearer.expected.audience', place),
       issuer: listenerValue(config, 'sasl.oauthbearer.expected.issuer', place),
-      clockSkewSeconds: listenerValue(config, 'sasl.oauthbearer.clock.skew.seconds', place),
+      clockSkewSeconds: atLeast('sasl.oauthbearer.clock.skew.seconds', 0),
       userClaim: listenerValue(config, 'sasl.oauthbearer.sub.claim.name', place),
     }
   const jaas = jaasOf(config, listener, 'OAUTHBEARER')

@@ -42,6 +42,11 @@ export interface KeyDefinition<V extends ConfigValue = ConfigValue, S extends Sc
   readonly synonyms: readonly { readonly key: string; readonly scale: number }[]
   /** For a topic key without synonyms: the broker key that Kafka names as the source of the default. That key has no effect here. */
   readonly kafkaSynonym?: string
+  /**
+   * For a key that an earlier release ignored, so that nodes started with any value. Returns the nearest possible value for one that
+   * cannot take effect, and else undefined. The node warns of it. Never for a key that protects something.
+   */
+  readonly substitute?: (text: string) => string | undefined
   /** Checks what type and bounds cannot express. Returns what is wrong, or undefined. */
   readonly check?: (value: NonNullable<V>) => string | undefined
 }
@@ -77,7 +82,7 @@ export function parseValue(key: string, definition: KeyDefinition, text: string)
   const refuse = (reason: string): never => {
     throw invalidValue(key, definition.type === 'password' ? '[hidden]' : text, reason)
   }
-  const value = read(definition, text.trim(), refuse)
+  const value = read(definition, definition.substitute?.(text.trim()) ?? text.trim(), refuse)
   if (typeof value === 'number' && value !== definition.except) {
     if (definition.min !== undefined && value < definition.min) refuse(`Value must be at least ${definition.min}${orExcept(definition)}`)
     if (definition.max !== undefined && value > definition.max)

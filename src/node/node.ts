@@ -8,7 +8,7 @@ import { readBudget } from '../broker/disk-budget/settings.ts'
 import type { Interceptor } from '../broker/handler.ts'
 import type { SignedTokens } from '../broker/logins.ts'
 import type { OpenArchive } from '../broker/maintenance/archive.ts'
-import { adminListener, type Config, clientListeners, hasRole, isAlone } from '../config/config.ts'
+import { adminListener, type Config, clientListeners, hasRole, isAlone, substitutesIn } from '../config/config.ts'
 import { type Env, EnvError, type TlsKeys } from '../env/env.ts'
 import { freeSpaceToStart } from '../limits/disk-reserve.ts'
 import { DiskSpace } from '../limits/disk-space.ts'
@@ -188,6 +188,7 @@ async function openNode(doors: Env, options: NodeOptions, lifetime: Lifetime): P
   const flushes = new FlushTimes({ ...doors, disk }, directory)
   lifetime.owns('flush times', async () => flushes.close())
   const { env } = flushes
+  for (const setting of substitutesIn(config)) env.logger.log('warn', 'replaced a value that is not supported', setting)
   const listeners = clientListeners(config)
   const admin = adminListener(config)
   const isUsed = await refuseForeignDirectory(env.disk, directory)

@@ -40,7 +40,7 @@ test.each([
   [LEVELS, 'ottla.version=1', 'one of these names'],
   [LEVELS, 'transaction.version=3', 'from 1 to 2'],
   [LEVELS, 'group.version=2', 'from 0 to 1'],
-  [PROTOCOLS, 'consumer', "Disabling the 'classic' protocol"],
+  [PROTOCOLS, 'consumers', 'must be one of'],
 ])('%s=%s is refused', (key, value, message) => {
   expect(() => parseConfig({ [key]: value })).toThrow(message)
 })
