@@ -2,6 +2,7 @@
 // (src/protocol/schema.ts), whose compiled codecs check every length and type, so a damaged message from a peer is an error.
 // An operation that is a Kafka API travels with the fields of all versions of that API: the broker that received it knows the client's
 // version.
+import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import {
   type Api,
   arr,
@@ -30,6 +31,11 @@ const ALWAYS = { first: 0, last: Number.MAX_SAFE_INTEGER }
 
 const incarnation = { brokerId: i32, brokerEpoch: i64 }
 const error = { errorCode: i16, errorMessage: str.null() }
+
+export const CREATE_TOPICS = messages(CreateTopics.name, {
+  request: { ...everyField(CreateTopics.request), requestId: i64.tag(FIRST_OWN_TAG, '0+', -1) },
+  response: everyField(CreateTopics.response),
+})
 
 export const ALTER_PARTITION = messages('alterPartition', {
   request: {

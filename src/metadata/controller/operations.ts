@@ -1,6 +1,5 @@
 // Every operation of the metadata controller, one row each. The controller, the router and the messages between nodes derive from this
 // table. To add one: its messages, its decide function (src/metadata/decide), and a row with the next free number.
-import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../protocol/api/31-delete-acls.ts'
@@ -71,7 +70,7 @@ export type NeededSpace = 'none' | 'toDelete' | 'toChange'
 
 export const OPERATIONS = {
   // number, messages, disk space, decide function
-  createTopics: row(1, messagesOfApi(CreateTopics), 'toChange', decideCreateTopics),
+  createTopics: row(1, messages.CREATE_TOPICS, 'toChange', decideCreateTopics),
   deleteTopics: row(2, messagesOfApi(DeleteTopics), 'toDelete', decideDeleteTopics),
   createPartitions: row(3, messagesOfApi(CreatePartitions), 'toChange', decideCreatePartitions),
   incrementalAlterConfigs: row(4, messagesOfApi(IncrementalAlterConfigs), 'toChange', decideIncrementalAlterConfigs),
@@ -130,7 +129,7 @@ export const OPERATION_NAMES = Object.keys(OPERATIONS) as OperationName[]
  * The controller as brokers see it, on this node or another one. Requests and responses are plain data; an expected failure is an error
  * code in the response. Rejects with KafkaError NOT_CONTROLLER when the controller is not here, or stopped being here before its decision
  * was committed; the decision may have been committed all the same. The router tries again until its deadline and then rejects with
- * REQUEST_TIMED_OUT. So every operation is safe to repeat, though the second answer may reflect the first (TOPIC_ALREADY_EXISTS).
+ * REQUEST_TIMED_OUT. So every operation must be safe to repeat. One whose second attempt fails on the first needs a row in repeats.ts.
  */
 export type ControllerOperations = {
   readonly [Name in OperationName]: (typeof OPERATIONS)[Name] extends Operation<infer Request, infer Response>

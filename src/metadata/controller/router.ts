@@ -1,15 +1,18 @@
 // Sends requests to the active controller: on this node when it leads the metadata log, or else on the leader that the quorum names.
 // If there is no leader for a moment, or the leader stops during a request, the router tries again until the request's deadline. The
-// outcome of an interrupted request is unknown, so it may be decided twice (operations.ts).
+// outcome of an interrupted request is unknown, so it may be decided twice (repeats.ts).
 // Facts: Kafka's ForwardingManager and NodeToControllerChannelManager do the same for requests that brokers forward.
 
 import { type Env, EnvError, type Timer } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import { KafkaError, NOT_CONTROLLER, REQUEST_TIMED_OUT } from '../../protocol/errors.ts'
 import type { Leadership } from '../../raft/core/quorum.ts'
+import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
+import { REQUEST_ID_BYTES } from '../decide/topics.ts'
 import type { MetadataPublisher } from '../image/publisher.ts'
 import { decodeAnswer, decodeOperation, encodeAnswer, encodeOperation } from './operation-codecs.ts'
 import { type Answer, type ControllerOperations, type OperationName, operationsBy } from './operations.ts'
+import { type KnownMetadata, REPEAT_RULES, type RepeatRule } from './repeats.ts'
 
 /** The connection to `answerOperation` on other nodes. */
 export interface ControllerTransport {
@@ -19,7 +22,9 @@ export interface ControllerTransport {
 
 export interface ControllerRouterOptions {
   readonly nodeId: number
-  readonly quorum: Leadership
+  /** The random id of this process. Its request ids count on from there. */
+  readonly incarnationId: Uuid
+  readonly quorum: Leadership & Pick<KnownMetadata, 'voters'>
   /** Announces new leaders of the metadata log. */
   readonly publisher: MetadataPublisher
   /** The controller of this node; undefined when it has none. */
@@ -66,7 +71,7 @@ export class RemoteController {
 /** Any operation. Its codec checks the request and the response. */
 type AnyOperation = (request: unknown) => Promise<Answer<unknown>>
 
-type Outcome = { readonly answer: Answer<unknown> } | { readonly failure: unknown }
+type Outcome = { readonly answer: Answer<unknown> } | { readonly failure: unknown; readonly isUnsent?: true }
 
 interface Asking {
   readonly nodeId: number
@@ -74,7 +79,9 @@ interface Asking {
 }
 
 export class ControllerRouter {
-  readonly operations: ControllerOperations = operationsBy((name, request) => this.#ask(name, request))
+  readonly operations: ControllerOperations = operationsBy((name, request) =>
+    this.#ask(name, name === 'createTopics' ? { ...(request as object), requestId: this.#nextRequestId++ } : request),
+  )
 
   readonly #env: Env
   readonly #o: ControllerRouterOptions
@@ -82,11 +89,13 @@ export class ControllerRouter {
   readonly #asking = new Set<Asking>()
   /** Each function ends the pause of a request that waits for a leader. */
   readonly #pausing = new Set<() => void>()
+  #nextRequestId: number
   #closed = false
 
   constructor(env: Env, options: ControllerRouterOptions) {
     this.#env = env
     this.#o = options
+    this.#nextRequestId = uuidToBytes(options.incarnationId).readUIntBE(0, REQUEST_ID_BYTES)
     options.publisher.subscribe({
       applied: () => {},
       leaderChanged: ({ leaderId }) => this.#leaderChanged(leaderId),
@@ -103,19 +112,31 @@ export class ControllerRouter {
   async #ask(name: OperationName, request: unknown): Promise<Answer<unknown>> {
     const deadline = this.#env.clock.now() + this.#timeoutOf(name, request)
     const pause = new GrowingPause({ firstMs: FIRST_PAUSE_MS, longestMs: MAX_PAUSE_MS })
+    const correct = (REPEAT_RULES[name] as RepeatRule<unknown, unknown> | undefined)?.(request, this.#known)
+    let isRepeat = false
     for (;;) {
       if (this.#closed) throw new KafkaError(NOT_CONTROLLER, 'The node is closing.')
       const leftMs = deadline - this.#env.clock.now()
       if (leftMs <= 0) throw new KafkaError(REQUEST_TIMED_OUT, 'No active controller responded in time.')
       const { isLeader, leaderId } = this.#o.quorum
       const outcome = await this.#try(name, request, leftMs)
-      if ('answer' in outcome) return outcome.answer
+      if ('answer' in outcome) return isRepeat && correct !== undefined ? this.#corrected(outcome.answer, correct) : outcome.answer
       if (!isWorthAnotherTry(outcome.failure)) throw outcome.failure
+      isRepeat ||= outcome.isUnsent !== true
       // If there is a new leader, ask it without a pause.
       const now = this.#o.quorum
       if (now.leaderId !== -1 && (now.isLeader !== isLeader || now.leaderId !== leaderId)) continue
       await this.#pause(Math.min(pause.next(), Math.max(0, deadline - this.#env.clock.now())))
     }
+  }
+
+  async #corrected({ response, offset }: Answer<unknown>, correct: ReturnType<RepeatRule<unknown, unknown>>): Promise<Answer<unknown>> {
+    await this.#o.publisher.whenApplied(offset)
+    return { response: correct(response, this.#known), offset }
+  }
+
+  get #known(): KnownMetadata {
+    return { image: this.#o.publisher.image, voters: this.#o.quorum.voters }
   }
 
   #timeoutOf(name: OperationName, request: unknown): number {
@@ -132,7 +153,7 @@ export class ControllerRouter {
     const { nodeId, quorum, local, transport } = this.#o
     const { isLeader, leaderId } = quorum
     if (isLeader && local !== undefined) return outcomeOf((local[name] as AnyOperation)(request))
-    if (leaderId === -1 || leaderId === nodeId) return { failure: new KafkaError(NOT_CONTROLLER) }
+    if (leaderId === -1 || leaderId === nodeId) return { failure: new KafkaError(NOT_CONTROLLER), isUnsent: true }
     return new Promise(resolve => {
       const asking = { nodeId: leaderId, abandon: () => settle({ failure: new KafkaError(NOT_CONTROLLER) }) }
       const settle = (outcome: Outcome) => {

@@ -17,7 +17,7 @@ import type { MetadataRecord, PartitionState } from '../image/records.ts'
 import { type ApiError, apiError, type Decision, type DecisionContext, minInsyncReplicas, SUCCESS } from './decision.ts'
 import { changePartition, isPreferable, ledBy, presence } from './partitions.ts'
 
-const PREFERRED = 0
+export const PREFERRED = 0
 const UNCLEAN = 1
 
 export function decideElectLeaders(

@@ -18,9 +18,9 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
-import { type Uuid, uuidFromBytes, ZERO_UUID } from '../../util/uuid.ts'
+import { type Uuid, uuidFromBytes, uuidToBytes, ZERO_UUID } from '../../util/uuid.ts'
 import { checkReplicas, MAX_NEW_PARTITIONS } from '../image/assignments.ts'
-import { type MetadataImage, topicResource } from '../image/image.ts'
+import { type MetadataImage, type TopicImage, topicResource } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import { checkTopicValues } from './configs.ts'
 import { type ApiError, apiError, configLayers, type Decision, type DecisionContext, duplicatesOf, ownLayers } from './decision.ts'
@@ -29,11 +29,18 @@ import { newPartition, presence } from './partitions.ts'
 import { placementBrokers, placeReplicas } from './placement.ts'
 import { foldedName, topicNameError } from './topic-names.ts'
 
-type CreateRequest = RequestOf<typeof CreateTopics>
+type CreateRequest = RequestOf<typeof CreateTopics> & {
+  /**
+   * The same in each attempt of one request; -1 or missing from older releases. The ids of the new topics end with its low bytes, so any
+   * later controller can tell which request has created a topic. The rest of an id is random, so a deleted topic's id never returns.
+   */
+  readonly requestId?: number
+}
 type NewTopic = CreateRequest['topics'][number]
 type CreateResponse = ResponseOf<typeof CreateTopics>
 type DeleteResponse = ResponseOf<typeof DeleteTopics>
 
+export const REQUEST_ID_BYTES = 6
 const METADATA_TOPIC = '__cluster_metadata'
 
 /**
@@ -41,6 +48,7 @@ const METADATA_TOPIC = '__cluster_metadata'
  */
 export function decideCreateTopics(image: MetadataImage, request: CreateRequest, context: DecisionContext): Decision<CreateResponse> {
   const defaults = newTopicDefaults(image, context)
+  const idSuffix = idSuffixOf(request)
   const total = request.topics.reduce((sum, { numPartitions, assignments }) => {
     return sum + Math.max(assignments.length, numPartitions === -1 ? defaults.partitionCount : numPartitions)
   }, 0)
@@ -49,9 +57,23 @@ export function decideCreateTopics(image: MetadataImage, request: CreateRequest,
   const records: MetadataRecord[] = []
   const answered = new Set<string>()
   const topics: CreateResponse['topics'][number][] = []
+  const created = (name: string, topicId: Uuid, { replicas, configs }: TopicPlan) => ({
+    name,
+    topicId,
+    errorCode: NONE,
+    errorMessage: null,
+    numPartitions: replicas.length,
+    replicationFactor: replicas[0]!.length,
+    configs: describeTopicConfigs(context.config, { ...configLayers(image, context.nodeId), topic: configs }, null),
+  })
   for (const topic of request.topics) {
     if (answered.has(topic.name)) continue
     answered.add(topic.name)
+    const existing = image.topics.get(topic.name)
+    if (existing !== undefined && idSuffix?.equals(uuidToBytes(existing.topicId).subarray(-REQUEST_ID_BYTES)) === true) {
+      topics.push(created(topic.name, existing.topicId, planOf(image, existing)))
+      continue
+    }
     const plan =
       total > MAX_NEW_PARTITIONS
         ? apiError(POLICY_VIOLATION, `Excessively large number of partitions per request: ${total}, at most ${MAX_NEW_PARTITIONS}.`)
@@ -63,17 +85,9 @@ export function decideCreateTopics(image: MetadataImage, request: CreateRequest,
       continue
     }
     taken.set(foldedName(topic.name), topic.name)
-    const topicId = request.validateOnly ? ZERO_UUID : freshTopicId(image, context)
+    const topicId = request.validateOnly ? ZERO_UUID : freshTopicId(image, context, idSuffix)
     if (!request.validateOnly) records.push(...recordsOfTopic(image, { ...plan, name: topic.name, topicId }, context))
-    topics.push({
-      name: topic.name,
-      topicId,
-      errorCode: NONE,
-      errorMessage: null,
-      numPartitions: plan.replicas.length,
-      replicationFactor: plan.replicas[0]!.length,
-      configs: describeTopicConfigs(context.config, { ...configLayers(image, context.nodeId), topic: plan.configs }, null),
-    })
+    topics.push(created(topic.name, topicId, plan))
   }
   return { records, response: { throttleTimeMs: 0, topics } }
 }
@@ -182,6 +196,10 @@ function planTopic(image: MetadataImage, topic: NewTopic, context: DecisionConte
   return 'errorCode' in replicas ? replicas : { replicas, configs }
 }
 
+function planOf(image: MetadataImage, { name, partitions }: TopicImage): TopicPlan {
+  return { replicas: partitions.map(({ replicas }) => replicas), configs: image.configs.get(topicResource(name)) ?? new Map() }
+}
+
 function placed(
   image: MetadataImage,
   { name, numPartitions, replicationFactor }: NewTopic,
@@ -218,10 +236,20 @@ function assigned(image: MetadataImage, { numPartitions, replicationFactor, assi
   return wrong === undefined ? replicas : apiError(INVALID_REPLICA_ASSIGNMENT, wrong)
 }
 
-function freshTopicId(image: MetadataImage, { random }: DecisionContext): Uuid {
-  let id = uuidFromBytes(random.bytes(16))
-  while (id === ZERO_UUID || image.topicsById.has(id)) id = uuidFromBytes(random.bytes(16))
-  return id
+function idSuffixOf({ requestId = -1 }: CreateRequest): Buffer | undefined {
+  if (requestId < 0) return undefined
+  const suffix = Buffer.alloc(REQUEST_ID_BYTES)
+  suffix.writeUIntBE(requestId % 256 ** REQUEST_ID_BYTES, 0, REQUEST_ID_BYTES)
+  return suffix
+}
+
+function freshTopicId(image: MetadataImage, { random }: DecisionContext, suffix: Buffer | undefined): Uuid {
+  for (;;) {
+    const bytes = random.bytes(16)
+    suffix?.copy(bytes, bytes.length - suffix.length)
+    const id = uuidFromBytes(bytes)
+    if (!image.topicsById.has(id)) return id
+  }
 }
 
 function recordsOfTopic(

@@ -220,6 +220,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
   })
   const router = new ControllerRouter(env, {
     nodeId: identity.nodeId,
+    incarnationId,
     quorum,
     publisher,
     local: local.operations,

@@ -44,7 +44,17 @@ test('a repeated request gets the result of the first one, whose answer was lost
     await many.until('it is agreed on', () => many.node(2).image.topics.has('payments'))
     many.node(1).kill()
     many.elect(2)
-    expect((await created).response.topics[0]!.errorMessage).toBe("Topic 'payments' already exists.")
+    expect((await created).response.topics[0]).toMatchObject({ errorCode: 0, topicId: many.leader.image.topics.get('payments')!.topicId })
+  }))
+
+test('a topic that was deleted between two attempts of its creation gets another id', () =>
+  withOrders(async many => {
+    const { operations } = many.leader.controller
+    const attempt = async () => (await operations.createTopics({ ...createTopics({ name: 'payments' }), requestId: 7 })).response.topics[0]!
+    const first = await attempt()
+    expect(await attempt()).toEqual(first)
+    await operations.deleteTopics({ timeoutMs: 1000, topics: [], topicNames: ['payments'] })
+    expect(await attempt()).toEqual({ ...first, topicId: expect.not.stringContaining(first.topicId!) })
   }))
 
 test('without a controller, a request waits until its timeout', () =>

@@ -11,6 +11,7 @@ import { KafkaError, NOT_CONTROLLER } from '../../../src/protocol/errors.ts'
 import type { ChangeRefusal } from '../../../src/raft/core/membership.ts'
 import type { CommittedEntry, Quorum, QuorumDescription, QuorumListener } from '../../../src/raft/core/quorum.ts'
 import { assert } from '../../../src/util/assert.ts'
+import { uuidFromBytes } from '../../../src/util/uuid.ts'
 import { checkImage } from '../invariants.ts'
 
 const LATENCY_MS = 1
@@ -116,6 +117,7 @@ export class TestNode {
     this.controller = new Controller(env, { quorum: this.quorum, publisher: this.publisher, config, clusterId: 'cluster', prober, fail })
     this.router = new ControllerRouter(env, {
       nodeId: id,
+      incarnationId: uuidFromBytes(Buffer.alloc(16, id)),
       quorum: this.quorum,
       publisher: this.publisher,
       local: this.controller.operations,
@@ -190,6 +192,7 @@ export class TestNode {
 
 class TestQuorum implements Quorum {
   readonly nodeId: number
+  readonly voters = []
   epoch = 0
   leaderId = -1
   committedOffset = 0

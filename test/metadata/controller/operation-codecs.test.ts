@@ -24,6 +24,7 @@ const refused = { errorCode: 77, errorMessage: 'Broker 3 is registered with epoc
 const EXAMPLES: Examples = {
   createTopics: {
     request: {
+      requestId: -1,
       timeoutMs: 1,
       validateOnly: true,
       topics: [
