@@ -297,7 +297,10 @@ export interface KvStore {
 }
 
 export interface KvOpenOptions {
-  /** Runs this store's operations before all other disk work. For the few small writes that everything waits for (`meta`). */
+  /**
+   * Runs this store's operations, and changes to the files beside its folder, before all other disk work. For the few small writes that
+   * everything waits for (`meta`).
+   */
   readonly urgent?: boolean
   /**
    * Damage among the newest writes fails the opening with ECORRUPT. Default: these writes are dropped without a word.

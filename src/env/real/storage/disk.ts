@@ -8,7 +8,7 @@ import { BlockSizes } from './block-sizes.ts'
 import { RealFile } from './file.ts'
 import { makeDirectory } from './make-directory.ts'
 import { removeEntry, renameEntry, syncDirectory } from './names.ts'
-import type { Pool } from './pool.ts'
+import type { JobKind, Pool } from './pool.ts'
 import { SecondCore } from './second-core.ts'
 
 const FLAGS = {
@@ -66,8 +66,16 @@ export class RealDisk implements Disk {
   }
 
   open(path: string, mode: 'create' | 'readWrite' | 'read'): Promise<DiskFile> {
-    return this.#call('data', `open ${path}`, () =>
-      RealFile.open(path, FLAGS[mode], { clock: this.#clock, pool: this.#pool, breaker: this.#breaker, secondCore: this.#secondCore }),
+    const jobKind = this.#jobKindFor(path, 'name')
+    const isUrgent = jobKind === 'urgent'
+    return this.#call(jobKind, `open ${path}`, () =>
+      RealFile.open(path, FLAGS[mode], {
+        clock: this.#clock,
+        pool: this.#pool,
+        breaker: this.#breaker,
+        secondCore: this.#secondCore,
+        isUrgent,
+      }),
     )
   }
 
@@ -93,11 +101,11 @@ export class RealDisk implements Disk {
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await this.#call('data', `make directory ${path}`, () => makeDirectory(path))
+    await this.#call('name', `make directory ${path}`, () => makeDirectory(path))
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#call('data', `rename ${from} to ${to}`, () => renameEntry(from, to))
+    return this.#call(this.#jobKindFor(to, 'name'), `rename ${from} to ${to}`, () => renameEntry(from, to))
   }
 
   async remove(target: string): Promise<void> {
@@ -107,11 +115,11 @@ export class RealDisk implements Disk {
     if (kind === 'directory') {
       for (const entry of await this.list(target).catch(unlessMissing)) await this.remove(path.join(target, entry.name))
     }
-    await this.#call('unlink', `remove ${target}`, () => removeEntry(target, kind)).catch(unlessMissing)
+    await this.#call(this.#jobKindFor(target, 'unlink'), `remove ${target}`, () => removeEntry(target, kind)).catch(unlessMissing)
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#call('data', `sync directory ${path}`, () => syncDirectory(path))
+    return this.#call(this.#jobKindFor(path, 'name', { isFolder: true }), `sync directory ${path}`, () => syncDirectory(path))
   }
 
   space(path: string): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
@@ -123,7 +131,7 @@ export class RealDisk implements Disk {
   }
 
   #kind(target: string): Promise<'file' | 'directory' | 'missing'> {
-    return this.#call('read', `look at ${target}`, async () => {
+    return this.#call(this.#jobKindFor(target, 'read'), `look at ${target}`, async () => {
       try {
         return (await fs.lstat(target)).isDirectory() ? 'directory' : 'file'
       } catch (error) {
@@ -133,7 +141,11 @@ export class RealDisk implements Disk {
     })
   }
 
-  async #call<T>(jobKind: 'read' | 'data' | 'unlink', doing: string, job: () => Promise<T>): Promise<T> {
+  #jobKindFor(target: string, usual: JobKind, { isFolder = false } = {}): JobKind {
+    return this.#pool.urgentFolders.has(path.resolve(target, isFolder ? '.' : '..')) ? 'urgent' : usual
+  }
+
+  async #call<T>(jobKind: JobKind, doing: string, job: () => Promise<T>): Promise<T> {
     try {
       return await this.#pool.call(jobKind, job)
     } catch (error) {

@@ -42,6 +42,8 @@ export interface FileWorld {
   readonly pool: Pool
   readonly breaker: Breaker
   readonly secondCore: SecondCore
+  /** The file's writes and flushes wait for no other work of the pool. */
+  readonly isUrgent: boolean
 }
 
 export class RealFile implements DiskFile {
@@ -104,7 +106,7 @@ export class RealFile implements DiskFile {
     this.#flushWaiters.push(done)
     if (this.#flushQueued) return
     this.#flushQueued = true
-    this.#world.pool.run('flush', finished => {
+    this.#world.pool.run(this.#world.isUrgent ? 'urgent' : 'flush', finished => {
       const waiters = this.#flushWaiters
       this.#flushWaiters = []
       this.#flushQueued = false
@@ -169,7 +171,7 @@ export class RealFile implements DiskFile {
   }
 
   #truncate(size: number, done: Done): void {
-    this.#world.pool.run('data', finished => {
+    this.#world.pool.run(this.#world.isUrgent ? 'urgent' : 'data', finished => {
       fs.ftruncate(this.#descriptor, size, error => {
         finished()
         this.#settle(done, error === null ? undefined : envError(error, `truncate ${this.#path}`))
@@ -193,7 +195,7 @@ export class RealFile implements DiskFile {
       this.#queue.shift()
     }
     const chunks = group.length === 1 ? first.chunks : group.flatMap(write => write.chunks)
-    this.#world.pool.run('data', finished => {
+    this.#world.pool.run(this.#world.isUrgent ? 'urgent' : 'data', finished => {
       this.#writeChunks(new Remaining(chunks, first.position), error => {
         finished()
         for (const write of group) this.#settle(write.done, error)

@@ -59,6 +59,7 @@ export class RealKvStore implements KvStore {
     const database = await this.#pool.call(jobKind, open).catch(async error => {
       throw await withCause(error instanceof EnvError ? error : openError(error, location), location, this.#platform)
     })
+    if (jobKind === 'urgent') this.#pool.urgentFolders.add(path.resolve(location, '..'))
     return new LevelKv(
       new RealLevelDb(database, location, { pool: this.#pool, jobKind, platform: this.#platform }),
       location,
@@ -216,6 +217,7 @@ class RealLevelDb implements LevelDb {
   }
 
   close(): Promise<void> {
+    if (this.#jobKind === 'urgent') this.#pool.urgentFolders.delete(path.resolve(this.#location, '..'))
     return this.#do('close', () => this.#database.close())
   }
 

@@ -3,39 +3,50 @@
 // write of a vote or of metadata that everything waits for.
 //
 // With a pool of N threads, the kinds of jobs have these limits:
-// - `urgent` starts at once.
+// - `urgent` starts at once. So does every change to a file beside an urgent database: the vote, and the copy of `meta`.
 // - `data` (write, index) and `unlink` together use at most N − 2 threads, and `unlink` only one of them.
 // - `flush` joins the queue of `data`, but with at most N − 4 jobs at a time (2 in a small pool). Partitions that fill evenly are all
 //   flushed at the same moment, and a write must not wait until the disk has taken their bytes.
+// - `name` (open, make, rename, sync of a folder) joins it in the same way. A write must not wait behind thousands of new logs.
 // - `read` uses at most N − 2 threads.
 // - `data`, `unlink` and `read` together use at most N − 1 threads. So reads from disk and flushes cannot block each other,
 //   and `urgent` always finds a free thread.
 
-export type JobKind = 'urgent' | 'read' | 'data' | 'flush' | 'unlink'
+export type JobKind = 'urgent' | 'read' | 'data' | 'flush' | 'name' | 'unlink'
 
 /** Starts the work. It must call `finished` once, later, when its thread is free again. */
 export type Job = (finished: () => void) => void
 
+/** Jobs of one kind that join the queue of `data` a few at a time. */
+interface Admission {
+  readonly waiting: Fifo<Job>
+  /** Jobs that run, or wait in the queue of `data`. */
+  admittedCount: number
+}
+
 export class Pool {
+  /** The folders in which an urgent database is open. */
+  readonly urgentFolders = new Set<string>()
   /** Limit for `data` and `unlink` together, and for `read`. */
   readonly #limitPerKind: number
   readonly #totalLimit: number
-  readonly #flushLimit: number
-  /** Flushes that run, or wait in the queue of `data`. */
-  #flushesAdmitted = 0
+  readonly #admissionLimit: number
   #dataRunning = 0
   #readsRunning = 0
   #totalRunning = 0
   #unlinkRunning = 0
   readonly #reads = new Fifo<Job>()
   readonly #data = new Fifo<Job>()
-  readonly #flushes = new Fifo<Job>()
+  readonly #admissions: Readonly<Record<'flush' | 'name', Admission>> = {
+    flush: { waiting: new Fifo(), admittedCount: 0 },
+    name: { waiting: new Fifo(), admittedCount: 0 },
+  }
   readonly #unlinks = new Fifo<Job>()
 
   constructor(options: { readonly threads: number }) {
     this.#limitPerKind = Math.max(1, options.threads - 2)
     this.#totalLimit = Math.max(2, options.threads - 1)
-    this.#flushLimit = Math.max(2, options.threads - 4)
+    this.#admissionLimit = Math.max(2, options.threads - 4)
   }
 
   run(jobKind: JobKind, job: Job): void {
@@ -50,8 +61,9 @@ export class Pool {
         this.#data.push(job)
         break
       case 'flush':
-        this.#flushes.push(job)
-        this.#admitFlush()
+      case 'name':
+        this.#admissions[jobKind].waiting.push(job)
+        this.#admit(this.#admissions[jobKind])
         break
       case 'unlink':
         this.#unlinks.push(job)
@@ -79,14 +91,14 @@ export class Pool {
     })
   }
 
-  #admitFlush(): void {
-    const flush = this.#flushesAdmitted < this.#flushLimit ? this.#flushes.shift() : undefined
-    if (flush === undefined) return
-    this.#flushesAdmitted++
+  #admit(admission: Admission): void {
+    const job = admission.admittedCount < this.#admissionLimit ? admission.waiting.shift() : undefined
+    if (job === undefined) return
+    admission.admittedCount++
     this.#data.push(finished =>
-      flush(() => {
-        this.#flushesAdmitted--
-        this.#admitFlush()
+      job(() => {
+        admission.admittedCount--
+        this.#admit(admission)
         finished()
       }),
     )

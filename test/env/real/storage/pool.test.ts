@@ -1,4 +1,11 @@
-import { describe, expect, test } from 'vitest'
+import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { flushFile, writeFile } from '../../../../src/env/files.ts'
+import { RealClock } from '../../../../src/env/real/clock.ts'
+import { RealDisk } from '../../../../src/env/real/storage/disk.ts'
+import { RealKvStore } from '../../../../src/env/real/storage/kv.ts'
 import { Fifo, type JobKind, Pool } from '../../../../src/env/real/storage/pool.ts'
 
 /** A pool whose jobs end when the test says so. */
@@ -28,6 +35,34 @@ describe('pool', () => {
     expect(names()).toEqual(['a', 'b'])
     finish('b')
     expect(names()).toEqual(['a', 'c'])
+  })
+
+  test('a flush does not wait behind the files of a thousand new logs', () => {
+    const { add, names, finish } = bench(4)
+    for (let i = 0; i < 1000; i++) add('name', `n${i}`)
+    add('flush', 'f')
+    finish('n0')
+    expect(names()).toEqual(['n1', 'f'])
+    finish('f')
+    expect(names()).toEqual(['n1', 'n2'])
+  })
+
+  test('a file beside an urgent database is replaced while all other work waits', async () => {
+    const pool = new Pool({ threads: 4 })
+    for (const jobKind of ['data', 'data', 'read'] as const) pool.run(jobKind, () => {})
+    const folder = mkdtempSync(join(tmpdir(), 'ottla-pool-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const disk = new RealDisk(new RealClock(), pool)
+    const meta = await new RealKvStore(pool).open(`${folder}/meta`, { urgent: true })
+    await disk.remove(`${folder}/new`)
+    const file = await disk.open(`${folder}/new`, 'create')
+    await writeFile(file, Buffer.alloc(300_000))
+    await flushFile(file)
+    await file.close()
+    await disk.rename(`${folder}/new`, `${folder}/copy`)
+    await disk.syncDirectory(folder)
+    await meta.close()
+    expect(statSync(`${folder}/copy`).size).toBe(300_000)
   })
 
   test('one unlink runs at a time, and only if no data job waits', () => {
