@@ -1,6 +1,6 @@
 // Runs the quorum's core: it performs the core's effects and passes events to it. It connects the core with the disk (writer.ts), messages,
 // timers and the listener above. A quorum of one works in the same way: it elects itself, sends no messages and needs no timers.
-import type { Env, Kv, Timer, WhenFull } from '../env/env.ts'
+import { type Env, type Kv, nextTurn, type Timer, type WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
@@ -23,7 +23,7 @@ import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
 import { MessageCache } from './message-cache.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
-import { type EntryBatch, type LoadedLog, QuorumStore, type SnapshotParts } from './store.ts'
+import { type EntryBatch, type LoadedLog, QuorumStore } from './store.ts'
 import type { OtherHistory, RaftEffect, RaftEvent, Role, Voter } from './types.ts'
 import { encodeVoters, isQuorumsOwn, readVoters } from './voter-entry.ts'
 import { isOnlyVoter, isVoter, votersAt } from './voters.ts'
@@ -588,17 +588,22 @@ export class RaftDriver implements Quorum {
     if (this.#savingSnapshot !== undefined || !this.#writer.mayBeOvertaken) return
     this.#entriesSinceSnapshot = this.#bytesSinceSnapshot = 0
     const state = this.#listener!.takeSnapshot()
-    if (state.length === 0) return
     const endOffset = this.#committedOffset
-    const chunks = [encodeVoters(votersAt(this.#state, endOffset), epochsBefore(this.#state, endOffset)), ...state]
-    this.#savingSnapshot = this.#saveSnapshot({ endOffset, epoch: this.#committedEpoch, chunks })
+    const voters = encodeVoters(votersAt(this.#state, endOffset), epochsBefore(this.#state, endOffset))
+    this.#savingSnapshot = this.#saveSnapshot({ endOffset, epoch: this.#committedEpoch, voters, state })
       .catch(error => this.#fail(error as Error))
       .then(() => void (this.#savingSnapshot = undefined))
   }
 
-  async #saveSnapshot(snapshot: SnapshotParts): Promise<void> {
-    const { endOffset, epoch, chunks } = snapshot
-    await this.#store.saveSnapshot(snapshot)
+  async #saveSnapshot(o: { endOffset: number; epoch: number; voters: Uint8Array; state: Iterable<Uint8Array> }): Promise<void> {
+    const { endOffset, epoch } = o
+    const chunks = [o.voters]
+    for (const chunk of o.state) {
+      chunks.push(chunk)
+      await nextTurn(this.#env.clock)
+    }
+    if (chunks.length === 1 || this.#isBroken) return
+    await this.#store.saveSnapshot({ endOffset, epoch, chunks })
     if (endOffset > (this.#snapshot?.endOffset ?? 0)) {
       this.#snapshot = { endOffset, epoch, chunkCount: chunks.length }
       // Entries that are still in memory stay in the log, so that followers that are slightly behind do not need the whole snapshot.

@@ -3,9 +3,12 @@
 // A record that cannot be read or applied stops the node, because an image with a missing change must not be used.
 import type { CommittedEntry, Leadership, Quorum, QuorumListener, QuorumSnapshot } from '../../raft/core/quorum.ts'
 import { assert } from '../../util/assert.ts'
-import { applyRecord, emptyImage, type ImageChange, type MetadataImage } from './image.ts'
+import { applyRecord, copyImage, emptyImage, type ImageChange, type MetadataImage } from './image.ts'
 import { type Release, readRecord, THIS_RELEASE } from './release.ts'
-import { decodeSnapshot, differences, encodeSnapshot } from './snapshot.ts'
+import { decodeSnapshot, differences, snapshotChunks } from './snapshot.ts'
+
+/** Size of the chunk of a snapshot that is encoded in one turn of the event loop: about 2,500 partitions. */
+const SLICE_BYTES = 128 * 1024
 
 export interface ImageListener {
   /**
@@ -78,7 +81,7 @@ export class MetadataPublisher {
       }),
     takeSnapshot: () => {
       if (this.#closed !== undefined) throw this.#closed
-      return encodeSnapshot(this.#image, this.#release)
+      return snapshotChunks(copyImage(this.#image), this.#release, SLICE_BYTES)
     },
   }
 

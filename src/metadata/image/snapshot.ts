@@ -1,11 +1,11 @@
 // Converts an image into records that rebuild it, in chunks.
 // Also computes the difference between two images, for a node that gets a snapshot instead of the records it missed.
-// Format of a chunk: `[1, 1, [encoded record, …]]`, about CHUNK_BYTES long.
+// Format of a chunk: `[1, 1, [encoded record, …]]`.
 import type { QuorumSnapshot } from '../../raft/core/quorum.ts'
 import { newerError, type Packable, pack, unpack } from '../../util/pack.ts'
 import { applyRecord, emptyImage, type ImageChange, type MetadataImage, topicOfResource } from './image.ts'
 import type { MetadataRecord } from './records.ts'
-import { readRecord, THIS_RELEASE, writeRecord } from './release.ts'
+import { type Release, readRecord, THIS_RELEASE, writeRecord } from './release.ts'
 
 const CHUNK_BYTES = 512 * 1024
 const CHUNK = 1
@@ -35,20 +35,23 @@ export function* recordsOf(image: MetadataImage): Generator<MetadataRecord> {
 }
 
 export function encodeSnapshot(image: MetadataImage, release = THIS_RELEASE): Buffer[] {
-  const chunks: Buffer[] = []
+  return [...snapshotChunks(image, release, CHUNK_BYTES)]
+}
+
+/** Encodes each chunk only when it is read. The image must not change meanwhile. */
+export function* snapshotChunks(image: MetadataImage, release: Release, chunkBytes: number): Generator<Buffer> {
   let records: Buffer[] = []
   let size = 0
   for (const record of recordsOf(image)) {
     const bytes = writeRecord(release, image, record)
     records.push(bytes)
     size += bytes.length
-    if (size < CHUNK_BYTES) continue
-    chunks.push(pack(CHUNK, VERSION, [records]))
+    if (size < chunkBytes) continue
+    yield pack(CHUNK, VERSION, [records])
     records = []
     size = 0
   }
-  if (records.length > 0) chunks.push(pack(CHUNK, VERSION, [records]))
-  return chunks
+  if (records.length > 0) yield pack(CHUNK, VERSION, [records])
 }
 
 /** @throws PackError or EnvError, as `readRecord` */

@@ -48,9 +48,9 @@ export interface QuorumListener {
   leaderChanged(leadership: Leadership): void
   /**
    * Called after `committed` if the log has become long. Returns the state after the last delivered entry.
-   * The chunks must not change afterwards.
+   * The chunks are read one in each turn of the event loop, and later entries must not change them.
    */
-  takeSnapshot(): readonly Uint8Array[]
+  takeSnapshot(): Iterable<Uint8Array>
 }
 
 export interface Quorum extends Leadership {
