@@ -268,7 +268,11 @@ export class Fetcher {
       else partitions.push(asked)
     }
     const forgottenTopics = new Map<Uuid, number[]>()
-    for (const { topicId, partition } of forgotten) forgottenTopics.set(topicId, [...(forgottenTopics.get(topicId) ?? []), partition])
+    for (const { topicId, partition } of forgotten) {
+      const partitions = forgottenTopics.get(topicId)
+      if (partitions === undefined) forgottenTopics.set(topicId, [partition])
+      else partitions.push(partition)
+    }
     const w = new Writer()
     w.int16(FOLLOWER_FETCH_VERSION)
     Fetch.req(FOLLOWER_FETCH_VERSION).encode(

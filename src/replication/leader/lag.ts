@@ -50,7 +50,7 @@ export function withoutLagging(
 ): readonly number[] {
   const standing = (brokerId: number): Standing => {
     const behind = behindOf(brokerId)
-    return behind === undefined ? 'in time' : standingOf(behind, { ...slowness, lagTimeMaxMs, pace: slowness.paces?.get(brokerId) }, now)
+    return behind === undefined ? 'in time' : standingOf(behind, slowness, { lagTimeMaxMs, pace: slowness.paces?.get(brokerId) }, now)
   }
   const inTime = isr.filter(brokerId => standing(brokerId) === 'in time')
   if (inTime.length >= effectiveMinIsr) return inTime
@@ -65,7 +65,8 @@ export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flu
 
 function standingOf(
   { caughtUpMs, lateness }: Behind,
-  { lagTimeMaxMs, delayMs = 0, flushMs = 0, pace }: Slowness & { readonly lagTimeMaxMs: number; readonly pace: FollowerPace | undefined },
+  { delayMs = 0, flushMs = 0 }: Slowness,
+  { lagTimeMaxMs, pace }: { readonly lagTimeMaxMs: number; readonly pace: FollowerPace | undefined },
   now: number,
 ): Standing {
   const lagMs = now - caughtUpMs

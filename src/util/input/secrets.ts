@@ -20,6 +20,8 @@ const PATTERNS: readonly RegExp[] = [
 ]
 
 export function withoutSecrets(message: string): string {
+  // Each pattern needs one of these. Most fields of log lines have none.
+  if (!/[:=]|-----/.test(message)) return message
   return PATTERNS.reduce((text, pattern) => text.replace(pattern, `$1${HIDDEN}`), message)
 }
 
