@@ -158,14 +158,14 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
     ...(options.gossip ? { gossip: await gossipDoor() } : {}),
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   }
-  const node = await Node.open(doors, nodeOptions).catch(async error => {
+  const node = await holdWhile(() => Node.open(doors, nodeOptions)).catch(async error => {
     await served?.server.close()
     throw error
   })
   served?.console.serves(node)
   const reopen = async (signal: AbortSignal): Promise<Node> => {
     env.logger.log('warn', 'began to start again', { cause: 'the controller has another history of the metadata' })
-    const next = await Node.open(doors, { ...nodeOptions, signal })
+    const next = await holdWhile(() => Node.open(doors, { ...nodeOptions, signal }))
     served?.console.serves(next)
     nodes.set(running, next)
     return next

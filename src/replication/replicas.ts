@@ -1,6 +1,8 @@
 // All partitions of this broker. Only committed changes of the metadata log open a log, give a replica its role, or delete it: lifecycle.ts
 // decides, and this file performs it. leader/ has the leader's side of a partition, follower/ the follower's.
+// A change ends roles and changes in-sync sets at once, because safety depends on that. The rest of its work runs in slices, in order.
 import { type Env, isFullDisk, sleep, type Timer } from '../env/env.ts'
+import { TaskSlices } from '../env/task-slices.ts'
 import { Turnstile } from '../env/turnstile.ts'
 import type { AppendSpace } from '../limits/disk-space.ts'
 import { folderNameOf } from '../log/directory/folder-names.ts'
@@ -8,7 +10,14 @@ import { type LogStore, NoSpaceToOpenError, type Verdict } from '../log/log-stor
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
 import { isIndispensable, presence } from '../metadata/decide/partitions.ts'
-import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image/image.ts'
+import {
+  type ImageChange,
+  isDemoted,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage,
+  topicOfResource,
+} from '../metadata/image/image.ts'
 import { KAFKA_STORAGE_ERROR, NONE, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errors.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
@@ -74,6 +83,10 @@ export interface ReplicasOptions {
 }
 
 const OPENED_AT_ONCE = 32
+/** A deletion writes to `meta`, and the metadata log waits behind those writes. */
+const DELETED_AT_ONCE = 32
+/** Logs that are opened, deleted or given a role in one turn of the event loop. They take about 10 ms of CPU time. */
+const TASKS_PER_SLICE = 128
 const FULL_DISK_REST_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
@@ -87,6 +100,9 @@ export class Replicas {
   /** By topic name. Cleared when any configuration changes. */
   readonly #settings = new Map<string, TopicSettings>()
   readonly #opening = new Turnstile(OPENED_AT_ONCE)
+  readonly #deleting = new Turnstile(DELETED_AT_ONCE)
+  /** Entered after a turnstile, so that a failover does not wait behind thousands of new logs. */
+  readonly #slices: TaskSlices
   readonly #world: ReplicaWorld
   readonly #followers: FollowerFetches
   readonly #leaders: FollowedLeaders
@@ -103,6 +119,7 @@ export class Replicas {
   constructor(env: Env, options: ReplicasOptions) {
     this.#env = env
     this.#options = options
+    this.#slices = new TaskSlices(env.clock, { tasksPerSlice: TASKS_PER_SLICE })
     const { world, follower: settings, fail, throttledRates } = options
     const unlimited = () => Number.MAX_SAFE_INTEGER
     const isThrottled = (as: 'leader' | 'follower') => (replica: LocalReplica) =>
@@ -181,7 +198,7 @@ export class Replicas {
           break
         case 'topicDeleted':
           this.#settings.delete(change.topic.name)
-          for (const slot of this.#slots.get(change.topic.topicId) ?? []) if (slot !== undefined) this.#want(slot, undefined)
+          for (const slot of this.#slotsOf(change.topic)) this.#want(slot, undefined)
           break
         case 'configChanged':
           this.#settings.clear()
@@ -361,6 +378,10 @@ export class Replicas {
     this.#openReplicas = undefined
   }
 
+  #slotsOf(topic: TopicImage | undefined): Slot[] {
+    return (topic && this.#slots.get(topic.topicId))?.filter(slot => slot !== undefined) ?? []
+  }
+
   *#allSlots(): Iterable<Slot> {
     // A partition that is not on this broker is a hole in the array.
     for (const slots of this.#slots.values()) for (const slot of slots) if (slot !== undefined) yield slot
@@ -489,6 +510,7 @@ export class Replicas {
   async #open(slot: Slot, isAgain: boolean): Promise<LifecycleEvent> {
     const { topic, topicId, partition } = slot
     await this.#opening.enter()
+    await this.#slices.enter()
     try {
       const options = {
         topic,
@@ -520,6 +542,7 @@ export class Replicas {
   /** Readies the log for a new role. The records that a damaged log has lost are filled in from the leader, if another broker leads. */
   async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifecycleWork, { type: 'prepare' }>): Promise<LifecycleEvent> {
     const { topic, partition } = slot
+    await this.#slices.enter()
     const { changing, log } = slot.replica!
     await changing
     // A full disk may refuse followed records that are not written yet. Followers that hold them would take them for the new leader's.
@@ -539,7 +562,9 @@ export class Replicas {
   async #delete(slot: Slot): Promise<LifecycleEvent> {
     if (slot.replica !== undefined) this.#highWatermarks.forget(slot.replica)
     this.#setReplica(slot, undefined)
-    await this.#options.store.deletePartition(slot.topicId, slot.partition)
+    await this.#deleting.enter()
+    await this.#slices.enter()
+    await this.#options.store.deletePartition(slot.topicId, slot.partition).finally(() => this.#deleting.leave())
     return { type: 'deleted' }
   }
 
@@ -602,9 +627,10 @@ export class Replicas {
   }
 
   #reconfigure(resource: string): void {
-    const topic = resource.startsWith('topic/') ? resource.slice('topic/'.length) : undefined
-    for (const { topic: name, replica, lifecycle } of this.#allSlots()) {
-      if (replica === undefined || lifecycle.wanted === undefined || (topic !== undefined && name !== topic)) continue
+    const topic = topicOfResource(resource)
+    const slots = topic === undefined ? this.#allSlots() : this.#slotsOf(this.#options.world.image().topics.get(topic))
+    for (const { topic: name, replica, lifecycle } of slots) {
+      if (replica === undefined || lifecycle.wanted === undefined) continue
       const settings = this.#settingsOf(name)
       replica.log.configure(settings.log)
       replica.isrCommitted(lifecycle.wanted, this.#brokerStates(lifecycle.wanted), settings.minInsyncReplicas)
