@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { ClusterStatus } from '../../../src/products/operations/state/status.ts'
 import { CLI } from '../compat/broker.ts'
 import { run } from '../compat/process.ts'
-import { type ChaosReport, type Part, pause, type Trial, type TrialOptions, underLoad, WHOLE_MS } from './trial.ts'
+import { type ChaosReport, type Part, pause, type Trial, type TrialOptions, underLoad } from './trial.ts'
 import type { WriterName } from './writers/start-writer.ts'
 
 export interface OperationsOptions extends Pick<TrialOptions, 'settings' | 'packages' | 'jars'> {
@@ -28,8 +28,8 @@ const GETS_A_DISK = 2
 const PARTITIONS = 100
 const FEW = 10
 const COMMAND_MS = 300_000
-/** Each poll starts two processes. */
-const POLL_MS = 1000
+const IN_ORDER_MS = 180_000
+const POLL_MS = 250
 
 const STEPS: readonly (readonly [step: string, take: (operator: Operator) => Promise<void>])[] = [
   ['every partition moves', moveEverything],
@@ -57,14 +57,10 @@ export function runOperations({ writers, onStep, ...o }: OperationsOptions): Pro
   })
 }
 
-/**
- * The first writer gets most partitions. The others get a few, and write to them more often.
- * Under much more load on two cores, nodes are demoted in turn. That overload sustains itself: an idempotent librdkafka
- * spins while five records of a partition are in flight.
- */
+/** The first writer gets most partitions. The others get a few with as many records in total. */
 function share(writers: readonly WriterName[]): Part[] {
   const most = PARTITIONS - FEW * (writers.length - 1)
-  return writers.map((writer, i) => (i === 0 ? { writer, partitions: most, paceMs: 500 } : { writer, partitions: FEW, paceMs: 100 }))
+  return writers.map((writer, i) => (i === 0 ? { writer, partitions: most, paceMs: 100 } : { writer, partitions: FEW, paceMs: 20 }))
 }
 
 /** Moves each replica two brokers further, so that no partition stays where it was and each broker has as many replicas as before. */
@@ -134,12 +130,12 @@ class Operator {
 
   /** Resolves when all nodes are up, all replicas are in sync, and no partition is being moved. */
   async seesOrder(): Promise<ClusterStatus> {
-    const deadline = performance.now() + WHOLE_MS
+    const deadline = performance.now() + IN_ORDER_MS
     for (;;) {
       // A status request may fail for a moment; the next one follows.
       const seen = await this.#poll().catch((error: Error) => error.message)
       if (typeof seen !== 'string') return seen
-      if (performance.now() > deadline) throw new Error(`not in order within ${WHOLE_MS} ms: ${seen}; ${this.trial.lastWords()}`)
+      if (performance.now() > deadline) throw new Error(`not in order within ${IN_ORDER_MS} ms: ${seen}; ${this.trial.lastWords()}`)
       await pause(POLL_MS)
     }
   }

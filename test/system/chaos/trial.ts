@@ -49,8 +49,7 @@ export interface ChaosReport {
 /** Below the ports that Linux gives to outgoing connections, which could take the port of a node that is down. */
 export const BASE_PORT = 24_010
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-/** On a machine with too little CPU time a node may be demoted twice, and the second demotion lasts four minutes. */
-export const WHOLE_MS = 300_000
+const WHOLE_MS = 180_000
 const ACK_MS = 120_000
 
 /** Starts everything, runs `play`, stops everything, and checks the records. */
