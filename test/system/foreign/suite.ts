@@ -28,8 +28,6 @@ export const FOR_LIBRDKAFKA: readonly string[] = ['g++', 'make', 'libssl-dev', '
 export const AT_9092 = '-p 9092 -X advertised.listeners=PLAINTEXT://localhost:9092'
 export const WITH_SASL = '-X listeners=PLAINTEXT://localhost:9092,SASL_PLAINTEXT://localhost:9093'
 export const AUTO_CREATE = '-X auto.create.topics.enable=true'
-/** For three or more nodes. On a busy machine one of them may be demoted for a minute, and suites expect all replicas in sync. */
-export const NO_DEMOTION = '-X broker.demotion.enable=false'
 export const NO_DELAY = '-X group.initial.rebalance.delay.ms=0'
 export const AUTHORIZER =
   '-X authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer -X allow.everyone.if.no.acl.found=true'

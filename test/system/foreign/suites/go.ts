@@ -1,5 +1,5 @@
 // Suites in Go modules.
-import { AT_9092, AUTHORIZER, AUTO_CREATE, NEAREST_REPLICA, NO_DELAY, NO_DEMOTION, type Suite, WITH_SASL } from '../suite.ts'
+import { AT_9092, AUTHORIZER, AUTO_CREATE, NEAREST_REPLICA, NO_DELAY, type Suite, WITH_SASL } from '../suite.ts'
 
 const GO_TEST = './suite.test -test.v -test.timeout 40m'
 const SARAMA_NODES = [1, 2, 3, 4, 5]
@@ -71,7 +71,7 @@ export const GO_SUITES: readonly Suite[] = [
     // With Ottla's default of min.insync.replicas, a group would have no coordinator while one of its two replicas is down.
     test: `
       export PATH=$HERE/bin:$PATH TOXIPROXY_ADDR=http://127.0.0.1:8474 KAFKA_VERSION=4.3.1
-      export SETTINGS='${NO_DELAY} ${NO_DEMOTION} ${NEAREST_REPLICA} -X auto.create.topics.enable=false -X min.insync.replicas=1
+      export SETTINGS='${NO_DELAY} ${NEAREST_REPLICA} -X auto.create.topics.enable=false -X min.insync.replicas=1
         -X default.replication.factor=2 -X offsets.topic.replication.factor=2 -X transaction.state.log.replication.factor=2
         -X cluster.secret=of-the-tests-of-sarama --controller-quorum-voters ${SARAMA_NODES.map(id => `${id}@127.0.0.1:${10091 + id}`)}'
       ./server -host 127.0.0.1 -config proxies.json >proxies.log 2>&1 &

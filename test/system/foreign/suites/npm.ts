@@ -1,5 +1,5 @@
 // Suites in packages of npm. Confluent's client for Node holds the source of librdkafka, with its tests.
-import { AT_9092, AUTHORIZER, AUTO_CREATE, FOR_LIBRDKAFKA, NEAREST_REPLICA, NO_DEMOTION, type Suite } from '../suite.ts'
+import { AT_9092, AUTHORIZER, AUTO_CREATE, FOR_LIBRDKAFKA, NEAREST_REPLICA, type Suite } from '../suite.ts'
 
 /** librdkafka's tests have numbers. The slowest come first. */
 const NUMBERS = {
@@ -10,7 +10,7 @@ const NUMBERS = {
     0044 0048 0051 0053 0054 0057 0059 0060 0061 0063 0064 0065 0070 0073 0082 0083 0085 0086 0090 0110 0112 0114 0123 0125 0127`,
   share: '0170 0171 0172 0173 0175 0176 0177 0178 0179 0180 0181 0184 0185',
 }
-const THREE_NODES = `-n 3 -p 9092 ${NO_DEMOTION} -X num.partitions=4 ${AUTHORIZER}`
+const THREE_NODES = `-n 3 -p 9092 -X num.partitions=4 ${AUTHORIZER}`
 
 // Without RapidJSON, the tests that read the client's statistics skip themselves.
 const LIBRDKAFKA = {

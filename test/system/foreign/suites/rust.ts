@@ -1,5 +1,5 @@
 // Suites in crates. Only the files in `tests` run, because the others need no broker.
-import { AUTO_CREATE, FOR_LIBRDKAFKA, NO_DELAY, NO_DEMOTION, type Suite } from '../suite.ts'
+import { AUTO_CREATE, FOR_LIBRDKAFKA, NO_DELAY, type Suite } from '../suite.ts'
 
 const CARGO = 'CARGO_PROFILE_DEV_DEBUG=0 CARGO_INCREMENTAL=0 CARGO_TARGET_DIR=$CACHE/foreign/target cargo'
 const ALL_FILES = `--test '*'`
@@ -73,7 +73,7 @@ export const RUST_SUITES: readonly Suite[] = [
     passCount: 43,
     debian: FOR_LIBRDKAFKA,
     install: fromCrate('rskafka', ALL_FILES, 'cargo update --quiet rsasl; cargo remove --quiet --dev criterion proptest proptest-derive'),
-    start: `-n 3 -p 9092 ${NO_DEMOTION} -X auto.create.topics.enable=false ${NO_DELAY}`,
+    start: `-n 3 -p 9092 -X auto.create.topics.enable=false ${NO_DELAY}`,
     test: `
       read -r < <(node "$OTTLA" start --json --memory -p 9192 --user admin:admin-secret)
       export TEST_INTEGRATION=1 TEST_BROKER_IMPL=kafka KAFKA_CONNECT=localhost:9092 KAFKA_SASL_CONNECT=localhost:9192
