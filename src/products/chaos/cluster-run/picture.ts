@@ -28,7 +28,7 @@ const STYLE = `
   .metadata-lead { fill: #1f2328 } .partition-lead { fill: #54aeff } .on-metadata-lead { fill: #ffffff } .on-partition-lead { fill: #0a3069 }
   .kill { fill: #cf222e } .pause { fill: #d4a72c } .partition { fill: #8250df } .slow-disk { fill: #1b7c83 }
   .one-way-partition { fill: #bf3989 } .full-disk { fill: #bc4c00 } .clock-jump { fill: #57606a }
-  .hung-disk { fill: #7d4e00 } .cut-off-leader { fill: #0550ae }
+  .hung-disk { fill: #7d4e00 } .cut-off-leader { fill: #6e8b00 }
   .band { fill-opacity: 0.13 } .hit { fill-opacity: 0.5 }
   @media (prefers-color-scheme: dark) {
     text { fill: #f0f6fc } .quiet { fill: #9198a1 }
@@ -36,7 +36,7 @@ const STYLE = `
     .metadata-lead { fill: #f0f6fc } .partition-lead { fill: #1f6feb } .on-metadata-lead { fill: #0d1117 } .on-partition-lead { fill: #f0f6fc }
     .kill { fill: #f85149 } .pause { fill: #d29922 } .partition { fill: #a371f7 } .slow-disk { fill: #39c5cf }
     .one-way-partition { fill: #f778ba } .full-disk { fill: #db6d28 } .clock-jump { fill: #8b949e }
-    .hung-disk { fill: #e0b088 } .cut-off-leader { fill: #a5d6ff }
+    .hung-disk { fill: #e0b088 } .cut-off-leader { fill: #b4cc4b }
   }`
 
 export function picture(record: RunRecord): string {
