@@ -1,7 +1,9 @@
+import { Fifo } from './real/storage/pool.ts'
+
 /** Lets a limited number of tasks run at once; the others wait in order. */
 export class Turnstile {
   #free: number
-  readonly #line: (() => void)[] = []
+  readonly #line = new Fifo<() => void>()
 
   constructor(places: number) {
     this.#free = places

@@ -362,6 +362,7 @@ export class LocalReplica implements FetchSource {
 
   /** The lease was renewed after it was over. */
   leaseRenewed(): void {
+    if (this.#leader === undefined) return
     this.#step({ type: 'leased', untilMs: this.#world.leaseUntil() })
     if (this.#leader !== undefined) this.#world.leaseRenewed(this)
   }

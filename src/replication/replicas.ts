@@ -369,7 +369,7 @@ export class Replicas {
 
   /** All open replicas. */
   all(): readonly LocalReplica[] {
-    this.#openReplicas ??= [...this.#allSlots()].flatMap(({ replica }) => replica ?? [])
+    this.#openReplicas ??= [...this.#allSlots()].map(({ replica }) => replica).filter(replica => replica !== undefined)
     return this.#openReplicas
   }
 

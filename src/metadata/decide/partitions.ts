@@ -63,7 +63,7 @@ export function changePartition(before: PartitionImage, event: PartitionEvent): 
   const isUnfit = (id: number) => id === event.unfit || id === event.ruined
   const inSync = (event.newIsr ?? before.isr).filter(id => id !== event.leaving && id !== relinquishing && !isUnfit(id))
   const wanted = event.assignment ?? before
-  const assignment = completedAssignment(wanted, { ...event, isr: inSync }) ?? wanted
+  const assignment = completedAssignment(wanted, { isr: inSync, minInsyncReplicas, isAvailable: event.isAvailable }) ?? wanted
   const { replicas, addingReplicas, removingReplicas } = assignment
   const stayed = withoutDemoted(
     inSync.filter(id => replicas.includes(id)),
@@ -76,7 +76,7 @@ export function changePartition(before: PartitionImage, event: PartitionEvent): 
     id => replicas.includes(id) && id !== event.ruined,
   )
 
-  const elected = elect({ ...before, replicas }, event, { isr: stayed, elr: eligible, lastKnown })
+  const elected = elect({ leader: before.leader, replicas }, event, { isr: stayed, elr: eligible, lastKnown })
   const isr = elected === undefined || stayed.includes(elected.leader) ? stayed : [elected.leader]
   const enough = isr.length >= effectiveMinIsr(assignment, minInsyncReplicas)
   const elr =
@@ -125,7 +125,7 @@ export function isIndispensable(brokerId: number, assignment: Assignment, { isDe
  * A demoted broker leads only if no other member of the ISR can.
  */
 function elect(
-  before: PartitionImage,
+  before: Pick<PartitionImage, 'leader' | 'replicas'>,
   event: PartitionEvent,
   fit: { readonly isr: readonly number[]; readonly elr: readonly number[]; readonly lastKnown: readonly number[] },
 ): { readonly leader: number; readonly unclean: boolean } | undefined {
