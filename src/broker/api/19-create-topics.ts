@@ -2,11 +2,13 @@
 // We differ from Kafka: the answer waits (within the request's timeout) until the new leaders serve, so a client can produce at once. If
 // they take longer, the topic exists all the same and the answer is a success.
 
+import { duplicatesOf } from '../../metadata/decide/decision.ts'
 import { MAX_NEW_PARTITIONS } from '../../metadata/image/assignments.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
-import { POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED } from '../../protocol/errors.ts'
+import { KafkaError, POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { refusalOn, sortOut } from '../authorization.ts'
+import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { beyondQuota } from '../limits/allowance.ts'
 import type { Slices } from '../slices.ts'
@@ -16,6 +18,8 @@ type TopicAnswer = ResponseOf<typeof CreateTopics>['topics'][number]
 
 /** Older clients do not know THROTTLING_QUOTA_EXCEEDED. KIP-599. */
 const FIRST_VERSION_WITH_QUOTAS = 6
+/** Each node applies a decision in one turn of its event loop. This many partitions take it about 25 ms of CPU time. */
+const PARTITIONS_PER_DECISION = 1000
 
 export const createTopics = handler(CreateTopics, {
   async answer(broker, request, context) {
@@ -31,13 +35,44 @@ export const createTopics = handler(CreateTopics, {
     })
     const refused: TopicAnswer[] = [...mayCreate.refused, ...late]
     if (allowed.length === 0 && refused.length > 0) return { topics: refused }
-    const response = await broker.agreed(broker.controller.createTopics({ ...request, topics: allowed }))
-    const created = response.topics.map(({ topicId }) => topicId).filter(topicId => topicId !== undefined)
+    const results = await createInSlices(broker, { ...request, topics: allowed })
+    const created = results.map(({ topicId }) => topicId).filter(topicId => topicId !== undefined)
     await broker.replicas.settledWithin(created, request.timeoutMs)
-    return { ...response, topics: [...response.topics.map(topic => forClient(topic, context)), ...refused] }
+    return { topics: [...results.map(topic => forClient(topic, context)), ...refused] }
   },
   failed: (request, { errorCode, errorMessage }) => ({ topics: request.topics.map(({ name }) => ({ name, errorCode, errorMessage })) }),
 })
+
+async function createInSlices(broker: Broker, request: Request): Promise<TopicAnswer[]> {
+  const results: TopicAnswer[] = []
+  try {
+    for (const topics of slicesOf(request, topicPartitions(broker.config['num.partitions'])))
+      results.push(...(await broker.agreed(broker.controller.createTopics({ ...request, topics }))).topics)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || results.length === 0) throw error
+    for (const { name } of request.topics.slice(results.length)) results.push({ name, errorCode: error.code, errorMessage: error.message })
+  }
+  return results
+}
+
+/** A topic is never split: a producer that saw only some of its partitions would send keys to the wrong ones. */
+function slicesOf({ topics, validateOnly }: Request, partitionsOf: ReturnType<typeof topicPartitions>): Request['topics'][] {
+  const counts = topics.map(topic => Math.max(0, partitionsOf(topic)))
+  const isTooLarge = counts.reduce((sum, count) => sum + count, 0) > MAX_NEW_PARTITIONS
+  // The controller finds these errors only in the whole request.
+  if (validateOnly || isTooLarge || duplicatesOf(topics.map(({ name }) => name)).size > 0) return [topics]
+  const slices: Request['topics'][] = []
+  let freeCount = -1
+  for (const [i, topic] of topics.entries()) {
+    if (counts[i]! > freeCount) {
+      slices.push([])
+      freeCount = PARTITIONS_PER_DECISION
+    }
+    slices.at(-1)!.push(topic)
+    freeCount -= counts[i]!
+  }
+  return slices
+}
 
 const topicPartitions =
   (byDefault: number) =>

@@ -1,4 +1,8 @@
 import { expect, test } from 'vitest'
+import { ask } from '../../../src/broker/direct-requests.ts'
+import { CreateTopics } from '../../../src/protocol/api/19-create-topics.ts'
+import { errorName } from '../../../src/protocol/errors.ts'
+import { createTopics } from '../../metadata/node.ts'
 import { hostOf, withCluster } from './test-cluster.ts'
 
 const COUNT = 520
@@ -26,4 +30,19 @@ test('a large change ends leaderships at once, and other events run before all n
     await cluster.until('broker 2 leads all', () => ledBy(2) === COUNT && cluster.partition('wide', 0, 1)?.leader === 2)
     expect(atOnce.get(1)).toBe(0)
     expect(atNextEvent.get(2)).toBeLessThan(COUNT)
+  }))
+
+test('a large CreateTopics takes several decisions, and a lost majority fails only the topics of the later ones', () =>
+  withCluster(async cluster => {
+    const node = cluster.node(cluster.controllerId!)
+    node.subscribe({ applied: changes => changes.some(({ type }) => type === 'topicCreated') && cluster.isolate(node.nodeId) })
+    const request = createTopics(...[1, 2, 998, 1].map((numPartitions, i) => ({ name: `t${i}`, numPartitions, replicationFactor: 1 })))
+    const { topics } = await ask(node.broker, CreateTopics, { ...request, timeoutMs: 3000 })
+    expect(topics.map(({ name, errorCode }) => `${name} ${errorName(errorCode!)}`)).toEqual([
+      't0 NONE',
+      't1 NONE',
+      't2 REQUEST_TIMED_OUT',
+      't3 REQUEST_TIMED_OUT',
+    ])
+    cluster.heal()
   }))
