@@ -39,7 +39,6 @@ import {
   OUT_OF_ORDER_SEQUENCE_NUMBER,
   RECORD_LIST_TOO_LARGE,
   REQUEST_TIMED_OUT,
-  TOPIC_AUTHORIZATION_FAILED,
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
@@ -48,7 +47,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { RESTORE_CLIENT_ID } from '../../protocol/stored/restored-batches.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
-import type { Uuid } from '../../util/uuid.ts'
+import { type AdmittedProduce, admitProduce, errorOfTopic, topicOf } from '../admitted-produce.ts'
 import type { Broker } from '../broker.ts'
 import { type Answer, CloseConnection, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
 import { isLedElsewhere } from '../partition-view.ts'
@@ -67,17 +66,6 @@ type Request = RequestOf<typeof Produce>
 type Response = ResponseOf<typeof Produce>
 type PartitionAnswer = Mutable<Response['responses'][number]['partitionResponses'][number]>
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
-
-/** A request whose topics are resolved and authorized. That happens once, before any step that waits or changes something. */
-interface Admitted extends Omit<Request, 'topicData'> {
-  readonly targets: readonly Target[]
-}
-
-interface Target {
-  readonly sent: Request['topicData'][number]
-  /** The id of the topic if the client may write to it; else the error code for all its partitions. */
-  readonly allowed: Uuid | number
-}
 
 /** A batch that is in the log and waits for its acknowledgement. */
 interface Appended {
@@ -105,7 +93,7 @@ export const produce = handler(Produce, {
   answer(broker, request, context) {
     if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
-    const admitted = admit(broker, request, context)
+    const admitted = admitProduce(broker, request, context)
     const elected = broker.departures.newLeadersInOrder(context.connection, () => needsOtherLeader(broker, admitted))
     return elected === undefined
       ? verifyAndAppend(broker, admitted, context)
@@ -122,33 +110,11 @@ function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Requ
   return transactions !== undefined && transactionalId !== null && context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId)
 }
 
-function admit({ image }: Broker, { transactionalId, acks, timeoutMs, topicData }: Request, context: RequestContext): Admitted {
-  const byId = context.version >= 13
-  const targets = topicData.map((sent): Target => {
-    const topic = byId ? image.topicsById.get(sent.topicId) : image.topics.get(sent.name)
-    if (byId && topic === undefined) return { sent, allowed: UNKNOWN_TOPIC_ID }
-    if (!context.may('WRITE', 'TOPIC', topic?.name ?? sent.name)) return { sent, allowed: TOPIC_AUTHORIZATION_FAILED }
-    return { sent, allowed: topic?.topicId ?? UNKNOWN_TOPIC_OR_PARTITION }
-  })
-  return { transactionalId, acks, timeoutMs, targets }
-}
-
-/** Undefined if the topic was refused, or was deleted while the request waited. */
-function topicOf({ image }: Broker, { allowed }: Target): TopicImage | undefined {
-  return typeof allowed === 'number' ? undefined : image.topicsById.get(allowed)
-}
-
-/** The error for every well-formed batch of the request in this topic, or NONE. */
-function errorOfTopic({ name }: TopicImage, acks: number, { clientId }: RequestContext): number {
-  if (acks !== -1 && acks !== 0 && acks !== 1) return INVALID_REQUIRED_ACKS
-  return isInternalTopic(name) && clientId !== '__admin_client' ? INVALID_TOPIC_EXCEPTION : NONE
-}
-
 /**
  * Before the first batch of a transaction in a partition the transaction coordinator is asked, and a disk budget may have to
  * free space. Later requests of the connection wait behind this one.
  */
-function verifyAndAppend(broker: Broker, request: Admitted, context: RequestContext): LaterAnswer {
+function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: RequestContext): LaterAnswer {
   const { session } = context
   if (session.appending === undefined && firstBatches(broker, request, context).length === 0 && !needsSpace(broker, request))
     return appendAll(broker, request, context, NOTHING_VERIFIED)
@@ -178,7 +144,7 @@ function verifyAndAppend(broker: Broker, request: Admitted, context: RequestCont
 }
 
 /** Whether the request must wait until a disk budget grants more bytes. */
-function needsSpace(broker: Broker, { targets }: Admitted): boolean {
+function needsSpace(broker: Broker, { targets }: AdmittedProduce): boolean {
   const { grants, replicas, closing } = broker
   if (grants.isEmpty || closing) return false
   return targets.some(target => {
@@ -193,7 +159,7 @@ function needsSpace(broker: Broker, { targets }: Admitted): boolean {
 const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()
 
 /** The batches that begin a transaction in their partition. Batches that are refused anyway, or stored already, are left out. */
-function firstBatches(broker: Broker, { transactionalId, acks, targets }: Admitted, context: RequestContext): FirstBatch[] {
+function firstBatches(broker: Broker, { transactionalId, acks, targets }: AdmittedProduce, context: RequestContext): FirstBatch[] {
   const found: FirstBatch[] = []
   // Restored batches belong to no transaction of this cluster, and their sender's right to the transactional id was not checked.
   if (transactionalId === null || context.clientId === RESTORE_CLIENT_ID) return found
@@ -219,7 +185,12 @@ function beginsTransaction({ log: { producers } }: LocalReplica, b: Buffer): boo
 }
 
 /** @param verified  answers of the transaction coordinator */
-function appendAll(broker: Broker, request: Admitted, context: RequestContext, verified: ReadonlyMap<LocalReplica, Verified>): LaterAnswer {
+function appendAll(
+  broker: Broker,
+  request: AdmittedProduce,
+  context: RequestContext,
+  verified: ReadonlyMap<LocalReplica, Verified>,
+): LaterAnswer {
   const appended: Appended[] = []
   const response = append(broker, request, context, { appended, verified })
   if (request.acks === 0) {
@@ -229,14 +200,19 @@ function appendAll(broker: Broker, request: Admitted, context: RequestContext, v
   return appended.length === 0 ? response : acknowledged(broker, request, context, appended, response)
 }
 
-function needsOtherLeader(broker: Broker, { targets }: Admitted): boolean {
+function needsOtherLeader(broker: Broker, { targets }: AdmittedProduce): boolean {
   return targets.some(target => {
     const topic = topicOf(broker, target)
     return target.sent.partitionData.some(({ index }) => isLedElsewhere(broker, topic, index))
   })
 }
 
-function append(broker: Broker, request: Admitted, context: RequestContext, shared: Pick<OnePartition, 'appended' | 'verified'>): Response {
+function append(
+  broker: Broker,
+  request: AdmittedProduce,
+  context: RequestContext,
+  shared: Pick<OnePartition, 'appended' | 'verified'>,
+): Response {
   const byId = context.version >= 13
   const responses: Response['responses'][number][] = []
   const leadersElsewhere = new Set<number>()
@@ -412,7 +388,7 @@ function newAnswer(index: number): PartitionAnswer {
 
 function acknowledged(
   broker: Broker,
-  { acks, timeoutMs }: Admitted,
+  { acks, timeoutMs }: AdmittedProduce,
   { connection, session }: RequestContext,
   appended: readonly Appended[],
   response: Response,

@@ -11,7 +11,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a refused deletion tells the topic name that belongs to an id',
     file: 'src/broker/api/20-delete-topics.ts',
-    text: 'name: mayDescribe ? known : null',
+    text: 'name: mayDescribe ? known : name',
     replacement: 'name: known',
     caughtBy: 'test/broker/authorization.test.ts',
   },
