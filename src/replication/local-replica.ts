@@ -44,6 +44,8 @@ import { CommittedSource, type FetchSource, FetchWaits, OffsetWaits } from './pu
 export interface TopicSettings {
   readonly log: LogConfig
   readonly minInsyncReplicas: number
+  /** unclean.leader.election.enable. Not given: false. */
+  readonly electsUncleanly?: boolean
   /** Lists of replicas (throttle.ts). Not given: none is throttled. */
   readonly throttled?: { readonly leader: readonly string[]; readonly follower: readonly string[] }
 }

@@ -591,7 +591,8 @@ export class Replicas {
   #lead(slot: Slot, state: PartitionImage): void {
     const replica = slot.replica!
     replica.log.beginEpoch(state.leaderEpoch)
-    if (slot.searchReason !== undefined) replica.comparison.elected(slot.searchReason)
+    if (slot.searchReason !== undefined)
+      replica.comparison.elected(slot.searchReason, { isAutomatic: this.#settingsOf(slot.topic).electsUncleanly === true })
     slot.searchReason = undefined
     replica.lead({
       brokerId: this.#options.nodeId,

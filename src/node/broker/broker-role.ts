@@ -213,7 +213,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
       }
       // Coordinators read their whole logs, and must not depend on the archive.
       const log = isInternalTopic(topic) ? { ...settings, tiering: undefined } : settings
-      return { log, minInsyncReplicas: settings.minInsyncReplicas, throttled }
+      return { log, minInsyncReplicas: settings.minInsyncReplicas, electsUncleanly: settings.uncleanLeaderElectionEnable, throttled }
     },
     diskSpace,
     budget: grants,

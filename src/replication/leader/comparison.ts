@@ -46,10 +46,10 @@ export class LogComparison {
     return this.#search
   }
 
-  /** The leader epoch that is about to begin needs a search. */
-  elected(reason: SearchReason): void {
+  /** The next leader epoch needs a search. @param o  isAutomatic: the topic elects uncleanly without an operator */
+  elected(reason: SearchReason, o: { readonly isAutomatic: boolean }): void {
     // When a whole cluster starts, the first broker that serves is elected, and the others follow in a moment.
-    const isStarting = !this.#hadRole && this.#world.clock.now() < this.#openedAtMs + COMPARISON_MS
+    const isStarting = o.isAutomatic && !this.#hadRole && this.#world.clock.now() < this.#openedAtMs + COMPARISON_MS
     this.#isDoubted ||= reason === 'doubted' || isStarting
     this.#isUnclean ||= reason === 'unclean'
   }

@@ -31,7 +31,6 @@ async function replaceDisk(shop: Shop, starts = [FIRST, BEHIND, COMPLETE]) {
     await shop.pause(1500)
   }
   await shop.started()
-  await shop.pause(10_000)
 }
 
 const elect = (shop: Shop) => shop.withClient(kafka => kafka.admin().electLeaders('unclean', [{ topic: TOPIC, partition: 0 }]))
@@ -65,6 +64,14 @@ test.each([
     await shop.expectOneHistory()
   }),
 )
+
+test('ElectLeaders does not wait for a broker that is down', () =>
+  withPartition(async shop => {
+    await replaceDisk(shop, [FIRST, COMPLETE])
+    await elect(shop)
+    await served(shop, COMPLETE, 1000)
+    await expectAllRecords(shop)
+  }))
 
 test('with the setting, an empty replica that starts first waits for the others', () =>
   withPartition(async shop => {
