@@ -1,10 +1,11 @@
 // Measures how long the flushes of a node take, those of files and those of its databases, and notices an operation that does not return.
-// It names a slow or hung disk in the log. A disk is slow if it was slow again and again. One long flush says little: the process may have
-// been paused meanwhile.
+// It names a slow or hung disk in the log. A disk is slow if it was slow again and again. The time in which the process
+// did not run does not count against it.
 
-import { type Env, EnvError, type Timer } from '../../env/env.ts'
+import { type Env, EnvError } from '../../env/env.ts'
 import { flushFile, isMissing, writeFile } from '../../env/files.ts'
 import { Durations } from '../../metrics/durations.ts'
+import { OwnTime } from './own-time.ts'
 import { watchedStorage } from './watched-storage.ts'
 
 /** A healthy disk flushes within a few milliseconds. */
@@ -12,8 +13,8 @@ const SLOW_FLUSH_MS = 500
 /** The disk is slow if at least two slow flushes in a row took SLOW_TOTAL_MS within WINDOW_MS, and until a window has none. */
 const SLOW_TOTAL_MS = 2000
 const WINDOW_MS = 30_000
-/** Time between two checks for an operation that does not return. */
-const POLL_MS = 200
+/** Time between two checks for an operation that does not return. The checks also find pauses, so they follow closely while one lasts. */
+const POLL_MS = { usual: 200, busy: 40 }
 /** The disk hangs if it has stalled for this long. */
 const HUNG_MS = 5000
 /** A flush counts as recent for this many times its own duration. */
@@ -23,8 +24,10 @@ const PROBE_FILE = '.probe'
 
 interface Operation {
   readonly startedAt: number
-  /** The time for which it has been the oldest one. It counts polls, so that a pause of the process adds only one. */
-  oldestForMs: number
+  /** `OwnTime.pausedMs` at its start. */
+  readonly pausedMs: number
+  /** Own time at which a poll first found it to be the oldest one. */
+  oldestSinceMs: number | undefined
 }
 
 export class FlushTimes {
@@ -40,13 +43,14 @@ export class FlushTimes {
   #slow: { readonly endedAt: number; readonly tookMs: number }[] = []
   #longest = { tookMs: 0, recentUntil: 0 }
   #isReportedSlow = false
-  #timer: Timer | undefined
+  readonly #ownTime: OwnTime
   #probing: Promise<void> | undefined
   #isClosed = false
 
   constructor(env: Env, directory: string) {
     this.env = { ...env, userFiles: env.userFiles ?? env.disk, ...watchedStorage(env, kind => this.#begin(kind)) }
     this.#directory = directory
+    this.#ownTime = new OwnTime(env.clock)
   }
 
   get isIdle(): boolean {
@@ -56,7 +60,7 @@ export class FlushTimes {
   /** The time for which the same operation has been the oldest one under way. In a long queue that moves, it stays short. */
   get stalledMs(): number {
     const [oldest] = this.#underWay.all
-    return oldest?.oldestForMs ?? 0
+    return oldest?.oldestSinceMs === undefined ? 0 : Math.round(this.#ownTime.now() - oldest.oldestSinceMs)
   }
 
   /** `stalledMs` if the disk counts as hung; else 0. */
@@ -81,7 +85,7 @@ export class FlushTimes {
 
   /** Writes and flushes one byte, unless other flushes show whether the disk works. */
   probe(): void {
-    if (this.#isClosed || this.#underWay.flushes.size > 0 || this.env.clock.now() < this.provenMs + POLL_MS) return
+    if (this.#isClosed || this.#underWay.flushes.size > 0 || this.env.clock.now() < this.provenMs + POLL_MS.usual) return
     this.#probing ??= this.#writeProbe()
       .catch(error => {
         // A disk that is full or broken stays unproven. The next write of data meets the error too.
@@ -92,7 +96,7 @@ export class FlushTimes {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#timer?.cancel()
+    this.#ownTime.stop()
     await this.#probing
   }
 
@@ -110,36 +114,34 @@ export class FlushTimes {
 
   #begin(kind: 'flush' | 'other'): () => void {
     const { all, flushes } = this.#underWay
-    const operation = { startedAt: kind === 'flush' ? this.env.clock.now() : 0, oldestForMs: 0 }
+    const operation = { startedAt: this.env.clock.now(), pausedMs: this.#ownTime.pausedMs, oldestSinceMs: undefined }
     all.add(operation)
     if (kind === 'flush') flushes.add(operation)
-    this.#pollLater()
+    if (!this.#ownTime.hasPulse && !this.#isClosed) this.#ownTime.setPulse(POLL_MS.usual, this.#poll)
     return () => {
       all.delete(operation)
       if (flushes.delete(operation)) this.#flushed(operation)
     }
   }
 
-  #flushed({ startedAt }: Operation): void {
+  #flushed({ startedAt, pausedMs }: Operation): void {
     const now = this.env.clock.now()
     const tookMs = now - startedAt
     this.provenMs = Math.max(this.provenMs, startedAt)
     this.durations.add(tookMs, now)
     if (now + RECENT_FOR * tookMs > this.#longest.recentUntil) this.#longest = { tookMs, recentUntil: now + RECENT_FOR * tookMs }
-    if (tookMs < SLOW_FLUSH_MS || startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
-    this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs }]
+    const ownMs = tookMs - (this.#ownTime.pausedMs - pausedMs)
+    if (ownMs < SLOW_FLUSH_MS || startedAt < (this.#slow.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY)) return
+    this.#slow = [...this.#slow.filter(({ endedAt }) => endedAt > now - WINDOW_MS), { endedAt: now, tookMs: ownMs }]
     this.#report()
   }
 
-  #pollLater(): void {
-    if (this.#timer !== undefined || this.#isClosed) return
-    this.#timer = this.env.clock.setTimer(POLL_MS, () => {
-      this.#timer = undefined
-      const [oldest] = this.#underWay.all
-      if (oldest !== undefined) oldest.oldestForMs += POLL_MS
-      this.#report()
-      if (oldest !== undefined || this.#isReportedSlow) this.#pollLater()
-    })
+  readonly #poll = (): void => {
+    const [oldest] = this.#underWay.all
+    if (oldest !== undefined) oldest.oldestSinceMs ??= this.#ownTime.now()
+    this.#report()
+    if (oldest === undefined && !this.#isReportedSlow) this.#ownTime.stop()
+    else this.#ownTime.setPulse(POLL_MS[oldest === undefined || this.#isReportedSlow ? 'usual' : 'busy'], this.#poll)
   }
 
   #report(): void {

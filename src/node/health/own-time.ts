@@ -14,7 +14,7 @@ export class OwnTime {
   #timer: Timer | undefined
 
   /** @param paused  called after each pause */
-  constructor(clock: Clock, paused: (pauseMs: number) => void) {
+  constructor(clock: Clock, paused: (pauseMs: number) => void = () => {}) {
     this.#clock = clock
     this.#paused = paused
   }
@@ -28,18 +28,24 @@ export class OwnTime {
     return Math.min(this.#clock.now(), this.#dueMs) - this.#pausedMs
   }
 
-  /** Replaces the timer. A pause that ends within `delayMs` goes unnoticed. `pulse` must set the next timer. */
+  /** Replaces the timer. A pause that ends within `delayMs` goes unnoticed. `pulse` must set the next timer, or call `stop`. */
   setPulse(delayMs: number, pulse: () => void): void {
-    const now = this.#clock.now()
-    const pauseMs = Math.max(0, now - this.#dueMs)
-    this.#pausedMs += pauseMs
-    this.#dueMs = now + delayMs + USUAL_MS
-    this.#timer?.cancel()
+    this.stop()
+    this.#dueMs = this.#clock.now() + delayMs + USUAL_MS
     this.#timer = this.#clock.setTimer(delayMs, pulse)
-    if (pauseMs > 0) this.#paused(pauseMs)
   }
 
-  close(): void {
+  get hasPulse(): boolean {
+    return this.#timer !== undefined
+  }
+
+  /** Until the next `setPulse`, no pause is noticed. */
+  stop(): void {
+    const pauseMs = Math.max(0, this.#clock.now() - this.#dueMs)
+    this.#pausedMs += pauseMs
+    this.#dueMs = Number.POSITIVE_INFINITY
     this.#timer?.cancel()
+    this.#timer = undefined
+    if (pauseMs > 0) this.#paused(pauseMs)
   }
 }

@@ -61,7 +61,11 @@ export class ProgressWatch {
     this.#env = env
     this.#o = options
     this.#settling = new Settling(clock, nodeId)
-    this.#ownTime = new OwnTime(clock, pauseMs => pauseMs >= PULSE_MS && this.#note(this.#pauses, pauseMs))
+    this.#ownTime = new OwnTime(clock, pauseMs => {
+      if (pauseMs >= PULSE_MS) this.#note(this.#pauses, pauseMs)
+      // If there were appends of late, others have probably waited in the sockets.
+      if (pauseMs >= LONG_WAIT_MS && this.#disk.length > 0) this.#waitedMs.here = clock.now()
+    })
     this.#roundTrips = new RoundTrips(env, {
       network,
       ownTime: this.#ownTime,
@@ -105,7 +109,7 @@ export class ProgressWatch {
 
   close(): void {
     this.#phase = 'closed'
-    this.#ownTime.close()
+    this.#ownTime.stop()
     this.#roundTrips.measure([])
   }
 

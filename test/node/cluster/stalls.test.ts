@@ -152,3 +152,38 @@ test.each<[string, Options, (scene: Scene) => void]>([
     await written
   }),
 )
+
+/** Pauses the nodes again and again while a producer writes. */
+async function pauseUnderLoad({ cluster, write, pass }: Scene, ids: readonly number[], pauseMs: number, times: number): Promise<void> {
+  let isOver = false
+  const writing = (async () => {
+    while (!isOver) await write().then(() => pass(20))
+  })()
+  for (let nth = 0; nth < times; nth++) {
+    for (const id of ids) cluster.world.host(hostOf(id)).pausedUntil = cluster.world.now + pauseMs
+    await pass(pauseMs + 30)
+  }
+  isOver = true
+  await writing
+}
+
+const linesWith = ({ cluster, ids }: Scene, text: RegExp) =>
+  ids.flatMap(id => cluster.world.host(hostOf(id)).lines.filter(line => text.test(line)))
+
+test.each([
+  ['the leader pauses for 300 ms again and again', 1, 300, 40],
+  ['all nodes pause for 900 ms again and again', 3, 900, 15],
+  ['all nodes are frozen for 40 s twice', 3, 40_000, 2],
+])('no disk and no link is blamed if %s', (_, count, pauseMs, times) =>
+  withScene({}, async scene => {
+    await pauseUnderLoad(scene, scene.ids.slice(0, count), pauseMs, times)
+    expect(await scene.write()).toBeLessThan(5000)
+    expect(linesWith(scene, /demoted|slow disk|replaced a leader/)).toEqual([])
+  }),
+)
+
+test('a leader is demoted if it alone misses heartbeat intervals again and again', () =>
+  withScene({}, async scene => {
+    await pauseUnderLoad(scene, [scene.ids[0]], 700, 15)
+    expect(linesWith(scene, /demoted|slow disk/)).toEqual(Array(3).fill(expect.stringContaining(`nodeId=${scene.ids[0]} reason=network`)))
+  }))

@@ -54,7 +54,7 @@ export class TestCluster {
     const brokers = options.brokers ?? this.voters
     const bootstrapServers = brokers.map(id => `${hostOf(id)}:${CLIENT_PORT}`).join(',')
     const { retryBackoffMaxMs } = options
-    this.kafka = new Kafka(this.clientEnv, { bootstrapServers, retryBackoffMaxMs }, () => () => {})
+    this.kafka = new Kafka(this.clientEnv, { bootstrapServers, ...(retryBackoffMaxMs && { retryBackoffMaxMs }) }, () => () => {})
   }
 
   get voters(): readonly number[] {
