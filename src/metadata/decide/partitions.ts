@@ -136,13 +136,8 @@ function elect(
     (ids.includes(before.leader) && event.isServing(before.leader) ? before.leader : candidate(ids, event.isServing))
   const isPreferable = (id: number) => event.isAvailable(id) && !event.isDemoted(id)
   const stays = fit.isr.includes(before.leader) && event.isAvailable(before.leader)
-  const inSync =
-    stays && isPreferable(before.leader)
-      ? before.leader
-      : steadiest(
-          before.replicas.filter(id => fit.isr.includes(id) && isPreferable(id)),
-          event,
-        )
+  const successors = () => before.replicas.filter(id => fit.isr.includes(id) && isPreferable(id))
+  const inSync = stays && isPreferable(before.leader) ? before.leader : steadiest(successors(), event)
   if (inSync !== undefined || stays) return { leader: inSync ?? before.leader, unclean: false }
   const safe = first(fit.isr) ?? first(fit.elr)
   if (safe !== undefined) return { leader: safe, unclean: false }

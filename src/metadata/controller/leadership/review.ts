@@ -89,7 +89,7 @@ export function review(evidence: Evidence, image: MetadataImage, o: Occasion): R
   const ended = demoted.find(isOver)
   if (ended !== undefined) return { ...stall, records: [restore(ended, o.wallTimeMs)] }
   const records = demoteOne(evidence, image, { ...o, found, demoted })
-  return { ...stall, records: records.length > 0 ? records : relieveFailing(image, { ...o, found, flapping }) }
+  return { ...stall, records: records.length > 0 ? records : relieve(image, { ...o, found, flapping, stalled }) }
 }
 
 /** True if the broker is to get no leaderships back yet. */
@@ -165,12 +165,23 @@ function demoteOne(evidence: Evidence, image: MetadataImage, o: Findings & { rea
   return isWaiting && healthy !== undefined ? [restore(healthy, atMs)] : []
 }
 
-/** A broker that fails for a moment again and again is never fenced, and may be needed in sync. It only stops leading. */
-function relieveFailing(image: MetadataImage, o: Findings & { readonly flapping: readonly number[] }): MetadataRecord[] {
+/**
+ * Takes leaderships from brokers that are known to be at fault, without waiting for a stall:
+ * - One that fails for a moment again and again is never fenced, and may be needed in sync. It only stops leading.
+ * - A demoted one that has lost its followers would take long to get them back over its bad links.
+ */
+function relieve(image: MetadataImage, o: Findings & Record<'flapping' | 'stalled', readonly number[]>): MetadataRecord[] {
   const interrupted = o.found.filter(isInterrupted).map(({ brokerId }) => brokerId)
   const lapsing = o.flapping.filter(id => o.hasLapsed && id === o.brokerId)
-  const isFit = (id: number) => isPreferable(image)(id) && !interrupted.includes(id) && !o.flapping.includes(id)
-  return [...new Set([...interrupted, ...lapsing])].flatMap(leaderId =>
-    replaceLeader(image, o.context, { leaderId, staysInSync: true, successorsOf: ({ availableIds }) => availableIds.filter(isFit) }),
-  )
+  const demoted = o.found.map(({ brokerId }) => brokerId).filter(id => isDemoted(image.brokers.get(id)))
+  const unfit = [...interrupted, ...o.flapping, ...o.stalled]
+  const mayLead = isPreferable(image)
+  return [...new Set([...interrupted, ...lapsing, ...demoted])].flatMap(leaderId => {
+    const staysInSync = !demoted.includes(leaderId)
+    const successorsOf = ({ availableIds, minIsr }: ReplicaSet) => {
+      const fit = availableIds.filter(id => mayLead(id) && !unfit.includes(id))
+      return staysInSync || fit.length >= minIsr ? fit : []
+    }
+    return replaceLeader(image, o.context, { leaderId, staysInSync, successorsOf })
+  })
 }
