@@ -28,6 +28,8 @@ export interface Slowness {
 interface Behind {
   /** The last time at which it had all records. */
   readonly caughtUpMs: number
+  /** The time since which it has had records that it does not flush; undefined if it has flushed all that it has fetched. */
+  readonly unflushedSinceMs: number | undefined
   readonly lateness: Lateness
 }
 
@@ -64,7 +66,7 @@ export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flu
 }
 
 function standingOf(
-  { caughtUpMs, lateness }: Behind,
+  { caughtUpMs, unflushedSinceMs, lateness }: Behind,
   { delayMs = 0, flushMs = 0 }: Slowness,
   { lagTimeMaxMs, pace }: { readonly lagTimeMaxMs: number; readonly pace: FollowerPace | undefined },
   now: number,
@@ -75,5 +77,7 @@ function standingOf(
   if (pace === undefined || lagMs > LONGEST_LAG_MS) return 'given up'
   const roundTripMs = roundTripMsOf(pace)
   if (silentMsOf(pace, now) > stretched(limitMs, { delayMs: roundTripMs })) return 'given up'
+  // Distance explains slow copying, but not a disk that makes no progress.
+  if (now - (unflushedSinceMs ?? now) > stretched(limitMs, { delayMs: roundTripMs }) + LAG_FLUSHES * flushMs) return 'slow'
   return lagMs <= limitMs + LAG_ROUND_TRIPS * roundTripMs + LAG_FLUSHES * flushMs ? 'in time' : 'slow'
 }

@@ -45,7 +45,7 @@ function withScene(o: Options, body: (scene: Scene) => Promise<void>): Promise<v
       await body({ cluster, ids, write, pass, leaderOf: (topic = 'orders') => cluster.partition(topic, 0, newest())!.leader })
       cluster.heal()
       for (const id of ids) cluster.healDisk(id)
-      await cluster.until('all replicas are in sync', () => cluster.partition('orders')!.isr.length === 3)
+      await cluster.until('all replicas are in sync', () => cluster.partition('orders')!.isr.length === 3, 120_000)
     },
     { ...o, properties: { ...properties, ...o.properties } },
   )
@@ -123,6 +123,15 @@ test('a leader that gets no metadata serves only the partitions that it commits 
     expect(await write('single')).toBeLessThan(500)
     cluster.heal()
     await cluster.until('the metadata arrive', () => !replicas.isOutdated)
+  }))
+
+test('a distant follower whose disk hangs is dropped as soon as a near one, and later from idle partitions too', () =>
+  withScene({ partitions: 2 }, async ({ cluster, ids: [leader, hung], write, pass }) => {
+    cluster.world.network.slow(hostOf(leader), hostOf(hung), { delayMs: 60, jitterMs: 1 })
+    await pass(6000)
+    cluster.hangDisk(hung)
+    expect(await write()).toBeLessThan(2500)
+    await cluster.until('it has left the idle partition', () => !cluster.partition('orders', 1)!.isr.includes(hung), 10_000)
   }))
 
 test('a demoted broker stands in for a follower whose disk hangs', () =>

@@ -4,6 +4,7 @@
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { Demotion } from '../../image/records.ts'
 import { type Evidence, HEALED_MS, LONG_WAIT_MS, type Wait } from './evidence.ts'
+import { hungDisks } from './stalls.ts'
 
 /** A broker is slow if its long waits are above `aboveMs`, and if it is `times` slower than the others by `msOf`. */
 interface Measure {
@@ -19,13 +20,15 @@ const INTERRUPTED: Measure = { aboveMs: 500, times: 2, msOf: ({ meanMs, slowMs }
 /** Returns the brokers that are slow now, by the latest reports, and remembers them. */
 export function findSlow(evidence: Evidence, now: number): SlowBroker[] {
   const { reports } = evidence
-  if (![...reports.keys()].some(id => reportsSlowness(evidence, id))) return []
+  const hung = hungDisks(evidence, now)
+  if (hung.length === 0 && ![...reports.keys()].some(id => reportsSlowness(evidence, id))) return []
   // A link keeps no partition waiting while most disks are slower still.
   const diskMs = disksOf(evidence)
     .map(({ meanMs, slowMs }) => Math.max(meanMs, slowMs))
     .sort((a, b) => a - b)
   const usualDiskMs = diskMs[(diskMs.length - 1) >> 1] ?? 0
   const all = [
+    ...hung,
     ...interruptedLinks(evidence, now),
     ...slowLinks(evidence, FAR_SLOWER).filter(({ waitMs }) => waitMs > usualDiskMs),
     ...slowAmong(pausesOf(evidence), 'network'),

@@ -5,6 +5,7 @@
 // Example: broker 1 leads replicas 1, 2 and 3, with min.insync.replicas=2. Its disk has stalled for 1,600 ms. Brokers 2 and 3 have finished
 // flushes, and a round trip between them, that began at most 500 ms ago. That is in the second half of the stall, so broker 2 takes over.
 // If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
+import type { SlowBroker } from '../../decide/demotions.ts'
 import type { ReplicaSet } from '../../decide/successors.ts'
 import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, REPORT_MS } from './evidence.ts'
 
@@ -12,6 +13,8 @@ import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, REPORT_MS
 export const SUSPECT_MS = 700
 /** A stall must be this many times as old as the proof that others work. */
 const MARGIN = 2
+/** A disk that has stalled for this long has no hiccup. Its broker is demoted, so that it leaves the ISR of idle partitions too. */
+const DEMOTED_AFTER_MS = 10_000
 /** Each stall in a row doubles the time for which a broker is avoided, up to this many. */
 const MOST_STALLS = 5
 
@@ -61,6 +64,19 @@ export function betterLeaders(context: StallContext, leaderId: number, replicas:
   return replicas.availableIds.filter(id => id !== leaderId && isDue(id) && MARGIN * commitMs(proofs(context), id, replicas) <= stalledMs)
 }
 
+/** Returns the brokers whose disks have stalled for long, while those of most brokers work. */
+export function hungDisks(evidence: Evidence, now: number): SlowBroker[] {
+  return [...evidence.stalls.keys()].flatMap((brokerId): SlowBroker[] => {
+    const waitMs = pathOf(evidence, brokerId, brokerId)?.stalledMs ?? 0
+    if (waitMs < DEMOTED_AFTER_MS || !isStalled(evidence, brokerId, now)) return []
+    const working = [...evidence.reports].filter(([id]) => MARGIN * proofs({ evidence, now }).ofBroker(id) <= waitMs)
+    const peersMs = working.map(([id, { waits }]) => waits.find(({ nodeId }) => nodeId === id)?.meanMs ?? 0)
+    return 2 * working.length > evidence.reports.size
+      ? [{ brokerId, reason: 'disk', waitMs, peersWaitMs: Math.round(Math.max(...peersMs)) }]
+      : []
+  })
+}
+
 export function noteStall(evidence: Evidence, brokerId: number, now: number): void {
   const count = stallCountOf(evidence, brokerId, now) + (isStalled(evidence, brokerId, now) ? 0 : 1)
   evidence.stalls.set(brokerId, { atMs: now, count: Math.min(count, MOST_STALLS) })
@@ -95,7 +111,7 @@ function stalls(evidence: Evidence): Measure {
 }
 
 /** A proof is no better than a stall of the same part, or than its repeated long waits: a bad link lets a round trip pass by chance. */
-function proofs({ evidence, now }: StallContext): Measure {
+function proofs({ evidence, now }: Omit<StallContext, 'limitMs'>): Measure {
   const stalled = stalls(evidence)
   const provenAgoMs = (from: number, to: number) => {
     const path = pathOf(evidence, from, to)
