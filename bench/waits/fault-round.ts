@@ -70,22 +70,25 @@ async function playRound(bench: Bench, cluster: HostedCluster, o: { name: string
   for (const [figure, value] of figures) bench.results.add(`${o.name}.${figure}`, peer, value)
   const misses = peer === 'ottla' && figures.some(([figure, value]) => value > (rowOf(`${o.name}.${figure}`).limit ?? value))
   const who = peer === 'mixed' ? `mixed (this build on ${upgraded.join()})` : peer
-  const shown = figures.map(([figure, value]) => `${figure} ${Math.round(value)}`).join(', ')
-  bench.say(`round ${o.round + 1}, ${who}: ${shown}; ${what}${misses ? `; misses its goal (logs: ${cluster.keepLogs()})` : ''}`)
+  bench.say(`round ${o.round + 1}, ${who}: ${shown(figures)}; ${what}${misses ? `; misses its goal (logs: ${cluster.keepLogs()})` : ''}`)
 }
+
+const shown = (figures: readonly [string, number][]): string => figures.map(([name, value]) => `${name} ${Math.round(value)}`).join(', ')
 
 function measure(cluster: HostedCluster, plan: Plan, limitMs: number): Promise<{ figures: [string, number][]; what: string }> {
   return Writers.with(cluster, plan.writing, async writers => {
-    if (!(await writers.untilFlowing(LIMIT_MS))) throw new Error('writes do not flow before the fault')
+    const waitsSince = (fromMs: number) =>
+      CLIENT_NAMES.map((client): [string, number] => {
+        const own = writers.writes.filter(write => write.client === client)
+        return [client, Math.min(limitMs, longestWaitMs(own, { fromMs, toMs: nowMs() }))]
+      })
+    if (!(await writers.untilFlowing(LIMIT_MS)))
+      throw new Error(`writes wait even without a fault (ms: ${shown(waitsSince(nowMs() - 2000))}). Is the machine busy?`)
     const [fromMs, began] = [nowMs(), new Date().toISOString().slice(11, -1)]
     const struck = await plan.strike()
     writers.writeNow()
     await writers.untilFlowing(limitMs)
-    const figures = CLIENT_NAMES.map((client): [string, number] => {
-      const own = writers.writes.filter(write => write.client === client)
-      return [client, Math.min(limitMs, longestWaitMs(own, { fromMs, toMs: nowMs() }))]
-    })
-    figures.push(...Object.entries(struck.figures?.() ?? {}))
+    const figures = [...waitsSince(fromMs), ...Object.entries(struck.figures?.() ?? {})]
     await struck.heal?.()
     await pause(HEALED_MS)
     await writers.drain(LIMIT_MS)
