@@ -9,6 +9,7 @@
 // If a write of `meta` or of a vote finds the disk full, the reserve is deleted.
 // If that does not help, the write is retried until it succeeds, and produce and metadata changes are refused meanwhile.
 import { type Env, type EnvError, sleep, type Timer } from '../env/env.ts'
+import { LastKnown } from '../env/last-known.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../protocol/errors.ts'
 import { DiskReserve } from './disk-reserve.ts'
 
@@ -62,6 +63,8 @@ export interface LogsOnDisk {
 }
 
 export class DiskSpace implements AppendSpace {
+  /** For monitors. Both sizes are -1 until the first measurement has ended. */
+  readonly reported: LastKnown<Space>
   readonly #env: Env
   readonly #o: DiskSpaceOptions
   readonly #reserve: DiskReserve
@@ -85,6 +88,7 @@ export class DiskSpace implements AppendSpace {
   constructor(env: Env, options: DiskSpaceOptions) {
     this.#env = env
     this.#o = options
+    this.reported = new LastKnown(env.clock, { totalBytes: -1, freeBytes: -1 }, () => this.#measure())
     this.#logs = { floorBytes: () => options.floorBytes, spaceFreed: () => {} }
     this.#reserve = new DiskReserve(env, { directory: options.directory, sizeBytes: options.reserveBytes })
   }
@@ -141,7 +145,7 @@ export class DiskSpace implements AppendSpace {
   async require(bytes: number): Promise<void> {
     const refusal = this.#refusalOfMetadata
     if (refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `${refusal}.`)
-    const { freeBytes } = await this.measure()
+    const { freeBytes } = await this.#measure()
     if (freeBytes >= bytes) return
     this.#env.logger.log('info', 'refused a metadata change: the disk is nearly full', { freeBytes, neededBytes: bytes })
     throw new KafkaError(
@@ -150,7 +154,7 @@ export class DiskSpace implements AppendSpace {
     )
   }
 
-  measure(): Promise<Space> {
+  #measure(): Promise<Space> {
     this.#asked ??= this.#env.disk.space(this.#o.directory).finally(() => void (this.#asked = undefined))
     return this.#asked
   }
@@ -195,7 +199,8 @@ export class DiskSpace implements AppendSpace {
   }
 
   async #judge(): Promise<void> {
-    const { freeBytes } = await this.measure()
+    this.reported.value = await this.#measure()
+    const { freeBytes } = this.reported.value
     const floorBytes = this.#logs.floorBytes()
     this.#leftBytes = Math.max(MIB, (freeBytes - floorBytes) / 2)
     // Produce is allowed again only somewhat above the minimum, so that the state does not change with every freed block.

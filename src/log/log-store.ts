@@ -2,6 +2,7 @@
 
 import { type Env, EnvError, isFullDisk, type Kv, type Timer, type WhenFull } from '../env/env.ts'
 import { isMissing } from '../env/files.ts'
+import { LastKnown } from '../env/last-known.ts'
 import { memoryFor, SHARE_OF_FILES } from '../limits/budgets.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { LogConfig } from './config.ts'
@@ -121,6 +122,7 @@ export class LogStore {
   readonly #producers = new ProducerBudget()
   readonly #openSegments: OpenSegments
   readonly #setAside: SetAside
+  readonly #setAsideBytes: LastKnown<number>
   readonly #pace = new CheckpointPace()
   readonly #segmentLimit = { bytes: Number.POSITIVE_INFINITY }
   readonly #logs = new Map<string, PartitionLog>()
@@ -175,15 +177,16 @@ export class LogStore {
     const maxIdle = o.maxIdleFiles ?? Math.min(MAX_IDLE_FILES, maxOpen / 2)
     this.#openSegments = new OpenSegments(env.clock, { maxIdle, maxOpen, fail: error => this.#fail(error) })
     this.#setAside = new SetAside(env.disk, logsDirectory, o.maxSetAsideBytes)
+    this.#setAsideBytes = new LastKnown(env.clock, 0, () => this.#setAside.sizeBytes())
   }
 
   get logs(): Iterable<PartitionLog> {
     return this.#logs.values()
   }
 
-  /** Size of `logs/set-aside`, from which the operator may delete at any time. */
+  /** Size of `logs/set-aside`, from which the operator may delete at any time. It does not wait for a disk that hangs. */
   setAsideBytes(): Promise<number> {
-    return this.#setAside.sizeBytes()
+    return this.#setAsideBytes.read()
   }
 
   /** For a disk budget: segments close at this size, if segment.bytes is larger. */

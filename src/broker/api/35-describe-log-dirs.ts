@@ -3,6 +3,7 @@
 // - a node has one log directory, so `offsetLag` is always 0 and `isFutureKey` always false
 // - topics null: all logs; an empty list: only the directory itself
 // - a requested partition without a log on this node is left out
+// - while the disk hangs, the free space is the last one that was measured
 // - only in Ottla: a client can ask for a report on the node
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { NONE } from '../../protocol/errors.ts'
@@ -17,7 +18,10 @@ type Topics = NonNullable<RequestOf<typeof DescribeLogDirs>['topics']>
 export const describeLogDirs = handler(DescribeLogDirs, {
   async answer(broker, { topics, wantsReport }, context) {
     requireOnCluster(context, 'DESCRIBE')
-    const { totalBytes, freeBytes } = await broker.diskSpace.measure()
+    const [{ totalBytes, freeBytes }, report] = await Promise.all([
+      broker.diskSpace.reported.read(),
+      wantsReport ? broker.report() : undefined,
+    ])
     const directory = {
       errorCode: NONE,
       logDir: broker.directory,
@@ -26,7 +30,7 @@ export const describeLogDirs = handler(DescribeLogDirs, {
       usableBytes: freeBytes,
       isCordoned: false,
     }
-    return { errorCode: NONE, results: [directory], ...(wantsReport ? { reports: [await broker.report()] } : {}) }
+    return { errorCode: NONE, results: [directory], ...(report && { reports: [report] }) }
   },
   failed: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })

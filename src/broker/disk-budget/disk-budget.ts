@@ -3,6 +3,7 @@
 // of a grant may be used up. No round waits for the answer to an order, so a silent broker delays no other one.
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import type { Timer } from '../../env/env.ts'
+import { LastKnown } from '../../env/last-known.ts'
 import { causeText, FULL_CAUSES, type FullCause } from '../../limits/disk-budget-text.ts'
 import { sizeText } from '../../limits/sizes.ts'
 import type { LogStore } from '../../log/log-store.ts'
@@ -39,6 +40,8 @@ export class DiskBudget {
   readonly #store: LogStore
   readonly #fail: (error: Error) => void
   readonly #state: BudgetState
+  /** For reports. */
+  readonly #files: LastKnown<OtherFiles>
   /** Brokers whose last order is not answered yet. */
   readonly #awaited = new Set<number>()
   /** Replicas whose leaders did not carry out the last deletion. */
@@ -64,6 +67,9 @@ export class DiskBudget {
     this.#store = o.store
     this.#fail = o.fail
     this.#state = { settings: o.settings, doubtSinceMs: undefined }
+    this.#files = new LastKnown(broker.env.clock, { ownBytes: 0, strayBytes: 0, deletedBytes: 0 }, () =>
+      this.#measure(broker.replicas.all()),
+    )
   }
 
   /** Settles after the first round. Call it when the logs are open, and before anything is appended. */
@@ -117,7 +123,7 @@ export class DiskBudget {
   async report(): Promise<DiskBudgetReport> {
     const { replicas, env } = this.#broker
     const open = replicas.all()
-    const [files, positions] = await Promise.all([this.#measure(open), this.#askPositions(open)])
+    const [files, positions] = await Promise.all([this.#files.read(), this.#askPositions(open)])
     return reportOf(this.#state.settings, this.#usage(open, files, positions), { full: this.#plan?.full, wallTime: env.clock.wallTime() })
   }
 
@@ -156,6 +162,7 @@ export class DiskBudget {
       await this.#store.removeDeletedNow()
       files = await this.#measure(open)
     }
+    this.#files.value = files
     const measured = this.#usage(open, files, undefined)
     const needsSpace = isShort(settings, measured)
     // As in `#dropBelowStart`, an error needs no handling.

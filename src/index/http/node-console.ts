@@ -15,7 +15,7 @@ export interface ServedConsole {
 /** @throws EnvError if the address cannot be used */
 export async function openConsole(clock: Clock, address: string, allowedHosts: readonly string[] = []): Promise<ServedConsole> {
   const place = parseServiceAddress(address)!
-  const readings = processReadings()
+  const readings = processReadings(clock)
   const console = new Console(clock, { readProcess: readings.take, hosts: hostsOf(place.host, allowedHosts) })
   const server = await serveHttp(console.answer, place).catch(error => {
     readings.end()

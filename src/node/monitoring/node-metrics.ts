@@ -51,11 +51,14 @@ export async function metricsOf(clock: Clock, { node, requests, isr, activity, r
     await putPartitions(page, broker, pause)
     await putTiering(page, broker, pause)
     isr.putLed(page)
-    await putGroups(page, broker, pause)
-    const { freeBytes, totalBytes } = await broker.diskSpace.measure()
+    const [{ freeBytes, totalBytes }, report] = await Promise.all([
+      broker.diskSpace.reported.read(),
+      broker.report(),
+      putGroups(page, broker, pause),
+    ])
     page.put('ottla_disk_free_bytes', freeBytes)
     page.put('ottla_disk_total_bytes', totalBytes)
-    const { certificates, setAsideBytes, diskBudgets, archives } = await broker.report()
+    const { certificates, setAsideBytes, diskBudgets, archives } = report
     page.put('ottla_set_aside_bytes', setAsideBytes)
     putCertificates(page, certificates)
     for (const budget of diskBudgets) putBudget(page, budget)

@@ -1,6 +1,8 @@
 // Measures this process for the page of metrics. Only a node that serves metrics loads this file.
 import { readdir } from 'node:fs/promises'
 import type { Performance } from 'node:perf_hooks'
+import type { Clock } from '../../env.ts'
+import { LastKnown } from '../../last-known.ts'
 import { openFileLimit } from '../net.ts'
 import { processUsage } from '../process.ts'
 
@@ -9,7 +11,7 @@ const LOOP_SAMPLE_MS = 20
 const IDLE_WINDOW_MS = 10_000
 
 /** Measures this process and its event loop from now on. */
-export function processReadings() {
+export function processReadings(clock: Clock) {
   const startedAt = Date.now() - process.uptime() * 1000
   // An import would move to the top of the bundle, where every start pays for it.
   const { monitorEventLoopDelay, performance } = process.getBuiltinModule('node:perf_hooks')
@@ -19,11 +21,12 @@ export function processReadings() {
   const delayMs = (nanoseconds: number) => Math.max(0, nanoseconds / 1e6 - LOOP_SAMPLE_MS)
   const idleShare = idleShares(performance)
   const maxFiles = openFileLimit()
+  const openFiles = new LastKnown(clock, Number.NaN, openFileCount)
   return {
     async take() {
       const loopDelay = { p99Ms: delayMs(delays.percentile(99)), maxMs: delayMs(delays.max) }
       delays.reset()
-      const files = maxFiles === undefined ? undefined : { open: await openFileCount(), max: maxFiles }
+      const files = maxFiles === undefined ? undefined : { open: await openFiles.read(), max: maxFiles }
       return { ...processUsage(), startedAt, loopDelay, idleShare: idleShare(), files }
     },
     end: () => void delays.disable(),
