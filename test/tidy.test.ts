@@ -369,6 +369,7 @@ const LONG_BECAUSE: Readonly<Record<string, string>> = {
   'src/log/recovery/recovery.ts': 'the order of its steps is what keeps records safe, and is read from top to bottom',
   'src/net/kafka/server-connection.ts': 'it joins the socket, the handlers and the budgets; the rules are in flow.ts',
   'src/products/chaos/story/causes.ts': 'it is one table, whose order decides between causes',
+  'src/products/operations/state/concerns.ts': 'one table, in the order in which its rows are shown',
   'src/products/testing/cluster.ts': 'it is the public class Cluster with its documentation; the work is in other files',
   'src/protocol/records.ts': 'reading and writing of one format must change together',
   'src/raft/driver.ts': 'it performs every effect of the core of the quorum, in their order',

@@ -10,7 +10,7 @@ import type { RemoteStorage } from '../log/remote/remote-storage.ts'
 import type { Answer, ControllerOperations } from '../metadata/controller/controller.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { SupportedFeature } from '../metadata/image/records.ts'
-import type { NodeReport, StallReport } from '../metrics/node-report.ts'
+import type { NodeReport, ProgressReport } from '../metrics/node-report.ts'
 import type { Replicas } from '../replication/replicas.ts'
 import type { MessageName, RequestTo, ResponseTo } from './between-brokers/messages.ts'
 import type { Departures } from './departures/departures.ts'
@@ -71,8 +71,8 @@ export interface Broker {
   readonly closing: boolean
   /** The facts about this node that only Ottla reports. */
   report(): Promise<NodeReport>
-  /** One entry, or none if nothing has stalled. It needs no disk. */
-  stalls(): StallReport[]
+  /** The work of this broker that has stalled. It needs no disk. */
+  progress(): ProgressReport
   /**
    * Sends a message of the table in between-brokers/messages.ts. One to this broker itself is answered without the network.
    * @returns undefined when another broker gave no answer. It may have carried out the request all the same

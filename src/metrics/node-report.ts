@@ -1,6 +1,6 @@
 // The facts about a node that only Ottla reports, for `ottla cluster status`. They travel in tagged fields of Kafka's messages, and only
 // to clients that ask for them: in DescribeLogDirs from a broker that serves, and in ApiVersions from a node that waits for others.
-// Demotions travel in DescribeCluster, because a demoted broker may be hard to reach.
+// Demotions travel in DescribeCluster, because a demoted broker may be hard to reach. So does a broker's progress, which waits for nothing.
 
 export interface NodeReport {
   /** The reporting node, and the others that it knows. */
@@ -127,6 +127,15 @@ export interface DemotionReport {
   readonly count: number
   /** Milliseconds since 1970, by the controller's clock. */
   readonly demotedAt: number
+}
+
+export interface ProgressReport {
+  /** The offset up to which the broker has applied the metadata log. */
+  readonly metadataOffset: number
+  /** Milliseconds since its start, or since its last long pause; 0 on a single node. */
+  readonly runningMs: number
+  /** One entry, or none if nothing stalls. */
+  readonly stalls: readonly StallReport[]
 }
 
 export interface NodeRelease {

@@ -2,8 +2,9 @@
 
 import { formatAddress } from '../../../src/index/address.ts'
 import { counted, some } from '../../../src/index/command-line/printing.ts'
-import { askStatus } from '../../../src/index/command-line/status.ts'
+import { askStatus, isStall } from '../../../src/index/command-line/status.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
+import { FAILED } from '../failure.ts'
 import { print, printJson } from '../output.ts'
 import { table } from '../table.ts'
 import { statusText } from './text.ts'
@@ -52,4 +53,6 @@ const TOPICS_SHOWN = 50
 export async function status(options: ClientOptions): Promise<void> {
   const known = await withAdmin(options, askStatus, { answerTimeoutMs: ANSWER_TIMEOUT_MS })
   await (options.json ? printJson(known) : print(statusText(known, { topicCount: TOPICS_SHOWN })))
+  // Other concerns leave the exit code at 0, on which scripts rely.
+  if (known.concerns.some(isStall)) process.exitCode = FAILED
 }

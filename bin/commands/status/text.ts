@@ -3,7 +3,7 @@
 import { formatAddress } from '../../../src/index/address.ts'
 import { counted, duration } from '../../../src/index/command-line/printing.ts'
 import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { type ClusterStatus, concernText, type NodeStatus, type TopicStatus } from '../../../src/index/command-line/status.ts'
+import { type ClusterStatus, concernText, isStall, type NodeStatus, type TopicStatus } from '../../../src/index/command-line/status.ts'
 import { visible } from '../output.ts'
 import { table } from '../table.ts'
 import { budgetsText } from './disk-budgets.ts'
@@ -29,7 +29,7 @@ export function statusText(status: ClusterStatus, options: TextOptions): string 
 
 function headline({ clusterId, nodes, topics }: ClusterStatus): string {
   const brokers = nodes.filter(({ state }) => state !== 'controller')
-  const lacking = (['down', 'silent', 'demoted'] as const).flatMap(wanted => {
+  const lacking = (['down', 'silent', 'stalled', 'demoted'] as const).flatMap(wanted => {
     const count = brokers.filter(node => stateText(node) === wanted).length
     return count === 0 ? [] : [`${count} ${wanted}`]
   })
@@ -87,8 +87,9 @@ function nodeTable({ nodes }: ClusterStatus, { rates }: TextOptions): string {
   return table(head, rows)
 }
 
-function stateText({ state, demotion }: NodeStatus): string {
+function stateText({ state, stall, demotion }: NodeStatus): string {
   if (state === 'controller') return ''
+  if (stall !== undefined) return 'stalled'
   return state === 'up' && demotion !== undefined ? 'demoted' : state
 }
 
@@ -113,13 +114,14 @@ function concernLines({ topics, concerns, underReplicated }: ClusterStatus): str
   const has = (wanted: string) => concerns.some(({ kind }) => kind === wanted)
   const lines = concerns.map(concernText)
   if (has('no-quorum')) return [...lines, 'Leaders and replicas in sync are shown as they were agreed on last.']
-  if (has('partitions') || topics.length === 0) return lines
+  if (has('partitions') || concerns.some(isStall) || topics.length === 0) return lines
   return [`All replicas are in sync${underReplicated.length === 0 ? '' : ', except on demoted brokers'}.`, ...lines]
 }
 
-function topicTable({ topics }: ClusterStatus, { rates, topicCount }: TextOptions): string {
+function topicTable({ topics, stuck }: ClusterStatus, { rates, topicCount }: TextOptions): string {
+  const stuckTopics = new Set(stuck.map(name => name.replace(/-\d+$/, '')))
   const lacking = (topic: TopicStatus) =>
-    topic.partitions.some(({ isr, replicas, leader }) => leader < 0 || isr.length < replicas.length) ? 1 : 0
+    stuckTopics.has(topic.name) || topic.partitions.some(({ isr, replicas, leader }) => leader < 0 || isr.length < replicas.length) ? 1 : 0
   const rate = (topic: TopicStatus) => rates?.topics.get(topic.name) ?? 0
   const sorted = [...topics].sort(
     (a, b) => lacking(b) - lacking(a) || Number(a.isInternal) - Number(b.isInternal) || rate(b) - rate(a) || (a.name < b.name ? -1 : 1),

@@ -1,8 +1,8 @@
 // DescribeCluster: the brokers, with the endpoint of the listener that the client uses. KIP-700, KIP-919, KIP-1073. Endpoint type 1 means
 // brokers; type 2 means controllers, which only their own admin listeners describe.
-// Only in Ottla: a client can ask for the demoted brokers.
+// Only in Ottla: a client can ask for the demoted brokers, and for the progress of this broker.
 import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
-import type { DemotionReport } from '../../metrics/node-report.ts'
+import type { DemotionReport, ProgressReport } from '../../metrics/node-report.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import { MISMATCHED_ENDPOINT_TYPE, NONE, UNSUPPORTED_ENDPOINT_TYPE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import { authorizedClusterOperations, requireOnCluster } from '../authorization.ts'
@@ -38,6 +38,7 @@ export const describeCluster = handler(DescribeCluster, {
       brokers,
       clusterAuthorizedOperations: authorizedClusterOperations(context, request.includeClusterAuthorizedOperations),
       demotions: request.wantsDemotions ? demotionsIn(broker.image) : [],
+      progress: request.wantsProgress ? [permitted(broker.progress(), topic => context.maySilently('DESCRIBE', 'TOPIC', topic))] : [],
     }
   },
   failed: (_request, { errorCode, errorMessage }) => refused(errorCode, errorMessage),
@@ -83,6 +84,14 @@ function demotionsIn({ brokers }: MetadataImage): DemotionReport[] {
     const { reason, waitMs, peersWaitMs, count, atMs } = demotion!
     return { nodeId, reason: reason!, waitMs: Math.round(waitMs), peersWaitMs: Math.round(peersWaitMs), count, demotedAt: Math.round(atMs) }
   })
+}
+
+function permitted(progress: ProgressReport, mayDescribe: (topic: string) => boolean): ProgressReport {
+  const stalls = progress.stalls.map(stall => {
+    const partitions = stall.partitions.filter(({ topic }) => mayDescribe(topic))
+    return partitions.length === stall.partitions.length ? stall : { ...stall, partitions, partitionCount: partitions.length }
+  })
+  return { ...progress, stalls }
 }
 
 function refused(errorCode: number, errorMessage: string) {

@@ -2,7 +2,7 @@
 // Facts: KIP-595, KIP-836 and KIP-853 (DescribeQuorum; every broker forwards it to the leader of the metadata log), KIP-700 and KIP-1073
 // (DescribeCluster, fenced brokers from version 2 on), KIP-113 and KIP-827 (DescribeLogDirs, which asks one broker at a time).
 
-import { type DemotionReport, type NodeReport, olderRelease } from '../../metrics/node-report.ts'
+import { type DemotionReport, type NodeReport, olderRelease, type ProgressReport } from '../../metrics/node-report.ts'
 import type { Connection } from '../../net/kafka/connection.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
@@ -211,18 +211,20 @@ export interface TroubledBrokers {
   readonly fenced: readonly BrokerDescription[]
   /** Always empty from Apache Kafka. */
   readonly demotions: readonly DemotionReport[]
+  /** About the responding broker; undefined from Apache Kafka and releases up to 0.5.0. */
+  readonly progress: ProgressReport | undefined
 }
 
 /** Returns undefined if the broker is too old to report them. */
 export async function askForTroubledBrokers(connection: Connection, options: AskOptions): Promise<TroubledBrokers | undefined> {
   if ((connection.versionOf(DescribeCluster) ?? 0) < FIRST_VERSION_WITH_FENCED) return undefined
-  const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true, wantsDemotions: true }
+  const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true, wantsDemotions: true, wantsProgress: true }
   const answer = await connection.request(DescribeCluster, request, options)
   if (answer.errorCode !== NONE) throw refusal(answer.errorCode, 'the cluster', answer.errorMessage)
   const fenced = answer.brokers.flatMap(({ brokerId: nodeId, host, port, rack, isFenced }) =>
     isFenced ? [{ nodeId, host, port, rack, isFenced }] : [],
   )
-  return { fenced, demotions: answer.demotions }
+  return { fenced, demotions: answer.demotions, progress: answer.progress[0] }
 }
 
 /** Returns the log directories of the broker at the other end of the connection, with all their logs. */

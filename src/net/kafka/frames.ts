@@ -244,7 +244,7 @@ function foreignProtocol(length: number): ProtocolError | undefined {
   }
   if (HTTP_BEGINNINGS.includes(bytes.toString('latin1'))) {
     return new ProtocolError('the client uses HTTP, but this listener expects the Kafka protocol', {
-      advice: 'for a health check only open a connection, or run `ottla cluster status`',
+      advice: 'for a health check only open a connection, or run `ottla cluster describe`',
     })
   }
   return undefined

@@ -310,7 +310,7 @@ function openBroker(
       archives: archiveReports(replication.archive, replicas),
       voters: member.voterWatch?.report() ?? [],
     }),
-    stalls: () => replication.progress.stalls(),
+    progress: () => replication.progress.describe(),
     unsentBytes: () => unsent.bytes,
   })
   transactions.serve(broker)

@@ -30,7 +30,7 @@ import { growsAt } from '../../metadata/image/bootstrap.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { SupportedFeature } from '../../metadata/image/records.ts'
-import type { NodeReport, StallReport } from '../../metrics/node-report.ts'
+import type { NodeReport, ProgressReport } from '../../metrics/node-report.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { Uuid } from '../../util/uuid.ts'
@@ -64,7 +64,7 @@ export class NodeBroker implements Broker {
   readonly directory: string
   readonly topicCreation: TopicCreation
   readonly report: () => Promise<NodeReport>
-  readonly stalls: () => StallReport[]
+  readonly progress: () => ProgressReport
   readonly #transactions: TransactionCoordinator
   readonly #shares: ShareSessions
   readonly #messenger: Messenger
@@ -96,7 +96,7 @@ export class NodeBroker implements Broker {
       lifetime: Lifetime
       epoch: () => number
       report: () => Promise<NodeReport>
-      stalls: () => StallReport[]
+      progress: () => ProgressReport
       /** Returns the bytes of responses that clients have not read. */
       unsentBytes: () => number
     },
@@ -132,7 +132,7 @@ export class NodeBroker implements Broker {
     this.supportedFeatures = o.supportedFeatures
     this.directory = o.directory
     this.report = o.report
-    this.stalls = o.stalls
+    this.progress = o.progress
     this.#publisher = o.publisher
     this.#lifetime = o.lifetime
     this.#config = o.config

@@ -9,7 +9,7 @@ import type { Env } from '../../env/env.ts'
 import type { HeartbeatAnswer } from '../../metadata/controller/heartbeats.ts'
 import type { Report } from '../../metadata/controller/leadership/evidence.ts'
 import { SUSPECT_MS } from '../../metadata/controller/leadership/stalls.ts'
-import type { StallReport } from '../../metrics/node-report.ts'
+import type { ProgressReport } from '../../metrics/node-report.ts'
 import type { Replicas } from '../../replication/replicas.ts'
 import type { FlushTimes } from '../health/flush-times.ts'
 import { ProgressWatch } from '../health/progress-watch.ts'
@@ -71,8 +71,13 @@ export class BrokerProgress implements HeartbeatListener {
     )
   }
 
-  stalls(): StallReport[] {
-    return this.#stalls.report(id => this.#watch?.linkStalledMs(id) ?? 0)
+  /** For `ottla cluster status` and the console. */
+  describe(): ProgressReport {
+    return {
+      metadataOffset: this.#o.member.publisher.image.offset,
+      runningMs: Math.round(this.#watch?.runningMs ?? 0),
+      stalls: this.#stalls.report(id => this.#watch?.linkStalledMs(id) ?? 0),
+    }
   }
 
   close(): void {

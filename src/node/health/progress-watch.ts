@@ -27,6 +27,8 @@ const MEASURED_MS = 10_000
 const PULSE_MS = 40
 /** Samples are taken without a heartbeat if it is late by this part of its interval. */
 const LATE_HEARTBEAT = 1.25
+/** If a sample is later than that by this time, the process was paused. */
+const LONG_PAUSE_MS = 1000
 
 export interface ProgressWatchOptions {
   readonly nodeId: number
@@ -52,6 +54,7 @@ export class ProgressWatch {
   /** The demoted brokers, as the log has named them. */
   readonly #demoted = new Set<number>()
   #sampledMs = Number.NEGATIVE_INFINITY
+  #runningSinceMs = 0
   /** `off` follows broker.demotion.enable at each sample. Stalls are still sampled then, for the status. */
   #phase: 'off' | 'calm' | 'measuring' | 'closed' = 'off'
 
@@ -107,6 +110,13 @@ export class ProgressWatch {
     return Math.max(this.#o.stalls.fetchMs(brokerId), this.#roundTrips.stalledMs(brokerId))
   }
 
+  /** The time since the start of the broker, or since its last long pause. */
+  get runningMs(): number {
+    const now = this.#env.clock.now()
+    const dueMs = this.#sampledMs + LATE_HEARTBEAT * this.#o.config['broker.heartbeat.interval.ms']
+    return now > dueMs + LONG_PAUSE_MS ? 0 : now - this.#runningSinceMs
+  }
+
   close(): void {
     this.#phase = 'closed'
     this.#ownTime.stop()
@@ -153,6 +163,7 @@ export class ProgressWatch {
   #sample(): void {
     if (this.#phase === 'closed') return
     const { publisher, replicas, stalls } = this.#o
+    if (this.runningMs === 0) this.#runningSinceMs = this.#env.clock.now()
     this.#sampledMs = this.#env.clock.now()
     stalls.sample(this.#ownTime.now())
     this.#settling.sample(publisher.image, () => replicas.allSettled())

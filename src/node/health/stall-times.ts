@@ -22,6 +22,11 @@ export class StallTimes<Key> {
     return Math.round(this.#sampledMs - (this.#stalls.get(key)?.sinceMs ?? this.#sampledMs))
   }
 
+  /** True if the last sample has another position. */
+  hasMoved(key: Key, position: number): boolean {
+    return (this.#stalls.get(key)?.position ?? position) !== position
+  }
+
   get longestMs(): number {
     let longestMs = 0
     for (const key of this.#stalls.keys()) longestMs = Math.max(longestMs, this.of(key))

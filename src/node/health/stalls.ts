@@ -9,7 +9,7 @@ import { StallTimes } from './stall-times.ts'
 
 /** The status leaves out shorter stalls, which the cluster ends by itself. */
 const SHOWN_FROM_MS = 3000
-const SHOWN_PARTITIONS = 20
+const SHOWN_PARTITIONS = 1000
 
 export interface StallsOptions {
   readonly nodeId: number
@@ -80,6 +80,7 @@ export class Stalls {
     const stuck = this.#o.replicas
       .all()
       .filter(({ isServing, highWatermark, log }) => isServing && highWatermark < log.logEndOffset)
+      .filter(replica => !this.#commits.hasMoved(replica, replica.highWatermark))
       // A single node takes no samples.
       .map(replica => ({ replica, stalledMs: this.#commits.of(replica) || (awaitsDisk(replica) ? diskMs : 0) }))
       .filter(isShown)

@@ -60,6 +60,7 @@ export class Console {
       case '/health/live':
         return text(state === 'failed' ? 503 : 200, state)
       case '/health/ready':
+        if (state === 'in service' && this.#node!.node.flushes.hungMs > 0) return text(503, 'the disk hangs')
         return text(state === 'in service' ? 200 : 503, state)
       default:
         return text(404, `There is no ${plainText(path)}, but /metrics, /health/live and /health/ready.`)

@@ -9,6 +9,7 @@ export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
     includeFencedBrokers: bool.in('2+'),
     /** Only in Ottla. */
     wantsDemotions: bool.tag(FIRST_OWN_TAG, '2+'),
+    wantsProgress: bool.tag(FIRST_OWN_TAG + 1, '2+'),
   },
   response: {
     throttleTimeMs: i32.def(0),
@@ -27,5 +28,17 @@ export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
     clusterAuthorizedOperations: i32.def(-2147483648),
     /** Only in Ottla: the demoted brokers, if the request wants them (src/metrics/node-report.ts). */
     demotions: arr({ nodeId: i32, reason: str, waitMs: i64, peersWaitMs: i64, count: i32, demotedAt: i64 }).tag(FIRST_OWN_TAG, '2+', []),
+    /** Only in Ottla: one entry about the responding broker, if the request wants it. */
+    progress: arr({
+      metadataOffset: i64,
+      runningMs: i64,
+      stalls: arr({
+        diskMs: i64,
+        metadataMs: i64,
+        links: arr({ nodeId: i32, stalledMs: i64 }),
+        partitions: arr({ topic: str, partition: i32, stalledMs: i64, awaitedIds: arr(i32) }),
+        partitionCount: i32,
+      }),
+    }).tag(FIRST_OWN_TAG + 1, '2+', []),
   },
 })

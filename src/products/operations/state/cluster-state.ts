@@ -196,6 +196,8 @@ export const NODE = struct({
   isBroker: FLAG,
   /** Null unless the broker is demoted. */
   demotion: orNull(DEMOTION),
+  /** `disk`: its disk hangs. `link`: replication with another broker stalls. `metadata`: it gets none. Null: it reports none of these. */
+  stall: orNull(choice(['disk', 'link', 'metadata'])),
   /** Its role in the metadata quorum. The leader is the active controller. */
   quorumRole: orNull(choice(['leader', 'voter', 'observer'])),
   /** `host:port` for clients. */
@@ -232,6 +234,8 @@ export type ReplicaState = TypeOf<typeof REPLICA>
 export const PARTITION = struct({
   partition: COUNT,
   health: HEALTH,
+  /** True if its leader reports that records have waited for their commit for 5 s. `health` tells only of the metadata. */
+  isStuck: FLAG,
   leaderId: NUMBER_OR_NULL,
   leaderEpoch: NUMBER,
   logStartOffset: NUMBER_OR_NULL,
@@ -249,6 +253,8 @@ export const TOPIC_FIELDS = {
   isInternal: FLAG,
   /** That of its worst partition. */
   health: HEALTH,
+  /** True if the writes of one of its partitions are stuck. */
+  isStuck: FLAG,
   /** Offsets between start and end. Markers of transactions and gaps of compaction count too. */
   recordCount: NUMBER_OR_NULL,
   recordsPerSecond: NUMBER_OR_NULL,

@@ -10,6 +10,7 @@ import { isOpenTooLong } from '../why/rhythm.ts'
 import { transactionName } from '../why/sentences.ts'
 import type { Cluster, Disk } from './build/cluster.ts'
 import type { Concern, Health, Repair, Subject } from './cluster-state.ts'
+import { aboutStuckWrites, linkName, STALL_ADVICE } from './stall-sentences.ts'
 import { listed, nodeName, sentence, slownessText, waitingText } from './words.ts'
 
 interface Row<Found> extends Pick<Concern, 'name' | 'kind' | 'severity'> {
@@ -50,6 +51,52 @@ const WITHOUT_MAJORITY =
   'Do not restart the nodes that still run: they serve reads where they lead, and after a restart they serve nothing.\n' +
   'If most voters are lost for good, this shows the way out: ottla quorum recover --data DIR, on the node that is left.'
 
+const STALLS: readonly Row<unknown>[] = [
+  row({
+    name: 'partitions-stuck',
+    kind: 'partitions',
+    severity: 'critical',
+    when: ({ stalls }) => stalls.writes,
+    says: (stall, cluster) => ({ ...aboutStuckWrites(stall, cluster), repairs: [STATUS] }),
+  }),
+  row({
+    name: 'disk-hung',
+    kind: 'disk',
+    severity: 'critical',
+    when: ({ stalls }) => stalls.disks,
+    says: node =>
+      aboutNode(
+        node,
+        `The disk of broker ${node.nodeId} hangs: an operation has not returned for ${duration(node.stalledMs)}.`,
+        STALL_ADVICE.disk,
+      ),
+  }),
+  row({
+    name: 'link-stalled',
+    kind: 'node',
+    severity: 'warning',
+    when: ({ stalls }) => stalls.links,
+    says: link => aboutNode(link, `Replication over ${linkName(link)} has stalled for ${duration(link.stalledMs)}.`, STALL_ADVICE.network),
+  }),
+  row({
+    name: 'metadata-stalled',
+    kind: 'node',
+    severity: 'warning',
+    when: ({ stalls }) => stalls.metadata,
+    says: node =>
+      aboutNode(
+        node,
+        `Broker ${node.nodeId} is behind the controller, and has received no metadata for ${duration(node.stalledMs)}.`,
+        STALL_ADVICE.network,
+      ),
+  }),
+]
+
+/** True for stuck writes, and for the disk, link or metadata of a running broker that make no progress. */
+export function isStall(concern: Concern): boolean {
+  return STALLS.some(({ name }) => name === concern.name)
+}
+
 /** Critical concerns are shown first, and otherwise in this order: harm that is being done, then risks, then advice. */
 export const CONCERNS: readonly Row<unknown>[] = [
   row({
@@ -85,6 +132,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     when: ({ waiting }) => waiting,
     says: node => aboutNode(node, waitingText({ address: node.address!, reason: node.reason })),
   }),
+  ...STALLS,
   partitionsRow('offline', 'critical'),
   partitionsRow('under-min-isr', 'critical'),
   partitionsRow('under-replicated', 'warning'),
@@ -249,8 +297,8 @@ export const CONCERNS: readonly Row<unknown>[] = [
     kind: 'disk',
     severity: 'warning',
     // The demotion names the cause. A process that gets too little processor time also measures slow flushes.
-    when: ({ reports, demoted }) =>
-      reports.filter(({ nodeId, slowFlushMs }) => slowFlushMs > 0 && !demoted.some(each => each.nodeId === nodeId)),
+    when: ({ reports, demoted, stalls }) =>
+      reports.filter(({ nodeId, slowFlushMs }) => slowFlushMs > 0 && ![...demoted, ...stalls.disks].some(each => each.nodeId === nodeId)),
     says: node =>
       aboutNode(
         node,

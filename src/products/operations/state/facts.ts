@@ -1,7 +1,7 @@
 // Everything that the watcher has heard from a cluster. The functions in `ask/` write it, and those in `build/` make the state of it.
 // Times are in milliseconds since 1970. A time of 0 means never.
 import type { BrokerDescription, QuorumDescription, TopicPartition } from '../../../client/api.ts'
-import type { DemotionReport, NodeReport } from '../../../metrics/node-report.ts'
+import type { DemotionReport, NodeReport, ProgressReport } from '../../../metrics/node-report.ts'
 import { type GroupHistory, nextOffsetTimes, type OffsetTimes } from '../why/history.ts'
 import type { GroupState, MemberState, PartName, PartStatus, Problem } from './cluster-state.ts'
 
@@ -43,6 +43,8 @@ export interface BrokerFacts extends BrokerDescription {
   /** Only Ottla sends one. */
   report: NodeReport | null
   reportAskedAt: number
+  /** Undefined while it is fenced, and from Apache Kafka and releases up to 0.5.0. */
+  progress?: ProgressReport | undefined
   readonly demotion?: DemotionReport | undefined
   /** Why its process runs but does not serve; '' if it does not. Asked only while the broker is fenced or silent. */
   waiting?: { readonly reason: string; readonly askedAt: number } | undefined
@@ -225,6 +227,18 @@ export function named<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): 
 /** The brokers that are in service. */
 export function liveBrokerIds(facts: Facts): number[] {
   return [...facts.brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
+}
+
+/** True if one of the others has newer metadata. Beside a broker that does not tell, a stall is reason enough for doubt. */
+export function mayHaveOldMetadata(own: ProgressReport | undefined, others: readonly Pick<BrokerFacts, 'progress'>[]): boolean {
+  return (
+    own !== undefined &&
+    others.some(({ progress }) =>
+      progress === undefined
+        ? own.stalls.some(({ diskMs, metadataMs }) => diskMs + metadataMs > 0)
+        : progress.metadataOffset > own.metadataOffset,
+    )
+  )
 }
 
 /**

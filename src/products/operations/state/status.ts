@@ -7,8 +7,10 @@ import { pollBriefly } from './ask/round.ts'
 import { type Cluster, clusterOf } from './build/cluster.ts'
 import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
-import type { ClusterState, Concern, DemotionState, Health } from './cluster-state.ts'
+import type { ClusterState, Concern, DemotionState, Health, NodeState } from './cluster-state.ts'
 import { type Facts, noFacts, sumOfAll } from './facts.ts'
+
+export { isStall } from './concerns.ts'
 
 export interface ClusterStatus {
   readonly clusterId: string | null
@@ -22,6 +24,8 @@ export interface ClusterStatus {
   readonly topics: readonly TopicStatus[]
   /** Names of the partitions that have this problem. The most serious problem comes first. */
   readonly leaderless: readonly string[]
+  /** Records have waited for their commit for 5 s. */
+  readonly stuck: readonly string[]
   readonly belowMinInsync: readonly string[]
   /** Also those that lack only the copy of a demoted broker, which are no concern of their own. */
   readonly underReplicated: readonly string[]
@@ -65,6 +69,8 @@ export interface NodeStatus {
   readonly state: 'up' | 'down' | 'silent' | 'controller'
   /** Undefined unless the broker is demoted. It is `up` then. */
   readonly demotion?: DemotionState | undefined
+  /** Undefined unless its disk, one of its links or its metadata make no progress. It is `up` then. */
+  readonly stall?: NonNullable<NodeState['stall']> | undefined
   readonly role: 'leader' | 'voter' | 'observer' | null
   /** True if the node follows as an observer because its voter entry belongs to another data directory, which is gone. */
   readonly lostVote: boolean
@@ -148,6 +154,7 @@ export function statusOf(state: ClusterState, facts: Facts): ClusterStatus {
       smallestBudget: budgets.find(({ nodeId }) => topic.partitions.some(({ replicas }) => replicas.includes(nodeId))),
     })),
     leaderless: having('offline'),
+    stuck: all.filter(({ isStuck }) => isStuck).map(keyOf),
     belowMinInsync: having('under-min-isr'),
     underReplicated: all.filter(({ replicas }) => replicas.some(({ isInSync }) => !isInSync)).map(keyOf),
     warnings: concerns.filter(concern => !hasOwnFields(concern)).map(concernText),
@@ -200,6 +207,7 @@ function nodesOf({ nodes, described, reports }: Cluster, facts: Facts, topics: r
       rack: broker?.rack ?? null,
       state: !node?.isBroker ? 'controller' : node.isSilent ? 'silent' : node.status,
       demotion: node?.demotion ?? undefined,
+      stall: node?.stall ?? undefined,
       ...(members.get(id) ?? NO_MEMBER),
       leads: node?.leaderCount ?? 0,
       replicas: node?.replicaCount ?? 0,

@@ -4,10 +4,10 @@ import { plainText, visible } from '../../../util/quote.ts'
 
 const MOST_NAMES = 3
 
-/** "a, b and c", "a, b, c and 4 more" */
-export function listed(names: readonly (string | number)[]): string {
+/** "a, b and c", "a, b, c and 4 more". @param count  with those whose names are not known */
+export function listed(names: readonly (string | number)[], count = names.length): string {
   const shown = names.slice(0, MOST_NAMES).map(name => plainText(String(name)))
-  const last = names.length > MOST_NAMES ? `${names.length - MOST_NAMES} more` : shown.pop()
+  const last = count > shown.length ? `${count - shown.length} more` : shown.pop()
   return shown.length === 0 ? (last ?? '') : `${shown.join(', ')} and ${last}`
 }
 
@@ -19,6 +19,11 @@ export function size(bytes: number): string {
 /** "broker 3", or "node 4" if it is only a controller. */
 export function nodeName({ nodeId, isBroker }: { readonly nodeId: number; readonly isBroker: boolean }): string {
   return `${isBroker ? 'broker' : 'node'} ${nodeId}`
+}
+
+/** "broker 3", "brokers 1 and 2" */
+export function brokerNames(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${listed(ids)}`
 }
 
 /** "its disk is slow" */

@@ -6,7 +6,7 @@ import { clusterStatus } from '../../../../src/products/console/http/reads/clust
 import { ROUTES } from '../../../../src/products/console/http/routes/routes.ts'
 import { CONCERNS } from '../../../../src/products/operations/state/concerns.ts'
 import { whyUnfit } from '../../../../src/util/input/check-json.ts'
-import { BROKEN, broker, demoted, type Edit, partition, polled, report, WELL } from './examples.ts'
+import { BROKEN, broker, demoted, type Edit, linksTo, partition, polled, report, stall, stuck, WELL } from './examples.ts'
 
 async function shown(edits: readonly Edit[]) {
   const { state, status } = polled(edits)
@@ -52,6 +52,32 @@ test('harm that is being done comes before risks, dead letters and advice, whate
 
 test.each(['disk-slow', 'node-demoted'])('the advice for %s names a lack of CPU time, which also delays flushes', async name => {
   expect((await shown(BROKEN[name]![0])).terminal).toMatch(/Check that disk.*Check the CPU load/s)
+})
+
+describe('a stall', () => {
+  test.each(['partitions-stuck', 'disk-hung', 'link-stalled', 'metadata-stalled'])(
+    'such as %s is not shown under good news',
+    async name => {
+      const { answer, terminal } = await shown(BROKEN[name]![0])
+      expect(terminal).not.toContain('All replicas are in sync')
+      expect(answer.summary.sentence).not.toMatch(/^All/)
+    },
+  )
+
+  test("on a follower's disk is put down to that follower", async () => {
+    const { answer, status, terminal } = await shown([stall(1, stuck([2])), stall(2, { diskMs: 6000 })])
+    expect(answer.summary.sentence).toBe('Writes to 1 partition are stuck; the disk of broker 2 hangs; all 3 brokers are up.')
+    expect(status).toMatchObject({ stuck: ['orders-0'], nodes: [{ stall: undefined }, { state: 'up', stall: 'disk' }, {}] })
+    expect(terminal).toMatch(/\(1 stalled\).*:9093 +stalled .*waits for the disk of broker 2/s)
+  })
+
+  test.each([
+    ['of one link marks both of its ends', [stall(1, linksTo(3))], ['link', null, 'link']],
+    ['of several links marks their common end', [stall(1, linksTo(3)), stall(2, linksTo(3))], [null, null, 'link']],
+    ['of the link to a silent broker marks none', [stall(1, linksTo(3)), broker(3, { isSilent: true })], [null, null, null]],
+  ])('%s', (_, edits, marks) => {
+    expect(polled(edits).state.nodes.map(node => node.stall)).toEqual(marks)
+  })
 })
 
 describe('a demoted broker', () => {

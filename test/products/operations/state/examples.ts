@@ -1,5 +1,5 @@
 // A healthy cluster of three brokers as facts, and one way to break it for each row of the table of concerns.
-import type { ArchiveReport, DemotionReport, DiskBudgetReport, NodeReport } from '../../../../src/metrics/node-report.ts'
+import type { ArchiveReport, DemotionReport, DiskBudgetReport, NodeReport, StallReport } from '../../../../src/metrics/node-report.ts'
 import { noRows } from '../../../../src/products/operations/state/build/row-index.ts'
 import { nextState } from '../../../../src/products/operations/state/build/state.ts'
 import type { ClusterState } from '../../../../src/products/operations/state/cluster-state.ts'
@@ -76,6 +76,17 @@ export function report(nodeId: number, own: Partial<NodeReport>): Edit {
   return facts => broker(nodeId, { report: { ...facts.brokers.get(nodeId)!.report, ...own } })(facts)
 }
 
+export function stall(nodeId: number, own: Partial<StallReport>): Edit {
+  const none = { diskMs: 0, metadataMs: 0, links: [], partitions: [], partitionCount: 0 }
+  return broker(nodeId, { progress: { metadataOffset: 200, runningMs: 60_000, stalls: [{ ...none, ...own }] } })
+}
+
+export const stuck = (awaitedIds: readonly number[], stalledMs = 6000) => ({
+  partitions: [{ ...ORDERS_0, stalledMs, awaitedIds }],
+  partitionCount: 1,
+})
+export const linksTo = (...ids: number[]) => ({ links: ids.map(nodeId => ({ nodeId, stalledMs: 6000 })) })
+
 /** @param free  gigabytes of 100, a minute apart */
 export function disk(nodeId: number, free: readonly number[], error: string | null = null): Edit {
   const samples = free.map((gigabytes, i) => ({ at: NOW - (free.length - 1 - i) * 60_000, value: gigabytes * GB }))
@@ -149,6 +160,19 @@ export const BROKEN: Readonly<Record<string, readonly [readonly Edit[], string]>
   'no-quorum': [[quorumFails('unreachable')], 'No active controller responds'],
   'node-down': [[broker(3, { isFenced: true })], 'Broker 3 is down.'],
   'node-waiting': [[broker(3, { isFenced: true, waiting: WAITING })], '127.0.0.1:9094 runs, but does not serve: node 3 waits.'],
+  'partitions-stuck': [
+    [stall(1, { ...stuck([2, 3]), partitionCount: 30 })],
+    'Writes to orders-0 and 29 more have been stuck for 6 s: the leader, broker 1, waits for brokers 2 and 3.',
+  ],
+  'disk-hung': [
+    [stall(2, { diskMs: 7000, metadataMs: 7000 }), report(2, { slowFlushMs: 7000 }), stall(1, linksTo(2))],
+    'The disk of broker 2 hangs: an operation has not returned for 7 s.',
+  ],
+  'link-stalled': [
+    [stall(1, linksTo(3)), stall(2, linksTo(3)), stall(3, linksTo(1))],
+    'the links between broker 3 and brokers 1 and 2 has stalled for 6 s.',
+  ],
+  'metadata-stalled': [[stall(2, { metadataMs: 6000 })], 'Broker 2 is behind the controller'],
   'partitions-offline': [[partition(0, { leaderId: -1 })], '1 partition has no leader: orders-0.'],
   'partitions-under-min-isr': [[partition(0, { isr: [1] })], 'too few copies to take writes: orders-0.'],
   'partitions-under-replicated': [[partition(1, { isr: [2, 3] })], '1 partition has 2 of 3 copies: orders-1.'],
@@ -198,6 +222,12 @@ export const WELL: Readonly<Record<string, readonly Edit[]>> = {
   'an archive that has just begun': [archive(ALL, { wholeAgeMs: -1 })],
   'an archive, and a report that has not come': [archive([1, 2]), broker(3, { report: null })],
   'a node that has waited, and serves now': [broker(3, { waiting: WAITING })],
+  'writes that wait for a moment': [stall(1, stuck([2], 3000))],
+  'records that wait on a former leader': [stall(2, stuck([1]))],
+  'a link to a broker that was paused until now': [
+    stall(1, linksTo(2)),
+    broker(2, { progress: { metadataOffset: 200, runningMs: 0, stalls: [] } }),
+  ],
   'a valid certificate': [certificate('valid')],
   'clocks that differ by seconds': [quorum({ voters: ALL.map(id => member(id, { agoMs: 20_000 })) })],
   'dead letters of last month': [deadLetters(30 * 86_400_000)],

@@ -52,8 +52,10 @@ function NodeCard({ node }: { readonly node: NodeState }): VNode {
   )
 }
 
-function NodeBadge({ node: { status, demotion } }: { readonly node: NodeState }): VNode {
+function NodeBadge({ node: { status, stall, demotion } }: { readonly node: NodeState }): VNode {
   if (status === 'down') return <Badge severity="critical">down</Badge>
+  if (stall === 'disk') return <Badge severity="critical">disk hangs</Badge>
+  if (stall !== null) return <Badge severity="warning">{stall === 'link' ? 'link stalls' : 'old metadata'}</Badge>
   return demotion === null ? <Badge severity="ok">up</Badge> : <Badge severity="warning">demoted</Badge>
 }
 

@@ -40,7 +40,8 @@ const CAUSES: Readonly<Record<CauseKind, string>> = {
 export const LAG_HINT = 'Lag: the records that the group has not read yet'
 export const AGE_HINT = 'The age of the oldest record that waits'
 
-export function HealthBadge({ health }: { readonly health: Health }): VNode {
+export function HealthBadge({ row: { health, isStuck } }: { readonly row: Pick<PartitionState, 'health' | 'isStuck'> }): VNode {
+  if (isStuck) return <Badge severity="critical">writes stuck</Badge>
   return <Badge severity={HEALTH[health][0]}>{HEALTH[health][1]}</Badge>
 }
 
@@ -53,7 +54,7 @@ export function Partitions({ partitions, demotedBrokers }: PartitionsProps): VNo
   const { partitionControls } = useContext(SurroundingsContext)
   const columns: Column<PartitionState>[] = [
     { title: 'Partition', width: 5.5, cell: ({ partition }) => <strong>{partition}</strong> },
-    { title: 'Health', width: 9.5, cell: ({ health }) => <HealthBadge health={health} /> },
+    { title: 'Health', width: 9.5, cell: row => <HealthBadge row={row} /> },
     { title: 'Copies', cell: partition => <Copies partition={partition} demotedBrokers={demotedBrokers} /> },
     { title: 'First offset', width: 7.5, isFigure: true, cell: ({ logStartOffset }) => count(logStartOffset) },
     { title: 'Next offset', width: 7.5, isFigure: true, hint: 'The high watermark', cell: ({ highWatermark }) => count(highWatermark) },

@@ -60,7 +60,7 @@ function Topics({ list, sort }: { readonly list: TopicList; readonly sort: Sort 
   })
   const columns: Column<TopicRow>[] = [
     { title: 'Topic', sort: by('name'), cell: ({ name }) => <a href={hrefOf('topics', name)}>{name}</a> },
-    { title: 'Health', width: 9.5, sort: by('health'), cell: ({ health }) => <HealthBadge health={health} /> },
+    { title: 'Health', width: 9.5, sort: by('health'), cell: row => <HealthBadge row={row} /> },
     { title: 'Partitions', width: 6, isFigure: true, cell: ({ partitionCount }) => count(partitionCount) },
     { title: 'Copies', width: 5, isFigure: true, hint: 'The replication factor', cell: ({ replicationFactor }) => replicationFactor },
     { title: 'Records', width: 8, isFigure: true, sort: by('records'), cell: ({ recordCount }) => count(recordCount) },

@@ -52,7 +52,7 @@ const ORDERS: Readonly<Record<NonNullable<contract.RequestOf<'listTopics'>['sort
   size: topic => topic.sizeBytes,
   records: topic => topic.recordCount,
   lag: greatestLag,
-  health: topic => HEALTHS.indexOf(topic.health),
+  health: topic => (topic.isStuck ? HEALTHS.length : HEALTHS.indexOf(topic.health)),
 }
 
 export async function listTopics({ client }: Context, request: contract.RequestOf<'listTopics'>): Promise<contract.TopicList> {
@@ -114,11 +114,12 @@ function causesIn({ groups }: ClusterState, topic: string): contract.TopicDetail
 
 /** Rows name each field: with a rest pattern they take several times as long. */
 function topicRow(topic: TopicState): contract.TopicRow {
-  const { name, isInternal, health, recordCount, recordsPerSecond, sizeBytes, updatedAt, partitions, groups } = topic
+  const { name, isInternal, health, isStuck, recordCount, recordsPerSecond, sizeBytes, updatedAt, partitions, groups } = topic
   return {
     name,
     isInternal,
     health,
+    isStuck,
     recordCount,
     recordsPerSecond,
     sizeBytes,

@@ -6,7 +6,7 @@ import { type Clock, within } from '../../../../env/env.ts'
 import type { Connection } from '../../../../net/kafka/connection.ts'
 import { BROKER_NOT_AVAILABLE, KafkaError, REQUEST_TIMED_OUT } from '../../../../protocol/errors.ts'
 import type { Address } from '../../../../util/address.ts'
-import type { BrokerFacts } from '../facts.ts'
+import { type BrokerFacts, mayHaveOldMetadata } from '../facts.ts'
 import { whyWaits } from './waiting.ts'
 
 export type Request<T> = (connection: Connection, options: { readonly timeoutMs: number }) => Promise<T>
@@ -14,7 +14,7 @@ export type Request<T> = (connection: Connection, options: { readonly timeoutMs:
 /** A broker answers in order. Requests that may wait for a disk, for coordinators or for the quorum have connections of their own. */
 export type Lane = 'main' | 'fetch' | 'group' | 'join'
 
-type Listed = Address & Pick<BrokerFacts, 'isFenced' | 'demotion'>
+type Listed = Address & Pick<BrokerFacts, 'isFenced' | 'demotion' | 'progress'>
 
 interface Link {
   /** The duration of its slowest recent answer. A busy broker is given more time. */
@@ -88,7 +88,7 @@ export class Brokers {
   }
 
   /**
-   * Asks one broker after the other until one answers. It is the same one each time, because their views may differ for a moment.
+   * Asks one broker after the other until one answers. The order is fixed, because their views may differ for a moment.
    * @throws the error of the last broker
    */
   async askAny<T>(request: Request<T>): Promise<T> {
@@ -124,12 +124,13 @@ export class Brokers {
     this.#cluster.close()
   }
 
-  /** The brokers in service, those first whose last request was answered. A demoted broker answers late, and its view may be old. */
+  /** The brokers in service. Those that fail come last, and before them those with old metadata. A demoted broker responds late. */
   #answering(): number[] {
-    const rank = (nodeId: number) =>
-      this.#link(nodeId, 'main').failingSinceMs !== undefined ? 2 : this.#addresses.get(nodeId)?.demotion === undefined ? 0 : 1
-    const ids = [...this.#addresses].filter(([, { isFenced }]) => !isFenced).map(([nodeId]) => nodeId)
-    return ids.sort((a, b) => rank(a) - rank(b) || a - b)
+    const live = [...this.#addresses].filter(([, { isFenced }]) => !isFenced)
+    const responding = live.filter(([nodeId]) => this.#link(nodeId, 'main').failingSinceMs === undefined).map(([, broker]) => broker)
+    const rank = (broker: Listed) =>
+      !responding.includes(broker) ? 3 : mayHaveOldMetadata(broker.progress, responding) ? 2 : Number(broker.demotion !== undefined)
+    return live.sort(([aId, a], [bId, b]) => rank(a) - rank(b) || aId - bId).map(([nodeId]) => nodeId)
   }
 
   #link(nodeId: number, lane: Lane): Link {

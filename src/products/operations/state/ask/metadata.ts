@@ -26,6 +26,7 @@ export async function askTopics(poll: Poll, names: readonly string[] | null): Pr
         askForTroubledBrokers(connection, options),
       ]),
     )
+    poll.source = troubled?.progress
     const before = String(liveBrokerIds(facts).sort())
     takeBrokers(poll, answer, troubled)
     if (String(liveBrokerIds(facts).sort()) !== before) facts.isListStale = true
@@ -50,7 +51,13 @@ function takeBrokers({ facts }: Poll, { brokers, clusterId }: MetadataAnswer, tr
   const unknown = { isSilent: false, disks: [], report: null, reportAskedAt: 0 }
   for (const [nodeId, broker] of known) {
     const demotion = troubled?.demotions.find(each => each.nodeId === nodeId)
-    facts.brokers.set(nodeId, { ...unknown, ...facts.brokers.get(nodeId), ...broker, demotion })
+    facts.brokers.set(nodeId, {
+      ...unknown,
+      ...facts.brokers.get(nodeId),
+      ...broker,
+      demotion,
+      ...(broker.isFenced && { progress: undefined }),
+    })
   }
   facts.clusterId = clusterId
 }

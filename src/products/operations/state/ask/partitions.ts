@@ -137,7 +137,7 @@ export async function askReports(poll: Poll): Promise<void> {
   if (facts.parts.disks.problem?.kind === 'denied') return
   const awaited = [...facts.brokers.values()].flatMap(broker => {
     const { nodeId, isFenced, reportAskedAt } = broker
-    if (isFenced || !isOver(poll, reportAskedAt, REPORT_MS.every)) return []
+    if (isFenced || brokers.isSilent(nodeId) || !isOver(poll, reportAskedAt, REPORT_MS.every)) return []
     broker.reportAskedAt = poll.at
     // A broker that fails here fails in `askDisks` too, which reports it.
     const asked = brokers

@@ -1,5 +1,6 @@
 // One poll of a cluster: the requests of one moment. Each part of the state fails alone, and its first problem is noted.
 import { asFailure } from '../../../../client/engine.ts'
+import type { ProgressReport } from '../../../../metrics/node-report.ts'
 import * as errors from '../../../../protocol/errors.ts'
 import { plainMessage, plainText } from '../../../../util/quote.ts'
 import type { PartName, Permission, Problem } from '../cluster-state.ts'
@@ -13,6 +14,8 @@ export interface Poll {
   readonly at: number
   /** True if all facts are old. */
   readonly isAfterPause: boolean
+  /** The progress of the broker that has described the topics. */
+  source?: ProgressReport | undefined
   /** Why no broker has described the topics. */
   failure?: Error
   /** The parts that were asked for. */

@@ -165,14 +165,15 @@ function mayRead(poll: Poll, { topic, leaderId }: PartitionFacts): boolean {
   return leaderId >= 0 && mayAskAgain(poll, poll.facts.topics.get(topic)?.deniedAt ?? 0)
 }
 
-/** Returns undefined if the budget is used up or the request fails. A later poll tries again. */
+/** Returns undefined if the budget is used up, the leader's disk hangs, or the request fails. A later poll tries again. */
 async function fetch(
   poll: Poll,
   { topic, partition, leaderId }: PartitionFacts,
   o: { readonly offset: number; readonly maxBytes: number; readonly isCommitted: boolean },
 ): Promise<FetchedBatches | undefined> {
   const { facts, brokers } = poll
-  if (facts.readableBytes <= 0) return undefined
+  const hangs = facts.brokers.get(leaderId)?.progress?.stalls.some(({ diskMs }) => diskMs > 0)
+  if (facts.readableBytes <= 0 || hangs) return undefined
   try {
     const place = { topic, partition, ...o }
     const fetched = await brokers.ask(leaderId, (connection, { timeoutMs }) => fetchBatches(connection, place, timeoutMs), 'fetch')

@@ -12,6 +12,7 @@ import { addPartitionsOfHistory, askGroups, listGroups } from './groups.ts'
 import { askDefaultFactor, askMinIsr, askQuorum, askTopics } from './metadata.ts'
 import { askDisks, askOffsets, askReports } from './partitions.ts'
 import { failed, isOver, type Poll } from './poll.ts'
+import { askProgress } from './progress.ts'
 import { needsHistory, type ReadLimits, readBacklogs, readHistories, readLastRecords } from './records.ts'
 import { askTransactions } from './transactions.ts'
 
@@ -64,6 +65,7 @@ export async function pollBriefly(cluster: Cluster, facts: Facts): Promise<Poll[
   const { clock } = cluster.env
   const poll = beginPoll(new Brokers(clock, cluster, facts.brokers, BRIEFLY), facts, { at: clock.wallTime(), isAfterPause: true })
   if (!(await askTopics(poll, null))) throw poll.failure
+  await askProgress(poll, null)
   await Promise.all([askDisks(poll, null), askReports(poll)])
   noteSilence(poll)
   // By now it is known which brokers answer.
@@ -126,18 +128,21 @@ function isListDue(facts: Facts, at: number): boolean {
 async function askNames(poll: Poll, { focus }: RoundOptions, slice: Slice): Promise<boolean> {
   const { facts } = poll
   const isDue = () => isListDue(facts, poll.at)
-  if (!isDue()) {
-    // The list has the leaders of all topics. Between two lists, a few topics show whether it is stale.
-    const names = new Set([...focus.topics, ...slice(facts.topics).slice(0, LEAST_SLICE)])
-    if (!(await askTopics(poll, [...names]))) return false
-  }
+  // The list has the leaders of all topics. Between two lists, a few topics show whether it is stale.
+  const names = isDue() ? null : [...new Set([...focus.topics, ...stuckTopics(facts), ...slice(facts.topics).slice(0, LEAST_SLICE)])]
+  if (names !== null && !(await askTopics(poll, names))) return false
   const isListed = isDue()
   if (isListed) {
     if (!(await askTopics(poll, null))) return false
     Object.assign(facts, { listedAt: poll.at, isListStale: false })
   }
+  await askProgress(poll, isListed ? null : names)
   if (isListed || focus.groups.some(groupId => !facts.groups.has(groupId))) await listGroups(poll)
   return true
+}
+
+function stuckTopics({ brokers }: Facts): string[] {
+  return [...brokers.values()].flatMap(({ progress }) => progress?.stalls[0]?.partitions.map(({ topic }) => topic) ?? [])
 }
 
 async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, slice: Slice): Promise<void> {

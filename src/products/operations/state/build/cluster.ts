@@ -4,6 +4,7 @@ import type { ArchiveReport, DiskBudgetReport, NodeReport } from '../../../../me
 import { counted, verb } from '../../../../util/words.ts'
 import type { ClusterState, DemotionState, DiskState, GroupState, Health, NodeState } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
+import { type Stalls, stallsOf } from './stalls.ts'
 
 export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'changes' | 'events' | 'rates'>
 
@@ -20,6 +21,7 @@ export interface Cluster extends Rows, Pick<Facts, 'defaultFactor'> {
   readonly archives: readonly (ArchiveReport & { readonly nodeId: number; readonly problems: readonly string[] })[]
   /** The worst first. A partition that lacks only the copies of demoted brokers is not among them. */
   readonly unhealthy: readonly Unhealthy[]
+  readonly stalls: Stalls
   readonly troubledGroups: readonly GroupState[]
 }
 
@@ -64,6 +66,7 @@ export function clusterOf(rows: Rows, facts: Facts): Cluster {
       archives.map(each => ({ ...each, nodeId, problems: each.problem === null ? [] : [each.problem, ...each.furtherProblems] })),
     ),
     unhealthy: unhealthyOf(rows),
+    stalls: stallsOf(facts),
     troubledGroups: firstOk === -1 ? rows.groups : rows.groups.slice(0, firstOk),
   }
 }

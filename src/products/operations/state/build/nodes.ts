@@ -5,6 +5,7 @@ import { formatAddress } from '../../../../util/address.ts'
 import type { DemotionState, DiskState, NodeState, QuorumState } from '../cluster-state.ts'
 import { type BrokerFacts, changePerSecond, type DiskFacts, type Facts } from '../facts.ts'
 import type { Load } from './row-index.ts'
+import { stallOfNode, stallsOf } from './stalls.ts'
 
 /** A node that is only a controller fetches the metadata log twice a second. */
 const CONTROLLER_SILENCE_MS = 5000
@@ -18,6 +19,7 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
   const leaderTime = voters.get(quorum?.leaderId ?? -1)?.lastFetchTimestamp ?? 0
   const isFetching = (nodeId: number) =>
     leaderId != null && leaderTime - (voters.get(nodeId)?.lastFetchTimestamp ?? 0) < CONTROLLER_SILENCE_MS
+  const stalls = stallsOf(facts)
   const ids = new Set([...brokers.keys(), ...loads.keys(), ...voters.keys()])
   return [...ids]
     .sort((a, b) => a - b)
@@ -38,6 +40,7 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
         changedAt: known === undefined ? null : known.status === status ? known.changedAt : now,
         isBroker,
         demotion: demotionRow(broker),
+        stall: isUp ? stallOfNode(stalls, nodeId) : null,
         quorumRole: nodeId === leaderId ? 'leader' : voters.has(nodeId) ? 'voter' : isObserver ? 'observer' : null,
         address: broker === undefined ? null : formatAddress(broker),
         rack: broker?.rack ?? null,

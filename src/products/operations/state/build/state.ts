@@ -1,5 +1,5 @@
 // Makes the next state of a cluster from the facts. Does no I/O. Only the rows whose facts have changed are made anew.
-import { keyOf } from '../../../../protocol/assignment/topic-partition.ts'
+import { groupByTopic, keyOf } from '../../../../protocol/assignment/topic-partition.ts'
 import type { ClusterState, GroupState, RateSeries, TopicState, TransactionState } from '../cluster-state.ts'
 import type { Facts } from '../facts.ts'
 import { compareNames } from '../words.ts'
@@ -9,6 +9,7 @@ import { eventsBetween, withEvents } from './events.ts'
 import { compareGroups, groupRow } from './groups.ts'
 import { nodeRows, quorumRow } from './nodes.ts'
 import { type Change, putGroup, putTopic, type RowIndex, withChanges } from './row-index.ts'
+import { stallsOf } from './stalls.ts'
 import { judge } from './summary.ts'
 import { deadLetterRows, rounded, topicRow } from './topics.ts'
 import { transactionRows } from './transactions.ts'
@@ -35,12 +36,16 @@ export function nextState(before: ClusterState | undefined, facts: Facts, index:
     const group = facts.groups.get(groupId)
     return putGroup(index, groupId, group && groupRow(context, group))
   })
-  const changedTopics = [...new Set([...changes.topics, ...changedGroups.flatMap(topicsOfNewLag)])].map(name => {
-    const topic = facts.topics.get(name)
-    const readers = [...(index.readers.get(name) ?? [])].map(([groupId, lag]) => ({ groupId, lag }))
-    readers.sort((a, b) => compareNames(a.groupId, b.groupId))
-    return putTopic(index, name, topic, topic && topicRow(topic, readers))
-  })
+  const stuck = groupByTopic(stallsOf(facts).writes.flatMap(({ partitions }) => partitions))
+  const wereStuck = before?.topics.filter(({ isStuck }) => isStuck).map(({ name }) => name) ?? []
+  const changedTopics = [...new Set([...changes.topics, ...stuck.keys(), ...wereStuck, ...changedGroups.flatMap(topicsOfNewLag)])].map(
+    name => {
+      const topic = facts.topics.get(name)
+      const readers = [...(index.readers.get(name) ?? [])].map(([groupId, lag]) => ({ groupId, lag }))
+      readers.sort((a, b) => compareNames(a.groupId, b.groupId))
+      return putTopic(index, name, topic, topic && topicRow(topic, readers, stuck.get(name)))
+    },
+  )
   const groups = withChanges(before?.groups ?? [], changedGroups, compareGroups)
   const topics = withChanges(before?.topics ?? [], changedTopics, (a, b) => compareNames(a.name, b.name))
   const parts = Object.entries(facts.parts).map(([part, { updatedAt, problem }]) => [part, { updatedAt, problem }])

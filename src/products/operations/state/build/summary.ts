@@ -1,9 +1,10 @@
 // Applies the table of concerns to a cluster, and sums up the result in one sentence. Pure.
 import { counted, verb } from '../../../../util/words.ts'
 import type { ClusterState, Concern } from '../cluster-state.ts'
-import { CONCERNS, MOST_CONCERNS } from '../concerns.ts'
+import { CONCERNS, isStall, MOST_CONCERNS } from '../concerns.ts'
 import type { Facts } from '../facts.ts'
-import { listed, sentence } from '../words.ts'
+import { stallClauses } from '../stall-sentences.ts'
+import { brokerNames, sentence } from '../words.ts'
 import { type Cluster, clusterOf, type Rows } from './cluster.ts'
 
 export function judge(rows: Rows, facts: Facts): Pick<ClusterState, 'summary' | 'concerns'> {
@@ -29,10 +30,11 @@ export function judge(rows: Rows, facts: Facts): Pick<ClusterState, 'summary' | 
   }
 }
 
-function clausesOf({ nodes, brokers, demoted, unhealthy, troubledGroups }: Cluster, concerns: readonly Concern[]): string[] {
+function clausesOf({ nodes, brokers, demoted, unhealthy, stalls, troubledGroups }: Cluster, concerns: readonly Concern[]): string[] {
   const down = brokers.filter(({ status }) => status === 'down').length
   const controllersDown = nodes.filter(({ isBroker, status }) => !isBroker && status === 'down').length
-  const ofKind = (kind: Concern['kind']) => concerns.filter(concern => concern.kind === kind && concern.name !== 'node-demoted')
+  const ofKind = (kind: Concern['kind']) =>
+    concerns.filter(concern => concern.kind === kind && concern.name !== 'node-demoted' && !isStall(concern))
   const subjects = (kind: Concern['kind']) => new Set(ofKind(kind).map(({ subject }) => JSON.stringify(subject))).size
   const clause = (count: number, noun: string, singular = 'needs attention', plural = 'need attention') =>
     count === 0 ? [] : [`${counted(count, noun)} ${verb(count, singular, plural)}`]
@@ -40,12 +42,13 @@ function clausesOf({ nodes, brokers, demoted, unhealthy, troubledGroups }: Clust
   const allUp = brokers.length === 1 ? 'the broker is up' : `all ${brokers.length} brokers are up`
   const ids = demoted.map(({ nodeId }) => nodeId)
   return [
+    ...stallClauses(stalls),
     down === 0 ? allUp : `${down} of ${counted(brokers.length, 'broker')} ${verb(down, 'is', 'are')} down`,
     ...clause(controllersDown, 'controller', 'is down', 'are down'),
     ...(hasQuorum ? [] : ['there is no active controller']),
     // Each partition still has a leader, and a leader has all records that were acknowledged by all copies in sync.
     ...(down > 0 && hasLeaders && hasQuorum ? ['nothing is lost'] : []),
-    ...(ids.length === 0 ? [] : [`${verb(ids.length, 'broker', 'brokers')} ${listed(ids)} ${verb(ids.length, 'is', 'are')} demoted`]),
+    ...(ids.length === 0 ? [] : [`${brokerNames(ids)} ${verb(ids.length, 'is', 'are')} demoted`]),
     ...unhealthy.map(each => each.clause),
     ...(subjects('archive') > 0 ? ['the backup needs attention'] : []),
     ...clause(subjects('disk'), 'disk'),

@@ -1,4 +1,5 @@
 // Makes the rows of topics and dead letter topics from the facts. Pure.
+import type { TopicPartition } from '../../../../client/api.ts'
 import { decodeBookmark, redriveGroupOf } from '../../redrive/bookmark.ts'
 import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
 import { changePerSecond, type Facts, named, type PartitionFacts, plus, sumOfAll, type TopicFacts } from '../facts.ts'
@@ -9,8 +10,12 @@ const HEALTH: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated
 const SCHEMAS_TOPIC = '_schemas'
 const RATE_MS = 2000
 
-export function topicRow(topic: TopicFacts, groups: TopicState['groups']): TopicState {
-  const partitions = topic.partitions.map(partition => partitionRow(partition, topic.minIsr?.value ?? 1))
+/** @param stuck  its partitions whose writes are stuck, if there are any */
+export function topicRow(topic: TopicFacts, groups: TopicState['groups'], stuck?: readonly TopicPartition[]): TopicState {
+  const stuckNumbers = stuck && new Set(stuck.map(({ partition }) => partition))
+  const partitions = topic.partitions.map(partition =>
+    partitionRow(partition, topic.minIsr?.value ?? 1, stuckNumbers?.has(partition.partition) === true),
+  )
   const rate = changePerSecond(topic.ends, RATE_MS)
   let health: Health = 'healthy'
   let recordCount: number | null = 0
@@ -24,6 +29,7 @@ export function topicRow(topic: TopicFacts, groups: TopicState['groups']): Topic
     name: topic.name,
     isInternal: topic.isInternal || topic.name === SCHEMAS_TOPIC,
     health,
+    isStuck: stuck !== undefined,
     recordCount,
     recordsPerSecond: rate === null ? null : rounded(Math.max(0, rate)),
     sizeBytes,
@@ -38,12 +44,13 @@ export function rounded(value: number): number {
   return Math.round(value * 10) / 10
 }
 
-function partitionRow(facts: PartitionFacts, minIsr: number): PartitionState {
+function partitionRow(facts: PartitionFacts, minIsr: number, isStuck: boolean): PartitionState {
   const { partition, leaderId, leaderEpoch, replicas, isr, copies, logStartOffset, highWatermark, lastStableOffset } = facts
   const isBelowMinIsr = isr.length < Math.min(minIsr, replicas.length)
   return {
     partition,
     health: leaderId < 0 ? 'offline' : isBelowMinIsr ? 'under-min-isr' : isr.length < replicas.length ? 'under-replicated' : 'healthy',
+    isStuck,
     leaderId: leaderId < 0 ? null : leaderId,
     leaderEpoch,
     logStartOffset,

@@ -47,7 +47,7 @@ export function TopicPage({ topic, tab, record }: TopicProps): VNode {
     </ChangeButton>
   )
   const facts = {
-    Health: row === undefined ? UNKNOWN : <HealthBadge health={row.health} />,
+    Health: row === undefined ? UNKNOWN : <HealthBadge row={row} />,
     Records: <span title={COUNT_HINT}>{count(row?.recordCount)}</span>,
     'Per second': rate(row?.recordsPerSecond),
     Size: size(row?.sizeBytes),

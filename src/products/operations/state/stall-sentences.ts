@@ -1,0 +1,50 @@
+// The sentences about stuck writes and their causes. Pure.
+import { isInternalTopic } from '../../../coordinators/internal-topics.ts'
+import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
+import { counted, duration, verb } from '../../../util/words.ts'
+import type { Cluster } from './build/cluster.ts'
+import type { LinkStall, Stalls, WriteStall } from './build/stalls.ts'
+import type { Concern } from './cluster-state.ts'
+import { brokerNames, listed } from './words.ts'
+
+export const STALL_ADVICE = {
+  disk: 'Check that disk, and the kernel log of its machine.\nIf the disk does not recover, kill the node: an orderly stop waits for the disk.',
+  network: 'Check the network and the firewalls between these nodes. If only large packets are lost, check the MTU.',
+}
+
+export function aboutStuckWrites(stall: WriteStall, cluster: Cluster): Pick<Concern, 'id' | 'subject' | 'sentence'> {
+  // Users count their own partitions, so those come first.
+  const partitions = stall.partitions.toSorted((a, b) => Number(isInternalTopic(a.topic)) - Number(isInternalTopic(b.topic)))
+  const names = listed(partitions.map(keyOf), stall.partitionCount)
+  return {
+    id: `partitions stuck ${stall.nodeId}`,
+    subject: { type: 'topic', topic: partitions[0]!.topic },
+    sentence: `Writes to ${names} have been stuck for ${duration(stall.stalledMs)}: the leader, broker ${stall.nodeId}, waits for ${awaited(stall, cluster)}.`,
+  }
+}
+
+function awaited({ nodeId, partitions }: WriteStall, { stalls }: Cluster): string {
+  const ids = [...new Set(partitions.flatMap(({ awaitedIds }) => awaitedIds))].sort((a, b) => a - b)
+  const hangs = (id: number) => stalls.disks.some(disk => disk.nodeId === id)
+  if (ids.includes(nodeId) || hangs(nodeId)) return 'its own disk'
+  // All replicas have the records, but too few of them count as in sync.
+  if (ids.length === 0) return 'a change of the in-sync replicas'
+  return `${ids.every(hangs) ? verb(ids.length, 'the disk of ', 'the disks of ') : ''}${brokerNames(ids)}`
+}
+
+/** "the links between broker 3 and brokers 1 and 2" */
+export function linkName({ nodeId, peerIds }: LinkStall): string {
+  return `the ${verb(peerIds.length, 'link', 'links')} between broker ${nodeId} and ${brokerNames(peerIds)}`
+}
+
+/** For the summary of a cluster. */
+export function stallClauses({ writes, disks, links, metadata }: Stalls): string[] {
+  const stuckCount = writes.reduce((sum, { partitionCount }) => sum + partitionCount, 0)
+  const [hung, behind] = [disks, metadata].map(all => brokerNames(all.map(({ nodeId }) => nodeId)))
+  return [
+    ...(stuckCount === 0 ? [] : [`writes to ${counted(stuckCount, 'partition')} are stuck`]),
+    ...(disks.length === 0 ? [] : [verb(disks.length, `the disk of ${hung} hangs`, `the disks of ${hung} hang`)]),
+    ...links.map(link => `${linkName(link)} ${verb(link.peerIds.length, 'stalls', 'stall')}`),
+    ...(metadata.length === 0 ? [] : [`${behind} ${verb(metadata.length, 'has', 'have')} old metadata`]),
+  ]
+}
