@@ -30,14 +30,16 @@ export interface RoundTripsOptions {
 /** The round trips to one broker. */
 interface Link {
   readonly series: WaitSeries
+  /** Own time at which the request under way was sent. */
+  sentMs: number | undefined
   /** Own time at which the first request since the last response was sent. */
   awaitedSinceMs: number | undefined
   /** Monotonic time at which the last request with a response was sent. */
   provenMs: number
   /** The longest time for which a request has waited in vain since the last response. */
   lostMs: number
-  /** The other broker's last response; NaN before the first. */
-  peerPausedMs: number
+  /** The other broker's last response; undefined before the first. */
+  peerPausedMs: number | undefined
   pause: Timer | undefined
 }
 
@@ -67,10 +69,11 @@ export class RoundTrips {
     for (const brokerId of brokerIds.filter(id => !this.#links.has(id))) {
       const link: Link = {
         series: [],
+        sentMs: undefined,
         awaitedSinceMs: undefined,
         provenMs: Number.NEGATIVE_INFINITY,
         lostMs: 0,
-        peerPausedMs: Number.NaN,
+        peerPausedMs: undefined,
         pause: undefined,
       }
       this.#links.set(brokerId, link)
@@ -78,10 +81,10 @@ export class RoundTrips {
     }
   }
 
-  /** A round trip under way is left out, because only its response tells whether the other process was paused. */
+  /** The first round trip and the one under way include pauses of the other process. Two waits make no series slow. */
   waits(): Wait[] {
-    return [...this.#links].flatMap(([nodeId, { series }]) => {
-      const summary = summaryOf(series, 0, this.#env.clock.now())
+    return [...this.#links].flatMap(([nodeId, { series, sentMs }]) => {
+      const summary = summaryOf(series, sentMs === undefined ? 0 : this.#o.ownTime.now() - sentMs, this.#env.clock.now())
       return summary === undefined ? [] : [{ nodeId, ...summary }]
     })
   }
@@ -99,12 +102,14 @@ export class RoundTrips {
     const { clock } = this.#env
     const { network, ownTime, partitionsWait } = this.#o
     const sent = { atMs: clock.now(), ownMs: ownTime.now() }
+    link.sentMs = sent.ownMs
     link.awaitedSinceMs ??= sent.ownMs
     const request = [Uint8Array.of(partitionsWait() ? PARTITIONS_WAIT : 0)]
     // Any failure means that the broker was not reached.
     const response = await network.peers
       .request(brokerId, 'control', RPC_ROUND_TRIP, request, { timeoutMs: TIMEOUT_MS })
       .catch(() => undefined)
+    link.sentMs = undefined
     if (this.#links.get(brokerId) !== link) return
     const tookMs = ownTime.now() - sent.ownMs
     if (response === undefined) link.lostMs = Math.max(link.lostMs, tookMs)
@@ -117,7 +122,7 @@ export class RoundTrips {
   #responded(link: Link, response: Buffer, { sentMs, tookMs }: Record<'sentMs' | 'tookMs', number>): void {
     const peerPausedMs = response.length < RESPONSE_BYTES ? 0 : response.readDoubleBE()
     // It is NaN or negative if the other broker was settling, or has restarted.
-    const excusedMs = peerPausedMs - link.peerPausedMs
+    const excusedMs = peerPausedMs - (link.peerPausedMs ?? peerPausedMs)
     const waitsMs = link.lostMs >= LONG_WAIT_MS ? [link.lostMs, tookMs] : [tookMs]
     if (excusedMs >= 0 && !this.#o.isSettling())
       for (const waitMs of waitsMs) noteWait(link.series, Math.max(0, waitMs - excusedMs), this.#env.clock.now())
