@@ -105,6 +105,7 @@ export function onFlushReport(step: Step, report: FlushReport): void {
   if (state.role !== 'leader' || report.epoch !== state.epoch) return void refuse(step, report.from)
   const replica = senderOf(state, report)
   replica.lastFetchAt = now
+  if (replica.isVoter) noteWait(step, report)
   if (compare(state, report) === 'agrees') noteFlushed(step, replica, report)
 }
 

@@ -9,7 +9,7 @@
 //
 // Difference from Kafka: its leader resigns only if a majority does not fetch.
 import { stretched } from '../../env/lateness.ts'
-import type { Fetch, FetchSnapshot } from '../messages.ts'
+import type { Fetch, FetchSnapshot, FlushReport } from '../messages.ts'
 import { majorityOf } from '../voters.ts'
 import { delayOf, type RaftState, type Step, voteIsSaved } from './state.ts'
 
@@ -48,14 +48,14 @@ export function watchNextEntry(state: RaftState): void {
 }
 
 /** Leader only. Notes the request of a voter. */
-export function noteWait({ state, now }: Step, request: Fetch | FetchSnapshot): void {
+export function noteWait({ state, now }: Step, request: Fetch | FlushReport | FetchSnapshot): void {
   const { watched } = state.leader
   if (watched === undefined) return
   const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
-  const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetch' ? request.flushedOffset : 0)
-  const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetch' ? 0 : request.index)
+  const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetchSnapshot' ? 0 : request.flushedOffset)
+  const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetchSnapshot' ? request.index : 0)
   // The voter waits for its own disk.
-  if (request.type === 'fetch' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
+  if (request.type !== 'fetchSnapshot' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
   const isNearer = Math.min(flushedOffset, watched.endOffset) > before.flushedOffset || chunkIndex > before.chunkIndex
   const wasAway = now - before.lastAt >= state.fetchTimeoutMs
   watched.waits.set(request.from, { flushedOffset, chunkIndex, firstAt: isNearer || wasAway ? now : before.firstAt, lastAt: now })
