@@ -1,17 +1,19 @@
 // Elections: pre-votes, votes, and the responses of voters. Raft §5.2, §5.4.1; KIP-996. Timing is in preferences.ts. The safety rules:
 // 1. A voter grants one vote per epoch, and the vote is on disk before it is sent. It counts whenever it arrives within its epoch.
 // 2. A voter grants no vote to a candidate whose log is older than its own: Raft's election restriction.
-// 3. A node that is known to lack committed entries is not elected. If it once had them, it does not vote either (acknowledged.ts).
+// 3. A node that is known to lack committed entries is not elected. If it once had them, it does not vote either (acknowledged.ts),
+//    except for the history that it has yielded to.
 //
-// Rule 2 has two exceptions. They change a vote only after a voter has run on an old copy of its data directory (history.ts).
-// An older log gets the vote if it has committed entries that the voter lacks, and
-// - it also has all entries that the voter knows to be committed (`complete`), or
-// - a broker has used those entries, and none has used the committed entries that only the voter has (`prevailing`). Rule 3 does not
-//   apply then, because it would compare offsets of two histories.
+// Rule 2 has two exceptions (history.ts). An older log gets the vote if it has committed entries that the voter lacks, and
+// - `complete`: it also has all entries that the voter knows to be committed. Within one history this loses nothing: the voter's newer
+//   entries contradict committed ones, so they were never committed.
+// - `prevailing`: there are two histories, and brokers have used only the candidate's. The voter's own committed entries are then lost.
+//   Rule 3 does not apply, because it would compare offsets of two histories.
 
 import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
 import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged.ts'
+import { askForLeader } from './following.ts'
 import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
@@ -35,10 +37,11 @@ export function startPreVote(step: Step): void {
   const { state, now } = step
   if (isOnlyVoter(state)) return void becomeCandidate(step)
   loseLeader(state)
-  if (hasLostEntries(state) || isRefilling(state)) return void (state.election.dueAt = now + electionWait(step))
+  state.election.dueAt = now + electionWait(step)
+  // This node may be a voter only in its outdated log. Then no leader announces itself to it.
+  if (hasLostEntries(state) || isRefilling(state)) return void askForLeader(step)
   state.role = 'prospective'
   state.election.granted.add(state.nodeId)
-  state.election.dueAt = now + electionWait(step)
   askVoters(step)
 }
 
@@ -198,8 +201,12 @@ function noteVoterHad(state: RaftState, { voterDirectoryId, voterHadOffset }: Pr
 }
 
 /** True if this node or the candidate has an old copy of its data directory. */
-function areEntriesLost(state: RaftState, { from, directoryId, endOffset }: PreVote | Vote): boolean {
-  return hasLostEntries(state) || (!state.acceptsOldCopy && endOffset < acknowledgedBy(state, { nodeId: from, directoryId }))
+function areEntriesLost(state: RaftState, { from, directoryId, endOffset, lastEpoch }: PreVote | Vote): boolean {
+  // This node emptied its log for a leader, and has no entry of that epoch yet. A candidate with one has all earlier entries.
+  const canRefill = isRefilling(state) && lastEpoch >= state.history.yieldedEpoch
+  return (
+    (hasLostEntries(state) && !canRefill) || (!state.acceptsOldCopy && endOffset < acknowledgedBy(state, { nodeId: from, directoryId }))
+  )
 }
 
 /** True if the candidate's log is at least as new as ours. Raft §5.4.1 */

@@ -38,6 +38,12 @@ export function ask(step: Step): void {
   }
 }
 
+/** For a voter that may not ask for pre-votes. The next voter responds as the leader, or names it. */
+export function askForLeader(step: Step): void {
+  const to = nextToAsk(step.state)
+  if (to !== undefined) askNamedLeader(step, to)
+}
+
 /**
  * A hint is not trusted. It only makes this node send a request to the named leader; only that node's own answer, in its own epoch,
  * makes it the leader. A request is sent if this node knows no leader in this epoch, or only one of an older epoch.

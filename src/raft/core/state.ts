@@ -146,7 +146,7 @@ export interface FollowerState {
   lastLeaderId: number
   /** The node that others named as the leader and that was asked whether it is; -1: none. Its own answer makes it the leader. */
   namedLeaderId: number
-  /** Observer without a leader: index of the voter that it asks next. */
+  /** Index of the voter that is asked next who leads. */
   nextToAsk: number
 }
 
