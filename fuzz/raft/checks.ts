@@ -1,7 +1,9 @@
 // Rules that hold in every run of the quorum, checked after each event that could break them. Raft paper §5, figure 3.
+// An old copy of a disk breaks Raft's assumptions. From then on, only the invariants of src/raft/core/history.ts hold between nodes.
 import type { RaftMessage } from '../../src/raft/messages.ts'
 import { isVoter, type VoterSet } from '../../src/raft/voters.ts'
-import type { StoredLog } from './stored-log.ts'
+import { Lineage, type LogEnd } from './lineage.ts'
+import { endOf, type StoredLog } from './stored-log.ts'
 
 /** A rule was broken, so the seed has failed. */
 export class Broken extends Error {
@@ -29,14 +31,19 @@ export class Checks {
   #sentEpoch = 0
   /** Highest offset that any leader committed. */
   committedOffset = 0
-  readonly counts = { elections: 0, commits: 0, truncations: 0, installs: 0, voterChanges: 0 }
+  readonly counts = { elections: 0, commits: 0, truncations: 0, installs: 0, voterChanges: 0, historiesGivenUp: 0 }
+  readonly lineage = new Lineage()
+  hasOldCopies = false
+  /** Number of processes so far. Each takes its number as its mark. */
+  processCount = 0
 
   /** Checks election safety and leader completeness. */
   elected(node: Witness, epoch: number): void {
+    this.counts.elections++
+    if (this.hasOldCopies) return
     const other = this.#leaders.get(epoch)
     if (other !== undefined) throw new Broken(`election safety: epoch ${epoch} is led by ${other} and by ${node.nodeId}`)
     this.#leaders.set(epoch, node.nodeId)
-    this.counts.elections++
     if (!node.isVoter) throw new Broken(`${node.nodeId} leads epoch ${epoch} and is no voter`)
     // A paused node may learn of its election long after a newer epoch has begun.
     let committed = 0
@@ -49,7 +56,7 @@ export class Checks {
   voted(node: Witness, o: { readonly epoch: number; readonly candidate: number }): void {
     const key = `${node.nodeId}/${node.directoryId}/${o.epoch}`
     const other = this.#votes.get(key)
-    if (other !== undefined && other !== o.candidate)
+    if (other !== undefined && other !== o.candidate && !this.hasOldCopies)
       throw new Broken(`${node.nodeId} votes in epoch ${o.epoch} for ${other} and for ${o.candidate}`)
     this.#votes.set(key, o.candidate)
     const { epoch, votedFor } = node.onDisk
@@ -64,8 +71,29 @@ export class Checks {
     this.#sentEpoch = epoch
   }
 
+  /** Checks that no log mixes two histories: a follower's log is one that a leader has written. */
+  extended({ nodeId, log }: Witness, o: { readonly firstBatch: number; readonly byLeader: boolean }): void {
+    for (const batch of log.batches.slice(o.firstBatch)) {
+      const end = log.upTo(endOf(batch))
+      if (o.byLeader) this.lineage.add(end, { parent: log.upTo(batch.baseOffset) })
+      else if (!this.lineage.has(end)) throw new Broken(`${nodeId} mixes two histories: no leader had its log up to ${end.endOffset}`)
+    }
+    if (!this.hasOldCopies) this.#match(nodeId, log, o.firstBatch)
+  }
+
+  /** Checks that a truncation or a leader's snapshot has kept the entries that the node knew to be committed. */
+  kept({ nodeId, log }: Witness, committed: LogEnd): void {
+    if (!this.lineage.startsWith(log.upTo(log.endOffset), { prefix: committed }))
+      throw new Broken(`${nodeId} loses committed entries before ${committed.endOffset} without giving up its history`)
+  }
+
+  /** Checks that there is one history as long as no disk was restored. */
+  metOtherHistory({ nodeId }: Witness, otherId: number): void {
+    if (!this.hasOldCopies) throw new Broken(`node ${nodeId} takes the log of node ${otherId} for another history`)
+  }
+
   /** Checks log matching: two logs that have an entry with the same offset and epoch are equal up to that entry. */
-  appended(nodeId: number, log: StoredLog, firstBatch: number): void {
+  #match(nodeId: number, log: StoredLog, firstBatch: number): void {
     for (let i = firstBatch; i < log.batches.length; i++) {
       const { baseOffset, epoch, payloads } = log.batches[i]!
       const endOffset = baseOffset + payloads.length
@@ -103,6 +131,7 @@ export class Checks {
     if (o.endOffset > log.endOffset) throw new Broken(`${nodeId} commits up to ${o.endOffset} and has ${log.endOffset}`)
     for (const [endOffset, hash] of log.endsWithin(o.from, o.endOffset)) this.#agree(nodeId, { endOffset, hash, byLeader: o.byLeader })
     this.counts.commits++
+    if (this.hasOldCopies) return
     if (o.byLeader) this.#committedIn.set(o.epoch, o.endOffset)
     if (!o.byLeader || o.endOffset <= this.committedOffset) return
     this.committedOffset = o.endOffset
@@ -122,6 +151,7 @@ export class Checks {
   }
 
   #agree(nodeId: number, o: { readonly endOffset: number; readonly hash: number; readonly byLeader: boolean }): void {
+    if (this.hasOldCopies) return
     const agreed = this.#agreed.get(o.endOffset)
     if (agreed === o.hash) return
     if (agreed !== undefined) throw new Broken(`state-machine safety: ${nodeId} commits another log up to ${o.endOffset}`)

@@ -1,6 +1,8 @@
 // The disk of a simulated node. Writes are carried out in order; those that arrive during a write form the next one.
 // A crash keeps only a first part of the unfinished writes.
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
+import type { Remembered } from '../../src/raft/acknowledged-store.ts'
+import type { MarkedEpoch } from '../../src/raft/core/history.ts'
 import type { SnapshotId } from '../../src/raft/messages.ts'
 import type { EntryBatch } from '../../src/raft/store.ts'
 import type { RaftEvent, Voter } from '../../src/raft/types.ts'
@@ -10,13 +12,16 @@ export interface StoredSnapshot extends SnapshotId {
   readonly hash: number
   /** Voters at the end of the snapshot. */
   readonly voters: readonly Voter[]
+  readonly epochs: readonly MarkedEpoch[]
 }
+
+export type DiskCopy = Pick<SimulatedDisk, 'epoch' | 'votedFor' | 'snapshot' | 'log' | 'remembered'>
 
 type Write =
   | { readonly type: 'vote'; readonly epoch: number; readonly votedFor: number }
   | { readonly type: 'append'; readonly batch: EntryBatch; readonly generation: number }
   | { readonly type: 'truncate'; readonly endOffset: number; readonly generation: number }
-  | { readonly type: 'install'; readonly snapshot: StoredSnapshot; readonly generation: number }
+  | { readonly type: 'install'; readonly snapshot: StoredSnapshot; readonly generation: number; readonly remembered: Remembered }
   /** A snapshot taken by this node. The log then begins at `startOffset`. */
   | { readonly type: 'snapshot'; readonly snapshot: StoredSnapshot; readonly startOffset: number }
 
@@ -25,6 +30,11 @@ export class SimulatedDisk {
   votedFor = -1
   snapshot: StoredSnapshot | undefined
   log = new StoredLog()
+  remembered: Remembered = { acknowledged: [], committed: undefined }
+  /** The setting with which the node starts. */
+  acceptsOldCopy = false
+  /** The running write stores this too. */
+  #remembering = this.remembered
   readonly #random: SeededRandom
   #waiting: Write[] = []
   #running: Write[] | undefined
@@ -37,16 +47,32 @@ export class SimulatedDisk {
     return this.#running !== undefined
   }
 
+  copy(): DiskCopy {
+    const { epoch, votedFor, snapshot, remembered } = this
+    return { epoch, votedFor, snapshot, remembered, log: this.log.copy() }
+  }
+
+  /** The node must be down. */
+  restore(copy: DiskCopy): void {
+    Object.assign(this, copy)
+  }
+
+  /** Stores the offsets alone, if no write will take them along. */
+  rememberIfIdle(remember: () => Remembered): void {
+    if (!this.isBusy && this.#waiting.length === 0) this.remembered = this.#remembering = remember()
+  }
+
   write(...writes: readonly Write[]): void {
     this.#waiting.push(...writes)
   }
 
   /**
-   * Starts the next write.
+   * Starts the next write. As in the driver, it takes the offsets along that nothing waits for.
    * @returns false if a write is running or nothing is waiting
    */
-  maybeStart(): boolean {
+  maybeStart(remember: () => Remembered): boolean {
     if (this.#running !== undefined || this.#waiting.length === 0) return false
+    this.#remembering = remember()
     this.#running = this.#waiting
     this.#waiting = []
     return true
@@ -67,7 +93,7 @@ export class SimulatedDisk {
     if (last !== undefined && 'generation' in last)
       events.push({ type: 'flushed', endOffset: this.log.endOffset, generation: last.generation })
     for (const write of done) {
-      if (write.type !== 'snapshot') continue
+      if (write.type !== 'snapshot' || write.snapshot !== this.snapshot) continue
       const { startOffset, startEpoch } = this.log
       events.push({ type: 'snapshotSaved', snapshot: write.snapshot, startOffset, startEpoch })
     }
@@ -84,6 +110,7 @@ export class SimulatedDisk {
   }
 
   #perform(write: Write): void {
+    this.remembered = this.#remembering
     switch (write.type) {
       case 'vote':
         this.epoch = write.epoch
@@ -94,6 +121,7 @@ export class SimulatedDisk {
       case 'truncate':
         return void this.log.truncate(write.endOffset)
       case 'install':
+        this.remembered = this.#remembering = write.remembered
         this.snapshot = write.snapshot
         return void this.log.restart(write.snapshot)
       case 'snapshot':

@@ -1,7 +1,7 @@
 // The last phase of a seed: a majority of the voters is slow for ever, and all other nodes are broken for ever. The majority must elect a
 // leader that commits and stays. fuzz/liveness does the same with whole nodes.
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import { Broken } from './checks.ts'
+import { Broken, type Checks } from './checks.ts'
 import type { SimulatedNode } from './node.ts'
 import type { Plan } from './plan.ts'
 
@@ -11,9 +11,12 @@ const FLUSHES_OF_WRITE = 3
 export interface LivenessWorld {
   readonly plan: Plan
   readonly random: SeededRandom
-  /** All of them run, and follow one leader. */
+  readonly checks: Checks
+  /** At the beginning of the phase, all of them run and follow one leader. */
   readonly nodes: readonly SimulatedNode[]
   now(): number
+  running(): readonly SimulatedNode[]
+  start(nodeId: number): void
   crash(nodeId: number): void
   cut(from: number, to: number): void
   /** From now on, each message takes this much longer. */
@@ -56,7 +59,7 @@ export function outlastFaults(world: LivenessWorld): void {
 
 /** Mostly without the leader. A voter whose disk was replaced is outside the majority anyway. */
 function chooseMajority({ nodes, random }: LivenessWorld): SimulatedNode[] {
-  const { voters } = nodes.find(({ state }) => state.role === 'leader')!.state
+  const { voters } = leaderOf(nodes)!.state
   const leaderPlace = random.chance(0.8) ? 1 : 0
   return nodes
     .filter(({ nodeId, directoryId }) => voters.some(voter => voter.nodeId === nodeId && voter.directoryId === directoryId))
@@ -78,4 +81,14 @@ function breakNode(world: LivenessWorld, { nodeId }: SimulatedNode): void {
 
 function idsOf(nodes: readonly SimulatedNode[]): string {
   return nodes.map(({ nodeId }) => nodeId).join(', ')
+}
+
+export function leaderOf(nodes: readonly SimulatedNode[]): SimulatedNode | undefined {
+  return nodes.find(({ state }) => state.role === 'leader')
+}
+
+export function runFor(world: LivenessWorld, ms: number): void {
+  let isOver = false
+  world.later(ms, () => (isOver = true))
+  world.runUntil(() => isOver)
 }

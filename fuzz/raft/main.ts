@@ -17,7 +17,7 @@ if (first === undefined || last === undefined) throw new Error('--seeds takes A.
 
 const startedAt = performance.now()
 const sum = { seeds: 0, twice: 0, events: 0, virtualMs: 0 }
-const counts = { elections: 0, commits: 0, truncations: 0, installs: 0, voterChanges: 0 }
+const counts = { elections: 0, commits: 0, truncations: 0, installs: 0, voterChanges: 0, historiesGivenUp: 0 }
 const failed: number[] = []
 let longest = { seed: 0, recoveryMs: 0 }
 for (let seed = Number(first); seed <= Number(last); seed++) {
@@ -39,7 +39,7 @@ for (let seed = Number(first); seed <= Number(last); seed++) {
 const seconds = (performance.now() - startedAt) / 1000
 console.log(
   `${sum.seeds} seeds (${sum.twice} of them twice) in ${seconds.toFixed(1)} s, ${(sum.virtualMs / 1000).toFixed(0)} s of virtual time: ` +
-    `${sum.events} events, ${counts.elections} elections, ${counts.commits} commits, ${counts.truncations} truncations, ${counts.installs} snapshots taken over, ${counts.voterChanges} changes of voters; the longest recovery took ${longest.recoveryMs.toFixed(0)} ms (seed ${longest.seed}); ` +
+    `${sum.events} events, ${counts.elections} elections, ${counts.commits} commits, ${counts.truncations} truncations, ${counts.installs} snapshots taken over, ${counts.voterChanges} changes of voters, ${counts.historiesGivenUp} histories given up; the longest recovery took ${longest.recoveryMs.toFixed(0)} ms (seed ${longest.seed}); ` +
     (failed.length === 0 ? 'all good' : `${failed.length} FAILED: ${failed.slice(0, 30).join(' ')}`),
 )
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -31,7 +31,9 @@ function details(message: RaftMessage): string[] {
     case 'fetchRefused':
       return leader(message.leaderId)
     case 'fetchAnswer': {
-      const { diverging, snapshot, batches } = message
+      const { diverging, snapshot, batches, split } = message
+      if (split !== undefined)
+        return [`to=${message.lastEpoch}@${message.fetchOffset}`, `split=${split.commonOffset}`, ...(split.mustYield ? ['yield'] : [])]
       const verdict =
         diverging !== null
           ? [`diverging=${diverging.epoch}@${diverging.endOffset}`]

@@ -1,14 +1,18 @@
 // One simulated node of the quorum: the core, a disk, and the work of a driver between them.
 // It exists until it crashes; the next one starts with the same disk.
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
+import type { Remembered } from '../../src/raft/acknowledged-store.ts'
+import { committedOf, epochsBefore, historyOf } from '../../src/raft/core/history.ts'
 import { createRaft, nextDeadline, type RaftState, step } from '../../src/raft/core/raft.ts'
 import type { FetchAnswer, RaftMessage, SnapshotChunk } from '../../src/raft/messages.ts'
 import type { RaftEffect, RaftEvent, Voter } from '../../src/raft/types.ts'
-import { encodeVoters, readVoters } from '../../src/raft/voter-entry.ts'
+import { encodeVoters, readEpochs, readVoters } from '../../src/raft/voter-entry.ts'
 import { votersAt } from '../../src/raft/voters.ts'
 import type { Checks, Witness } from './checks.ts'
 import type { SimulatedDisk, StoredSnapshot } from './disk.ts'
+import type { LogEnd } from './lineage.ts'
 import type { Plan } from './plan.ts'
+import { checkState } from './state-invariants.ts'
 import type { StoredLog } from './stored-log.ts'
 
 /** A hung disk is checked at this interval, because the hang may be ended early. */
@@ -51,6 +55,10 @@ export class SimulatedNode implements Witness {
   writeDelayMs = 0
   /** The leader that the code above the quorum knows; -1: none. */
   announcedLeaderId = -1
+  /** The entries that this node knows to be committed, also from before its start. */
+  committed: LogEnd
+  /** The voters with which the quorum was formed. */
+  readonly #founders: readonly Voter[]
   #leads = false
   #snapshot: StoredSnapshot | undefined
   #committedOffset: number
@@ -69,10 +77,12 @@ export class SimulatedNode implements Witness {
     this.#committedOffset = o.disk.snapshot?.endOffset ?? 0
     this.#around = around
     this.#random = o.random
-    const { epoch, votedFor, snapshot, log } = o.disk
+    const { epoch, votedFor, snapshot, log, remembered } = o.disk
     const { fetchTimeoutMs, electionTimeoutMs } = around.plan
     const { startOffset, startEpoch, batches } = log
-    const durable = { epoch, votedFor, snapshot, startOffset, startEpoch, batches }
+    // Unlike the driver's, this log keeps entries from before the snapshot.
+    const epochs = snapshot?.epochs.filter(each => each.startOffset < startOffset) ?? []
+    const durable = { epoch, votedFor, snapshot, startOffset, startEpoch, batches, ...remembered, epochs }
     this.#snapshotEndAtStart = snapshot?.endOffset ?? 0
     this.state = createRaft({
       ...o.voter,
@@ -80,8 +90,12 @@ export class SimulatedNode implements Witness {
       fetchTimeoutMs,
       electionTimeoutMs,
       durable,
-      isBroker: true,
+      acceptsOldCopy: o.disk.acceptsOldCopy,
+      mark: ++around.checks.processCount,
+      isBroker: around.plan.areVotersBrokers,
     })
+    this.#founders = o.voters
+    this.committed = this.log.upTo(historyOf(this.state).committedOffset)
   }
 
   get isVoter(): boolean {
@@ -92,9 +106,10 @@ export class SimulatedNode implements Witness {
     if (!this.isAlive) return
     const { now } = this.#around
     for (const effect of step(this.state, event, now, this.#random)) this.#perform(effect)
+    checkState(this.state)
     if (this.state.log.endOffset !== this.log.endOffset)
       throw new Error(`the core's log ends at ${this.state.log.endOffset}, not ${this.log.endOffset}`)
-    if (this.onDisk.maybeStart()) this.#around.later(this, this.#flushTime() + this.writeDelayMs, () => this.#finishFlush())
+    this.#startWrite()
     this.#askToBeWoken()
   }
 
@@ -102,6 +117,7 @@ export class SimulatedNode implements Witness {
   wake(at: number): void {
     if (at !== this.#wakeAt) return
     this.#wakeAt = Number.POSITIVE_INFINITY
+    this.onDisk.rememberIfIdle(() => this.#remembered())
     // As in the driver, a late timer lets the messages go first.
     if (at < this.#around.now) this.#askToBeWoken()
     else this.run({ type: 'tick' })
@@ -118,7 +134,13 @@ export class SimulatedNode implements Witness {
     if (hash === undefined || endOffset <= (this.#snapshot?.endOffset ?? 0)) return
     this.#entriesSinceSnapshot = 0
     const startOffset = this.log.boundaryAtMost(Math.max(0, endOffset - this.#around.plan.keptEntries))
-    const snapshot = { endOffset, epoch: this.log.epochBefore(endOffset), hash, voters: votersAt(this.state, endOffset) }
+    const snapshot = {
+      endOffset,
+      epoch: this.log.epochBefore(endOffset),
+      hash,
+      voters: votersAt(this.state, endOffset),
+      epochs: epochsBefore(this.state, endOffset),
+    }
     this.onDisk.write({ type: 'snapshot', snapshot, startOffset })
   }
 
@@ -138,7 +160,7 @@ export class SimulatedNode implements Witness {
       case 'append': {
         const first = this.log.batches.length
         this.log.append(effect.batches)
-        checks.appended(this.nodeId, this.log, first)
+        checks.extended(this, { firstBatch: first, byLeader: this.#leads })
         // After a start, the first set is the snapshot's. It is newer than the sets that the log has kept from before the snapshot.
         const sets = this.state.voterSets
         const isNewer = sets[0]!.offset === -1 && (sets[1]?.offset ?? 0) < this.#snapshotEndAtStart
@@ -148,6 +170,7 @@ export class SimulatedNode implements Witness {
       case 'truncate':
         checks.counts.truncations++
         this.log.truncate(effect.endOffset)
+        checks.kept(this, this.committed)
         return void this.onDisk.write({ type: 'truncate', endOffset: effect.endOffset, generation: effect.generation })
       case 'installSnapshot':
         return void this.#install(effect)
@@ -161,12 +184,19 @@ export class SimulatedNode implements Witness {
       case 'committed':
         return void this.#commit(effect.endOffset)
       case 'metOtherHistory':
-        throw new Error(`node ${this.nodeId} takes the log of node ${effect.nodeId} for another history`)
+        checks.metOtherHistory(this, effect.nodeId)
+        if (effect.mustYield) this.#around.later(this, this.#flushTime(), () => this.#giveUpHistory())
+        return
       case 'leaderChanged':
         this.#leads = effect.isLeader
         this.announcedLeaderId = effect.leaderId
         if (effect.isLeader) checks.elected(this, effect.epoch)
     }
+  }
+
+  /** As in the driver, no snapshot of the old history may be on its way to the disk. The core repeats its effect. */
+  #giveUpHistory(): void {
+    if (!this.onDisk.isBusy) this.run({ type: 'historyGivenUp', voters: this.#founders })
   }
 
   #send(message: RaftMessage): void {
@@ -191,20 +221,29 @@ export class SimulatedNode implements Witness {
     if (snapshot?.endOffset !== answer.snapshot.endOffset || snapshot.epoch !== answer.snapshot.epoch) return answer
     const bytes = Buffer.alloc(8)
     bytes.writeDoubleLE(snapshot.hash)
-    const chunks = [encodeVoters(snapshot.voters), bytes.subarray(0, 4), bytes.subarray(4)]
+    const chunks = [encodeVoters(snapshot.voters, snapshot.epochs), bytes.subarray(0, 4), bytes.subarray(4)]
     return { ...answer, chunkCount: chunks.length, chunk: chunks[answer.index]! }
   }
 
   #install(effect: Extract<RaftEffect, { type: 'installSnapshot' }>): void {
     const { snapshot, chunks, generation } = effect
     const [voters, ...hash] = chunks
-    const stored = { ...snapshot, hash: Buffer.concat(hash).readDoubleLE(), voters: readVoters(voters)! }
-    this.#around.checks.counts.installs++
-    this.#around.checks.restored(this.nodeId, stored)
+    const { checks } = this.#around
+    const givesUp = snapshot.endOffset === 0
+    const stored = {
+      ...snapshot,
+      hash: givesUp ? 0 : Buffer.concat(hash).readDoubleLE(),
+      voters: readVoters(voters)!,
+      epochs: readEpochs(voters),
+    }
+    checks.counts[givesUp ? 'historiesGivenUp' : 'installs']++
+    checks.restored(this.nodeId, stored)
     this.#snapshot = stored
     this.log.restart(stored)
+    if (!givesUp) checks.kept(this, this.committed)
+    this.committed = stored
     this.#committedOffset = stored.endOffset
-    this.onDisk.write({ type: 'install', snapshot: stored, generation })
+    this.onDisk.write({ type: 'install', snapshot: stored, generation, remembered: this.#remembered() })
   }
 
   #commit(endOffset: number): void {
@@ -221,7 +260,17 @@ export class SimulatedNode implements Witness {
     })
     this.#entriesSinceSnapshot += endOffset - this.#committedOffset
     this.#committedOffset = endOffset
+    if (endOffset > this.committed.endOffset) this.committed = this.log.upTo(endOffset)
     if (this.#entriesSinceSnapshot >= plan.snapshotEveryEntries && !this.#around.postponesSnapshots) this.takeSnapshot()
+  }
+
+  #startWrite(): void {
+    if (this.onDisk.maybeStart(() => this.#remembered()))
+      this.#around.later(this, this.#flushTime() + this.writeDelayMs, () => this.#finishFlush())
+  }
+
+  #remembered(): Remembered {
+    return { acknowledged: [...this.state.acknowledged.values()], committed: committedOf(this.state) }
   }
 
   #flushTime(): number {
@@ -242,6 +291,6 @@ export class SimulatedNode implements Witness {
       }
       this.run(event)
     }
-    if (this.onDisk.maybeStart()) this.#around.later(this, this.#flushTime(), () => this.#finishFlush())
+    this.#startWrite()
   }
 }

@@ -33,10 +33,12 @@ export interface Plan {
   readonly falseAlarms: boolean
   readonly faults: readonly Fault[]
   readonly faultEveryMs: number
+  /** False: only observers act on the committed entries. */
+  readonly areVotersBrokers: boolean
 }
 
-/** stalls: disks also hang, and links drop large messages. */
-export type Variant = 'plain' | 'stalls'
+/** stalls: disks also hang, and links drop large messages. old copies: at last, the log gets two histories. */
+export type Variant = 'plain' | 'stalls' | 'old copies'
 
 export type Fault =
   | 'crash'
@@ -71,7 +73,7 @@ export function planOf(seed: number, variant?: Variant): Plan {
   const isFast = random.chance(0.6)
   return {
     seed,
-    variant: variant ?? new SeededRandom(seed, 'variant').pick<Variant>(['plain', 'plain', 'stalls']),
+    variant: variant ?? new SeededRandom(seed, 'variant').pick<Variant>(['plain', 'plain', 'stalls', 'stalls', 'old copies']),
     voters: random.pick([3, 3, 3, 4, 5, 5]),
     observers: random.pick([0, 0, 1, 2]),
     fetchTimeoutMs: isFast ? 300 : 1000,
@@ -93,5 +95,6 @@ export function planOf(seed: number, variant?: Variant): Plan {
     falseAlarms: random.chance(0.2),
     faults: FAULTS.filter(() => random.chance(0.55)),
     faultEveryMs: isFast ? random.between(60, 500) : random.between(150, 1200),
+    areVotersBrokers: random.chance(0.5),
   }
 }

@@ -1,7 +1,7 @@
 // Simulates the quorum for one seed: three to five voters and some observers on virtual time.
 // The network delays, loses, duplicates, reorders and cuts messages; disks are slow and lose data; processes crash and pause.
 // Then everything works again, and the quorum must make progress within a limited time. At last come faults that stay (liveness.ts),
-// or stalls (stalls.ts).
+// stalls (stalls.ts), or old copies of disks (histories.ts).
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { Trace } from '../../src/env/virtual/trace.ts'
 import { refusalOf, type VoterChange, votersAfter } from '../../src/raft/core/membership.ts'
@@ -11,6 +11,7 @@ import { isCounted } from '../../src/raft/voters.ts'
 import { Broken, Checks, type Witness } from './checks.ts'
 import { SimulatedDisk } from './disk.ts'
 import { EventQueue } from './event-queue.ts'
+import { outlastOldCopies } from './histories.ts'
 import { type LivenessWorld, outlastFaults } from './liveness.ts'
 import { messageText } from './message-text.ts'
 import { SimulatedNode, type Surroundings } from './node.ts'
@@ -48,6 +49,7 @@ const HINT_EVERY_MS = 30
 /** Share of seeds whose voters change, and time between two attempts. */
 const CHANGES_CHANCE = 0.7
 const CHANGE_EVERY_MS = 100
+const LAST_PHASES = { plain: outlastFaults, stalls: outlastStalls, 'old copies': outlastOldCopies }
 
 class World implements Surroundings {
   readonly plan: Plan
@@ -100,8 +102,7 @@ class World implements Surroundings {
     this.#later(plan.proposeEveryMs, () => this.#propose())
     if (this.#gossip.chance(HINTS_CHANCE)) this.#hint()
     if (this.#operator.chance(CHANGES_CHANCE)) this.#later(CHANGE_EVERY_MS, () => this.#changeVoters())
-    const hasStalls = plan.variant === 'stalls'
-    if (hasStalls) this.#later(plan.faultEveryMs, () => this.#stallSomething())
+    if (plan.variant === 'stalls') this.#later(plan.faultEveryMs, () => this.#stallSomething())
     this.#runUntil(() => this.now >= plan.faultyMs)
     this.#heal()
     this.#recover()
@@ -110,6 +111,9 @@ class World implements Surroundings {
       random: new SeededRandom(plan.seed, 'liveness'),
       nodes: [...this.#nodes.values()],
       now: () => this.now,
+      checks: this.checks,
+      running: () => [...this.#nodes.values()],
+      start: id => this.#start(id),
       crash: id => this.#crash(id),
       cut: (from, to) => void this.#lastingCuts.add(from * 100 + to),
       delay: delayMs => void (this.#lastingDelayMs = delayMs),
@@ -117,8 +121,7 @@ class World implements Surroundings {
       later: (delayMs, what) => this.#later(delayMs, what),
       tell: what => this.#tell(what),
     }
-    if (hasStalls) outlastStalls(world)
-    else outlastFaults(world)
+    LAST_PHASES[plan.variant](world)
   }
 
   // ------------------------------------------------------------------------------------------------------- what nodes ask for

@@ -6,7 +6,7 @@ import { delayOf } from '../../src/raft/core/state.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
 import { isVoter, majorityOf } from '../../src/raft/voters.ts'
 import { Broken } from './checks.ts'
-import type { LivenessWorld } from './liveness.ts'
+import { type LivenessWorld, leaderOf, runFor } from './liveness.ts'
 import type { SimulatedNode } from './node.ts'
 
 /** Longest time for which a busy node does not run, in fetch timeouts: a broker's heartbeat interval, with default settings. */
@@ -83,14 +83,4 @@ function replaceStalled(world: LivenessWorld): void {
   for (const node of stalled) node.hungUntil = node.stalledUntil = 0
   runFor(world, 2 * plan.fetchTimeoutMs)
   if (leaderOf(healthy)?.state.epoch !== epoch) throw new Broken(`a stalled node has deposed the leader of epoch ${epoch}`)
-}
-
-function leaderOf(nodes: readonly SimulatedNode[]): SimulatedNode | undefined {
-  return nodes.find(({ state }) => state.role === 'leader')
-}
-
-function runFor(world: LivenessWorld, ms: number): void {
-  let isOver = false
-  world.later(ms, () => (isOver = true))
-  world.runUntil(() => isOver)
 }

@@ -2,6 +2,7 @@
 // So two logs with the same hash at an offset are equal up to there, even if entries were truncated or moved into snapshots.
 import type { EntryBatch } from '../../src/raft/store.ts'
 import { assert } from '../../src/util/assert.ts'
+import type { LogEnd } from './lineage.ts'
 
 export class StoredLog {
   startOffset = 0
@@ -60,6 +61,11 @@ export class StoredLog {
     return count > 0 && endOf(this.batches[count - 1]!) === offset ? this.hashes[count - 1] : undefined
   }
 
+  /** A batch must end at the offset. */
+  upTo(endOffset: number): LogEnd {
+    return { endOffset, hash: this.hashAt(endOffset)! }
+  }
+
   /** Yields the ends of all batches in (from, to], with their hashes. */
   *endsWithin(from: number, to: number): Generator<[number, number]> {
     for (let i = this.#countUpTo(from); i < this.batches.length; i++) {
@@ -114,8 +120,8 @@ export function endOf(batch: EntryBatch): number {
   return batch.baseOffset + batch.payloads.length
 }
 
-function hashOf({ baseOffset, epoch, payloads }: EntryBatch, before: number): number {
-  let hash = mix(mix(before, baseOffset), epoch)
+function hashOf({ baseOffset, epoch, payloads, mark = 0 }: EntryBatch, before: number): number {
+  let hash = mix(mix(mix(before, baseOffset), epoch), mark)
   for (const payload of payloads) {
     hash = mix(hash, payload.length)
     for (const byte of payload) hash = mix(hash, byte)

@@ -1,6 +1,8 @@
 // Conversations with a whole quorum on virtual time. Messages and flushes take 1 ms.
 // Random numbers are an eighth of their range times the node id.
 //   cluster voters=1,2,3 [observers=4] [noticing] all blank; noticing: the nodes notice closed connections
+//     [controllers]: only the observers are brokers
+//   copy 2 (its disk) · restore 2 (the copy replaces its disk; it must be down)
 //   start 1 2 3 · crash 1 · wipe 1 (crashes and loses its disk) · run MS · propose 1 N (one proposal of N entries) · resign 1 · snapshot 1
 //   cut 1>2 1<>3 … · heal · pause 1 MS · disk 3 MS (duration of its next flushes; 0: as before)
 //   hang 1 MS (its disk finishes nothing) · stall 1 MS (its links pass no entries)
@@ -11,7 +13,7 @@
 // truncates its log or installs a snapshot.
 
 import { Checks, type Witness } from '../../fuzz/raft/checks.ts'
-import { SimulatedDisk } from '../../fuzz/raft/disk.ts'
+import { type DiskCopy, SimulatedDisk } from '../../fuzz/raft/disk.ts'
 import { EventQueue } from '../../fuzz/raft/event-queue.ts'
 import { messageText } from '../../fuzz/raft/message-text.ts'
 import { SimulatedNode, type Surroundings } from '../../fuzz/raft/node.ts'
@@ -49,7 +51,7 @@ const PLAN: Plan = {
 }
 
 export class Cluster implements Surroundings {
-  readonly plan = PLAN
+  plan = PLAN
   readonly checks = new Checks()
   readonly isHealed = false
   readonly postponesSnapshots = false
@@ -61,6 +63,7 @@ export class Cluster implements Surroundings {
   readonly #queue = new EventQueue()
   readonly #disks = new Map<number, SimulatedDisk>()
   readonly #nodes = new Map<number, SimulatedNode>()
+  readonly #copies = new Map<number, DiskCopy>()
   readonly #wiped = new Set<number>()
   readonly #cut = new Set<string>()
   readonly #flushMs = new Map<SimulatedNode, number>()
@@ -84,6 +87,13 @@ export class Cluster implements Surroundings {
         if (this.#nodes.has(id)) this.#crash(id)
         this.#wiped.add(id)
         this.#disks.set(id, new SimulatedDisk(new SteadyRandom(id)))
+        break
+      case 'copy':
+        this.#copies.set(id, this.#disks.get(id)!.copy())
+        break
+      case 'restore':
+        this.#disks.get(id)!.restore(this.#copies.get(id)!)
+        this.checks.hasOldCopies = true
         break
       case 'run':
         this.#run(Number(words[0]))
@@ -168,7 +178,7 @@ export class Cluster implements Surroundings {
     this.#queue.add(at, () => this.#whenAwake(node, () => node.wake(at)))
   }
 
-  /** Used only for flushes here. */
+  /** Used only for work of the disk here. */
   later(node: SimulatedNode, _delayMs: number, what: () => void): void {
     this.#queue.add(this.now + (this.#flushMs.get(node) || 1), () => this.#whenAwake(node, what))
   }
@@ -189,6 +199,7 @@ export class Cluster implements Surroundings {
         .split(',')
         .map(Number) ?? []
     this.#voters = ids('voters').map(nodeId => ({ nodeId, directoryId: `d${nodeId}` }))
+    this.plan = { ...PLAN, areVotersBrokers: !words.includes('controllers') }
     this.#noticing = words.includes('noticing')
     for (const id of [...ids('voters'), ...ids('observers')]) this.#disks.set(id, new SimulatedDisk(new SteadyRandom(id)))
   }

@@ -7,6 +7,24 @@
 //   no entries. It gives its history up (src/node/recovery/other-history.ts), unless only its history was used by brokers.
 //   One comparison per epoch is not enough: on an old copy, the same leader can win the same epoch again while a follower is paused.
 //
+// Invariants, which fuzz/raft checks by the contents of the logs:
+// 1. Without an old copy, no node meets another history, and all guarantees of Raft hold.
+// 2. No log mixes two histories: each one is the beginning of a log that some leader had.
+// 3. A node loses an entry that it knows to be committed only by giving up its whole history, which it reports.
+// 4. When all voters run, they settle on one history. If brokers have used only one, that one wins; if both, the running leader's.
+//    But if every majority needs a voter that is known to be an old copy, the quorum waits for an operator (acknowledged.ts).
+//
+// Example. Voters 1, 2 and 3 have offsets 0 to 2. Voter 3 goes down, and the directory of 2 is copied. 1 and 2 commit offsets 3 to 5 in
+// epoch 2, and stop. Then 2 starts on the copy, and 3 starts too. Neither knows of epoch 2, so they use it again for offsets 3 to 7.
+//
+//   offset      0  1  2  3  4  5  6  7
+//   voter 1     1a 1a 1a 2b 2b 2b          epoch and mark
+//   voters 2, 3 1a 1a 1a 2c 2c 2c 2c 2c
+//
+// Voter 1 returns, and fetches at offset 6 with last epoch 2. In plain Raft the logs match, and it appends 6 and 7 to other entries.
+// Here the leader sees two marks for epoch 2, and responds that the logs split at 3. If brokers have used its later entries, 1 gives
+// up its log. If they have used only those of 1, the leader resigns, and 2 and 3 elect 1 although its log is shorter. Then they yield.
+//
 // Difference from Kafka: Kafka compares only epochs and offsets.
 import type { EntryBatch } from '../store.ts'
 import type { RaftOptions } from '../types.ts'

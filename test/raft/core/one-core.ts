@@ -9,11 +9,16 @@
 //   2>1 vote epoch=5 last=4@7 [from=d] [for=d] a message as fuzz/raft/message-text.ts writes it; `from`: the sender's directory,
 //                                `for`: the directory whose vote is requested; had=N: what the receiver once had on disk,
 //                                as far as the sender knows
+//   Histories, of a node or in a request: log=1+3,2b+3 (b is the mark) [committed=N] [used=N]. Of a node: [yielded=EPOCH] [accepts=copy].
+//   In a fetchAnswer: split=N [yield]. giveUp: the node gives up its history.
 // A log is written as EPOCH@OFFSET: its last epoch and its end. Random numbers are always the middle of their range.
 
 import { batchText, idText, messageText } from '../../../fuzz/raft/message-text.ts'
+import { checkState } from '../../../fuzz/raft/state-invariants.ts'
+import { type History, withBatches } from '../../../src/raft/core/history.ts'
 import { createRaft, nextDeadline, type RaftState, step } from '../../../src/raft/core/raft.ts'
 import type { RaftMessage } from '../../../src/raft/messages.ts'
+import type { EntryBatch } from '../../../src/raft/store.ts'
 import type { RaftEffect, RaftEvent } from '../../../src/raft/types.ts'
 
 const MIDDLE = { integer: (bound: number) => Math.floor(bound / 2), fraction: () => 0.5, bytes: (length: number) => Buffer.alloc(length) }
@@ -34,6 +39,8 @@ export class OneCore {
       case 'tick':
       case 'resign':
         return this.#step({ type: verb })
+      case 'giveUp':
+        return this.#step({ type: 'historyGivenUp', voters: this.#state.voters })
       case 'saved':
         return this.#step({
           type: 'voteSaved',
@@ -78,10 +85,13 @@ export class OneCore {
   #open(nodeId: number, named: ReadonlyMap<string, string>): string[] {
     const snapshot = named.has('snapshot') ? logEnd(named.get('snapshot')!) : undefined
     const startOffset = snapshot?.endOffset ?? 0
-    const batches: { baseOffset: number; epoch: number; payloads: Uint8Array[] }[] = []
-    for (const part of (named.get('log') ?? '').split(',').filter(text => text !== '')) {
-      const [epoch, count] = part.split('+').map(Number) as [number, number]
-      for (let i = 0; i < count; i++) batches.push({ baseOffset: startOffset + batches.length, epoch, payloads: payloadsOf(1) })
+    const batches = batchesOf(named, startOffset)
+    const { committedOffset, usedOffset } = historyIn(named)
+    const committed = {
+      committedOffset,
+      usedOffset,
+      epoch: batches[committedOffset - 1]?.epoch ?? 0,
+      yieldedEpoch: Number(named.get('yielded') ?? 0),
     }
     const epoch = Number(named.get('epoch') ?? batches.at(-1)?.epoch ?? snapshot?.epoch ?? 0)
     const votedFor = Number(named.get('voted') ?? -1)
@@ -92,7 +102,8 @@ export class OneCore {
       voters: (named.get('voters') ?? '').split(',').map(id => ({ nodeId: Number(id), directoryId: `d${id}` })),
       fetchTimeoutMs: 1000,
       electionTimeoutMs: 300,
-      durable: { epoch, votedFor, snapshot, startOffset, startEpoch: snapshot?.epoch ?? 0, batches },
+      durable: { epoch, votedFor, snapshot, startOffset, startEpoch: snapshot?.epoch ?? 0, batches, committed },
+      acceptsOldCopy: named.has('accepts'),
     })
     return []
   }
@@ -111,7 +122,9 @@ export class OneCore {
   }
 
   #step(event: RaftEvent): string[] {
-    return step(this.#state, event, this.#now, MIDDLE).map(effect => this.#effectText(effect))
+    const effects = step(this.#state, event, this.#now, MIDDLE)
+    checkState(this.#state)
+    return effects.map(effect => this.#effectText(effect))
   }
 
   #effectText(effect: RaftEffect): string {
@@ -160,6 +173,25 @@ function parse(words: readonly string[]): { plain: string[]; named: Map<string, 
   return { plain, named }
 }
 
+function batchesOf(named: ReadonlyMap<string, string>, startOffset: number): EntryBatch[] {
+  const batches: EntryBatch[] = []
+  for (const [, epoch, letter, count] of (named.get('log') ?? '').matchAll(/(\d+)([a-z])?\+(\d+)/g)) {
+    const entry = { epoch: Number(epoch), mark: letter?.charCodeAt(0) ?? 0, payloads: payloadsOf(1) }
+    for (let i = 0; i < Number(count); i++) batches.push({ baseOffset: startOffset + batches.length, ...entry })
+  }
+  return batches
+}
+
+function historyIn(named: ReadonlyMap<string, string>): History {
+  const batches = batchesOf(named, 0)
+  return {
+    epochs: withBatches([], batches),
+    endOffset: batches.length,
+    committedOffset: Number(named.get('committed') ?? 0),
+    usedOffset: Number(named.get('used') ?? 0),
+  }
+}
+
 function logEnd(text: string): { epoch: number; endOffset: number } {
   const [epoch, endOffset] = text.split('@').map(Number) as [number, number]
   return { epoch, endOffset }
@@ -191,6 +223,8 @@ function parseMessage(route: string, words: readonly string[]): RaftMessage {
     leaderId: number('leader'),
     voterDirectoryId: named.get('for') ?? `d${route[2]}`,
     ...(named.has('had') ? { voterHadOffset: number('had'), acknowledged: [hadOf(route, number('had'))] } : {}),
+    ...(named.has('log') && { history: historyIn(named) }),
+    ...(named.has('split') && { split: { commonOffset: number('split'), mustYield: plain.includes('yield') } }),
     successors: (named.get('successors') ?? '').split(',').map(Number),
     diverging: named.has('diverging') ? logEnd(named.get('diverging')!) : null,
     snapshot: named.has('snapshot') ? logEnd(named.get('snapshot')!) : type === 'fetchAnswer' ? null : logEnd(plain[0] ?? '0@0'),

@@ -18,6 +18,7 @@ import { OPENING } from './planted/opening.ts'
 import { PERMISSION_MUTANTS } from './planted/permissions.ts'
 import { PRODUCERS } from './planted/producers.ts'
 import { PROMISES } from './planted/promises.ts'
+import { RAFT_MUTANTS } from './planted/raft.ts'
 import { REPLICATION_MUTANTS } from './planted/replication.ts'
 import { TRANSACTIONS } from './planted/transactions.ts'
 
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PROMISES,
   ...BORDER,
   ...COPIES,
+  ...RAFT_MUTANTS,
   ...ARCHIVE_MUTANTS,
   ...LIVENESS_MUTANTS,
   {
