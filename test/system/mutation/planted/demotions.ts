@@ -36,4 +36,18 @@ export const DEMOTION_MUTANTS: readonly Mutant[] = [
     replacement: '',
     caughtBy: 'limping seeds',
   },
+  {
+    name: 'stall: a replica takes over without proof that it can commit',
+    file: 'src/metadata/controller/leadership/stalls.ts',
+    text: ' && MARGIN * commitMs(proofs(context), id, replicas) <= stalledMs',
+    replacement: '',
+    caughtBy: 'test/metadata/scenarios.test.ts',
+  },
+  {
+    name: 'stall: a follower rejoins the in-sync set without a fetch',
+    file: 'src/replication/leader/leader.ts',
+    text: '!follower.hasFetched || ',
+    replacement: '',
+    caughtBy: 'test/replication/leader/scenarios.test.ts',
+  },
 ]
