@@ -2,7 +2,7 @@
 // nothing heals before the verdict. Within the limit (`limitMsOf`):
 // - a controller is elected, and no other one after that;
 // - each probe succeeds whose partitions could commit under a leader from the ISR or the ELR, and it goes on succeeding;
-// - no leader is elected that was neither in sync nor eligible.
+// - no leader is elected that was neither in sync nor eligible, and no leader without a fault is replaced.
 // The phase ends when the controller has stayed for half of the limit, and these probes have done a whole operation under it.
 
 import { type Env, sleep } from '../../src/env/env.ts'
@@ -59,11 +59,7 @@ export class LivenessPhase {
 
   /** @see DemotionRulesOptions.healthyForMs */
   healthyForMs(nodeId: number): number {
-    const { flushMs, roundTripMs, loss } = this.#plan
-    // If only some links of a node fail, either end may be blamed.
-    const suspects = this.#victims.flatMap(({ node, outage, peers }) => (outage.from === undefined ? [node] : [node, ...peers]))
-    const isSpared = flushMs.amount + roundTripMs.amount + loss.amount === 0 && !suspects.some(({ id }) => id === nodeId)
-    return isSpared ? Number.POSITIVE_INFINITY : Math.max(0, this.#cluster.world.now - this.#healedMs)
+    return this.#isSpared(nodeId) ? Number.POSITIVE_INFINITY : Math.max(0, this.#cluster.world.now - this.#healedMs)
   }
 
   /** Runs the probes from before the first fault until the end of the phase. */
@@ -90,9 +86,11 @@ export class LivenessPhase {
     await this.#asWorld(() => faults.slowDown(this.#plan, slow))
     await sleep(this.#env.clock, slowBeforeMs)
     await this.#asWorld(() => this.#victims.forEach(victim => void faults.break(victim)))
-    const unclean: string[] = []
-    majority[0]!.node!.subscribe({ applied: changes => void unclean.push(...changes.flatMap(uncleanElectionIn)) })
-    const violation = (await this.#watch(majority)) ?? unclean[0]
+    const wrongMoves: string[] = []
+    majority[0]!.node!.subscribe({
+      applied: (changes, image) => void wrongMoves.push(...changes.flatMap(uncleanElectionIn), ...this.#needlessMovesIn(changes, image)),
+    })
+    const violation = (await this.#watch(majority)) ?? wrongMoves[0]
     if (violation !== undefined) {
       const broken = this.#victims.map(({ node, outage, peers }) => ({
         id: node.id,
@@ -145,6 +143,26 @@ export class LivenessPhase {
       for (const { kind } of due) this.#count(`live ${kind}`)
       return undefined
     }
+  }
+
+  /** True if no fault of this phase hits the node. */
+  #isSpared(nodeId: number): boolean {
+    const { flushMs, roundTripMs, loss } = this.#plan
+    // If only some links of a node fail, either end may be blamed.
+    const suspects = this.#victims.flatMap(({ node, outage, peers }) => (outage.from === undefined ? [node] : [node, ...peers]))
+    return flushMs.amount + roundTripMs.amount + loss.amount === 0 && !suspects.some(({ id }) => id === nodeId)
+  }
+
+  /** A leader that is replaced because it cannot commit leaves the ISR. So does one that a controller with bad links has fenced. */
+  #needlessMovesIn(changes: readonly ImageChange[], { brokers }: MetadataImage): string[] {
+    return changes.flatMap(change => {
+      if (change.type !== 'partitionChanged' || change.previous === undefined) return []
+      const { topic, partition } = change
+      const { leader } = change.previous
+      if (partition.isr.includes(leader) || !this.#isSpared(leader) || brokers.get(leader)?.fenced !== false) return []
+      if (changes.some(other => other.type === 'brokerChanged' && other.brokerId === leader)) return []
+      return [`broker ${leader} has no fault, and was replaced as the leader of ${topic.name}-${partition.partition}`]
+    })
   }
 
   #count(name: string): void {
