@@ -123,6 +123,8 @@ export class LivenessPhase {
       const stopped = majority.find(({ serves }) => !serves)
       if (stopped !== undefined) return `${stopped.name} of the majority has stopped`
       const elected = newestEpoch(majority)
+      const lost = lostByController(this.#cluster.nodes, this.#victims)
+      const reached = majority.filter(node => !lost.includes(node))
       // A follower that asks its leader again has none for a round trip.
       const isLeaderless = majority.every(({ node }) => node!.quorum.leaderId === -1)
       leaderlessSinceMs = isLeaderless ? (leaderlessSinceMs ?? now) : undefined
@@ -130,10 +132,11 @@ export class LivenessPhase {
       if (leaderlessSinceMs !== undefined && now > leaderlessSinceMs + this.#plan.roundTripMs.amount) reign = undefined
       if (elected !== reign?.epoch) {
         if (now > electionMs + this.#limitMs) return `no controller was elected and stayed within ${limit}`
-        reign = isFollowed(majority, elected) ? { epoch: elected, leaderId: majority[0]!.node!.quorum.leaderId, sinceMs: now } : undefined
+        reign = isFollowed(reached, elected) ? { epoch: elected, leaderId: reached[0]!.node!.quorum.leaderId, sinceMs: now } : undefined
       }
       const image = newestImage(majority)
-      for (const probe of this.#probes.all) if (areLeadersApart(probe, image, this.#victims)) excusedMs.set(probe, now)
+      const needsLost = (probe: Probe) => lost.length > 0 && !isPossible(probe, image, this.#victims, lost)
+      for (const probe of this.#probes.all) if (needsLost(probe) || areLeadersApart(probe, image, this.#victims)) excusedMs.set(probe, now)
       const due = this.#probes.all.filter(probe => excusedMs.get(probe) !== now && isPossible(probe, image, this.#victims))
       const late = due.find(probe => now > Math.max(excusedMs.get(probe) ?? beganMs, probe.last!.nextMs) + this.#limitMs)
       if (late !== undefined) return `${late.name} did not succeed within ${limit}`
@@ -200,9 +203,10 @@ function limitMsOf({ stalls, outages, flushMs, roundTripMs }: LivenessPlan): num
 }
 
 /** True if each partition of the probe has an eligible replica that could commit with one follower. That follower can catch up. */
-function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Victim[]): boolean {
+function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Victim[], lost: readonly ClusterNode[] = []): boolean {
   // A broker that has lost only its links to brokers that do not vote is as good as any other.
   const works = (id: number) =>
+    !lost.some(node => node.id === id) &&
     victims.every(({ node, outage, peers }) => node.id !== id || (outage.from !== undefined && !peers.some(peer => peer.isFirstVoter)))
   return needs.every(({ topic, partition }) => {
     const { replicas, isr, elr } = image.topics.get(topic)!.partitions[partition]!
@@ -220,6 +224,14 @@ function areLeadersApart({ needs }: Probe, image: MetadataImage, victims: readon
   const commits = ({ leader, isr }: PartitionImage) => isr.filter(id => !isLinkBroken(victims, [leader, id])).length >= MIN_IN_SYNC
   const leaders = partitions.map(({ leader }) => leader)
   return isLinkBroken(victims, leaders) && partitions.every(commits)
+}
+
+/** The brokers that an active controller cannot reach while it reaches a majority of the voters. They count as down, as in Kafka. */
+function lostByController(nodes: readonly ClusterNode[], victims: readonly Victim[]): ClusterNode[] {
+  const own = victims.filter(({ node, outage }) => outage.from !== undefined && node.node?.quorum.isLeader === true)
+  const lost = own.flatMap(({ peers }) => peers)
+  const voters = nodes.filter(({ isFirstVoter }) => isFirstVoter)
+  return 2 * voters.filter(voter => lost.includes(voter)).length < voters.length ? lost : []
 }
 
 function isLinkBroken(victims: readonly Victim[], ends: readonly number[]): boolean {
