@@ -1,4 +1,4 @@
-// Draws the plan of a seed with overload: equal nodes that are short of CPU time, no fault, and many partitions that are created under load.
+// Draws the plan of a seed with overload: equal nodes that are short of CPU time, no fault, and new partitions under load.
 // Ten thousand partitions would take minutes to simulate. So there are a few hundred, and each costs as much as dozens.
 
 import { type WorkCosts, workCostsOn } from '../../src/env/virtual/cpu.ts'

@@ -65,6 +65,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [84, 'a leader whose disk hangs'],
     [62, 'an active controller whose disk hangs'],
     [21, 'one flush that never returns'],
+    [26, 'a follower whose disk hangs beside slow ones, and that goes on fetching'],
     [8, 'a leader that is cut off from its followers, which must not rejoin without a fetch'],
     [86, 'a leader whose links drop large packets'],
   ])('liveness seed %d, with %s', async seed => {
