@@ -7,7 +7,7 @@ import { BOOTSTRAP, type HostedCluster, VOTERS } from './hosted-cluster.ts'
 import { CLIENTS } from './hosts.ts'
 import { librdkafkaWriter } from './writers.ts'
 
-const EVERY_MS = 100
+const EVERY_MS = 250
 const GROUP = 'billing'
 /** A full packet has 1,500 bytes. */
 const LARGE_BYTES = 1400
