@@ -9,7 +9,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'src/raft/core/history.ts',
     text: 'a.mark !== b.mark && a.mark !== 0',
     replacement: 'a.mark !== b.mark && a.mark === 0',
-    caughtBy: 'raft seeds',
+    caughtBy: SCENARIOS,
   },
   {
     name: 'raft: a leader does not mark its epoch',
