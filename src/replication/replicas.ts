@@ -8,6 +8,7 @@ import type { AppendSpace } from '../limits/disk-space.ts'
 import { folderNameOf } from '../log/directory/folder-names.ts'
 import { type LogStore, NoSpaceToOpenError, type Verdict } from '../log/log-store.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { KeptPartitions } from '../metadata/controller/leadership/deposition.ts'
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
 import { isIndispensable, presence } from '../metadata/decide/partitions.ts'
 import {
@@ -297,10 +298,15 @@ export class Replicas {
     return this.#isOutdated
   }
 
-  /** An outdated broker serves only the partitions that it commits alone: no other replica of those is eligible. */
-  setOutdated(isOutdated: boolean): void {
-    this.#isOutdated = isOutdated
-    for (const replica of this.all()) replica.setSuspended(isOutdated && !(replica.leader?.isr.length === 1 && replica.hasMinIsr))
+  /**
+   * An outdated broker serves only the partitions that it is known to keep, and those that it commits alone, which have no successor.
+   * @param kept  undefined: the metadata have arrived
+   */
+  setOutdated(kept: KeptPartitions | undefined): void {
+    this.#isOutdated = kept !== undefined
+    const known = new Set(kept?.flatMap(({ topicId, partitions }) => partitions.map(partition => this.replicaOf(topicId, partition))))
+    const commitsAlone = (replica: LocalReplica) => replica.leader?.isr.length === 1 && replica.hasMinIsr
+    for (const replica of this.all()) replica.setSuspended(this.#isOutdated && !known.has(replica) && !commitsAlone(replica))
   }
 
   timeAppends(appendTimes: AppendTimes): void {
@@ -438,7 +444,8 @@ export class Replicas {
 
   #partitionChanged({ topic, partition, previous }: Extract<ImageChange, { type: 'partitionChanged' }>): void {
     const slot = this.#slotFor(topic, partition)
-    if (partition.leader === this.#options.nodeId) slot.searchReason ??= previous && searchReasonOf(previous, partition)
+    if (partition.leader === this.#options.nodeId)
+      slot.searchReason ??= previous && searchReasonOf(previous, partition, this.#settingsOf(topic.name))
     else if (partition.leader !== -1) slot.searchReason = undefined
     this.#want(slot, partition)
   }

@@ -12,8 +12,8 @@ import type { ApiError, Decision, DecisionContext } from '../decide/decision.ts'
 import type { MetadataImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import type { ControllerContext } from './context.ts'
+import { type Deposition, depositionOf } from './leadership/deposition.ts'
 import type { Report } from './leadership/evidence.ts'
-import { SUSPECT_MS } from './leadership/stalls.ts'
 
 export interface HeartbeatRequest extends BrokerIncarnation, Partial<Report> {
   /** End offset (exclusive) up to which the broker has applied the metadata log. */
@@ -25,7 +25,7 @@ export interface HeartbeatRequest extends BrokerIncarnation, Partial<Report> {
   readonly wallTimeMs?: number
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatAnswer extends Partial<Deposition> {
   /** BROKER_ID_NOT_REGISTERED | STALE_BROKER_EPOCH: this process must register again, or another process has replaced it. */
   readonly errorCode: number
   readonly isFenced: boolean
@@ -37,8 +37,6 @@ export interface HeartbeatAnswer {
   readonly leaseMs: number
   /** A broker has stalled, so all are to try out their disks and links. */
   readonly wantsProof?: boolean
-  /** Metadata offset up to which the broker may have lost leaderships because it had stalled. It may not be committed yet. 0: none. */
-  readonly deposedOffset?: number
 }
 
 export interface HeartbeatFacts {
@@ -77,16 +75,12 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   if (records.length > 0) return decision
   // With slow disks other decisions take longer than a lease lasts, so a broker that just goes on serving does not wait for them.
   const goesOn = !response.isFenced && !request.wantsShutdown
-  const { records: remedy, stalledCount } = leaders.review(image, context, request.brokerId, goesOn ? session : undefined)
+  const remedy = leaders.review(image, context, request.brokerId, goesOn ? session : undefined)
   // The broker must learn which partitions it loses before it gets a lease again.
-  if (goesOn && session.hasLapsed && remedy.length > 0) session.unfencedOffset = image.offset + remedy.length
-  // An earlier controller may have deposed a broker that gets no metadata.
-  const mayNotKnow =
-    stalledCount === 0 && session.deposedOffset <= request.metadataOffset && request.progress![0]!.metadataStalledMs >= SUSPECT_MS
-  if (stalledCount || mayNotKnow) session.deposedOffset = image.offset + remedy.length
+  if (goesOn && session.hasLapsed && remedy.records.length > 0) session.unfencedOffset = image.offset + remedy.records.length
   return {
-    records: remedy,
-    response: { ...response, wantsProof: leaders.wantsProof, deposedOffset: session.deposedOffset },
+    records: remedy.records,
+    response: { ...response, wantsProof: leaders.wantsProof, ...depositionOf(image, session, request, remedy) },
     ...(goesOn && { holdsFromOffset: session.unfencedOffset }),
   }
 }

@@ -316,6 +316,7 @@ function openBroker(
   transactions.serve(broker)
   shareStates.serve(broker)
   publisher.subscribe({ applied: changes => broker.applied(changes) })
+  publisher.subscribe(replication.progress)
   watched?.onHungUp(id => broker.departures.hungUp(id))
   watched?.onLost((id, why) => why === 'refused' && broker.departures.ended(id))
   watched?.onLost(() => registration.peerLost())

@@ -1,11 +1,12 @@
 // The broker's side of the rule that leadership follows progress (src/metadata/controller/leadership/review.ts): it reports with each
 // heartbeat, and lets its clients go when the response says that it has been deposed. Most often the metadata log has said so before,
 // which needs no disk, and the replicas have failed their waiting requests. Two cases are left:
-// - The metadata do not arrive. The broker does not know which partitions it has lost, and suspends all that it may have lost.
+// - The metadata do not arrive. The broker suspends the partitions that the response does not list as kept.
 // - Requests wait for the hung disk itself: reads, and writes to partitions without a successor. The responses behind them on the same
 //   connection wait too, so these connections are closed.
 import type { Config } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
+import type { AppendSpace } from '../../limits/disk-space.ts'
 import type { HeartbeatAnswer } from '../../metadata/controller/heartbeats.ts'
 import type { Report } from '../../metadata/controller/leadership/evidence.ts'
 import { SUSPECT_MS } from '../../metadata/controller/leadership/stalls.ts'
@@ -22,6 +23,7 @@ interface Options {
   readonly member: Member
   readonly replicas: Replicas
   readonly flushes: FlushTimes
+  readonly diskSpace: AppendSpace
 }
 
 export class BrokerProgress implements HeartbeatListener {
@@ -35,13 +37,14 @@ export class BrokerProgress implements HeartbeatListener {
   #dropWaiting: (reason: string) => void = () => {}
 
   constructor(env: Env, options: Options) {
-    const { config, member, replicas, flushes } = options
+    const { config, member, replicas, flushes, diskSpace } = options
     const { identity, publisher, quorum, others } = member
     const parts = { nodeId: identity.nodeId, replicas, flushes }
     this.#env = env
     this.#o = options
     this.#stalls = new Stalls({ ...parts, quorum, image: () => publisher.image, fetchWaitMs: config['replica.fetch.wait.max.ms'] })
-    this.#watch = others && new ProgressWatch(env, { ...parts, config, publisher, network: others.network, stalls: this.#stalls })
+    this.#watch =
+      others && new ProgressWatch(env, { ...parts, config, diskSpace, publisher, network: others.network, stalls: this.#stalls })
   }
 
   /** @param dropWaiting  closes the connections of clients that wait for a response */
@@ -53,22 +56,26 @@ export class BrokerProgress implements HeartbeatListener {
     return this.#watch?.report() ?? { waits: [], progress: [] }
   }
 
-  responded({ wantsProof = false, deposedOffset = 0 }: HeartbeatAnswer, committedOffset: number): void {
+  responded({ wantsProof = false, deposedOffset = 0, kept = [] }: HeartbeatAnswer, committedOffset: number): void {
     const { member, replicas, flushes } = this.#o
     this.#stalls.controllerOffset = committedOffset
     if (wantsProof) this.#watch?.prove()
-    if (deposedOffset <= this.#deposedOffset || deposedOffset > committedOffset) return
-    this.#deposedOffset = deposedOffset
-    if (flushes.stalledMs >= SUSPECT_MS) this.#dropWaiting('the disk of this broker hangs')
+    if (deposedOffset > committedOffset) return
+    if (deposedOffset > this.#deposedOffset && flushes.stalledMs >= SUSPECT_MS) this.#dropWaiting('the disk of this broker hangs')
+    this.#deposedOffset = Math.max(this.#deposedOffset, deposedOffset)
     if (member.publisher.image.offset >= deposedOffset) return
-    this.#env.logger.log('warn', 'stopped serving partitions: the metadata that name their new leaders have not arrived', {
-      advice: 'check the link to the active controller, also with large packets',
-    })
-    replicas.setOutdated(true)
-    member.publisher.whenApplied(deposedOffset).then(
-      () => this.#deposedOffset === deposedOffset && replicas.setOutdated(false),
-      () => {}, // The node closes.
-    )
+    if (!replicas.isOutdated)
+      this.#env.logger.log('warn', 'found its metadata out of date', {
+        effect: 'this broker serves only the partitions that it is known to lead',
+        advice: 'check the link to the active controller, also with large packets',
+      })
+    replicas.setOutdated(kept)
+  }
+
+  /** Call it after the replicas have applied a change of the metadata. */
+  applied(): void {
+    const { member, replicas } = this.#o
+    if (replicas.isOutdated && member.publisher.image.offset >= this.#deposedOffset) replicas.setOutdated(undefined)
   }
 
   /** For `ottla cluster status` and the console. */

@@ -16,7 +16,9 @@ const WINDOW_MS = 30_000
 /** Time between two checks for an operation that does not return. The checks also find pauses, so they follow closely while one lasts. */
 const POLL_MS = { usual: 200, busy: 40 }
 /** The disk hangs if it has stalled for this long. */
-const HUNG_MS = 5000
+export const HUNG_MS = 5000
+/** The same for a flush while later ones end. It may just be large, as that of a compacted segment. */
+const OVERTAKEN_HUNG_MS = 60_000
 /** A flush counts as recent for this many times its own duration. */
 const RECENT_FOR = 8
 /** The file in the data directory that `probe` writes. Earlier releases ignore hidden files. */
@@ -65,7 +67,9 @@ export class FlushTimes {
 
   /** `stalledMs` if the disk counts as hung; else 0. */
   get hungMs(): number {
-    return this.stalledMs >= HUNG_MS ? this.stalledMs : 0
+    const [oldest] = this.#underWay.all
+    const isOvertaken = oldest !== undefined && this.#underWay.flushes.has(oldest) && this.env.clock.now() - this.provenMs < HUNG_MS
+    return this.stalledMs >= (isOvertaken ? OVERTAKEN_HUNG_MS : HUNG_MS) ? this.stalledMs : 0
   }
 
   /** The longest recent flush in milliseconds, or the time for which the disk has hung; 0 if the disk is not slow. */

@@ -5,6 +5,7 @@
 // - while a stall lasts on any broker: a flush for each heartbeat, to prove that an idle disk works
 import type { Config } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
+import type { AppendSpace } from '../../limits/disk-space.ts'
 import { LONG_WAIT_MS, NEVER_MS, type Progress, type Report } from '../../metadata/controller/leadership/evidence.ts'
 import { isSuspect } from '../../metadata/controller/leadership/stalls.ts'
 import { demotesBrokers } from '../../metadata/decide/demotions.ts'
@@ -37,6 +38,7 @@ export interface ProgressWatchOptions {
   readonly network: RoundTripsOptions['network']
   readonly replicas: Replicas
   readonly flushes: FlushTimes
+  readonly diskSpace: AppendSpace
   readonly stalls: Stalls
 }
 
@@ -124,7 +126,7 @@ export class ProgressWatch {
   }
 
   #progress(): Progress {
-    const { nodeId, config, stalls, flushes } = this.#o
+    const { nodeId, config, stalls, flushes, diskSpace } = this.#o
     const now = this.#env.clock.now()
     const agoMs = (atMs: number) => Math.round(Math.min(now - atMs, NEVER_MS))
     const links = stalls.peerIds.map(id => ({
@@ -139,7 +141,11 @@ export class ProgressWatch {
       metadataStalledMs: stalls.metadataMs,
       pauseMs: hasPauses ? Math.max(...this.#pauses.map(({ waitMs }) => waitMs)) : 0,
       slowPauseMs: summaryOf(longPauses, 0, now)?.slowMs ?? 0,
-      paths: [{ nodeId, stalledMs: stalls.diskMs, provenAgoMs: agoMs(flushes.provenMs) }, ...links],
+      // A full disk still flushes, but takes no records.
+      paths: [
+        { nodeId, stalledMs: stalls.diskMs, provenAgoMs: diskSpace.refusal === undefined ? agoMs(flushes.provenMs) : NEVER_MS },
+        ...links,
+      ],
     }
   }
 
@@ -166,6 +172,7 @@ export class ProgressWatch {
     if (this.runningMs === 0) this.#runningSinceMs = this.#env.clock.now()
     this.#sampledMs = this.#env.clock.now()
     stalls.sample(this.#ownTime.now())
+    for (const { brokerId, fenced } of publisher.image.brokers.values()) if (fenced) this.#roundTrips.excuse(brokerId)
     this.#settling.sample(publisher.image, () => replicas.allSettled())
     logDemotions(this.#env.logger, publisher.image, this.#demoted)
     if (this.#appendTimes.replication.poll() >= LONG_WAIT_MS) this.#waitedMs.here = this.#sampledMs

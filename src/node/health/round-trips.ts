@@ -94,6 +94,12 @@ export class RoundTrips {
     return Math.round(now - (this.#links.get(brokerId)?.awaitedSinceMs ?? now))
   }
 
+  /** The broker is down, so the time until now is no stall of its link. */
+  excuse(brokerId: number): void {
+    const link = this.#links.get(brokerId)
+    if (link?.awaitedSinceMs !== undefined) link.awaitedSinceMs = this.#o.ownTime.now()
+  }
+
   provenMs(brokerId: number): number {
     return this.#links.get(brokerId)?.provenMs ?? Number.NEGATIVE_INFINITY
   }

@@ -3,7 +3,7 @@
 import type { Clock } from '../../env/env.ts'
 import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage } from '../../metadata/image/image.ts'
 
-/** A change is large if this many partitions come, go or get another leader between two samples. */
+/** A change is large if this many of the broker's partitions come, go or get another leader between two samples. */
 const LARGE_CHANGE = 50
 /** Waits that began during the work end within this time after it. */
 const AFTERMATH_MS = 2000
@@ -30,9 +30,11 @@ export class Settling {
   }
 
   applied(changes: readonly ImageChange[]): void {
+    const isOurs = ({ replicas }: PartitionImage) => replicas.includes(this.#nodeId)
     for (const change of changes) {
-      if (change.type === 'topicDeleted') this.#changedCount += change.topic.partitions.length
-      if (change.type === 'partitionChanged' && change.partition.leader !== change.previous?.leader) this.#changedCount++
+      if (change.type === 'topicDeleted') this.#changedCount += change.topic.partitions.filter(isOurs).length
+      if (change.type === 'partitionChanged' && isOurs(change.partition) && change.partition.leader !== change.previous?.leader)
+        this.#changedCount++
       if (this.#beginsCatchUp(change)) this.#catchesUpUntilMs = this.#clock.now() + LONGEST_CATCH_UP_MS
     }
   }

@@ -4,7 +4,7 @@ import type { StallReport } from '../../metrics/node-report.ts'
 import { ackableOffsetOf } from '../../replication/leader/leader.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Replicas } from '../../replication/replicas.ts'
-import type { FlushTimes } from './flush-times.ts'
+import { type FlushTimes, HUNG_MS } from './flush-times.ts'
 import { StallTimes } from './stall-times.ts'
 
 /** The status leaves out shorter stalls, which the cluster ends by itself. */
@@ -73,7 +73,7 @@ export class Stalls {
 
   /** For `ottla cluster status`. @param linkMs  returns the stall of the link to a broker */
   report(linkMs: (brokerId: number) => number): StallReport[] {
-    const diskMs = this.#o.flushes.hungMs
+    const diskMs = this.diskMs >= HUNG_MS ? this.diskMs : 0
     const isShown = ({ stalledMs }: { readonly stalledMs: number }) => stalledMs >= SHOWN_FROM_MS
     const metadataMs = this.metadataMs >= SHOWN_FROM_MS ? this.metadataMs : 0
     const links = this.peerIds.map(nodeId => ({ nodeId, stalledMs: linkMs(nodeId) })).filter(isShown)

@@ -13,10 +13,16 @@ import type { PartitionImage } from '../../metadata/image/image.ts'
 export type SearchReason = 'doubted' | 'unclean'
 
 /** @returns undefined unless this change elects a replica that was neither in sync nor eligible */
-export function searchReasonOf(before: PartitionImage, { leader, replicas, partitionEpoch }: PartitionImage): SearchReason | undefined {
+export function searchReasonOf(
+  before: PartitionImage,
+  { leader, replicas, partitionEpoch }: PartitionImage,
+  topic: { readonly electsUncleanly?: boolean },
+): SearchReason | undefined {
   if (before.isr.includes(leader) || before.elr.includes(leader)) return undefined
   // The change that completes a move takes the new replica into the ISR, and may elect it too.
   if (before.removingReplicas.includes(before.leader) && !replicas.includes(before.leader)) return undefined
+  // An operator elects only where no replica leads. So this is the end of a search, which a controller of 0.5.0 writes as one change.
+  if (before.leader !== -1 && topic.electsUncleanly !== true) return 'doubted'
   // A snapshot skips changes, in which the replica may have joined the ISR.
   return before.lastKnownElr.includes(leader) || partitionEpoch > before.partitionEpoch + 1 ? 'doubted' : 'unclean'
 }

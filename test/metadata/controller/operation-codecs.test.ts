@@ -204,7 +204,16 @@ const EXAMPLES: Examples = {
   },
   heartbeat: {
     request: { ...incarnation, metadataOffset: 12, wantsFence: false, wantsShutdown: true, wallTimeMs: -1, waits: [], progress: [] },
-    response: { errorCode: 0, isFenced: true, isCaughtUp: false, mayShutDown: true, leaseMs: 1500, wantsProof: false, deposedOffset: 0 },
+    response: {
+      errorCode: 0,
+      isFenced: true,
+      isCaughtUp: false,
+      mayShutDown: true,
+      leaseMs: 1500,
+      wantsProof: false,
+      deposedOffset: 0,
+      kept: [],
+    },
   },
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },
   reportOldLeader: { request: { ...incarnation, topicId, partition: 4, leaderEpoch: 7 }, response: refused },

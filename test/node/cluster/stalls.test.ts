@@ -26,7 +26,7 @@ function withScene(o: Options, body: (scene: Scene) => Promise<void>): Promise<v
     async cluster => {
       const { kafka, world, voters, controllerId } = cluster
       const first = controllerId! + (o.leads === 'the controller' ? 0 : 1)
-      const ids = (voters.length === 1 ? [2, 3, 4] : [0, 1, 2].map(nth => ((first + nth - 1) % 3) + 1)) as Scene['ids']
+      const ids = (voters.length === 1 ? [2, 3, 4] : [0, 1, 2].map(nth => ((first + nth - 1) % voters.length) + 1)) as Scene['ids']
       if (voters.length === 1) await Promise.all(ids.map(id => cluster.start(id)))
       await kafka.admin().createTopics([
         { name: 'orders', assignments: Array(o.partitions ?? 1).fill(ids), configs: { 'min.insync.replicas': `${o.minIsr ?? 2}` } },
@@ -119,10 +119,34 @@ test('a leader that gets no metadata serves only the partitions that it commits 
     cluster.hangDisk(ids[0], { type: 'write', path: '.log', count: 1 })
     expect(await write()).toBeLessThan(5000)
     await cluster.until('a heartbeat tells the leader', () => replicas.isOutdated, 1000)
-    expect(replicas.all().filter(({ isServing }) => isServing)).toMatchObject([{ topic: 'single' }])
+    expect(
+      replicas
+        .all()
+        .filter(({ isServing }) => isServing)
+        .map(({ topic }) => topic),
+    ).toEqual(['single'])
     expect(await write('single')).toBeLessThan(500)
     cluster.heal()
     await cluster.until('the metadata arrive', () => !replicas.isOutdated)
+  }))
+
+test('a leader that gets no metadata goes on serving a partition that has no better leader', () =>
+  withScene({ voters: [1, 2, 3, 4], minIsr: 3 }, async ({ cluster, ids, write, pass }) => {
+    cluster.world.network.dropLargePackets(hostOf(cluster.controllerId!), hostOf(ids[0]))
+    await cluster.node(ids[1]).broker.topicCreation.make([{ name: 'large', numPartitions: 100, replicationFactor: 1 }])
+    await cluster.until('a heartbeat tells the leader', () => cluster.node(ids[0]).broker.replicas.isOutdated)
+    await pass(1000)
+    expect(await write()).toBeLessThan(100)
+  }))
+
+test('one long flush for which no write waits moves nothing', () =>
+  withScene({}, async ({ cluster, ids, write, pass, leaderOf }) => {
+    const { flushes } = cluster.node(ids[0])
+    cluster.hangDisk(ids[0], { type: 'flush', path: '.probe' })
+    flushes.probe()
+    for (let second = 0; second < 12; second++) await write().then(() => pass(1000))
+    expect(flushes.stalledMs).toBeGreaterThan(10_000)
+    expect([leaderOf(), flushes.hungMs]).toEqual([ids[0], 0])
   }))
 
 test('a distant follower whose disk hangs is dropped as soon as a near one, and later from idle partitions too', () =>
@@ -155,10 +179,9 @@ test.each<[string, Options, (scene: Scene) => void]>([
     const written = write()
     await pass(20_000)
     for (const id of ids) cluster.healDisk(id)
-    await pass(2000)
-    expect(cluster.partition('orders')!.leaderEpoch).toBe(0)
     cluster.heal()
     await written
+    expect(cluster.partition('orders')!.leaderEpoch).toBe(0)
   }),
 )
 

@@ -68,9 +68,12 @@ test.each([
   ['the origin of a cancelled move', { leader: 3, isr: [3], addingReplicas: [3] }, 'unclean'],
   ['the last known leader', { lastKnownElr: [1] }, 'doubted'],
   ['out of sync', { leader: 2, isr: [2] }, 'unclean'],
+  ['found by a search, under a controller of 0.5.0', { leader: 2, isr: [2], electsUncleanly: false }, 'doubted'],
   ['out of sync some changes ago', { partitionEpoch: 2 }, 'doubted'],
 ])('the reason for a search by a new leader that was %s', (_, before, reason) => {
   const lists = { replicas: [1, 2], isr: [], elr: [], lastKnownElr: [], addingReplicas: [], removingReplicas: [] }
   const state = { ...lists, partition: 0, leader: -1, leaderEpoch: 1, partitionEpoch: 4 }
-  expect(searchReasonOf({ ...state, ...before }, { ...state, leader: 1, isr: [1], partitionEpoch: 5 })).toBe(reason)
+  expect(
+    searchReasonOf({ ...state, ...before }, { ...state, leader: 1, isr: [1], partitionEpoch: 5 }, { electsUncleanly: true, ...before }),
+  ).toBe(reason)
 })

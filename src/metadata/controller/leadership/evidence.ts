@@ -57,8 +57,10 @@ export interface Evidence {
   readonly heardIds: Set<number>
   /** The recent reports that are not empty, by broker id. */
   readonly reports: Map<number, Report & { readonly atMs: number }>
-  /** The time at which each direction of a link was last interrupted again and again. */
+  /** The time at which each direction of a link was last interrupted again and again, by `pathKey`. */
   readonly interruptedMs: Map<string, number>
+  /** The longest recent stall of each disk, and of each direction of a link, by `pathKey`. */
+  readonly peaks: Map<string, { readonly atMs: number; readonly stalledMs: number }>
   /** The time at which each broker was last found slow. */
   readonly slowMs: Map<number, number>
   /** The time at which each broker was last found stalled, and the number of its stalls in a row. */
@@ -74,16 +76,26 @@ export function newEvidence(now: number, outages: Outages): Evidence {
     heardIds: new Set(),
     reports: new Map(),
     interruptedMs: new Map(),
+    peaks: new Map(),
     slowMs: new Map(),
     stalls: new Map(),
     demotedMs: new Map(),
   }
 }
 
-export function noteReport({ reports, heardIds }: Evidence, brokerId: number, report: Partial<Report>, now: number): void {
+export function pathKey(from: number, to: number): string {
+  return `${from}>${to}`
+}
+
+export function noteReport({ reports, heardIds, peaks }: Evidence, brokerId: number, report: Partial<Report>, now: number): void {
   const { waits = [], progress = [] } = report
   heardIds.add(brokerId)
   if (waits.length + progress.length === 0) reports.delete(brokerId)
   else reports.set(brokerId, { atMs: now, waits, progress })
   for (const [id, { atMs }] of reports) if (now - atMs > REPORT_MS) reports.delete(id)
+  for (const [key, { atMs }] of peaks) if (now - atMs > REPORT_MS) peaks.delete(key)
+  for (const { nodeId, stalledMs } of progress[0]?.paths ?? []) {
+    const key = pathKey(brokerId, nodeId)
+    if (stalledMs > (peaks.get(key)?.stalledMs ?? 0)) peaks.set(key, { atMs: now, stalledMs })
+  }
 }

@@ -3,7 +3,7 @@
 // which of the two is to blame.
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { Demotion } from '../../image/records.ts'
-import { type Evidence, HEALED_MS, LONG_WAIT_MS, type Wait } from './evidence.ts'
+import { type Evidence, HEALED_MS, LONG_WAIT_MS, pathKey, type Wait } from './evidence.ts'
 import { hungDisks } from './stalls.ts'
 
 /** A broker is slow if its long waits are above `aboveMs`, and if it is `times` slower than the others by `msOf`. */
@@ -86,10 +86,10 @@ function slowAmong(waits: readonly Wait[], reason: SlowBroker['reason']): SlowBr
 function interruptedLinks(evidence: Evidence, now: number): SlowBroker[] {
   const { reports, interruptedMs } = evidence
   for (const [from, { atMs, waits }] of reports)
-    for (const { nodeId, slowMs } of waits) if (slowMs > INTERRUPTED.aboveMs) interruptedMs.set(`${from}>${nodeId}`, atMs)
+    for (const { nodeId, slowMs } of waits) if (slowMs > INTERRUPTED.aboveMs) interruptedMs.set(pathKey(from, nodeId), atMs)
   const found = slowLinks(evidence, INTERRUPTED)
   const others = [...reports.keys()].filter(id => !found.some(({ brokerId }) => brokerId === id))
-  const timesMs = others.flatMap(from => others.flatMap(to => (from === to ? [] : (interruptedMs.get(`${from}>${to}`) ?? []))))
+  const timesMs = others.flatMap(from => others.flatMap(to => (from === to ? [] : (interruptedMs.get(pathKey(from, to)) ?? []))))
   const links = others.flatMap(id => reports.get(id)!.waits.filter(({ nodeId }) => nodeId !== id && others.includes(nodeId)))
   const isTooEarly = links.some(link => link.meanMs >= LONG_WAIT_MS && !isSlow(link))
   return isTooEarly || timesMs.some(atMs => now - atMs < HEALED_MS) ? [] : found

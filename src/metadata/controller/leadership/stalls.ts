@@ -7,7 +7,7 @@
 // If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { ReplicaSet } from '../../decide/successors.ts'
-import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, REPORT_MS } from './evidence.ts'
+import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, pathKey, REPORT_MS } from './evidence.ts'
 
 /** From a stall of this length on, all brokers try out their disks and links. */
 export const SUSPECT_MS = 700
@@ -110,18 +110,26 @@ function stalls(evidence: Evidence): Measure {
   return { ofBroker: id => ownStallMs(evidence, id), ofLink: (a, b) => Math.max(stalledMs(a, b), stalledMs(b, a)) }
 }
 
-/** A proof is no better than a stall of the same part, or than its repeated long waits: a bad link lets a round trip pass by chance. */
+/**
+ * A proof is no better than the repeated long waits of the same part, because a bad link lets a round trip pass by chance. Nor is it better
+ * than a recent stall: when a fault of all brokers ends, the leader must not lose its partitions for being the last to notice.
+ */
 function proofs({ evidence, now }: Omit<StallContext, 'limitMs'>): Measure {
-  const stalled = stalls(evidence)
   const provenAgoMs = (from: number, to: number) => {
     const path = pathOf(evidence, from, to)
     if (path === undefined) return NEVER_MS
     const { atMs, waits } = evidence.reports.get(from)!
-    return Math.max(path.provenAgoMs + now - atMs, MARGIN * (waits.find(({ nodeId }) => nodeId === to)?.slowMs ?? 0))
+    const peakMs = evidence.peaks.get(pathKey(from, to))?.stalledMs ?? 0
+    return Math.max(
+      path.provenAgoMs + now - atMs,
+      path.stalledMs,
+      peakMs,
+      MARGIN * (waits.find(({ nodeId }) => nodeId === to)?.slowMs ?? 0),
+    )
   }
   return {
-    ofBroker: id => Math.max(stalled.ofBroker(id), provenAgoMs(id, id)),
-    ofLink: (a, b) => Math.max(stalled.ofLink(a, b), provenAgoMs(a, b), provenAgoMs(b, a)),
+    ofBroker: id => Math.max(ownStallMs(evidence, id), provenAgoMs(id, id)),
+    ofLink: (a, b) => Math.max(provenAgoMs(a, b), provenAgoMs(b, a)),
   }
 }
 
