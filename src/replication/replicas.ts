@@ -93,6 +93,8 @@ const FULL_DISK_REST_MS = 1000
 const TICKS_PER_LAG = 3
 
 export class Replicas {
+  /** The brokers that have stalled, as the controller has last said. */
+  stalledIds: readonly number[] = []
   readonly #env: Env
   readonly #options: ReplicasOptions
   readonly #slots = new Map<Uuid, Slot[]>()
@@ -359,7 +361,7 @@ export class Replicas {
     this.#tick = this.#env.clock.setTimer(this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG, () => {
       this.#tick = undefined
       let leadsOthers = false
-      const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces }
+      const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces, stalledIds: this.stalledIds }
       for (const replica of this.all()) {
         replica.tick(slowness)
         if (replica.leader !== undefined && replica.leader.followers.size > 0) leadsOthers = true

@@ -37,6 +37,8 @@ export interface HeartbeatAnswer extends Partial<Deposition> {
   readonly leaseMs: number
   /** A broker has stalled, so all are to try out their disks and links. */
   readonly wantsProof?: boolean
+  /** The brokers that have stalled while others work. */
+  readonly stalledIds?: readonly number[]
 }
 
 export interface HeartbeatFacts {
@@ -80,7 +82,12 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   if (goesOn && session.hasLapsed && remedy.records.length > 0) session.unfencedOffset = image.offset + remedy.records.length
   return {
     records: remedy.records,
-    response: { ...response, wantsProof: leaders.wantsProof, ...depositionOf(image, session, request, remedy) },
+    response: {
+      ...response,
+      wantsProof: leaders.wantsProof,
+      stalledIds: leaders.stalledIds,
+      ...depositionOf(image, session, request, remedy),
+    },
     ...(goesOn && { holdsFromOffset: session.unfencedOffset }),
   }
 }

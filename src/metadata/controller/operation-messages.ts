@@ -73,6 +73,7 @@ export const HEARTBEAT = messages('heartbeat', {
     wantsProof: bool.tag(FIRST_OWN_TAG, '0+', false),
     deposedOffset: i64.tag(FIRST_OWN_TAG + 1, '0+', 0),
     kept: arr({ topicId: uuid, partitions: arr(i32) }).tag(FIRST_OWN_TAG + 2, '0+', []),
+    stalledIds: arr(i32).tag(FIRST_OWN_TAG + 3, '0+', []),
   },
 })
 

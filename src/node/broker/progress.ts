@@ -56,9 +56,10 @@ export class BrokerProgress implements HeartbeatListener {
     return this.#watch?.report() ?? { waits: [], progress: [] }
   }
 
-  responded({ wantsProof = false, deposedOffset = 0, kept = [] }: HeartbeatAnswer, committedOffset: number): void {
+  responded({ wantsProof = false, stalledIds = [], deposedOffset = 0, kept = [] }: HeartbeatAnswer, committedOffset: number): void {
     const { member, replicas, flushes } = this.#o
     this.#stalls.controllerOffset = committedOffset
+    replicas.stalledIds = stalledIds
     if (wantsProof) this.#watch?.prove()
     if (deposedOffset > committedOffset) return
     if (deposedOffset > this.#deposedOffset && flushes.stalledMs >= SUSPECT_MS) this.#dropWaiting('the disk of this broker hangs')

@@ -1,6 +1,7 @@
 // How long a member of the in-sync set may lack records. Kafka has one limit, replica.lag.time.max.ms. Here that is the lower bound:
 // - The limit grows while the follower, or this node, is late again and again (src/env/lateness.ts).
 // - A follower that goes on fetching also gets the time that its distance and this node's disk need.
+// - It gets neither if the controller has found that its broker has stalled.
 // - If the partition takes no writes without it, such a follower gets Kafka's default of 30 s. Slow writes are better than none.
 import { type Lateness, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { type FollowerPace, roundTripMsOf, silentMsOf } from './follower-pace.ts'
@@ -20,6 +21,8 @@ export interface Slowness {
   readonly delayMs?: number
   /** The longest recent flush of this node. */
   readonly flushMs?: number
+  /** The brokers that have stalled, as the controller says. */
+  readonly stalledIds?: readonly number[]
   /** By the broker id of the follower. */
   readonly paces?: ReadonlyMap<number, FollowerPace>
 }
@@ -28,8 +31,6 @@ export interface Slowness {
 interface Behind {
   /** The last time at which it had all records. */
   readonly caughtUpMs: number
-  /** The time since which it has had records that it does not flush; undefined if it has flushed all that it has fetched. */
-  readonly unflushedSinceMs: number | undefined
   readonly lateness: Lateness
 }
 
@@ -52,7 +53,9 @@ export function withoutLagging(
 ): readonly number[] {
   const standing = (brokerId: number): Standing => {
     const behind = behindOf(brokerId)
-    return behind === undefined ? 'in time' : standingOf(behind, slowness, { lagTimeMaxMs, pace: slowness.paces?.get(brokerId) }, now)
+    if (behind === undefined || now - behind.caughtUpMs <= lagTimeMaxMs) return 'in time'
+    const byPace = standingOf(behind, slowness, { lagTimeMaxMs, pace: slowness.paces?.get(brokerId) }, now)
+    return byPace === 'in time' && slowness.stalledIds?.includes(brokerId) === true ? 'slow' : byPace
   }
   const inTime = isr.filter(brokerId => standing(brokerId) === 'in time')
   if (inTime.length >= effectiveMinIsr) return inTime
@@ -66,7 +69,7 @@ export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flu
 }
 
 function standingOf(
-  { caughtUpMs, unflushedSinceMs, lateness }: Behind,
+  { caughtUpMs, lateness }: Behind,
   { delayMs = 0, flushMs = 0 }: Slowness,
   { lagTimeMaxMs, pace }: { readonly lagTimeMaxMs: number; readonly pace: FollowerPace | undefined },
   now: number,
@@ -77,7 +80,5 @@ function standingOf(
   if (pace === undefined || lagMs > LONGEST_LAG_MS) return 'given up'
   const roundTripMs = roundTripMsOf(pace)
   if (silentMsOf(pace, now) > stretched(limitMs, { delayMs: roundTripMs })) return 'given up'
-  // Distance explains slow copying, but not a disk that makes no progress.
-  if (now - (unflushedSinceMs ?? now) > stretched(limitMs, { delayMs: roundTripMs }) + LAG_FLUSHES * flushMs) return 'slow'
   return lagMs <= limitMs + LAG_ROUND_TRIPS * roundTripMs + LAG_FLUSHES * flushMs ? 'in time' : 'slow'
 }

@@ -82,8 +82,6 @@ export interface Follower {
   fetchOffset: number
   /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
   promisedOffset: number
-  /** The time since which it has had fetched records beyond the same ackable offset; undefined if it has none. */
-  unflushedSinceMs: number | undefined
   logStartOffset: number
   /** The last time at which the follower had all records. */
   caughtUpMs: number
@@ -391,8 +389,6 @@ function progressed(
   now: number,
 ): readonly ReplicaEffect[] {
   const offset = ackableOffsetOf(follower)
-  if (offset >= follower.fetchOffset) follower.unflushedSinceMs = undefined
-  else if (offset > offsetBefore || follower.unflushedSinceMs === undefined) follower.unflushedSinceMs = now
   if (offset >= replica.logEndOffset) follower.caughtUpMs = now
   else if (offset >= follower.goalOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.goalMs)
   if (offset >= follower.goalOffset) {
@@ -424,7 +420,6 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         droppedAtOffset: UNKNOWN_OFFSET,
         fetchOffset: UNKNOWN_OFFSET,
         promisedOffset: UNKNOWN_OFFSET,
-        unflushedSinceMs: undefined,
         logStartOffset: UNKNOWN_OFFSET,
         caughtUpMs: now,
         goalOffset: replica.logEndOffset,
@@ -448,7 +443,6 @@ function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerSt
 /** The follower has registered again: its progress is unknown, and it has lagTimeMaxMs to catch up. */
 function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: number, now: number): void {
   follower.brokerEpoch = brokerEpoch
-  follower.unflushedSinceMs = undefined
   follower.fetchOffset = follower.promisedOffset = follower.logStartOffset = follower.droppedAtOffset = UNKNOWN_OFFSET
   follower.caughtUpMs = follower.goalMs = now
   follower.goalOffset = replica.logEndOffset

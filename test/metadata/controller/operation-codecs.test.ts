@@ -213,6 +213,7 @@ const EXAMPLES: Examples = {
       wantsProof: false,
       deposedOffset: 0,
       kept: [],
+      stalledIds: [],
     },
   },
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },

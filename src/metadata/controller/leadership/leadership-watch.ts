@@ -6,7 +6,7 @@ import type { Session } from '../sessions.ts'
 import { type Evidence, newEvidence, noteReport, type Report } from './evidence.ts'
 import { noteOutage, type Outages } from './outages.ts'
 import { type ControllerNode, isAvoided, type Remedy, review, steadyForMs } from './review.ts'
-import { isAnySuspect } from './stalls.ts'
+import { isAnySuspect, stalledIds } from './stalls.ts'
 
 type Controller = ControllerNode & { readonly resign: () => void }
 
@@ -25,6 +25,10 @@ export class LeadershipWatch {
   /** True while brokers are to try out their disks and links. */
   get wantsProof(): boolean {
     return isAnySuspect(this.#evidence)
+  }
+
+  get stalledIds(): number[] {
+    return stalledIds(this.#evidence, this.#env.clock.now())
   }
 
   heard(brokerId: number, report: Partial<Report>): void {

@@ -25,7 +25,7 @@ import type { MetadataRecord } from '../../image/records.ts'
 import { type Evidence, HEALED_MS, REPORT_MS } from './evidence.ts'
 import { failedIds, flappingIds } from './outages.ts'
 import { findSlow, hasSlowestDisk, isInterrupted, reportsSlowness, wasSlow } from './slowness.ts'
-import { betterLeaders, hasStalledItself, hasStalledOfLate, isStalled, mayHaveStalled, noteStall } from './stalls.ts'
+import { betterLeaders, hasStalledItself, hasStalledOfLate, mayHaveStalled, noteStall, stalledIds } from './stalls.ts'
 
 /** A stall is tolerated for broker.session.timeout.ms, as silence is, and at least for this long. */
 const LEAST_STALL_MS = 1500
@@ -72,7 +72,7 @@ export function review(evidence: Evidence, image: MetadataImage, o: Occasion): R
   if (stall.records.length > 0) return stall
 
   const flapping = flappingIds(evidence.outages, o.now)
-  const stalled = [...evidence.stalls.keys()].filter(id => isStalled(evidence, id, o.now))
+  const stalled = stalledIds(evidence, o.now)
   // A slow broker serves better than a stalled one. Unless it is interrupted itself, it also serves better than one that fails.
   const standsIn = (slow: SlowBroker, failing: readonly number[]) =>
     [...stalled, ...(isInterrupted(slow) ? [] : failing)].some(id => isReliedOn(image, { id, insteadOf: slow.brokerId }))

@@ -66,9 +66,9 @@ export function betterLeaders(context: StallContext, leaderId: number, replicas:
 
 /** Returns the brokers whose disks have stalled for long, while those of most brokers work. */
 export function hungDisks(evidence: Evidence, now: number): SlowBroker[] {
-  return [...evidence.stalls.keys()].flatMap((brokerId): SlowBroker[] => {
+  return stalledIds(evidence, now).flatMap((brokerId): SlowBroker[] => {
     const waitMs = pathOf(evidence, brokerId, brokerId)?.stalledMs ?? 0
-    if (waitMs < DEMOTED_AFTER_MS || !isStalled(evidence, brokerId, now)) return []
+    if (waitMs < DEMOTED_AFTER_MS) return []
     const working = [...evidence.reports].filter(([id]) => MARGIN * proofs({ evidence, now }).ofBroker(id) <= waitMs)
     const peersMs = working.map(([id, { waits }]) => waits.find(({ nodeId }) => nodeId === id)?.meanMs ?? 0)
     return 2 * working.length > evidence.reports.size
@@ -82,7 +82,11 @@ export function noteStall(evidence: Evidence, brokerId: number, now: number): vo
   evidence.stalls.set(brokerId, { atMs: now, count: Math.min(count, MOST_STALLS) })
 }
 
-export function isStalled({ stalls }: Evidence, brokerId: number, now: number): boolean {
+export function stalledIds(evidence: Evidence, now: number): number[] {
+  return [...evidence.stalls.keys()].filter(id => isStalled(evidence, id, now))
+}
+
+function isStalled({ stalls }: Evidence, brokerId: number, now: number): boolean {
   return now - (stalls.get(brokerId)?.atMs ?? Number.NEGATIVE_INFINITY) < REPORT_MS
 }
 
