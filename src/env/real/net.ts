@@ -28,6 +28,7 @@ import type {
   TlsKeys,
 } from '../env.ts'
 import { codeOf, envError, messageOf } from './errors.ts'
+import { lookup } from './lookup.ts'
 import { processWide } from './process-wide.ts'
 import { clearTimeout, nextTick, setTimeout } from './time.ts'
 import type { TlsAcceptor } from './tls/acceptor.ts'
@@ -147,7 +148,7 @@ export class RealNet implements Net {
     return new Promise((resolve, reject) => {
       let socket: net.Socket
       try {
-        const dialled = { host, port, ...SOCKET_OPTIONS, onread: reader.onread }
+        const dialled = { host, port, lookup, ...SOCKET_OPTIONS, onread: reader.onread }
         socket = dial === undefined ? net.connect(dialled) : dial.connect(dialled)
       } catch (error) {
         // `host` or `port` is not valid.
