@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
-import { startNode } from '../../../src/index.ts'
+import { startCluster } from '../../../src/index/testing.ts'
+import { Kafka, startNode } from '../../../src/index.ts'
 import { freePorts } from '../../free-ports.ts'
 import { ottla, Running } from '../processes.ts'
 
@@ -39,6 +40,21 @@ test.each([
   const { out } = await ottla(['cluster', 'status', '-b', node.bootstrapServers])
   expect(/The certificate of node 1 \(listener SSL\) (end\w+ on)/.exec(out)?.[1]).toBe(shown)
   expect(out).toMatch(/ RELEASE\n.* \d+\.\d+\.\d+\+\S+\n/)
+})
+
+test('status exits with 1 while writes are stuck', async () => {
+  await using cluster = await startCluster({ nodes: 1, logger: { log: () => {} } })
+  await using kafka = new Kafka({ bootstrapServers: cluster.bootstrapServers })
+  const producer = kafka.producer()
+  const status = () => ottla(['cluster', 'status', '--json', '-b', cluster.bootstrapServers])
+  await producer.send({ topic: 'orders', partition: 0, value: 'apples' })
+  expect(await status()).toMatchObject({ code: 0 })
+  await cluster.slowDisk(1, { delayMs: 600_000 })
+  await kafka.producer({ acks: 0 }).send({ topic: 'orders', partition: 0, value: 'pears' })
+  await expect
+    .poll(status, { timeout: 60_000, interval: 1000 })
+    .toMatchObject({ code: 1, out: expect.stringContaining('"stuck":["orders-0"]') })
+  await cluster.kill(1)
 })
 
 test('status leads from a node that waits for lost voters to the recovery, after which it serves its records', async () => {

@@ -476,7 +476,7 @@ function aboutNode({ nodeId }: { readonly nodeId: number }, text: string, remedy
 }
 
 /** @param known  the voters as the last controller described them; none if no controller has answered yet */
-function aboutNoQuorum(known: Cluster['nodes'], { reports }: Cluster) {
+function aboutNoQuorum(known: Cluster['nodes'], { reports, stalls }: Cluster) {
   const reachedCount = (voters: readonly VoterReport[]) => voters.filter(({ isReached }) => isReached).length
   // Brokers know best, also of separate controllers. One of them may be cut off, so the one that reaches most counts.
   const [reported = []] = reports.map(({ voters = [] }) => voters).sort((a, b) => reachedCount(b) - reachedCount(a))
@@ -485,8 +485,10 @@ function aboutNoQuorum(known: Cluster['nodes'], { reports }: Cluster) {
   const hasMajority = isMajorityReached(voters)
   const reason =
     voters.length === 0 ? 'No active controller responds' : hasMajority ? `No active controller responds although ${up}` : `Only ${up}`
+  // A single node reports no voters.
+  const waitsForDisk = reported.length === 0 && stalls.disks.length > 0
   // The advice is for Ottla, and only its brokers send reports.
-  const repairs = [STATUS, ...(reports.length === 0 ? [] : advice(hasMajority ? MAJORITY_RUNS_ADVICE : WITHOUT_MAJORITY))]
+  const repairs = [STATUS, ...(reports.length === 0 || waitsForDisk ? [] : advice(hasMajority ? MAJORITY_RUNS_ADVICE : WITHOUT_MAJORITY))]
   return { id: 'no-quorum', subject: CLUSTER, sentence: `${reason}, so no leader can be elected and no topic can be changed.`, repairs }
 }
 

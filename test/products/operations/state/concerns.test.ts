@@ -64,6 +64,11 @@ describe('a stall', () => {
     },
   )
 
+  test('of the only disk brings no advice to recover the quorum', async () => {
+    const { terminal } = await shown([...BROKEN['no-quorum']![0], facts => (facts.quorum = null), stall(1, { diskMs: 6000 })])
+    expect(terminal).toContain('no topic can be changed.\n\nThe disk of broker 1 hangs')
+  })
+
   test("on a follower's disk is put down to that follower", async () => {
     const { answer, status, terminal } = await shown([stall(1, stuck([2])), stall(2, { diskMs: 6000 })])
     expect(answer.summary.sentence).toBe('Writes to 1 partition are stuck; the disk of broker 2 hangs; all 3 brokers are up.')
