@@ -2,6 +2,7 @@
 // Or a minority stalls, and the other voters must soon commit under a leader that every node knows.
 import { stretched } from '../../src/env/lateness.ts'
 import { epochAt } from '../../src/raft/core/log-index.ts'
+import { backOffOf } from '../../src/raft/core/stalls.ts'
 import { delayOf } from '../../src/raft/core/state.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
 import { isVoter, majorityOf } from '../../src/raft/voters.ts'
@@ -65,10 +66,11 @@ function replaceStalled(world: LivenessWorld): void {
     first.run({ type: 'resign' })
   }
 
-  // Limits between nodes are still stretched by the pauses of the first phase.
+  // Limits between nodes are still stretched by the pauses and stalls of the first phase.
   const delayMs = Math.max(...nodes.map(({ state }) => delayOf(state)))
+  const backOff = Math.max(1, ...stalled.map(({ state }) => backOffOf(state, world.now())))
   const workMs = 4 * plan.proposeEveryMs + 20 * (plan.delayMs + plan.flushMs) + 2 * plan.electionTimeoutMs
-  const limitMs = Math.max(1, stalled.length) * (stretched(HAND_OVER_TIMEOUTS * plan.fetchTimeoutMs, { delayMs }) + workMs)
+  const limitMs = Math.max(1, stalled.length) * (backOff * stretched(HAND_OVER_TIMEOUTS * plan.fetchTimeoutMs, { delayMs }) + workMs)
   const dueAt = world.now() + limitMs
   const healthy = nodes.filter(node => !stalled.includes(node))
   world.runUntil(() => {

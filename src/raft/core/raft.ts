@@ -54,7 +54,7 @@ import {
   send,
   tellLeadership,
 } from './roles.ts'
-import { isMajorityWaiting, watchDisk, watchNextEntry } from './stalls.ts'
+import { backOff, isMajorityWaiting, watchDisk, watchNextEntry } from './stalls.ts'
 import type { RaftState, Step } from './state.ts'
 
 export { createRaft, type RaftState } from './state.ts'
@@ -76,9 +76,9 @@ export function step(state: RaftState, event: RaftEvent, now: number, random: Ra
   state.lastStepAt = now
   if (stoodStill) startTimersAnew(at)
   handle(at, event)
-  if (state.role === 'leader') watchNextEntry(state)
+  if (state.role === 'leader') resignIfStalled(at)
   // A leader whose own removal was in its log leads only until the removal is committed.
-  if (state.role === 'leader' && (!state.isVoter || isMajorityWaiting(at))) resign(at)
+  if (state.role === 'leader' && !state.isVoter) resign(at)
   if (state.role !== 'leader') refuseParked(at)
   if (now >= state.follower.askAt) ask(at)
   watchDisk(at, event.type === 'voteSaved' || event.type === 'flushed')
@@ -296,6 +296,13 @@ function connected(at: Step, nodeId: number): void {
     if (state.voters.some(voter => voter.nodeId === nodeId)) send(at, nodeId, { type: 'beginQuorumEpoch' })
   } else if (state.role === 'prospective' || (state.role === 'candidate' && state.election.granted.size > 0)) askVoters(at, nodeId)
   else if (state.leaderId === nodeId) state.follower.askAt = now
+}
+
+function resignIfStalled(at: Step): void {
+  watchNextEntry(at.state)
+  if (!isMajorityWaiting(at)) return
+  backOff(at)
+  resign(at)
 }
 
 /** If this step is late, the process could neither repeat a request nor read a response meanwhile. */

@@ -17,6 +17,7 @@ import { delayOf, type RaftState, type Step, voteIsSaved } from './state.ts'
 const WAIT_TIMEOUTS = 1.25
 /** A disk counts as stalled only after this many times as long as a comparable write took. */
 const FAR_SLOWER = 4
+const BACK_OFF = { times: 4, mostTimes: 16, forMs: 60_000 }
 
 export interface WatchedEntry {
   /** The offset after the entry. */
@@ -70,10 +71,24 @@ export function isMajorityWaiting({ state, now }: Step): boolean {
   const waiting = voters.filter(({ nodeId }) => {
     const wait = watched.waits.get(nodeId)
     if (wait === undefined || now - wait.lastAt >= fetchTimeoutMs || state.gone.has(nodeId)) return false
-    const ownWriteMs = wait.flushedOffset >= watched.endOffset ? wait.firstAt - watched.appendedAt : 0
-    return wait.lastAt - wait.firstAt - watched.pausedMs >= Math.max(limitMs, FAR_SLOWER * ownWriteMs)
+    const waitedMs = wait.lastAt - wait.firstAt - watched.pausedMs
+    if (wait.flushedOffset < watched.endOffset) return waitedMs >= limitMs * backOffOf(state, now)
+    const ownWriteMs = wait.firstAt - watched.appendedAt
+    return waitedMs >= Math.max(limitMs, FAR_SLOWER * ownWriteMs)
   })
   return waiting.length >= majorityOf(voters)
+}
+
+/**
+ * A leader cannot know whether the links between the others are better. If all are slow, each leader would resign in turn and drop the
+ * same large entry. So a node that has just resigned allows more time for sending when it leads again.
+ */
+export function backOff({ state, now }: Step): void {
+  state.leader.backOff = { times: Math.min(BACK_OFF.times * backOffOf(state, now), BACK_OFF.mostTimes), until: now + BACK_OFF.forMs }
+}
+
+export function backOffOf({ leader }: RaftState, now: number): number {
+  return now < leader.backOff.until ? leader.backOff.times : 1
 }
 
 /** Call it after each event. @param hasWritten  true if the event was the end of a write */

@@ -166,6 +166,8 @@ interface LeaderState {
   appendedAt: number
   /** An entry that is not committed yet, or not on its own disk (stalls.ts); undefined if there is none. */
   watched: WatchedEntry | undefined
+  /** Until that time, an entry may take this many times as long to reach the voters. It outlasts the leadership. */
+  backOff: { readonly times: number; readonly until: number }
 }
 
 /** The input of a rule: the state, the time and randomness. The rule adds its effects to `effects`. */
@@ -278,6 +280,7 @@ function newGroups(durable: DurableState): Pick<RaftState, 'disk' | 'election' |
       silences: newLateness(),
       appendedAt: 0,
       watched: undefined,
+      backOff: { times: 1, until: 0 },
     },
   }
 }

@@ -112,7 +112,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'raft: a leader stays although the voters wait for it',
     file: 'src/raft/core/raft.ts',
-    text: ' || isMajorityWaiting(at)',
+    text: "  if (state.role === 'leader') resignIfStalled(at)\n",
     replacement: '',
     caughtBy: 'raft seeds',
   },
