@@ -61,17 +61,19 @@ function withStalls(random: SeededRandom, plan: Plan): Plan {
   if (!random.chance(STALLS_SHARE)) return plan
   const troubles = [...plan.troubles]
   for (let left = random.pick([1, 1, 2]); left > 0; left--)
-    troubles.splice(random.integer(troubles.length + 1), 0, { afterEvents: drawEventCount(random), trouble: drawStall(random) })
+    troubles.splice(random.integer(troubles.length + 1), 0, { afterEvents: drawEventCount(random), trouble: drawStall(random, plan) })
   const needsLargeRecords = troubles.some(({ trouble }) => trouble.type === 'blackHole')
   const producers = plan.producers.map((producer, i) => (i === 0 && needsLargeRecords ? { ...producer, maxValueBytes: 5000 } : producer))
   return { ...plan, troubles, producers }
 }
 
-function drawStall(random: SeededRandom): Trouble {
+function drawStall(random: SeededRandom, plan: Plan): Trouble {
   const aim = drawAim(random)
   const ms = random.pick([2000, 6000, 6000, 15_000]) * random.between(0.5, 1)
   const way = random.fraction()
-  if (way < 0.6) return { type: 'hungDisk', aim, operations: drawHungOperations(random), ms: random.chance(0.05) ? 130_000 : ms }
+  // Two minutes of the other loads would cost as much as a dozen seeds.
+  const isLight = plan.transactions === undefined && !plan.drainingProducer && !plan.moves
+  if (way < 0.6) return { type: 'hungDisk', aim, operations: drawHungOperations(random), ms: random.chance(0.1) && isLight ? 130_000 : ms }
   if (way < 0.8) return { type: 'blackHole', aim, ...drawDirections(random), ms }
   return { type: 'cut', aim, from: 'brokers', ...drawDirections(random), refusing: false, ms, resendMs: 300 }
 }
