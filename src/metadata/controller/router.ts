@@ -3,7 +3,7 @@
 // outcome of an interrupted request is unknown, so it may be decided twice (repeats.ts).
 // Facts: Kafka's ForwardingManager and NodeToControllerChannelManager do the same for requests that brokers forward.
 
-import { type Env, EnvError, type Timer } from '../../env/env.ts'
+import { type Env, EnvError, type Timer, within } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import { KafkaError, NOT_CONTROLLER, REQUEST_TIMED_OUT } from '../../protocol/errors.ts'
 import type { Leadership } from '../../raft/core/quorum.ts'
@@ -120,7 +120,8 @@ export class ControllerRouter {
       if (leftMs <= 0) throw new KafkaError(REQUEST_TIMED_OUT, 'No active controller responded in time.')
       const { isLeader, leaderId } = this.#o.quorum
       const outcome = await this.#try(name, request, leftMs)
-      if ('answer' in outcome) return isRepeat && correct !== undefined ? this.#corrected(outcome.answer, correct) : outcome.answer
+      if ('answer' in outcome)
+        return isRepeat && correct !== undefined ? this.#corrected(outcome.answer, correct, deadline) : outcome.answer
       if (!isWorthAnotherTry(outcome.failure)) throw outcome.failure
       isRepeat ||= outcome.isUnsent !== true
       // If there is a new leader, ask it without a pause.
@@ -130,8 +131,15 @@ export class ControllerRouter {
     }
   }
 
-  async #corrected({ response, offset }: Answer<unknown>, correct: ReturnType<RepeatRule<unknown, unknown>>): Promise<Answer<unknown>> {
-    await this.#o.publisher.whenApplied(offset)
+  async #corrected(
+    { response, offset }: Answer<unknown>,
+    correct: ReturnType<RepeatRule<unknown, unknown>>,
+    deadline: number,
+  ): Promise<Answer<unknown>> {
+    const { clock } = this.#env
+    const { publisher } = this.#o
+    await within(clock, Math.max(0, deadline - clock.now()), publisher.whenApplied(offset))
+    if (publisher.image.offset < offset) throw new KafkaError(REQUEST_TIMED_OUT, 'The change did not reach this node in time.')
     return { response: correct(response, this.#known), offset }
   }
 

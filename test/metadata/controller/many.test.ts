@@ -57,6 +57,16 @@ test('a topic that was deleted between two attempts of its creation gets another
     expect(await attempt()).toEqual({ ...first, topicId: expect.not.stringContaining(first.topicId!) })
   }))
 
+test('a repeated request times out if the change does not reach its node', () =>
+  withOrders(async many => {
+    many.node(1).kill()
+    const deleted = outcomeOf(many.node(3).router.operations.deleteTopics({ timeoutMs: 1000, topics: [], topicNames: ['orders'] }))
+    many.elect(2)
+    many.node(3).quorum.isStalled = true
+    expect(await deleted).toBe('REQUEST_TIMED_OUT')
+    expect(many.leader.image.topics.has('orders')).toBe(false)
+  }))
+
 test('without a controller, a request waits until its timeout', () =>
   withOrders(async many => {
     many.node(1).kill()

@@ -199,6 +199,8 @@ class TestQuorum implements Quorum {
   logEndOffset = 0
   /** True if the node makes no more decisions, but has not reported that yet. */
   stepsDown = false
+  /** True if committed entries no longer reach the node. */
+  isStalled = false
   readonly #many: ManyNodes
   #listener: QuorumListener | undefined
   #uncommitted: CommittedEntry[] = []
@@ -266,6 +268,7 @@ class TestQuorum implements Quorum {
   }
 
   #catchUp(): void {
+    if (this.isStalled) return
     const entries = this.#many.log.slice(this.committedOffset)
     this.committedOffset = this.#many.log.length
     this.logEndOffset = Math.max(this.logEndOffset, this.committedOffset)
