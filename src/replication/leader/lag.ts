@@ -3,6 +3,7 @@
 // - A follower that goes on fetching also gets the time that its distance and this node's disk need.
 // - It gets neither if the controller has found that its broker has stalled.
 // - If the partition takes no writes without it, such a follower gets Kafka's default of 30 s. Slow writes are better than none.
+// - So does one that has not begun to follow this partition, while no write waits. It may have thousands of other logs to open first.
 import { type Lateness, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { type FollowerPace, roundTripMsOf, silentMsOf } from './follower-pace.ts'
 
@@ -27,11 +28,21 @@ export interface Slowness {
   readonly paces?: ReadonlyMap<number, FollowerPace>
 }
 
+interface LedPartition {
+  readonly isr: readonly number[]
+  readonly effectiveMinIsr: number
+  readonly lagTimeMaxMs: number
+  readonly highWatermark: number
+  readonly logEndOffset: number
+}
+
 /** A follower that lacks records. */
 interface Behind {
   /** The last time at which it had all records. */
   readonly caughtUpMs: number
   readonly lateness: Lateness
+  /** Negative before its first fetch in this leader epoch. */
+  readonly fetchOffset: number
 }
 
 /** `slow`: the follower lags for longer than it should, but it goes on fetching. */
@@ -42,11 +53,7 @@ type Standing = 'in time' | 'slow' | 'given up'
  * @param behindOf  returns undefined for a member that has all records
  */
 export function withoutLagging(
-  {
-    isr,
-    effectiveMinIsr,
-    lagTimeMaxMs,
-  }: { readonly isr: readonly number[]; readonly effectiveMinIsr: number; readonly lagTimeMaxMs: number },
+  { isr, effectiveMinIsr, lagTimeMaxMs, highWatermark, logEndOffset }: LedPartition,
   slowness: Slowness,
   now: number,
   behindOf: (brokerId: number) => Behind | undefined,
@@ -55,7 +62,9 @@ export function withoutLagging(
     const behind = behindOf(brokerId)
     if (behind === undefined || now - behind.caughtUpMs <= lagTimeMaxMs) return 'in time'
     const byPace = standingOf(behind, slowness, { lagTimeMaxMs, pace: slowness.paces?.get(brokerId) }, now)
-    return byPace === 'in time' && slowness.stalledIds?.includes(brokerId) === true ? 'slow' : byPace
+    if (byPace === 'given up') return byPace
+    if (slowness.stalledIds?.includes(brokerId) === true) return 'slow'
+    return behind.fetchOffset < 0 && highWatermark === logEndOffset ? 'in time' : byPace
   }
   const inTime = isr.filter(brokerId => standing(brokerId) === 'in time')
   if (inTime.length >= effectiveMinIsr) return inTime
