@@ -9,11 +9,11 @@ import { OncePerTurn } from './once-per-turn.ts'
  * needs many turns, and would wait for a slice in each.
  */
 const LONG_SLICE_MS = 25
-const MAX_PAUSE_MS = 100
 
 export class TaskSlices {
   readonly #clock: Clock
   readonly #tasksPerSlice: number
+  readonly #maxPauseMs: number
   readonly #waiting: (() => void)[] = []
   readonly #sliceEnd: OncePerTurn
   /** Tasks that have started in the present slice. */
@@ -23,9 +23,10 @@ export class TaskSlices {
   /** Set while tasks wait. */
   #releaseBusy: (() => void) | undefined
 
-  constructor(clock: Clock, { tasksPerSlice }: { readonly tasksPerSlice: number }) {
+  constructor(clock: Clock, { tasksPerSlice, maxPauseMs }: { readonly tasksPerSlice: number; readonly maxPauseMs: number }) {
     this.#clock = clock
     this.#tasksPerSlice = tasksPerSlice
+    this.#maxPauseMs = maxPauseMs
     this.#sliceEnd = new OncePerTurn(clock, () => this.#endSlice())
   }
 
@@ -42,7 +43,7 @@ export class TaskSlices {
       this.#releaseBusy ??= holdBusy()
       const tookMs = this.#clock.now() - this.#startedAtMs
       // Unlike `turn`, a timer lets the events go first that have come meanwhile.
-      this.#clock.setTimer(tookMs < LONG_SLICE_MS ? 0 : Math.min(tookMs, MAX_PAUSE_MS), () => this.#startSlice())
+      this.#clock.setTimer(tookMs < LONG_SLICE_MS ? 0 : Math.min(tookMs, this.#maxPauseMs), () => this.#startSlice())
       return
     }
     this.#startedCount = 0

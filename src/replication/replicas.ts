@@ -86,8 +86,10 @@ export interface ReplicasOptions {
 const OPENED_AT_ONCE = 32
 /** A deletion writes to `meta`, and the metadata log waits behind those writes. */
 const DELETED_AT_ONCE = 32
-/** Logs that are opened, deleted or given a role in one turn of the event loop. They take about 10 ms of CPU time. */
-const TASKS_PER_SLICE = 128
+/** For opening and deleting logs, which yields to the writes of other partitions. A slice takes about 8 ms of CPU time. */
+const LOG_SLICES = { tasksPerSlice: 50, maxPauseMs: 100 }
+/** For new roles, for which clients wait. A slice takes about 40 ms. Each one costs a round of fetches and a flush. */
+const ROLE_SLICES = { tasksPerSlice: 1000, maxPauseMs: 0 }
 const FULL_DISK_REST_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
@@ -104,8 +106,8 @@ export class Replicas {
   readonly #settings = new Map<string, TopicSettings>()
   readonly #opening = new Turnstile(OPENED_AT_ONCE)
   readonly #deleting = new Turnstile(DELETED_AT_ONCE)
-  /** Entered after a turnstile, so that a failover does not wait behind thousands of new logs. */
-  readonly #slices: TaskSlices
+  readonly #logSlices: TaskSlices
+  readonly #roleSlices: TaskSlices
   readonly #world: ReplicaWorld
   readonly #followers: FollowerFetches
   readonly #leaders: FollowedLeaders
@@ -122,7 +124,8 @@ export class Replicas {
   constructor(env: Env, options: ReplicasOptions) {
     this.#env = env
     this.#options = options
-    this.#slices = new TaskSlices(env.clock, { tasksPerSlice: TASKS_PER_SLICE })
+    this.#logSlices = new TaskSlices(env.clock, LOG_SLICES)
+    this.#roleSlices = new TaskSlices(env.clock, ROLE_SLICES)
     const { world, follower: settings, fail, throttledRates } = options
     const unlimited = () => Number.MAX_SAFE_INTEGER
     const isThrottled = (as: 'leader' | 'follower') => (replica: LocalReplica) =>
@@ -519,7 +522,7 @@ export class Replicas {
   async #open(slot: Slot, isAgain: boolean): Promise<LifecycleEvent> {
     const { topic, topicId, partition } = slot
     await this.#opening.enter()
-    await this.#slices.enter()
+    await this.#logSlices.enter()
     try {
       const options = {
         topic,
@@ -551,7 +554,7 @@ export class Replicas {
   /** Readies the log for a new role. The records that a damaged log has lost are filled in from the leader, if another broker leads. */
   async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifecycleWork, { type: 'prepare' }>): Promise<LifecycleEvent> {
     const { topic, partition } = slot
-    await this.#slices.enter()
+    await this.#roleSlices.enter()
     const { changing, log } = slot.replica!
     await changing
     // A full disk may refuse followed records that are not written yet. Followers that hold them would take them for the new leader's.
@@ -572,7 +575,7 @@ export class Replicas {
     if (slot.replica !== undefined) this.#highWatermarks.forget(slot.replica)
     this.#setReplica(slot, undefined)
     await this.#deleting.enter()
-    await this.#slices.enter()
+    await this.#logSlices.enter()
     await this.#options.store.deletePartition(slot.topicId, slot.partition).finally(() => this.#deleting.leave())
     return { type: 'deleted' }
   }

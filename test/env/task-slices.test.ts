@@ -8,7 +8,7 @@ test('tasks start in order, and other events run between their slices', async ()
   await world.run(
     async () => {
       const { clock } = world.env('node')
-      const slices = new TaskSlices(clock, { tasksPerSlice: 2 })
+      const slices = new TaskSlices(clock, { tasksPerSlice: 2, maxPauseMs: 0 })
       const run = async (task: string) => {
         await slices.enter()
         seen.push(task)

@@ -5,31 +5,31 @@ import { errorName } from '../../../src/protocol/errors.ts'
 import { createTopics } from '../../metadata/node.ts'
 import { hostOf, withCluster } from './test-cluster.ts'
 
-const COUNT = 520
+const COUNT = 1010
 
-test('a large change ends leaderships at once, and other events run before all new ones have begun', () =>
+test('a large change ends leaderships at once, and begins new ones over several turns', () =>
   withCluster(async cluster => {
     const { nodes } = cluster
     const ledBy = (id: number) => nodes[id - 1]!.broker.replicas.all().filter(({ isServing }) => isServing).length
     const atOnce = new Map<number, number>()
-    const atNextEvent = new Map<number, number>()
+    const afterTurn = new Map<number, number>()
     for (const id of [1, 2])
       cluster.node(id).subscribe({
         applied(changes) {
           if (changes.length < COUNT) return
           atOnce.set(id, ledBy(id))
-          cluster.world.env(hostOf(id)).clock.setTimer(0, () => atNextEvent.set(id, ledBy(id)))
+          cluster.world.env(hostOf(id)).clock.turn(() => afterTurn.set(id, ledBy(id)))
         },
       })
     const admin = cluster.kafka.admin()
     await admin.createTopics([{ name: 'wide', assignments: Array.from({ length: COUNT }, () => [1, 2]) }])
     await cluster.until('broker 1 leads all', () => ledBy(1) === COUNT)
-    expect(atNextEvent.get(1)).toBeLessThan(COUNT)
+    expect(afterTurn.get(1)).toBeLessThan(COUNT)
 
     await admin.alterPartitionReassignments(Array.from({ length: COUNT }, (_, partition) => ({ topic: 'wide', partition, replicas: [2] })))
     await cluster.until('broker 2 leads all', () => ledBy(2) === COUNT && cluster.partition('wide', 0, 1)?.leader === 2)
     expect(atOnce.get(1)).toBe(0)
-    expect(atNextEvent.get(2)).toBeLessThan(COUNT)
+    expect(afterTurn.get(2)).toBeLessThan(COUNT)
   }))
 
 test('a large CreateTopics takes several decisions, and a lost majority fails only the topics of the later ones', () =>
