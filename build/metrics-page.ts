@@ -15,7 +15,7 @@ This serves metrics for Prometheus at \`http://localhost:9644/metrics\`. With \`
 |---|---|
 | \`/metrics\` | the metrics below |
 | \`/health/live\` | status 200; 503 after the node has stopped because of a failure |
-| \`/health/ready\` | status 200 while clients can use the node, else 503 |
+| \`/health/ready\` | status 200 while clients can use the node, else 503. Also 503 while its own disk hangs |
 
 - A port alone serves programs on the same machine. \`--http 0.0.0.0:9644\` serves all, without a login. A name with
   a dot may have to be allowed: [Names and proxies](command-line.md#names-and-proxies).
