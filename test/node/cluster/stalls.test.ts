@@ -158,13 +158,14 @@ test('a distant follower whose disk hangs is dropped as soon as a near one, and 
     await cluster.until('it has left the idle partition', () => !cluster.partition('orders', 1)!.isr.includes(hung), 10_000)
   }))
 
-test('a demoted broker stands in for a follower whose disk hangs', () =>
+test.each(['hangDisk', 'dropLargePackets'] as const)('a demoted broker stands in for a follower after %s', fault =>
   withScene({}, async ({ cluster, ids: [, slow, hung], write }) => {
     cluster.world.host(hostOf(slow)).flushDelayMs = 200
     while (cluster.partition('orders')!.isr.includes(slow)) await write()
-    cluster.hangDisk(hung)
+    cluster[fault](hung)
     expect(await write()).toBeLessThan(7000)
-  }))
+  }),
+)
 
 test.each<[string, Options, (scene: Scene) => void]>([
   ['all disks hang', SEPARATE, ({ cluster, ids }) => ids.map(id => cluster.hangDisk(id))],

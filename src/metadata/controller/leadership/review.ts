@@ -25,7 +25,16 @@ import type { MetadataRecord } from '../../image/records.ts'
 import { type Evidence, HEALED_MS, REPORT_MS } from './evidence.ts'
 import { failedIds, flappingIds } from './outages.ts'
 import { findSlow, hasSlowestDisk, isInterrupted, reportsSlowness, wasSlow } from './slowness.ts'
-import { betterLeaders, hasStalledItself, hasStalledOfLate, mayHaveStalled, noteStall, stalledIds } from './stalls.ts'
+import {
+  betterLeaders,
+  hasStalledItself,
+  hasStalledOfLate,
+  mayHaveStalled,
+  noteStall,
+  type StallContext,
+  stalledIds,
+  stalledLinks,
+} from './stalls.ts'
 
 /** A stall is tolerated for broker.session.timeout.ms, as silence is, and at least for this long. */
 const LEAST_STALL_MS = 1500
@@ -68,14 +77,18 @@ export interface Remedy {
 export function review(evidence: Evidence, image: MetadataImage, o: Occasion): Remedy {
   const demoted = [...image.brokers.values()].filter(isDemoted)
   if (!demotesBrokers(image, o.context)) return { records: demoted.map(broker => restore(broker)) }
-  const stall = reviewStall(evidence, image, o)
+  const at = { evidence, now: o.now, limitMs: Math.max(LEAST_STALL_MS, o.context.config['broker.session.timeout.ms']) }
+  const stall = reviewStall(at, image, o)
   if (stall.records.length > 0) return stall
 
   const flapping = flappingIds(evidence.outages, o.now)
   const stalled = stalledIds(evidence, o.now)
-  // A slow broker serves better than a stalled one. Unless it is interrupted itself, it also serves better than one that fails.
-  const standsIn = (slow: SlowBroker, failing: readonly number[]) =>
-    [...stalled, ...(isInterrupted(slow) ? [] : failing)].some(id => isReliedOn(image, { id, insteadOf: slow.brokerId }))
+  // A slow broker serves better than a stalled one, or than two whose link has stalled. Unless it is interrupted itself, it also serves
+  // better than one that fails.
+  const standsIn = (slow: SlowBroker, failing: readonly number[]) => {
+    const matters = (id: number) => isReliedOn(image, { id, insteadOf: slow.brokerId })
+    return stalled.some(matters) || stalledLinks(at).some(ends => ends.every(matters)) || (!isInterrupted(slow) && failing.some(matters))
+  }
   const justFailed = failedIds(evidence.outages, { now: o.now, withinMs: JUST_FAILED_MS })
   const found = findSlow(evidence, o.now).filter(slow => !standsIn(slow, [...flapping, ...justFailed]))
   const resignsFor = whyResign(evidence, image, { ...o, found })
@@ -107,13 +120,12 @@ export function steadyForMs({ outages, stalls }: Evidence, brokerId: number, now
 }
 
 /** A leader is judged only by the report that has just come: after an older one, a fault of all brokers may have ended. */
-function reviewStall(evidence: Evidence, image: MetadataImage, { brokerId, context, now }: Occasion): Remedy {
-  const at = { evidence, now, limitMs: Math.max(LEAST_STALL_MS, context.config['broker.session.timeout.ms']) }
+function reviewStall(at: StallContext, image: MetadataImage, { brokerId, context, now }: Occasion): Remedy {
   if (!mayHaveStalled(at, brokerId)) return { records: [] }
   const successorsOf = (replicas: ReplicaSet) => betterLeaders(at, brokerId, replicas)
   const records = replaceLeader(image, context, { leaderId: brokerId, staysInSync: false, successorsOf })
   if (records.length === 0 && !hasStalledItself(at, brokerId)) return { records }
-  noteStall(evidence, brokerId, now)
+  noteStall(at.evidence, brokerId, now)
   return { records, stalledCount: records.length }
 }
 

@@ -86,6 +86,15 @@ export function stalledIds(evidence: Evidence, now: number): number[] {
   return [...evidence.stalls.keys()].filter(id => isStalled(evidence, id, now))
 }
 
+/** Returns the two ends of each link that has stalled. */
+export function stalledLinks({ evidence, limitMs }: StallContext): [number, number][] {
+  return [...evidence.reports].flatMap(([from, { progress }]) =>
+    (progress[0]?.paths ?? [])
+      .filter(({ nodeId, stalledMs }) => nodeId !== from && stalledMs >= limitMs)
+      .map(({ nodeId }): [number, number] => [from, nodeId]),
+  )
+}
+
 function isStalled({ stalls }: Evidence, brokerId: number, now: number): boolean {
   return now - (stalls.get(brokerId)?.atMs ?? Number.NEGATIVE_INFINITY) < REPORT_MS
 }
