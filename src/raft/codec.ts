@@ -62,7 +62,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
     case 'voteAnswer':
       return [m.granted, m.leaderId]
     case 'beginQuorumEpoch':
-      return []
+      return trailing([m.hasLargeChange, false])
     case 'endQuorumEpoch':
       return [m.successors]
     case 'fetch':
@@ -104,7 +104,7 @@ function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
     case NUMBERS.voteAnswer:
       return { type: 'voteAnswer', ...envelope, granted: f.flag(), leaderId: f.id() }
     case NUMBERS.beginQuorumEpoch:
-      return { type: 'beginQuorumEpoch', ...envelope }
+      return { type: 'beginQuorumEpoch', ...envelope, ...(f.isOver ? {} : { hasLargeChange: f.flag() }) }
     case NUMBERS.endQuorumEpoch:
       return { type: 'endQuorumEpoch', ...envelope, successors: f.ids() }
     case NUMBERS.fetch:

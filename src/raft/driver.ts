@@ -304,6 +304,12 @@ export class RaftDriver implements Quorum {
     })
   }
 
+  /** Call it before a decision that may take long. Settles when a majority has heard of it, or this node does not lead. */
+  async announceLargeChange(): Promise<void> {
+    this.#step({ type: 'largeChange' })
+    await this.confirm()
+  }
+
   #settleConfirming(): void {
     const waiting = this.#confirming
     while (waiting.length > 0 && (!this.isLeader || waiting[0]!.askedAt <= majorityFollowedAt(this.#state)))

@@ -66,6 +66,8 @@ export interface VoteAnswer extends Envelope {
 /** The sender leads `epoch`. Repeated for voters that do not fetch. */
 export interface BeginQuorumEpoch extends Envelope {
   readonly type: 'beginQuorumEpoch'
+  /** The leader begins a large change (core/large-changes.ts). Older releases do not have this field. */
+  readonly hasLargeChange?: boolean
 }
 
 /** The sender led `epoch` and has resigned. The first successor starts an election at once, the others one after another. */

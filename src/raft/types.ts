@@ -107,6 +107,8 @@ export type RaftEvent =
   | { readonly type: 'hinted'; readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }
   /** A leader makes the voters show soon that they still follow (`majorityFollowedAt` in core/leading.ts). */
   | { readonly type: 'probe' }
+  /** The leader is about to decide on a large change (core/large-changes.ts). */
+  | { readonly type: 'largeChange' }
   /** Empties the log, if the leader has another history. `voters` are those with which the quorum was formed. */
   | { readonly type: 'historyGivenUp'; readonly voters: readonly Voter[] }
   /** Gives up the leadership if this node leads. */

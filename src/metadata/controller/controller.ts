@@ -7,6 +7,7 @@ import { type Config, isQuick } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import { type DiskSpace, SPACE_TO_CHANGE_BYTES, SPACE_TO_DELETE_BYTES } from '../../limits/disk-space.ts'
 import { KafkaError, NOT_CONTROLLER, POLICY_VIOLATION } from '../../protocol/errors.ts'
+import { LARGE_CHANGE_ENTRIES } from '../../raft/core/large-changes.ts'
 import type { ChangeRefusal, VoterChange } from '../../raft/core/membership.ts'
 import { type Leadership, MAX_PROPOSAL_BYTES, type Quorum, type QuorumDescription } from '../../raft/core/quorum.ts'
 import { assert } from '../../util/assert.ts'
@@ -44,6 +45,7 @@ export interface ControllerOptions {
     describe(): QuorumDescription
     changeVoters(change: VoterChange): number | ChangeRefusal
     resign(): void
+    announceLargeChange?(): Promise<void>
     /** Missing: it always succeeds. */
     confirm?(): Promise<boolean>
     /** Missing: 0. */
@@ -154,7 +156,7 @@ export class Controller {
   }
 
   #carryOut(name: OperationName, request: unknown): Promise<Answer<unknown>> {
-    const { needsDiskSpace, carriedOutBy } = OPERATIONS[name] as Operation<never, unknown>
+    const { needsDiskSpace, recordCountOf, carriedOutBy } = OPERATIONS[name] as Operation<never, unknown>
     const carryOut = (): Promise<Answer<unknown>> =>
       'decide' in carriedOutBy
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
@@ -162,10 +164,11 @@ export class Controller {
     if (name === 'heartbeat')
       return carryOut().then(answer => this.#limitLease(answer as Answer<HeartbeatAnswer>, request as HeartbeatRequest))
     if (name === 'confirmMetadata') return this.#confirmed(carryOut())
-    const { diskSpace } = this.#options
-    return needsDiskSpace === 'none' || diskSpace === undefined
-      ? carryOut()
-      : diskSpace.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
+    const { diskSpace, quorum } = this.#options
+    const withSpace = () =>
+      needsDiskSpace === 'none' || diskSpace === undefined ? carryOut() : diskSpace.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
+    const isLarge = (recordCountOf?.(request as never) ?? 0) > LARGE_CHANGE_ENTRIES
+    return isLarge && quorum.announceLargeChange !== undefined ? quorum.announceLargeChange().then(withSpace) : withSpace()
   }
 
   /** The answer to a heartbeat is a lease. While a majority is silent there may be another controller, which would know nothing of it. */

@@ -62,6 +62,8 @@ export interface Operation<Request, Response> {
   readonly messages: OperationMessages
   /** Space that the disk of the controller's node must have left. `none`: the operation is never refused for a full disk. */
   readonly needsDiskSpace: NeededSpace
+  /** About the most records that a request can lead to. Missing: few. */
+  readonly recordCountOf?: (request: Request) => number
   readonly carriedOutBy: { readonly decide: Decide<Request, Response> } | { readonly changeVoters: ChooseVoterChange<Request> }
 }
 
@@ -70,9 +72,13 @@ export type NeededSpace = 'none' | 'toDelete' | 'toChange'
 
 export const OPERATIONS = {
   // number, messages, disk space, decide function
-  createTopics: row(1, messages.CREATE_TOPICS, 'toChange', decideCreateTopics),
+  createTopics: large(row(1, messages.CREATE_TOPICS, 'toChange', decideCreateTopics), ({ topics }) =>
+    topics.reduce((sum, { numPartitions, assignments }) => sum + Math.max(1, numPartitions, assignments.length), 0),
+  ),
   deleteTopics: row(2, messagesOfApi(DeleteTopics), 'toDelete', decideDeleteTopics),
-  createPartitions: row(3, messagesOfApi(CreatePartitions), 'toChange', decideCreatePartitions),
+  createPartitions: large(row(3, messagesOfApi(CreatePartitions), 'toChange', decideCreatePartitions), ({ topics }) =>
+    topics.reduce((sum, { count }) => sum + count, 0),
+  ),
   incrementalAlterConfigs: row(4, messagesOfApi(IncrementalAlterConfigs), 'toChange', decideIncrementalAlterConfigs),
   alterConfigs: row(5, messagesOfApi(AlterConfigs), 'toChange', decideAlterConfigs),
   electLeaders: row(6, messagesOfApi(ElectLeaders), 'none', decideElectLeaders),
@@ -159,4 +165,11 @@ function voterRow<Request>(
   changeVoters: ChooseVoterChange<Request>,
 ): Operation<Request, ApiError> {
   return { number, messages: operationMessages, needsDiskSpace, carriedOutBy: { changeVoters } }
+}
+
+function large<Request, Response>(
+  operation: Operation<Request, Response>,
+  recordCountOf: (request: Request) => number,
+): Operation<Request, Response> {
+  return { ...operation, recordCountOf }
 }

@@ -27,6 +27,7 @@ import {
   onVoteSaved,
 } from './election.ts'
 import { ask, giveUpHistory, onFetchAnswer, onFetchRefused, onFollowerTick, onHint, onSnapshotChunk, tellFlushed } from './following.ts'
+import { announceLargeChange, expectLargeChange, LARGE_CHANGE_ENTRIES } from './large-changes.ts'
 import {
   announcementDueAt,
   appendProposals,
@@ -134,7 +135,10 @@ function handle(at: Step, event: RaftEvent): void {
       return void flushed(at, event)
     case 'votersChanged':
       return void changeVoters(at, event.change)
+    case 'largeChange':
+      return void announceLargeChange(at)
     case 'proposed':
+      if (event.proposals.some(({ length }) => length > LARGE_CHANGE_ENTRIES)) announceLargeChange(at)
       return void appendProposals(at, event.proposals)
     case 'snapshotSaved':
       if (event.snapshot.endOffset <= (state.snapshot?.endOffset ?? 0)) return
@@ -228,6 +232,7 @@ function receiveOther(at: Step, message: Other): void {
       // This candidate cannot follow that leader any more, but its broker must reach the controller, however long the disk takes.
       if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.election.lingeringLeaderId = message.from
       if (message.epoch !== state.epoch) return
+      if (message.hasLargeChange === true) expectLargeChange(at)
       // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
       // A leader that can send but not receive would end every round of pre-votes. So a lost leader must answer a request.

@@ -47,6 +47,8 @@ export interface RaftState {
   lastStepAt: number
   /** How late this node's ticks and the answers of its leaders came. */
   readonly lateness: Lateness
+  /** Until this time, long delays are expected on every node (large-changes.ts). */
+  largeChangeUntil: number
   /** Nodes whose address refused a connection and that have sent nothing since. */
   readonly gone: Set<number>
 
@@ -178,9 +180,9 @@ export interface Step {
   readonly effects: RaftEffect[]
 }
 
-/** The delay with which ticks and answers of the leader have come repeatedly, in milliseconds; 0 on a machine that is not busy. */
-export function delayOf({ lateness, lastStepAt }: RaftState): number {
-  return repeatedDelayMs(lateness, lastStepAt)
+/** The delay with which ticks and answers of the leader come repeatedly, or are expected to come; 0 on a machine that is not busy. */
+export function delayOf({ lateness, lastStepAt, largeChangeUntil, fetchTimeoutMs }: RaftState): number {
+  return Math.max(repeatedDelayMs(lateness, lastStepAt), lastStepAt < largeChangeUntil ? fetchTimeoutMs : 0)
 }
 
 export function voteIsSaved({ epoch, votedFor, disk: { savedEpoch, savedVotedFor } }: RaftState): boolean {
@@ -223,6 +225,7 @@ export function createRaft(o: RaftOptions): RaftState {
     highWatermark: durable.snapshot?.endOffset ?? 0,
     lastStepAt: Number.NaN,
     lateness: newLateness(),
+    largeChangeUntil: Number.NEGATIVE_INFINITY,
     gone: new Set(),
     acknowledged: new Map(durable.acknowledged?.map(each => [replicaKey(each), each])),
     acceptsOldCopy: o.acceptsOldCopy ?? false,
