@@ -27,7 +27,7 @@ import { decodePromises } from './follower/promises.ts'
 import { HighWatermarks } from './high-watermarks.ts'
 import { type FollowerAnswer, FollowerFetches } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
-import type { BrokerState } from './leader/leader.ts'
+import { type BrokerState, nextLagLimitMs } from './leader/leader.ts'
 import { type SearchReason, searchReasonOf } from './leader/longest-log.ts'
 import { type Lifecycle, type LifecycleEvent, type LifecycleWork, newLifecycle, step } from './lifecycle.ts'
 import { type AppendBudget, type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
@@ -93,6 +93,8 @@ const ROLE_SLICES = { tasksPerSlice: 1000, maxPauseMs: 0 }
 const FULL_DISK_REST_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
+/** A tick comes early if writes wait for a follower whose time runs out, but at most this many times in an interval. */
+const MOST_EARLY_TICKS = 5
 
 export class Replicas {
   /** The brokers that have stalled, as the controller has last said. */
@@ -359,17 +361,22 @@ export class Replicas {
   }
 
   /** Looks for lagging followers as long as this broker leads replicas of other brokers. */
-  #tickLater(): void {
+  #tickLater(dueInMs = Number.POSITIVE_INFINITY): void {
     if (this.#tick !== undefined || this.#closed) return
-    this.#tick = this.#env.clock.setTimer(this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG, () => {
+    const intervalMs = this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG
+    this.#tick = this.#env.clock.setTimer(Math.min(intervalMs, Math.max(dueInMs + 1, intervalMs / MOST_EARLY_TICKS)), () => {
       this.#tick = undefined
+      const now = this.#env.clock.now()
       let leadsOthers = false
+      let dueMs = Number.POSITIVE_INFINITY
       const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces, stalledIds: this.stalledIds }
       for (const replica of this.all()) {
         replica.tick(slowness)
-        if (replica.leader !== undefined && replica.leader.followers.size > 0) leadsOthers = true
+        if (replica.leader === undefined || replica.leader.followers.size === 0) continue
+        leadsOthers = true
+        dueMs = Math.min(dueMs, nextLagLimitMs(replica.leader, now))
       }
-      if (leadsOthers) this.#tickLater()
+      if (leadsOthers) this.#tickLater(dueMs - now)
     })
   }
 

@@ -261,6 +261,13 @@ export function knowsLatest(replica: LeaderReplica): boolean {
   return replica.highWatermark >= replica.epochStartOffset
 }
 
+/** The next time at which a follower for which writes wait will have lagged for `lagTimeMaxMs`; Infinity if there is none. */
+export function nextLagLimitMs({ followers, isr, highWatermark, logEndOffset, lagTimeMaxMs }: LeaderReplica, now: number): number {
+  if (highWatermark === logEndOffset) return Number.POSITIVE_INFINITY
+  const limitsMs = isr.map(id => (followers.get(id)?.caughtUpMs ?? Number.POSITIVE_INFINITY) + lagTimeMaxMs)
+  return Math.min(...limitsMs.filter(ms => ms >= now))
+}
+
 /** The smallest log start offset of all live replicas. KIP-107. */
 export function lowWatermark(replica: LeaderReplica, logStartOffset: number): number {
   let low = logStartOffset

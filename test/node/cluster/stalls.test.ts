@@ -149,6 +149,29 @@ test('one long flush for which no write waits moves nothing', () =>
     expect([leaderOf(), flushes.hungMs]).toEqual([ids[0], 0])
   }))
 
+test.each([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
+  withScene({}, async ({ cluster, ids, write, pass }) => {
+    await pass(ms)
+    cluster.hangDisk(ids[1])
+    expect(await write()).toBeLessThan(1650)
+  }),
+)
+
+test.each([
+  { afterMs: 0, stays: true },
+  { afterMs: 10_000, stays: false },
+])('a controller may be busy for 3 s only just after it has announced a large change: $afterMs ms', ({ afterMs, stays }) =>
+  withScene({}, async ({ cluster, pass }) => {
+    const { nodeId, quorum } = cluster.node(cluster.controllerId!)
+    const { epoch } = quorum
+    await cluster.kafka.admin().createTopics([{ name: 'large', numPartitions: 5000 }], { validateOnly: true })
+    await pass(afterMs)
+    cluster.world.host(hostOf(nodeId)).pausedUntil = cluster.world.now + 3000
+    await pass(4000)
+    expect(quorum.epoch === epoch).toBe(stays)
+  }),
+)
+
 test('a distant follower whose disk hangs is dropped as soon as a near one, and later from idle partitions too', () =>
   withScene({ partitions: 2 }, async ({ cluster, ids: [leader, hung], write, pass }) => {
     cluster.world.network.slow(hostOf(leader), hostOf(hung), { delayMs: 60, jitterMs: 1 })
