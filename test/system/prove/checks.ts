@@ -41,6 +41,7 @@ export const CHECKS: readonly Check[] = [
   simulator('node', 'one simulated node: power cuts, I/O errors, flipped bits', nodes(seeds(200))),
   simulator('cluster', 'simulated clusters: the same, with network faults, moves and upgrades', nodes(`--cluster ${seeds(600)}`)),
   simulator('limping', 'simulated slow disks and lossy links', nodes(`--limping ${seeds(50)}`)),
+  simulator('overload', 'simulated nodes that are short of CPU time', nodes(`--overload ${seeds(50)}`)),
   simulator('liveness', 'simulated faults that never end, and a slow majority', nodes(`--liveness ${seeds(300)}`)),
   simulator('budget', 'simulated disk budgets', part('budget', 10)),
   simulator('archive', 'simulated restores from a faulty store', part('archive', 20)),
