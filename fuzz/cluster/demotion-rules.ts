@@ -90,7 +90,7 @@ export class DemotionRules implements MetadataRule {
     const { replicas, isr, addingReplicas, removingReplicas } = partition
     const copies = replicas.length - Math.max(addingReplicas.length, removingReplicas.length)
     const leastSize = Math.max(2, Math.min(minInsyncOf(image, topic.name), copies))
-    if (isr.length >= leastSize) return undefined
+    if (isr.length >= Math.min(leastSize, previous?.isr.length ?? leastSize)) return undefined
     const dropped = (previous?.isr ?? replicas).find(id => {
       const broker = brokers.get(id)
       if (isr.includes(id) || !replicas.includes(id) || !isDemoted(broker) || isDown(broker!)) return false
