@@ -194,6 +194,9 @@ export class RaftDriver implements Quorum {
   get isMajoritySilent(): boolean {
     return isMajoritySilent(this.#state, this.#env.clock.now())
   }
+  get hasLargeChange(): boolean {
+    return this.#env.clock.now() < this.#state.largeChangeUntil
+  }
   get isOftenCutOff(): boolean {
     return isOftenCutOff(this.#state, this.#env.clock.now())
   }

@@ -325,7 +325,7 @@ export class Conversation {
 
   #review(brokerId: number): string[] {
     const now = this.#now
-    const controller = { isOftenCutOff: () => false, flushMs: () => 0, mayResign: () => false }
+    const controller = { isOftenCutOff: () => false, hasLargeChange: () => false, flushMs: () => 0, mayResign: () => false }
     const occasion = { brokerId, hasLapsed: false, controller, context: this.#context, now, wallTimeMs: now + this.#clockOffsetMs }
     const found = findSlow(this.#evidence, now)
     const { records } = review(this.#evidence, this.image, occasion)

@@ -46,6 +46,8 @@ export interface ControllerOptions {
     changeVoters(change: VoterChange): number | ChangeRefusal
     resign(): void
     announceLargeChange?(): Promise<void>
+    /** Missing: false. */
+    readonly hasLargeChange?: boolean
     /** Missing: it always succeeds. */
     confirm?(): Promise<boolean>
     /** Missing: 0. */
@@ -321,6 +323,7 @@ export class Controller {
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
     this.#context.leaders = new LeadershipWatch(this.#env, this.#outages, {
       isOftenCutOff: () => quorum.isOftenCutOff === true,
+      hasLargeChange: () => quorum.hasLargeChange === true,
       flushMs: () => this.#options.flushes?.recentMs ?? 0,
       mayResign: unfitIds => this.#mayMakeWay(unfitIds),
       resign: () => this.#makeWay(),

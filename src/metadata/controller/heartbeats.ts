@@ -37,7 +37,7 @@ export interface HeartbeatAnswer extends Partial<Deposition> {
   readonly leaseMs: number
   /** A broker has stalled, so all are to try out their disks and links. */
   readonly wantsProof?: boolean
-  /** The brokers that have stalled while others work. */
+  /** The brokers that have stalled while others work, or whose links to this broker have. */
   readonly stalledIds?: readonly number[]
 }
 
@@ -85,7 +85,7 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
     response: {
       ...response,
       wantsProof: leaders.wantsProof,
-      stalledIds: leaders.stalledIds,
+      stalledIds: leaders.stalledFollowerIds(request.brokerId, context),
       ...depositionOf(image, session, request, remedy),
     },
     ...(goesOn && { holdsFromOffset: session.unfencedOffset }),

@@ -7,7 +7,7 @@ import type { Step } from './state.ts'
 /** A change is large if it has more entries. */
 export const LARGE_CHANGE_ENTRIES = 2000
 /** It is expected to be over after this many fetch timeouts. */
-const LARGE_CHANGE_TIMEOUTS = 8
+const LARGE_CHANGE_TIMEOUTS = 15
 
 export function announceLargeChange(step: Step): void {
   if (step.state.role !== 'leader') return

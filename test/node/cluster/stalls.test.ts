@@ -159,7 +159,7 @@ test.each([0, 200, 400])('a follower whose disk hangs is dropped when its time i
 
 test.each([
   { afterMs: 0, stays: true },
-  { afterMs: 10_000, stays: false },
+  { afterMs: 17_000, stays: false },
 ])('a controller may be busy for 3 s only just after it has announced a large change: $afterMs ms', ({ afterMs, stays }) =>
   withScene({}, async ({ cluster, pass }) => {
     const { nodeId, quorum } = cluster.node(cluster.controllerId!)

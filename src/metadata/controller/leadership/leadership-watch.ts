@@ -5,8 +5,8 @@ import type { MetadataImage } from '../../image/image.ts'
 import type { Session } from '../sessions.ts'
 import { type Evidence, newEvidence, noteReport, type Report } from './evidence.ts'
 import { noteOutage, type Outages } from './outages.ts'
-import { type ControllerNode, isAvoided, type Remedy, review, steadyForMs } from './review.ts'
-import { isAnySuspect, stalledIds } from './stalls.ts'
+import { type ControllerNode, isAvoided, type Remedy, review, stallLimitMs, steadyForMs } from './review.ts'
+import { isAnySuspect, stalledIds, stalledLinks } from './stalls.ts'
 
 type Controller = ControllerNode & { readonly resign: () => void }
 
@@ -27,8 +27,11 @@ export class LeadershipWatch {
     return isAnySuspect(this.#evidence)
   }
 
-  get stalledIds(): number[] {
-    return stalledIds(this.#evidence, this.#env.clock.now())
+  /** The followers for which this leader need not wait: those that have stalled, and those that have long got nothing from it. */
+  stalledFollowerIds(leaderId: number, context: DecisionContext): number[] {
+    const now = this.#env.clock.now()
+    const links = stalledLinks({ evidence: this.#evidence, now, limitMs: 2 * stallLimitMs({ context, controller: this.#controller }) })
+    return [...stalledIds(this.#evidence, now), ...links.filter(([, to]) => to === leaderId).map(([from]) => from)]
   }
 
   heard(brokerId: number, report: Partial<Report>): void {

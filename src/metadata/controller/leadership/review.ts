@@ -7,6 +7,7 @@
 //   a broker fails again and again (outages.ts)     its partitions get other leaders from their ISR
 //
 // After each finding the broker is *avoided* for a while: it gets no leaderships back. Kafka has nothing like this decision.
+import { stretched } from '../../../env/lateness.ts'
 import type { DecisionContext } from '../../decide/decision.ts'
 import {
   demote,
@@ -48,6 +49,8 @@ const SLOW_FLUSH_MS = 900
 /** The node of the active controller. */
 export interface ControllerNode {
   readonly isOftenCutOff: () => boolean
+  /** True while long delays are expected on every node (src/raft/core/large-changes.ts). */
+  readonly hasLargeChange: () => boolean
   /** Its longest recent flush. */
   readonly flushMs: () => number
   /** True if a majority of the voters is left without this node and these. */
@@ -77,7 +80,7 @@ export interface Remedy {
 export function review(evidence: Evidence, image: MetadataImage, o: Occasion): Remedy {
   const demoted = [...image.brokers.values()].filter(isDemoted)
   if (!demotesBrokers(image, o.context)) return { records: demoted.map(broker => restore(broker)) }
-  const at = { evidence, now: o.now, limitMs: Math.max(LEAST_STALL_MS, o.context.config['broker.session.timeout.ms']) }
+  const at = { evidence, now: o.now, limitMs: stallLimitMs(o) }
   const stall = reviewStall(at, image, o)
   if (stall.records.length > 0) return stall
 
@@ -103,6 +106,11 @@ export function review(evidence: Evidence, image: MetadataImage, o: Occasion): R
   if (ended !== undefined) return { ...stall, records: [restore(ended, o.wallTimeMs)] }
   const records = demoteOne(evidence, image, { ...o, found, demoted })
   return { ...stall, records: records.length > 0 ? records : relieve(image, { ...o, found, flapping, stalled }) }
+}
+
+export function stallLimitMs({ context, controller }: Pick<Occasion, 'context' | 'controller'>): number {
+  const limitMs = Math.max(LEAST_STALL_MS, context.config['broker.session.timeout.ms'])
+  return stretched(limitMs, { delayMs: controller.hasLargeChange() ? limitMs : 0 })
 }
 
 /** True if the broker is to get no leaderships back yet. */

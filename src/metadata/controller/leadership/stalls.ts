@@ -86,7 +86,7 @@ export function stalledIds(evidence: Evidence, now: number): number[] {
   return [...evidence.stalls.keys()].filter(id => isStalled(evidence, id, now))
 }
 
-/** Returns the two ends of each link that has stalled. */
+/** Returns the two ends of each link that has stalled, first the one that reports it. */
 export function stalledLinks({ evidence, limitMs }: StallContext): [number, number][] {
   return [...evidence.reports].flatMap(([from, { progress }]) =>
     (progress[0]?.paths ?? [])
