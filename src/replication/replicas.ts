@@ -94,7 +94,7 @@ const FULL_DISK_REST_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
 /** A tick comes early if writes wait for a follower whose time runs out, but at most this many times in an interval. */
-const MOST_EARLY_TICKS = 5
+const MOST_EARLY_TICKS = 10
 
 export class Replicas {
   /** The brokers that have stalled, as the controller has last said. */

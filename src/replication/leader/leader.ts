@@ -261,11 +261,14 @@ export function knowsLatest(replica: LeaderReplica): boolean {
   return replica.highWatermark >= replica.epochStartOffset
 }
 
-/** The next time at which a follower for which writes wait will have lagged for `lagTimeMaxMs`; Infinity if there is none. */
+/**
+ * The first time at which a follower for which writes wait has lagged for `lagTimeMaxMs`; Infinity if there is none. It may have just
+ * passed, because a follower that fetches gets a little more time.
+ */
 export function nextLagLimitMs({ followers, isr, highWatermark, logEndOffset, lagTimeMaxMs }: LeaderReplica, now: number): number {
   if (highWatermark === logEndOffset) return Number.POSITIVE_INFINITY
   const limitsMs = isr.map(id => (followers.get(id)?.caughtUpMs ?? Number.POSITIVE_INFINITY) + lagTimeMaxMs)
-  return Math.min(...limitsMs.filter(ms => ms >= now))
+  return Math.min(...limitsMs.filter(ms => ms >= now - lagTimeMaxMs / 2))
 }
 
 /** The smallest log start offset of all live replicas. KIP-107. */

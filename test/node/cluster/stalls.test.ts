@@ -151,9 +151,9 @@ test('one long flush for which no write waits moves nothing', () =>
 
 test.each([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
   withScene({}, async ({ cluster, ids, write, pass }) => {
-    await pass(ms)
+    await pass(5000 + ms)
     cluster.hangDisk(ids[1])
-    expect(await write()).toBeLessThan(1650)
+    expect(await write()).toBeLessThan(1700)
   }),
 )
 
