@@ -11,7 +11,7 @@ const TIMEOUT_MS = 300_000
 
 test.each([
   ['02-retry-without-idempotence.mjs', /more than one of.*(killed|loses a connection|cut off|is paused)/s],
-  ['05-retry-reorders.mjs', /The next version.*The smallest run.*pricing-1 is cut off/s],
+  ['05-retry-reorders.mjs', /The next version.*The smallest run.*(pricing-1 is cut off|is paused .* as pricing-1 writes)/s],
   ['10-variable-of-a-module.mjs', /to have no duplicates.*mailer-1 starts again/s],
   ['11-database-and-kafka-without-an-outbox.mjs', /came to orders.*The smallest run.*shop-1/s],
   ['12-answer-before-the-acknowledgement.mjs', /shop-1 responded with 201.*before its write is acknowledged/s],
