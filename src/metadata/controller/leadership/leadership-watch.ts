@@ -6,7 +6,7 @@ import type { Session } from '../sessions.ts'
 import { type Evidence, newEvidence, noteReport, type Report } from './evidence.ts'
 import { noteOutage, type Outages } from './outages.ts'
 import { type ControllerNode, isAvoided, type Remedy, review, stallLimitMs, steadyForMs } from './review.ts'
-import { isAnySuspect, stalledIds, stalledLinks } from './stalls.ts'
+import { disksStalledBeside, isAnySuspect, stalledIds, stalledLinks } from './stalls.ts'
 
 type Controller = ControllerNode & { readonly resign: () => void }
 
@@ -31,7 +31,8 @@ export class LeadershipWatch {
   stalledFollowerIds(leaderId: number, context: DecisionContext): number[] {
     const now = this.#env.clock.now()
     const links = stalledLinks({ evidence: this.#evidence, now, limitMs: 2 * stallLimitMs({ context, controller: this.#controller }) })
-    return [...stalledIds(this.#evidence, now), ...links.filter(([, to]) => to === leaderId).map(([from]) => from)]
+    const cutOff = links.filter(([, to]) => to === leaderId).map(([from]) => from)
+    return [...stalledIds(this.#evidence, now), ...disksStalledBeside(this.#evidence, leaderId), ...cutOff]
   }
 
   heard(brokerId: number, report: Partial<Report>): void {

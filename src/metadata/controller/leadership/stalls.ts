@@ -7,7 +7,7 @@
 // If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { ReplicaSet } from '../../decide/successors.ts'
-import { type Evidence, HEALED_MS, NEVER_MS, type Path, type Progress, pathKey, REPORT_MS } from './evidence.ts'
+import { type Evidence, HEALED_MS, LONG_WAIT_MS, NEVER_MS, type Path, type Progress, pathKey, REPORT_MS } from './evidence.ts'
 
 /** From a stall of this length on, all brokers try out their disks and links. */
 export const SUSPECT_MS = 700
@@ -84,6 +84,13 @@ export function noteStall(evidence: Evidence, brokerId: number, now: number): vo
 
 export function stalledIds(evidence: Evidence, now: number): number[] {
   return [...evidence.stalls.keys()].filter(id => isStalled(evidence, id, now))
+}
+
+/** Returns the brokers whose disks have stalled for far longer than appends take on this one. That needs no proof, and so comes sooner. */
+export function disksStalledBeside(evidence: Evidence, brokerId: number): number[] {
+  const own = evidence.reports.get(brokerId)?.waits.find(({ nodeId }) => nodeId === brokerId)
+  if (own === undefined || own.meanMs >= LONG_WAIT_MS || ownStallMs(evidence, brokerId) > 0) return []
+  return [...evidence.reports.keys()].filter(id => (pathOf(evidence, id, id)?.stalledMs ?? 0) >= SUSPECT_MS)
 }
 
 /** Returns the two ends of each link that has stalled, first the one that reports it. */
