@@ -20,7 +20,7 @@ import { OwnTime } from './own-time.ts'
 import { RoundTrips, type RoundTripsOptions } from './round-trips.ts'
 import { Settling } from './settling.ts'
 import type { Stalls } from './stalls.ts'
-import { noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
+import { forgetOld, noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
 
 /** Round trips are measured for this long after a partition has waited. */
 const MEASURED_MS = 10_000
@@ -97,6 +97,7 @@ export class ProgressWatch {
     if (this.#phase === 'off' || this.#phase === 'closed') return { waits: [], progress: [] }
     const disk = summaryOf(this.#disk, this.#appendTimes.disk.poll(), this.#env.clock.now())
     const waits = [...(disk === undefined ? [] : [{ nodeId: this.#o.nodeId, ...disk }]), ...this.#roundTrips.waits()]
+    if (this.#phase === 'calm' && !this.#o.stalls.hasAny) return { waits, progress: [] }
     const progress = this.#progress()
     return { waits, progress: this.#phase === 'measuring' || isSuspect(progress) ? [progress] : [] }
   }
@@ -134,12 +135,12 @@ export class ProgressWatch {
       stalledMs: this.linkStalledMs(id),
       provenAgoMs: agoMs(this.#roundTrips.provenMs(id)),
     }))
-    const hasPauses = summaryOf(this.#pauses, 0, now) !== undefined
+    forgetOld(this.#pauses, now)
     const longPauses = this.#pauses.filter(({ waitMs }) => waitMs > config['broker.heartbeat.interval.ms'])
     return {
       commitStalledMs: stalls.commitMs,
       metadataStalledMs: stalls.metadataMs,
-      pauseMs: hasPauses ? Math.max(...this.#pauses.map(({ waitMs }) => waitMs)) : 0,
+      pauseMs: Math.max(0, ...this.#pauses.map(({ waitMs }) => waitMs)),
       slowPauseMs: summaryOf(longPauses, 0, now)?.slowMs ?? 0,
       // A full disk still flushes, but takes no records.
       paths: [

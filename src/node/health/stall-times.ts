@@ -7,7 +7,7 @@ export class StallTimes<Key> {
   /** @param positionOf  returns a number that changes with each progress; undefined while there is no work */
   sample(keys: Iterable<Key>, positionOf: (key: Key) => number | undefined, now: number): void {
     const before = this.#stalls
-    this.#stalls = new Map()
+    if (before.size > 0) this.#stalls = new Map()
     this.#sampledMs = now
     for (const key of keys) {
       const position = positionOf(key)

@@ -59,12 +59,18 @@ export class Stalls {
 
   /** A long operation for which no append waits, such as the flush of a compacted segment, counts only when the disk counts as hung. */
   get diskMs(): number {
+    if (this.#o.flushes.isIdle) return 0
     const { hungMs, stalledMs } = this.#o.flushes
     return Math.max(hungMs, Math.min(stalledMs, this.#appends.longestMs))
   }
 
   get metadataMs(): number {
     return this.#metadata.longestMs
+  }
+
+  /** False if neither the disk, nor the metadata, nor a fetch has stalled at all. */
+  get hasAny(): boolean {
+    return this.diskMs + this.metadataMs > 0 || this.#fetches.longestMs > this.#o.fetchWaitMs
   }
 
   fetchMs(leaderId: number): number {

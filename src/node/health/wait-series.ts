@@ -42,7 +42,7 @@ function meanOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value) / values.length
 }
 
-function forgetOld(series: WaitSeries, now: number): void {
+export function forgetOld(series: WaitSeries, now: number): void {
   for (let at = 0; at < series.length; ) {
     const { endedMs, waitMs } = series[at]!
     if (now - endedMs <= (series.length > LEAST_WAITS ? WINDOW_MS : OLDEST_MS)) return

@@ -29,6 +29,7 @@ export class LeadershipWatch {
 
   /** The followers for which this leader need not wait: those that have stalled, and those that have long got nothing from it. */
   stalledFollowerIds(leaderId: number, context: DecisionContext): number[] {
+    if (this.#evidence.reports.size + this.#evidence.stalls.size === 0) return []
     const now = this.#env.clock.now()
     const links = stalledLinks({ evidence: this.#evidence, now, limitMs: 2 * stallLimitMs({ context, controller: this.#controller }) })
     const cutOff = links.filter(([, to]) => to === leaderId).map(([from]) => from)

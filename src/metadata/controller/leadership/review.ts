@@ -79,6 +79,8 @@ export interface Remedy {
 /** Returns at most one remedy, and remembers the findings in `evidence`. */
 export function review(evidence: Evidence, image: MetadataImage, o: Occasion): Remedy {
   const demoted = [...image.brokers.values()].filter(isDemoted)
+  const isIdle = evidence.reports.size + demoted.length === 0 && !o.hasLapsed && image.brokers.has(o.context.nodeId)
+  if (isIdle) return { records: [] }
   if (!demotesBrokers(image, o.context)) return { records: demoted.map(broker => restore(broker)) }
   const at = { evidence, now: o.now, limitMs: stallLimitMs(o) }
   const stall = reviewStall(at, image, o)
