@@ -99,8 +99,10 @@ export function review(evidence: Evidence, image: MetadataImage, o: Occasion): R
   const resignsFor = whyResign(evidence, image, { ...o, found })
   if (resignsFor !== undefined) return { ...stall, resignsFor }
 
+  // Behind its own bad links, the controller sees the leases of healthy brokers end.
+  const isBlind = ({ brokerId, demotion }: BrokerImage) => brokerId === o.context.nodeId && demotion?.reason === 'network'
   const isOver = (broker: BrokerImage) =>
-    standsIn({ ...broker.demotion, brokerId: broker.brokerId } as SlowBroker, flapping) ||
+    standsIn({ ...broker.demotion, brokerId: broker.brokerId } as SlowBroker, isBlind(broker) ? [] : flapping) ||
     !isMinorityWith(image, broker.brokerId) ||
     isNeeded(image, broker.brokerId) ||
     hasHealed(evidence, broker, o)
