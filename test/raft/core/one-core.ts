@@ -9,7 +9,7 @@
 //   2>1 vote epoch=5 last=4@7 [from=d] [for=d] a message as fuzz/raft/message-text.ts writes it; `from`: the sender's directory,
 //                                `for`: the directory whose vote is requested; had=N: what the receiver once had on disk,
 //                                as far as the sender knows
-//   Histories, of a node or in a request: log=1+3,2b+3 (b is the mark) [committed=N] [used=N]. Of a node: [yielded=EPOCH] [accepts=copy].
+//   Histories, of a node or in a request: log=1+3,2b+3 (b is the mark) [committed=N] [used=N]. Nodes add [yielded=EPOCH] [accepts=copy].
 //   In a fetchAnswer: split=N [yield]. giveUp: the node gives up its history.
 // A log is written as EPOCH@OFFSET: its last epoch and its end. Random numbers are always the middle of their range.
 
