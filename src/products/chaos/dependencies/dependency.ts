@@ -1,6 +1,7 @@
 // A dependency is a server beside Kafka that the program uses: its Postgres, or an HTTP service. A proxy stands before each.
 // The proxy shows each operation to the experiment, which may answer with a fault.
 import { visible } from '../../../util/quote.ts'
+import type { StateRow, StateWrite } from '../state/state.ts'
 import type { Call, Statement } from '../story/events.ts'
 
 export type DependencyKind = 'postgres' | 'http'
@@ -13,6 +14,12 @@ export interface Dependency {
   outputs(): Promise<readonly StoredOutput[]>
   /** The stores that the program has written to, with or without ids, as of the last call of `outputs`. */
   usedStores(): readonly string[]
+  /** The rows that differ from those before the program's start, or the successful calls, as of the last call of `outputs`. */
+  state?(): readonly StateRow[]
+  /** The program's writes whose outcome is known, in the order in which it became known. */
+  writes?(): readonly StateWrite[]
+  /** The number of statements without an id that have looked for work in each table so far, as the relay of an outbox does. */
+  polls?(): ReadonlyMap<string, number>
   close(): Promise<void>
 }
 

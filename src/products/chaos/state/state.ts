@@ -1,0 +1,34 @@
+// The state that a program has computed, and the writes that led to it, as plain values. Every kind of place has the same form.
+
+/** Values by the path of their field, such as `status` or `payload.lines[0].sku`. */
+export type Fields = Readonly<Record<string, string | null>>
+
+/** A row of a table, a record of a topic, a successful call, or a line of `--check`. */
+export interface StateRow {
+  /** The name of its place. */
+  readonly place: string
+  /** The inputs that it belongs to: those whose ids it holds, or else those of the rows that its foreign keys lead to. */
+  readonly ids: readonly string[]
+  /** Without the keys that the database generates, because they differ after each rollback. */
+  readonly fields: Fields
+  /** The fields that tell it from the other rows of its place. Empty if there are none. */
+  readonly key: readonly string[]
+  /** Only for a row that was there before the program started: its fields at that time. If it was deleted, `fields` has only the key. */
+  readonly before?: Fields
+}
+
+/** One attempt of the program to change its state: a statement, a call, or a request that passes a proxy. */
+export interface StateWrite {
+  /** The same for all writes that one line of the program sends, such as `UPDATE orders SET status`. Faults aim by it. */
+  readonly subject: string
+  /** The write with its values, cut if it is long. A second attempt has the same text, unless it holds a time or a random value. */
+  readonly text: string
+  /** The ids that it holds. If it has none, those of its transaction. */
+  readonly ids: readonly string[]
+  /** The number of rows that it has changed, by place. A write that has failed, or has found nothing to do, has no entry. */
+  readonly changes: Readonly<Record<string, number>>
+  /** False if it has failed, or if its transaction was rolled back. */
+  readonly isCommitted: boolean
+  /** True if a fault has hit it or its commit. If it is committed too, only the response was lost. */
+  readonly isHit: boolean
+}

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { fieldsOf, fieldsOfLine } from '../../../../src/products/chaos/state/fields.ts'
+
+test.each<[string, unknown, object]>([
+  [
+    'JSON keeps its digits',
+    Buffer.from('{"a":{"b":[12345678901234567890,null]}}'),
+    { 'v.a.b[0]': '12345678901234567890', 'v.a.b[1]': null },
+  ],
+  ['JSON within a text', { payload: '{"total":1.50}' }, { 'v.payload.total': '1.50' }],
+  ['a text that only begins as JSON', '[warn] late', { v: '[warn] late' }],
+  ['a Long', Buffer.from('000000000000012c', 'hex'), { v: '300' }],
+  ['a Double', Buffer.from('4029000000000000', 'hex'), { v: '12.5' }],
+  ['other bytes', Buffer.from([0, 255]), { v: '0x00ff' }],
+])('fields of a value: %s', (_, v, fields) => expect(fieldsOf({ v })).toEqual(fields))
+
+test('a line has its words as fields, or the members of its JSON', () => {
+  expect(fieldsOfLine('alice| 1240')).toEqual({ 1: 'alice', 2: '1240' })
+  expect(fieldsOfLine('{"name":"alice"}')).toEqual({ name: 'alice' })
+})
