@@ -50,6 +50,7 @@ export function addChaos(ottla: Command): void {
     .option('--out <topic>', 'topic of its results, or of its dead letters; repeatable', collect)
     .option('--sample <file>', 'the input, as JSON lines, each sent with new ids (default: {"id": N})')
     .option('--id <field>', 'field that gets the id, such as order.id, key or headers.event-id; repeatable (default: id)', collect)
+    .option('--entity <field>', 'lines of the sample with one value in this field are the events of one entity; repeatable', collect)
     .option('--show-input', 'print three inputs, and run nothing')
     .option('--schema <file>', 'write the input with this schema of Avro, Protobuf or JSON, and serve a schema registry')
     .option('--schema-registry <[host:]port>', 'serve a schema registry, named in SCHEMA_REGISTRY_URL; 0 takes any free port')

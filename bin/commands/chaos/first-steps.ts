@@ -1,19 +1,21 @@
 // The two ways to look before a run: the input that the program would get, and the topics that it uses.
 import { isUtf8 } from 'node:buffer'
-import type { Discovery, SampleLine } from '../../../src/index/command-line/program-run.ts'
+import { type Discovery, linesOf, type SampleLine } from '../../../src/index/command-line/program-run.ts'
 import { commandAgain } from './again.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { explanationOf } from './result-text.ts'
 
-const SHOWN_IDS = [482_910_001, 482_910_002, 482_910_003]
+const SHOWN_INPUTS = 3
+const FIRST_SHOWN_ID = 482_910_001
 
-/** Each line is a record as `--sample` takes it. */
+/** Each line is a record as `--sample` takes it. An entity has a line for each event. */
 export function inputLines(sample: readonly SampleLine[]): string[] {
   const shown = (bytes: Buffer | null) => bytes && (isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') })
-  return SHOWN_IDS.map((number, i) => {
-    const { key, json, headers } = sample[i % sample.length]!.withId(number)
+  const events = Array.from({ length: SHOWN_INPUTS }, (_, i) => [...linesOf(sample[i % sample.length]!).entries()]).flat()
+  return events.map(([position, { topic, withId }], i) => {
+    const { key, json, headers } = withId(FIRST_SHOWN_ID + i, FIRST_SHOWN_ID + i - position)
     const pairs = headers.length === 0 ? '' : `,"headers":${JSON.stringify(headers.map(header => [header.key, shown(header.value)]))}`
-    return `{"key":${JSON.stringify(shown(key))},"value":${json}${pairs}}`
+    return `{${topic === undefined ? '' : `"topic":${JSON.stringify(topic)},`}"key":${JSON.stringify(shown(key))},"value":${json}${pairs}}`
   })
 }
 

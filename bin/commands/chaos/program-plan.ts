@@ -8,6 +8,7 @@ import {
   type HttpPlan,
   type IdRules,
   type InputSchema,
+  linesOf,
   loadSchemas,
   nearestName,
   type PostgresPlan,
@@ -32,6 +33,7 @@ export interface ProgramOptions extends DependencyOptions {
   readonly out?: readonly string[]
   readonly sample?: string
   readonly id?: readonly string[]
+  readonly entity?: readonly string[]
   readonly showInput?: true
   readonly schema?: string
   readonly schemaRegistry?: string
@@ -106,7 +108,7 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
   o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic of --in cannot be one of --out: each input would be its own result',
   o => /\.svg$/i.test(o.report ?? '') && 'with a command, --report writes a page: name a file such as run.html',
   o => {
-    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'sample', 'schema', 'junit', 'report'] as const).find(name =>
+    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'entity', 'sample', 'schema', 'junit', 'report'] as const).find(name =>
       [o[name]].flat().some(value => value?.trim() === ''),
     )
     return empty !== undefined && `--${empty} is empty`
@@ -213,13 +215,18 @@ function impossibleHere(only: readonly ExperimentName[] | undefined): readonly E
   return NOT_ON_WINDOWS
 }
 
-function sampleOf({ sample, id = ['id'] }: ProgramOptions, rules?: IdRules): readonly SampleLine[] {
+function sampleOf({ sample, entity, id = entity ? [] : ['id'], in: topics }: ProgramOptions, rules?: IdRules): readonly SampleLine[] {
+  if (sample === undefined && entity) throw new UsageError('--entity needs --sample FILE, with a line for each event of an entity')
   if (sample === undefined) return defaultSample(id)
-  const lines = fromFile('--sample', sample, text => parseSample(text, id, rules))
+  const all = fromFile('--sample', sample, text => parseSample(text, id, { rules, entityFields: entity, topics: topicsOf('--in', topics) }))
+  const lines = all.flatMap(linesOf)
   for (const field of new Set(lines.flatMap(({ unfitIds }) => unfitIds)))
     warn(`ottla: the schema leaves no room for nine digits in ${field}, so the ids there violate it. Choose another field with --id`)
-  if (lines.length > MOST_LINES) warn(`ottla: --sample ${sample}: only the first ${MOST_LINES} of its ${lines.length} records are used`)
-  return lines.slice(0, MOST_LINES)
+  if (lines.length <= MOST_LINES) return all
+  // A cut could leave an entity without its end, or a topic without events.
+  if (entity) throw new UsageError(`--sample ${sample} has ${lines.length} records. With --entity, keep at most ${MOST_LINES}`)
+  warn(`ottla: --sample ${sample}: only the first ${MOST_LINES} of its ${lines.length} records are used`)
+  return all.slice(0, MOST_LINES)
 }
 
 async function refuseBusy(option: string, port: number | undefined): Promise<void> {

@@ -5,6 +5,7 @@ import {
   type Discovery,
   discoverTopics,
   type ExperimentResult,
+  linesOf,
   type Progress,
   type RunResult,
   runProgram,
@@ -79,7 +80,7 @@ function withFailures(result: ExperimentResult, failures: readonly string[]): Ex
 
 /** A program that skips known ids, or a table with a unique key, takes each line of the sample only once. */
 function repeatedFields({ name, outcome }: ExperimentResult, sample: ProgramPlan['sample']): string[] {
-  const fields = [...new Set(sample.flatMap(({ otherIds }) => otherIds))].slice(0, 6)
+  const fields = [...new Set(sample.flatMap(linesOf).flatMap(({ otherIds }) => Object.keys(otherIds)))].slice(0, 6)
   if (name !== WITHOUT_FAULTS || outcome === 'ok' || fields.length === 0) return []
   return [`the inputs repeat the values of ${fields.join(', ')}. Add --id for each field that must be unique`]
 }

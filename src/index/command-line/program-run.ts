@@ -22,11 +22,12 @@ export { idNumbers } from '../../products/chaos/program-run/traffic/ids.ts'
 export type { InputSchema } from '../../products/chaos/program-run/traffic/input-schema.ts'
 export {
   defaultSample,
-  type IdRules,
+  linesOf,
   parseSample,
   type SampleLine,
   type SampleRecord,
 } from '../../products/chaos/program-run/traffic/sample.ts'
+export type { IdRules } from '../../products/chaos/program-run/traffic/slots.ts'
 export { KafkaTraffic } from '../../products/chaos/program-run/traffic/traffic.ts'
 export { programRunPage } from '../../products/chaos/report/program-page.ts'
 export { nounOf } from '../../products/chaos/story/nouns.ts'

@@ -34,7 +34,7 @@ function entriesOf(path: string, value: unknown): [string, string | null][] {
 }
 
 /** Undefined unless the text is an object or a list of JSON. */
-function jsonIn(text: string): object | undefined {
+export function jsonIn(text: string): object | undefined {
   try {
     return /^\s*[[{]/.test(text) ? (parse(text) as object) : undefined
   } catch {

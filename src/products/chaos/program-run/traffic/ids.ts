@@ -26,12 +26,14 @@ export function idNumbers(random: Random): () => number {
   return () => ++last
 }
 
-/** Returns an id that looks like a text in a sample: `A-17` becomes `A-482910014`, and a UUID stays one. */
+/** Returns an id that looks like a text in a sample: `A-17` becomes `A-482910014`, and a UUID or an email address stays one. */
 export function textId(like: string, number: number): string {
   const [, start, end] = HEX_ID.exec(like) ?? []
   if (start !== undefined) return `${start}${/[A-F]/.test(like.slice(-24)) ? IN_UUID.toUpperCase() : IN_UUID}${number}${end}`
   const ofUlid = ULID.exec(like)?.[1]
   if (ofUlid !== undefined) return `${ofUlid}${/[a-z]/.test(like.slice(-26)) ? 'z' : 'Z'}${number}`
+  const [, user, domain] = /^([^@\s]+)(@[\w-]+\.[\w.-]+)$/.exec(like) ?? []
+  if (user !== undefined) return `${textId(user, number)}${domain}`
   // Digits behind a point would be taken for a fraction.
   return `${like.replace(/\d+$/, '').replace(/\d\.$/, '$&-')}${number}`
 }

@@ -3,7 +3,9 @@ import type { HttpHandler } from '../../../../env/http.ts'
 import { plainMessage } from '../../../../util/quote.ts'
 import { InvalidSchemaError, type ParsedSchema, type SchemaType, UnfitDataError } from '../../../registry/formats/format.ts'
 import { FORMATS } from '../../../registry/formats/formats.ts'
-import { type IdRules, SampleError, type SampleLine } from './sample.ts'
+import { linesOf, type SampleLine } from './sample.ts'
+import { SampleError } from './saved-records.ts'
+import type { IdRules } from './slots.ts'
 
 export interface InputSchema {
   /**
@@ -30,7 +32,7 @@ export function inputSchema(saved: string, sample: readonly SampleLine[]): Input
   const text = schemaIn(saved)
   const schemaType = typeOf(text)
   const parsed = parsedAs(schemaType, text)
-  const start = startFor(parsed, schemaType, sample)
+  const start = startFor(parsed, schemaType, sample.flatMap(linesOf))
   return {
     async register(registry, topics) {
       const prefix = Buffer.alloc(5)

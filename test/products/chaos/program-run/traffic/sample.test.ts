@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { idRulesOf, inputSchema } from '../../../../../src/products/chaos/program-run/traffic/input-schema.ts'
-import { defaultSample, parseSample } from '../../../../../src/products/chaos/program-run/traffic/sample.ts'
+import { defaultSample, linesOf, parseSample } from '../../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { FORMATS } from '../../../../../src/products/registry/formats/formats.ts'
 
 const N = 482910014
@@ -34,6 +34,8 @@ test.each([
   ['order.id', '{"order.id":"7"}', `{"order.id":"${N}"}`],
   ['value.id', '{"key":"k","value":{"id":1}}', `{"id":${N}}`],
   ['key', '{"key":1,"value":3}', `{"key":${N},"value":3}`],
+  ['payload.id', String.raw`{"payload":"{\"id\":1,\"a\":1.10}"}`, String.raw`{"payload":"{\"id\":${N},\"a\":1.10}"}`],
+  ['email', '{"email":"ann@example.com"}', `{"email":"ann${N}@example.com"}`],
 ])('--id %s changes %s', (field, line, json) => expect(jsonOf(line, field)).toEqual([json]))
 
 test('a whole record keeps its key and its headers, unless they are its id', () => {
@@ -56,6 +58,9 @@ test.each([
   ['{"paid":true,"orderId":1}', 'there is no field id for the id. Did you mean --id orderId?'],
   ['{"order":{"id":1}}', 'Did you mean --id order.id?'],
   ['{"a":1,"b":2}', '--id names one of: a, b'],
+  [String.raw`{"payload":"{\"id\":1}"}`, 'Did you mean --id payload.id?'],
+  ['{"ip":"10.0.0.1","at":"2026-01-01","userId":null,"in":"EUR","price":1.5,"name":"a"}', /--id names one of: name$/],
+  ['{"partition":0,"offset":1,"size":9,"value":{"id":1}}', 'If the line is a saved record, keep only'],
 ])('the sample %j is refused: %s', (text, message) => expect(() => jsonOf(text)).toThrow(message))
 
 const AVRO = '{"type":"record","name":"Order","fields":[{"name":"id","type":"int"},{"name":"note","type":["null","string"]}]}'
@@ -97,7 +102,7 @@ test('each --id gets the number, also in the key and in a header; other fields t
     json: `{"eventId":"E-${N}","orderId":${N},"userId":3,"paid":true}`,
     headers: [`trace=T-${N}`],
   })
-  expect(parseSample(line, fields)[0]).toMatchObject({ otherIds: ['userId'] })
+  expect(parseSample(line, fields)[0]!.otherIds).toEqual({ userId: '3' })
   expect(recordOf('{"key":"{\\"n\\":1}","value":{}}', ['key.n']).key).toBe(`{"n":${N}}`)
 })
 
@@ -108,6 +113,17 @@ test.each([
   ],
   ['rpk', '{"topic":"o","value":"{\\"id\\":7}","headers":[{"key":"v","value":"2"}],"timestamp":1,"partition":0,"offset":3}'],
   ['a tool with capitals', '{"Value":"{\\"id\\":7}","Offset":3,"Key":"7","Partition":0,"Headers":{"v":"2"}}'],
+  [
+    "Redpanda's console",
+    JSON.stringify({
+      partitionID: 0,
+      offset: 3,
+      isTransactional: false,
+      headers: [{ key: 'v', value: { payload: '2', encoding: 'text' } }],
+      key: { payload: '7', encoding: 'text' },
+      value: { payload: { id: 7 }, encoding: 'json' },
+    }),
+  ],
   ['a topic with tombstones', '{"key":"7","value":null}\nnull\n{"key":"7","value":{"id":7},"headers":{"v":"2"}}'],
 ])('records of %s are taken', (_, text) => expect(recordOf(text)).toEqual({ key: `${N}`, json: `{"id":${N}}`, headers: ['v=2'] }))
 
@@ -121,7 +137,7 @@ test.each([
   ['A-17', { pattern: '^A-\\d{2}$' }, undefined],
 ])('the id %s under the rules %j becomes %s', (like, rules, id) => {
   const schema = JSON.stringify({ properties: { id: { $ref: '#/$defs/id' } }, $defs: { id: { oneOf: [{ type: 'null' }, rules] } } })
-  const [line] = parseSample(JSON.stringify({ id: like }), ['id'], idRulesOf(schema))
+  const [line] = parseSample(JSON.stringify({ id: like }), ['id'], { rules: idRulesOf(schema) })
   expect([line!.withId(N).id, line!.unfitIds]).toEqual(id === undefined ? [`A-${N}`, ['id']] : [id, []])
 })
 
@@ -135,4 +151,48 @@ test.each([
   const saved = JSON.stringify({ subject: 'orders-value', version: 1, schema: `/* licence */\n${schema}` })
   const encode = await inputSchema(saved, sample).register(async () => ({ status: 200, headers: {}, body: '{"id":7}' }), ['orders'])
   expect(FORMATS.AVRO.parse(schema, []).read(encode(sample[0]!.withId(N).json).subarray(5)).json).toBe(`{"id":${N},"a":${read}}`)
+})
+
+test.each([
+  ['{"base64":"AAAAAAAAABE="}', 'id', `00000000${N.toString(16)}`],
+  [String.raw`"\u0000\u0000\u0000\u0011"`, 'id', N.toString(16)],
+  ['{"base64":"AAAAAQ=="}', 'key', N.toString(16)],
+  ['{"base64":"AAAAAQ=="}', 'id', '00000001'],
+])('the binary key %s beside the id 17 becomes, with --id %s, %s', (key, field, hex) => {
+  expect(parseSample(`{"key":${key},"value":{"id":17}}`, [field])[0]!.withId(N).key!.toString('hex')).toBe(hex)
+})
+
+const LIVES = `{"topic":"orders","value":{"id":"A-1","event":1}}
+{"topic":"orders","key":"bob","value":{"id":"A-2"}}
+{"topic":"payments","key":"card","value":{"id":"P-1","order":"A-1","event":2}}
+{"topic":"orders","value":{"id":"A-2","order":null,"event":3}}`
+const OF_LIVES = { entityFields: ['order', 'id'], topics: ['orders', 'payments'] }
+
+test('the events of an entity share its id and its key, and each has its own number in the fields of --id', () => {
+  const lives = parseSample(LIVES, ['event'], OF_LIVES).map(first =>
+    linesOf(first).map(({ topic, withId }, i) => {
+      const { id, key, json } = withId(N + i, N)
+      return `${id} ${topic} ${key} ${json}`
+    }),
+  )
+  expect(lives).toEqual([
+    [`A-${N} orders A-${N} {"id":"A-${N}","event":${N}}`, `A-${N} payments A-${N} {"id":"P-1","order":"A-${N}","event":${N + 1}}`],
+    [`A-${N} orders bob {"id":"A-${N}"}`, `A-${N} orders bob {"id":"A-${N}","order":null,"event":${N + 1}}`],
+  ])
+})
+
+test('without --entity, lines with one id are separate inputs for any topic', () => {
+  const alone = { later: [], topic: undefined }
+  expect(parseSample('{"topic":"a","key":"k","value":{"id":1}}\n{"id":1}', ['id'])).toMatchObject([alone, alone])
+})
+
+test.each([
+  ['line 1: there is no field order for the entity', '', [], { entityFields: ['order'] }],
+  ['no line has the field evnt', '', ['evnt'], {}],
+  ['--id cannot name the key', '', ['key'], {}],
+  ['line 3: its topic is payments, and --in names only orders', '', [], { topics: ['orders'] }],
+  ['no line has the topic refunds', '', [], { topics: ['orders', 'payments', 'refunds'] }],
+  ['line 5: with several topics, each event names its own', '{"id":1}', [], {}],
+])('entities are refused: %s', (message, line, ids, options) => {
+  expect(() => parseSample(`${LIVES}\n${line}`, ids, { ...OF_LIVES, ...options })).toThrow(message)
 })
