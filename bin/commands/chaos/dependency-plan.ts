@@ -1,18 +1,16 @@
 // Turns the options for Postgres and HTTP into plans, and refuses before anything runs what cannot work.
-import { existsSync, readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
 import {
   ADDRESS_PARTS,
   findPostgres,
   type HttpPlan,
-  migrationsAmong,
   type PostgresPlan,
-  parseSqlFile,
   percentDecoded,
   refuseServed,
 } from '../../../src/index/command-line/program-run.ts'
 import { UsageError, whole } from '../failure.ts'
+import { warn } from '../output.ts'
 import { fromFile } from './given-file.ts'
+import { sqlFilesOf } from './sql-plan.ts'
 
 export interface DependencyOptions {
   readonly postgres?: string | true
@@ -44,9 +42,7 @@ export async function postgresPlanOf({
     throw new UsageError(`--postgres starts a server of its own, and takes only a port. Or ${OTHER_SERVER}`)
   const port = postgres === true ? undefined : whole('--postgres', postgres, 1, 65_535)
   const variables = Object.fromEntries(postgresEnv.map(postgresVariable))
-  const files = sql.flatMap(sqlFilesAt).map(path => ({ path, statements: fromFile('--sql', path, parseSqlFile) }))
-  if (files.length > 0 && files.every(({ statements }) => statements.length === 0))
-    throw new UsageError('--sql: the files are empty, or only create roles and databases. Leave it out if the program creates its tables')
+  const files = sqlFilesOf(sql, text => warn(`ottla: ${text}`))
   if (port !== undefined)
     await refuseServed(port).catch(({ code }: NodeJS.ErrnoException) => {
       const advice =
@@ -91,13 +87,6 @@ function variableOf(option: string, text: string): [name: string, value: string 
   const [, name, value] = /^([\w.-]+)(?:=(.+))?$/s.exec(text) ?? []
   if (name === undefined) throw new UsageError(`${option}: expected the name of a variable, or NAME=VALUE. Repeat ${option} for more`)
   return [name, value]
-}
-
-function sqlFilesAt(path: string): string[] {
-  if (!existsSync(path) || !statSync(path).isDirectory()) return [path]
-  const files = migrationsAmong(readdirSync(path, { recursive: true, encoding: 'utf8' }))
-  if (files.length === 0) throw new UsageError(`--sql ${path}: the folder has no file that ends in .sql`)
-  return files.map(file => join(path, file))
 }
 
 /** @throws UsageError */

@@ -49,7 +49,8 @@ export class RealSubject {
     this.#databases = postgres && new Databases(this.#env, postgres, traces => this.#launcher.leaveToGuard(traces))
     const runMigrate = (variables: NodeJS.ProcessEnv) =>
       new SideCommands(this.#launcher, { ...process.env, ...variables }).prepare('migrate', migrate!)
-    await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate).catch(cause => {
+    const tell = (text: string) => warn(`ottla: ${text}`)
+    await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate, tell).catch(cause => {
       throw cause instanceof SqlFileError ? new UsageError(`--sql ${cause.message}`, { cause }) : cause
     })
     if (registry === undefined) return

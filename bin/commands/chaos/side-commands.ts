@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { duration } from '../../../src/index/command-line/printing.ts'
 import type { Launcher } from '../../../src/index/command-line/processes.ts'
-import type { SampleRecord } from '../../../src/index/command-line/program-run.ts'
+import { causeAmong, type SampleRecord } from '../../../src/index/command-line/program-run.ts'
 import { shellProgram } from '../run/program.ts'
 
 type Name = 'migrate' | 'reset' | 'feed' | 'check'
@@ -12,7 +12,6 @@ const LIMITS_MS: Readonly<Record<Name, number>> = { migrate: 600_000, reset: 120
 const RETRYING_MS = 30_000
 const RETRY_MS = 250
 const MOST_CHARACTERS = 16_000_000
-const QUOTED_LINES = 3
 /** The shell's exit codes for a command that it cannot run. */
 const NOT_RUN = [126, 127]
 
@@ -100,7 +99,7 @@ export class SideCommands {
     signal.removeEventListener('abort', onClose)
     signal.throwIfAborted()
     if (code !== 0) reason ??= code === null ? `was killed by ${killer}` : `has exited with code ${code}`
-    const said = (errors.length > 0 ? errors : lines).slice(-QUOTED_LINES).map(text => text.trim().slice(0, 300))
+    const said = reason === undefined ? [] : causeAmong({ lines, errors })
     const failure = reason && `the command of --${name} ${reason}${said.length === 0 ? '' : `: ${said.join(' / ')}`}`
     if (failure === undefined) this.#succeeded.add(name)
     if (this.#succeeded.has(name)) this.failures.delete(name)

@@ -10,7 +10,15 @@ export { findPostgres } from '../../env/real/processes/postgres-server.ts'
 export { type Dependency, type DependencySetting, isStore } from '../../products/chaos/dependencies/dependency.ts'
 export { type HttpPlan, HttpService } from '../../products/chaos/dependencies/http-service.ts'
 export { Databases, type PostgresPlan } from '../../products/chaos/dependencies/postgres/databases.ts'
-export { migrationsAmong, parseSqlFile, SqlFileError } from '../../products/chaos/dependencies/postgres/sql-file.ts'
+export { type MigrationTool, PSQL, SqlFileError, toolOf, UNKNOWN } from '../../products/chaos/dependencies/postgres/migration-tools.ts'
+export {
+  changesSchema,
+  databasesIn,
+  parseSqlFile,
+  type SqlFile,
+  withLateDefaults,
+} from '../../products/chaos/dependencies/postgres/sql-file.ts'
+export { migrationsIn } from '../../products/chaos/dependencies/postgres/sql-folder.ts'
 export { ADDRESS_PARTS } from '../../products/chaos/dependencies/postgres/variables.ts'
 export { type Discovery, discoverTopics } from '../../products/chaos/program-run/discovery.ts'
 export { EXPERIMENTS } from '../../products/chaos/program-run/experiments.ts'
@@ -31,6 +39,7 @@ export type { IdRules } from '../../products/chaos/program-run/traffic/slots.ts'
 export { KafkaTraffic } from '../../products/chaos/program-run/traffic/traffic.ts'
 export { programRunPage } from '../../products/chaos/report/program-page.ts'
 export { nounOf } from '../../products/chaos/story/nouns.ts'
+export { causeAmong } from '../../products/chaos/story/output.ts'
 export { tell } from '../../products/chaos/story/story.ts'
 export { variablesFor } from '../../products/testing/variables.ts'
 export { nearestName } from '../../util/nearest.ts'

@@ -11,7 +11,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { readLines } from './output-pipes.ts'
 import { killTree, MARK_VARIABLE, membersOf, signal } from './process-table.ts'
 
-export const SUPERUSER = 'postgres'
+/** Not `postgres`: SQL files give tables and rights to that role, which they could not do to a superuser. */
+export const SUPERUSER = 'ottla_admin'
 
 /** Each is a folder, and the pattern of the installations in it. */
 const INSTALLATIONS: readonly (readonly [string, RegExp])[] = [

@@ -31,6 +31,14 @@ export function isTrouble(printed: string): boolean {
   return TROUBLE.test(text) && !HARMLESS.test(text) && !STACK_FRAME.test(text)
 }
 
+/** The lines that tell why a command has failed: its first errors, and its last words. Stack traces and advice often stand between them. */
+export function causeAmong({ lines, errors }: Readonly<Record<'lines' | 'errors', readonly string[]>>): string[] {
+  const said = (all: readonly string[]) => all.filter(text => /\p{L}|\d/u.test(text) && !STACK_FRAME.test(text))
+  const last = said(said(errors).length > 0 ? errors : lines).slice(-MAX_LINES)
+  const first = (errors.some(isTrouble) ? errors : lines).filter(isTrouble).slice(0, MAX_LINES)
+  return [...first.filter(text => !last.includes(text)), ...last].map(text => text.trim().slice(0, 300))
+}
+
 interface Sought {
   readonly id: string
   /** Words that a program may use for the record, such as "order". */

@@ -99,10 +99,10 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     }
   })
 
-  test('rows that a policy hides are an error, and do not count as lost', async () => {
+  test('a policy hides rows from the program, but not from the scan', async () => {
     const { session, stores } = await open()
-    await session.query('ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY')
-    await expect(stores()).rejects.toThrow(/the tables cannot be read: .*row-level security/)
+    await session.query(`${INSERT}; ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY`)
+    expect([await session.query('SELECT n FROM t'), await stores()]).toEqual([[], ['table t']])
   })
 
   test('a refused write aborts its transaction, and the connection lives', async () => {

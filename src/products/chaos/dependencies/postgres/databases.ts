@@ -3,17 +3,21 @@
 import type { NetworkEnv, Random } from '../../../../env/env.ts'
 import { LOOPBACK, type LoopbackServer, serveSockets, tlsStarter } from '../../../../env/real/loopback.ts'
 import { removeServer, type ServerTraces, SUPERUSER, startServer } from '../../../../env/real/processes/postgres-server.ts'
-import { type Dependency, type DependencySetting, UNWATCHED, usersOf } from '../dependency.ts'
+import { plainText } from '../../../../util/quote.ts'
+import { counted } from '../../../../util/words.ts'
+import { type Dependency, type DependencySetting, UNWATCHED, usersOf, type Watcher } from '../dependency.ts'
+import { lendRights, takeRightsBack } from './file-rights.ts'
 import { serveConnection } from './proxy.ts'
 import { inSession, type Login, Session } from './session.ts'
-import { type FileStatement, SqlFileError } from './sql-file.ts'
+import type { SqlFile } from './sql-file.ts'
+import { SqlLoader } from './sql-loader.ts'
 import { Tables } from './tables.ts'
 import { postgresVariables } from './variables.ts'
 
 export interface PostgresPlan {
   /** The folder of initdb, or a running server that the user has named as disposable. */
   readonly server: string | Login
-  readonly files: readonly { readonly path: string; readonly statements: readonly FileStatement[] }[]
+  readonly files: readonly SqlFile[]
   /** A fixed port of the first copy. */
   readonly port: number | undefined
   /** See `postgresVariables`. */
@@ -25,6 +29,21 @@ export type PostgresTraces = ServerTraces | { readonly admin: Login; readonly ro
 
 /** DROP DATABASE has FORCE from this version on. */
 const LEAST_VERSION = 13
+const MOST_NAMED = 20
+const TABLE_COUNT = `SELECT count(*) FROM pg_class WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND NOT relispartition
+  AND pg_has_role(relowner, 'usage')`
+/** A copy of a database lacks its settings, so the role takes them over. */
+const KEEP_SETTINGS = `DO $$ DECLARE each_name text; BEGIN
+  FOR each_name IN SELECT name FROM pg_settings WHERE source IN ('database', 'database user') AND context = 'user' LOOP
+    EXECUTE pg_catalog.format('ALTER ROLE CURRENT_USER SET %I FROM CURRENT', each_name);
+  END LOOP; END $$`
+const NEVER_CONNECTED = `never connected to the Postgres of this run. It may have reached another database, so check the one in its configuration. \
+Make it read DATABASE_URL or the PG* variables, or name its own with --postgres-env`
+
+type Migrate = (variables: ReturnType<Dependency['variablesOf']>) => Promise<void>
+
+/** The role that reads the tables for the judge. It has the program's rights, and policies hide no rows from it. */
+const readerOf = (role: string): string => `${role}_reader`
 
 export class Databases {
   readonly #env: Pick<NetworkEnv, 'clock' | 'random'>
@@ -52,9 +71,10 @@ export class Databases {
   /**
    * Makes the template, which has the name of the role.
    * @param migrate  runs after the files, with the variables of the template
+   * @param tell  gets each line for the user
    * @throws SqlFileError
    */
-  async prepare(migrate?: (variables: ReturnType<Dependency['variablesOf']>) => Promise<void>): Promise<void> {
+  async prepare(migrate?: Migrate, tell: (text: string) => void = () => {}): Promise<void> {
     const { user, password } = this.#role
     const admin = await this.#admin
     const version = Number.parseInt(String(await this.#administer('SHOW server_version')), 10)
@@ -63,18 +83,22 @@ export class Databases {
     await this.#administer(`CREATE ROLE ${user} LOGIN PASSWORD '${password}'; GRANT ${user} TO CURRENT_USER`)
     await this.#administer(`CREATE DATABASE ${user} OWNER ${user} TEMPLATE template0`)
     const template = { ...admin, ...this.#role, database: user }
-    for (const file of this.#plan.files) await this.#load(file, template, { ...admin, database: user })
-    if (migrate !== undefined) {
-      const proxies = await this.#serve(template, { copies: 1, idsIn: () => [], watch: () => UNWATCHED })
-      await migrate(proxies.variablesOf(0)).finally(proxies.close)
-    }
+    await this.#load(template, version, tell)
+    if (migrate !== undefined) await this.#migrate(template, migrate)
+    const tables = Number(await inSession(this.#env.random, template, session => session.query(`${KEEP_SETTINGS}; ${TABLE_COUNT}`)))
+    const files = new Set(this.#plan.files.map(({ path }) => path)).size
+    const ran = [files > 0 && counted(files, 'SQL file'), migrate && '--migrate'].filter(Boolean)
+    if (ran.length > 0) tell(`${ran.join(' and ')} ran, and the database has ${counted(tables, 'table')}`)
+    await this.#administer(`CREATE ROLE ${readerOf(user)} LOGIN PASSWORD '${password}' IN ROLE ${user}`)
+    // The administrator of a disposable server may lack the right. Then the scan reports a table whose rows a policy would hide.
+    await this.#administer(`DO $$ BEGIN ALTER ROLE ${readerOf(user)} BYPASSRLS; EXCEPTION WHEN insufficient_privilege THEN END $$`)
   }
 
   async open(setting: DependencySetting): Promise<Dependency> {
     const { user } = this.#role
     const login = { ...(await this.#admin), ...this.#role, database: `${user}_${++this.#count}` }
     await this.#administer(`CREATE DATABASE ${login.database} OWNER ${user} TEMPLATE ${user}`)
-    const session = await Session.open(this.#env.random, login)
+    const session = await Session.open(this.#env.random, { ...login, user: readerOf(user) })
     try {
       const tables = await Tables.open(this.#env.clock, session, setting.idsIn)
       const proxies = await this.#serve(login, setting)
@@ -114,15 +138,42 @@ export class Databases {
     return done
   }
 
-  #load({ path, statements }: PostgresPlan['files'][number], owner: Login, admin: Login): Promise<void> {
+  async #load(owner: Login, version: number, tell: (text: string) => void): Promise<void> {
     const { random } = this.#env
-    return inSession(random, owner, async session => {
-      for (const { sql, data, isExtension, lineNumber } of statements) {
-        await (isExtension ? inSession(random, admin, other => other.query(sql)) : session.query(sql, data)).catch((cause: Error) => {
-          throw new SqlFileError(`${path}, line ${lineNumber}: ${cause.message}`, { cause })
-        })
+    const admin = { ...(await this.#admin), database: owner.database }
+    const isOwnServer = typeof this.#plan.server === 'string'
+    // With another search path, the superuser could call a function that a file has left.
+    const asAdmin = (sql: string) => inSession(random, admin, session => session.query(sql), { search_path: 'pg_catalog' })
+    if (isOwnServer) await asAdmin(lendRights(owner.user, version))
+    let count = 0
+    const onLeftOut = (text: string) => ++count <= MOST_NAMED && tell(`--sql leaves out ${text}`)
+    await SqlLoader.load(random, { owner, admin, isOwnServer }, this.#plan.files, onLeftOut)
+    if (count > MOST_NAMED) tell(`--sql leaves out ${counted(count - MOST_NAMED, 'more statement')}`)
+    if (isOwnServer) await asAdmin(takeRightsBack(owner.user, version))
+  }
+
+  async #migrate(template: Login, migrate: Migrate): Promise<void> {
+    let [hasConnected, lastError] = [false, '']
+    const watch = (): Watcher => {
+      hasConnected = true
+      return {
+        ...UNWATCHED,
+        note(event) {
+          // 25P02 says only that an earlier statement of the transaction has failed.
+          if (event.type === 'statement' && event.code !== undefined && event.code !== '25P02') lastError = plainText(event.error ?? '')
+        },
       }
-    })
+    }
+    const proxies = await this.#serve(template, { copies: 1, idsIn: () => [], watch })
+    await migrate(proxies.variablesOf(0))
+      .finally(proxies.close)
+      .catch((cause: Error) => {
+        if (hasConnected && cause.message.includes(lastError)) throw cause
+        throw new Error(`${cause.message}\n${hasConnected ? `The last error of Postgres: ${lastError}` : `It ${NEVER_CONNECTED}`}`, {
+          cause,
+        })
+      })
+    if (!hasConnected) throw new Error(`the command of --migrate ${NEVER_CONNECTED}`)
   }
 
   async #serve(login: Login, setting: DependencySetting): Promise<Pick<Dependency, 'variablesOf' | 'close'>> {
@@ -148,7 +199,7 @@ export async function removePostgres(random: Random, traces: PostgresTraces): Pr
     while ((await session.query(creating)).length > 0);
     const owned = await session.query(`SELECT quote_ident(datname) FROM pg_database WHERE pg_get_userbyid(datdba) = '${role}'`)
     for (const [name] of owned) await session.query(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`)
-    await session.query(`DROP ROLE IF EXISTS ${role}`)
+    await session.query(`DROP ROLE IF EXISTS ${readerOf(role)}, ${role}`)
   }
   await inSession(random, admin, remove).catch((cause: Error) => {
     throw new Error(`the role ${role} and its databases may be left on the server: ${cause.message}`, { cause })

@@ -37,6 +37,8 @@ export class Session {
   readonly socket: Socket
   /** The server's messages after the login, up to ReadyForQuery. */
   readonly welcome: Message[] = [message(FROM_SERVER.authentication, AUTHENTICATION.done)]
+  /** As of the end of the last query. */
+  isInTransaction = false
   readonly #chunks: AsyncIterator<Buffer>
   readonly #reader = new MessageReader()
   #unread: Message[] = []
@@ -86,12 +88,14 @@ export class Session {
     const rows: string[][] = []
     let failure: PostgresError | undefined
     limitSilence(this.socket, QUERY_MS).write(encode([message(FROM_CLIENT.query, sql)]))
-    for (let next = await this.#next(); next.type !== FROM_SERVER.ready; next = await this.#next()) {
+    let next = await this.#next()
+    for (; next.type !== FROM_SERVER.ready; next = await this.#next()) {
       if (next.type === FROM_SERVER.row) rows.push(readValues(next.body).map(value => value?.toString() ?? ''))
       if (next.type === FROM_SERVER.error) failure ??= new PostgresError(next)
       if (next.type === FROM_SERVER.copyIn)
         this.socket.write(encode([message(FROM_CLIENT.copyData, Buffer.from(data)), message(FROM_CLIENT.copyDone)]))
     }
+    this.isInTransaction = next.body.toString() !== 'I'
     limitSilence(this.socket, 0)
     if (failure !== undefined) throw failure
     return rows
@@ -136,8 +140,14 @@ export class Session {
   }
 }
 
-export async function inSession<T>(random: Random, login: Login, work: (session: Session) => Promise<T>): Promise<T> {
-  const session = await Session.open(random, login)
+/** @param settings  these win over the defaults of the database and the role */
+export async function inSession<T>(
+  random: Random,
+  login: Login,
+  work: (session: Session) => Promise<T>,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<T> {
+  const session = await Session.open(random, login, { client_encoding: 'UTF8', ...settings })
   try {
     return await work(session)
   } finally {

@@ -1,0 +1,64 @@
+// Reads the files and folders of --sql.
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { join, sep } from 'node:path'
+import { some } from '../../../src/index/command-line/printing.ts'
+import {
+  changesSchema,
+  databasesIn,
+  type MigrationTool,
+  migrationsIn,
+  PSQL,
+  parseSqlFile,
+  type SqlFile,
+  SqlFileError,
+  toolOf,
+  UNKNOWN,
+  withLateDefaults,
+} from '../../../src/index/command-line/program-run.ts'
+import { UsageError } from '../failure.ts'
+import { visible } from '../output.ts'
+import { fromFile } from './given-file.ts'
+
+/** @throws UsageError */
+export function sqlFilesOf(paths: readonly string[], warn: (text: string) => void): SqlFile[] {
+  const files = paths.flatMap(path => withLateDefaults(isFolder(path) ? filesIn(path, warn) : [fileAt(path)]))
+  if (paths.length > 0 && files.every(({ statements }) => statements.length === 0))
+    throw new UsageError('--sql: the files are empty, or only create databases. Leave it out if the program creates its tables')
+  const databases = refusing('--sql', () => databasesIn(files))
+  if (databases.length > 1) warn(`--sql: a run has one database, which gets the tables of ${visible(some(databases))}`)
+  return files
+}
+
+function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
+  const found = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path => !isFolder(join(folder, path)))
+  const paths = found.map(path => path.replaceAll(sep, '/'))
+  const read = (path: string) => fromFile('--sql', join(folder, path), text => text)
+  const { files, skipped } = refusing(`--sql ${folder}:`, () => migrationsIn({ paths, read }))
+  if (files.length === 0) throw new UsageError(`--sql ${folder}: the folder has no migration that ends in .sql. Use --migrate COMMAND`)
+  if (skipped.length > 0) warn(visible(`--sql ${folder}: not run, because they are not among its SQL migrations: ${some(skipped)}`))
+  const parsed = files.map(({ path, tool, series }, i): SqlFile => {
+    const isFirst = i === 0 || series !== files[i - 1]!.series
+    return { ...fileAt(join(folder, path), tool), series, session: isFirst ? 'new' : (tool.session ?? 'shared') }
+  })
+  const unclear = parsed.find((file, i) => files[i]!.tool === UNKNOWN && changesSchema(file) && !changesSchema(parsed[i + 1] ?? file))
+  if (unclear !== undefined)
+    warn(`--sql ${visible(unclear.path)}: its search_path ends with the file, as with psql. If your tool keeps it, use --migrate COMMAND`)
+  return parsed
+}
+
+function fileAt(path: string, known?: MigrationTool): SqlFile {
+  return fromFile('--sql', path, text => {
+    const tool = known ?? toolOf(path.replaceAll(sep, '/'), text) ?? PSQL
+    return { path, statements: parseSqlFile(text, tool), isTransaction: !tool.noTransaction?.test(text) }
+  })
+}
+
+const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
+
+function refusing<T>(prefix: string, work: () => T): T {
+  try {
+    return work()
+  } catch (cause) {
+    throw cause instanceof SqlFileError ? new UsageError(`${prefix} ${cause.message}`, { cause }) : cause
+  }
+}

@@ -1,0 +1,98 @@
+// Chooses the migrations of a folder and their order as its tool would, or refuses the folder. Pure.
+import { plainText } from '../../../../util/quote.ts'
+import { FLYWAY, type MigrationTool, SqlFileError, type SqlFolder, TOOLS, toolOf, UNKNOWN, WAY_OUT } from './migration-tools.ts'
+
+export interface Migrations {
+  readonly files: readonly {
+    readonly path: string
+    readonly tool: MigrationTool
+    /** Its subfolder, if several subfolders count their versions by themselves. These may be meant for several databases. */
+    readonly series?: string
+  }[]
+  /** Scripts that do not run, although they are no down migrations. */
+  readonly skipped: readonly string[]
+}
+
+const SQL = /\.sql$/i
+const DOWN = /(^|[/.])(down|undo|rollback)\.sql$|\d\.undo\.|(^|\/)(U\d[\d._]*__|(downs?|downgrades?|undo|revert|rollbacks?)\/)/i
+/** `2_cool_down.sql` may be a migration, or undo `2_cool_up.sql`. */
+const MAYBE_DOWN = /[_-](down|undo|rollback)\.sql$/i
+const CODE = /(?<!_test|\.test|\.spec|\.d)\.(go|java|kt|scala|[cm]?[jt]s|py|rb|rs|php|cs|exs|sql\.(gz|xz|zst))$/
+const CALLBACK = /(^|\/)(before|after)Migrate(__[^/]*)?\.sql$/
+
+/** @throws SqlFileError */
+export function migrationsIn({ paths: all, read }: SqlFolder): Migrations {
+  const paths = all.filter(path => !/(^|\/)\./.test(path)).sort()
+  const sql = paths.filter(path => SQL.test(path))
+  for (const tool of TOOLS) {
+    const listed = tool.list?.({ paths, read })?.map(path => ({ path, tool }))
+    if (listed === undefined) continue
+    const isSkipped = (path: string) => !DOWN.test(path) && !/(^|\/)verify\//.test(path) && !listed.some(file => file.path === path)
+    return { files: listed, skipped: sql.filter(isSkipped) }
+  }
+  const versions = new Set(sql.map(versionOf))
+  const scripts = paths.filter(path => path.endsWith('.sh'))
+  const code =
+    paths.find(path => CODE.test(path) && versionOf(path) !== '' && !versions.has(versionOf(path))) ??
+    scripts.find(path => versionOf(path) !== '' && /create\s+table/i.test(read(path)))
+  if (code !== undefined) throw new SqlFileError(`the migration ${plainText(code)} is not plain SQL. ${WAY_OUT}`)
+  const ups = sql
+    .filter(path => !DOWN.test(path))
+    .map(path => ({ path, tool: toolOf(path, read(path)) ?? UNKNOWN }))
+    .filter(({ path, tool }) => tool !== UNKNOWN || !MAYBE_DOWN.test(path) || !undoesAnother(path, sql))
+  const tool = ups.find(file => file.tool !== UNKNOWN && versionOf(file.path) !== '')?.tool ?? UNKNOWN
+  // A dump or a seed beside the migrations is none of them.
+  const isMigration = (file: (typeof ups)[number]) =>
+    tool === UNKNOWN || file.tool !== UNKNOWN || (tool === FLYWAY ? CALLBACK.test(file.path) : versionOf(file.path) !== '')
+  const files = ups.filter(isMigration).map(file => (file.tool === UNKNOWN && tool.up === undefined ? { ...file, tool } : file))
+  return { files: ordered(fromBaseline(files)), skipped: [...ups.filter(file => !isMigration(file)).map(({ path }) => path), ...scripts] }
+}
+
+/** @throws SqlFileError if the names do not tell */
+function undoesAnother(path: string, sql: readonly string[]): true {
+  const stem = path.replace(MAYBE_DOWN, '')
+  const isUp = (other: string) => other.replace(/([._-]up)?\.sql$/i, '') === stem || versionOf(other) === (versionOf(path) || undefined)
+  if (sql.some(other => other !== path && isUp(other))) return true
+  throw new SqlFileError(`${plainText(path)} may be a down migration. ${WAY_OUT}, or give each file with its own --sql`)
+}
+
+/** On an empty database, Flyway's newest baseline takes the place of all versions up to its own. */
+function fromBaseline(files: Migrations['files']): Migrations['files'] {
+  const baselines = files.filter(({ path, tool }) => tool === FLYWAY && nameOf(path).startsWith('B'))
+  const newest = sortedBy(baselines, versionOf).at(-1)
+  if (newest === undefined) return files
+  return files.filter(file => file === newest || versionOf(file.path) === '' || versionOf(file.path) > versionOf(newest.path))
+}
+
+/** Versions count across subfolders, unless two subfolders have the same version. */
+function ordered(files: Migrations['files']): Migrations['files'] {
+  const versioned = files.filter(({ path }) => versionOf(path) !== '')
+  const folders = new Map(versioned.map(({ path }) => [versionOf(path), folderOf(path)]))
+  const isOneSeries = versioned.every(({ path }) => folders.get(versionOf(path)) === folderOf(path))
+  const isFlyway = files.some(({ tool }) => tool === FLYWAY)
+  const hasNumberedFolders = files.some(({ path }) => /(^|\/)v?\d/i.test(folderOf(path)))
+  const byName = (path: string) => {
+    const name = nameOf(path)
+    if (!isFlyway) return padded(name)
+    const rank = name.startsWith('before') ? 0 : name.startsWith('R') ? 2 : name.startsWith('after') ? 3 : 1
+    return `${rank}${versionOf(path)} ${name.replace(SQL, '').replaceAll('_', ' ')}`
+  }
+  if (isOneSeries && (isFlyway || (versioned.length === files.length && !hasNumberedFolders))) return sortedBy(files, byName)
+  const byPath = sortedBy(files, path => padded(folderOf(path)) + byName(path))
+  return isOneSeries || hasNumberedFolders ? byPath : byPath.map(file => ({ ...file, series: folderOf(file.path) || './' }))
+}
+
+function sortedBy(files: Migrations['files'], keyOf: (path: string) => string): Migrations['files'] {
+  return files.toSorted((a, b) => Number(keyOf(a.path) > keyOf(b.path)) - Number(keyOf(a.path) < keyOf(b.path)))
+}
+
+/** Prisma and Diesel have a folder for each migration, which then belongs to its name. */
+const nameOf = (path: string): string => /[^/]*(\/(up|down|migration)\.\w+)?$/.exec(path)![0]
+const folderOf = (path: string): string => path.slice(0, -nameOf(path).length)
+/** A text that sorts as the version does. Empty if the name has none. */
+const versionOf = (path: string): string => padded(/^[VvB]?(\d+([._-]\d+(?![a-z]))*)/.exec(nameOf(path))?.[1] ?? '')
+const padded = (text: string): string =>
+  text
+    .replace(/(?<=\d)__/, ' ')
+    .replace(/(?<=\d)_(?=\d)/g, '.')
+    .replace(/\d+/g, digits => digits.padStart(20, '0'))
