@@ -1,6 +1,7 @@
 // Turns the options of `ottla chaos run -- COMMAND` into a plan, and refuses before anything runs what cannot work.
 import { resolve } from 'node:path'
 import {
+  DEPENDENCY_KINDS,
   defaultSample,
   EXPERIMENT_NAMES,
   EXPERIMENTS,
@@ -161,7 +162,7 @@ export async function inputOf(options: ProgramOptions): Promise<Pick<ProgramPlan
 }
 
 function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
-  const dependencies = (['postgres', 'http'] as const).filter(kind => options[kind] !== undefined)
+  const dependencies = DEPENDENCY_KINDS.filter(kind => options[kind] !== undefined)
   const only = options.only && experimentsOf(options.only)
   for (const name of only ?? []) {
     const { dependency } = EXPERIMENTS[name]

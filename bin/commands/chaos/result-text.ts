@@ -3,6 +3,7 @@ import { counted, verb } from '../../../src/index/command-line/printing.ts'
 import {
   CHECKED,
   countText,
+  DEPENDENCIES,
   type ExperimentResult,
   isStore,
   mainPlaceOf,
@@ -29,11 +30,7 @@ const LABELS: Readonly<Record<Outcome, string>> = {
   'does-not-work': 'FAILS',
 }
 
-const NEVER_FAILED: Readonly<Record<RunResult['neverFailed'][number], string>> = {
-  check: 'The store that --check reads never failed: --postgres and --http can make theirs fail.',
-  postgres: 'Postgres never failed.',
-  http: 'No HTTP call ever failed.',
-}
+const CHECK_NEVER_FAILED = 'The store that --check reads never failed: --postgres and --http can make theirs fail.'
 
 const row = (label: string, text: string): string => `  ${label.padEnd(7)}${text}`
 
@@ -89,7 +86,7 @@ export function findingOf(result: ExperimentResult, settings: RunSettings): stri
 /** A program with several kinds of places has "results". */
 function outputNounOf(main: string, { dependencies = [] }: RunSettings): { readonly one: string; readonly many: string } {
   if (dependencies.length === 0 && main !== CHECKED) return nounOf(main)
-  return nounOf(isStore(main) && dependencies.length === 1 ? { postgres: 'rows', http: 'calls' }[dependencies[0]!] : 'results')
+  return nounOf(isStore(main) && dependencies.length === 1 ? DEPENDENCIES[dependencies[0]!].results : 'results')
 }
 
 /** The story of a result, the requests and the output of the program, as far as they explain it. */
@@ -126,7 +123,8 @@ export function endOf(run: RunResult, settings: RunSettings): string[] {
     return explained.length > 1 && lines.length > 0 ? [`${capitalized(result.title)}:`, ...lines] : lines
   })
   const hints = run.hints.map(({ text }) => `Hint: ${text}`)
-  const untested = run.experiments.length > 1 ? run.neverFailed.map(kind => NEVER_FAILED[kind]) : []
+  const untested =
+    run.experiments.length > 1 ? run.neverFailed.map(kind => (kind === 'check' ? CHECK_NEVER_FAILED : DEPENDENCIES[kind].neverFailed)) : []
   const rest = [...sections, hints, [[verdictOf(run), ...untested].join(' ')]].flatMap(lines => (lines.length === 0 ? [] : ['', ...lines]))
   return [...(passed.length === 0 ? [] : [row('ok', passed.join(' · '))]), ...rest]
 }

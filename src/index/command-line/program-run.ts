@@ -9,6 +9,7 @@ export { refuseServed } from '../../env/real/loopback.ts'
 export { findPostgres } from '../../env/real/processes/postgres-server.ts'
 export { type Dependency, type DependencySetting, isStore } from '../../products/chaos/dependencies/dependency.ts'
 export { type HttpPlan, HttpService } from '../../products/chaos/dependencies/http-service.ts'
+export { DEPENDENCIES, DEPENDENCY_KINDS } from '../../products/chaos/dependencies/kinds.ts'
 export { Databases, type PostgresPlan } from '../../products/chaos/dependencies/postgres/databases.ts'
 export { type MigrationTool, PSQL, SqlFileError, toolOf, UNKNOWN } from '../../products/chaos/dependencies/postgres/migration-tools.ts'
 export {

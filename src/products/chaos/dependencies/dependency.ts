@@ -3,8 +3,9 @@
 import { visible } from '../../../util/quote.ts'
 import type { StateRow, StateWrite } from '../state/state.ts'
 import type { Call, Statement } from '../story/events.ts'
+import type { DependencyKind } from './kinds.ts'
 
-export type DependencyKind = 'postgres' | 'http'
+export type { DependencyKind }
 
 /** A dependency with a fresh state, for one experiment. */
 export interface Dependency {

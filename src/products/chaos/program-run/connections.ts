@@ -1,5 +1,7 @@
 // The program's open connections and calls to its dependencies. An experiment sets a rule that answers their operations with faults.
+
 import { type DependencyKind, type DependencySetting, type Fault, type Operation, UNWATCHED } from '../dependencies/dependency.ts'
+import { DEPENDENCIES } from '../dependencies/kinds.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import type { Supervised } from './supervisor.ts'
 
@@ -33,7 +35,7 @@ export class Connections {
     const process = sender.name
     this.#open.add(own)
     this.reached.add(kind)
-    if (kind === 'postgres') log.note({ type: 'connection', process })
+    if (DEPENDENCIES[kind].unconnected !== undefined) log.note({ type: 'connection', process, kind })
     return {
       // The kill has come a moment earlier, with this operation still in the process.
       faultAt: operation => (sender.state === 'killed' ? CUT : this.rules.get(kind)?.(operation, sender)),

@@ -1,7 +1,9 @@
 // The faults of Postgres and of HTTP services, for the table in experiments.ts.
 // A program may handle the failure of one write and not that of the next, so most faults hit each of its usual writes in turn.
+
 import { some } from '../../../util/words.ts'
 import type { DependencyKind, Fault, Operation } from '../dependencies/dependency.ts'
+import { DEPENDENCIES } from '../dependencies/kinds.ts'
 import { beginBacklog, commitWaitMs, killWhileHeld, patienceMs, type Refused, returnsToWork } from './aiming.ts'
 import { CUT, type Rule } from './connections.ts'
 import type { Profile } from './profile.ts'
@@ -157,7 +159,7 @@ function holdOperations(testbed: Testbed, profile: Profile, kind: DependencyKind
   const { waiting, end } = beginBacklog(testbed, profile)
   let release!: () => void
   const until = new Promise<void>(resolve => (release = resolve))
-  testbed.log.note({ type: 'fault', kind, text: kind === 'http' ? 'its calls get no response' : 'its writes to the database hang' })
+  testbed.log.note({ type: 'fault', kind, text: DEPENDENCIES[kind].hanging })
   testbed.connections.rules.set(kind, ({ step }, sender) => {
     if (step !== 'write') return undefined
     senders.push(sender)
@@ -215,5 +217,5 @@ function setRule({ connections }: Testbed, target: string, { kind, step, inject 
 
 function heal({ connections, log }: Testbed, kind: DependencyKind): void {
   connections.rules.delete(kind)
-  log.note({ type: 'healed', text: `the ${kind === 'http' ? 'service' : 'database'} works again` })
+  log.note({ type: 'healed', text: `${DEPENDENCIES[kind].server} works again` })
 }

@@ -1,4 +1,5 @@
 // The evidence for the rows of causes.ts that concern a database, a call, or a record that cannot be parsed.
+import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
 import { type EventOf, eventsOf } from './events.ts'
 import { type Effect, hasFailed, isAcknowledged, isAt, type Life } from './life.ts'
 
@@ -12,11 +13,11 @@ const IN_FAILED_TRANSACTION = '25P02'
 const EMPTIES = /^\s*(drop\s+(table|schema)|truncate|delete\s+from\s+\S+\s*$)/i
 
 /** True if a fault has made work on the record fail, and the process has gone on without it. */
-export function skipsFailed(life: Life, kind: 'postgres' | 'http'): boolean {
+export function skipsFailed(life: Life, kind: DependencyKind): boolean {
   const { facts, commit, deliveries, accepted } = life
   const delivery = deliveries.at(-1)
   if (!facts.of('fault').some(fault => fault.kind === kind) || (delivery ?? accepted) === undefined) return false
-  const failure = lastFailure(life, kind === 'http' ? 'call' : 'statement')
+  const failure = lastFailure(life, DEPENDENCIES[kind].effect)
   if (failure === undefined || failure.processEndMs !== undefined || failure.atMs < (delivery?.atMs ?? 0)) return false
   const outlives = (facts.endAfter(failure)?.atMs ?? Number.POSITIVE_INFINITY) > failure.atMs + GIVEN_UP_MS
   return outlives || (commit !== undefined && commit.atMs >= failure.atMs && facts.isSameProcess(failure, commit))
@@ -38,7 +39,7 @@ export function takesPartForWhole({ facts, effects, deliveries, writes }: Life):
   if (last?.type !== 'statement' || writes.some(write => write.atMs >= last.atMs || isAcknowledged(write))) return false
   const findsRow = last.code === UNIQUE_VIOLATION || (/^\s*select\b/i.test(last.sql) ? (last.rowCount ?? 0) > 0 : last.rowCount === 0)
   const stored = findsRow ? eventsOf(effects, 'statement').find(each => facts.isLasting(each)) : undefined
-  const breaks = [...deliveries, ...facts.of('fault').filter(({ kind }) => kind === 'postgres' || kind === 'http')]
+  const breaks = [...deliveries, ...facts.of('fault').filter(({ kind = '' }) => kind in DEPENDENCIES)]
   return stored !== undefined && breaks.some(({ atMs }) => stored.atMs <= atMs && atMs < last.atMs)
 }
 

@@ -1,5 +1,6 @@
 // The events of a request log, as plain values: the requests of a program's processes, and everything else that happened to them.
 // `process` is the name of a copy of the program. Its successor after a restart has the same name.
+import type { DependencyKind } from '../dependencies/kinds.ts'
 
 /** An event that the brokers cannot see, so the run must tell it. */
 export type NotedEvent =
@@ -9,8 +10,8 @@ export type NotedEvent =
   | { readonly type: 'end'; readonly process: string; readonly how: 'killed' | 'exited'; readonly code?: number; readonly error?: string }
   | { readonly type: 'output'; readonly process: string; readonly text: string; readonly isError?: boolean }
   | FaultEvent
-  /** It has opened a connection to its database. */
-  | { readonly type: 'connection'; readonly process: string }
+  /** It has opened a connection to a dependency. */
+  | { readonly type: 'connection'; readonly process: string; readonly kind: DependencyKind }
   /** The input has a record here that cannot be parsed. */
   | ({ readonly type: 'bad-record'; readonly offset: number } & Place)
   | { readonly type: 'healed'; readonly text: string }
@@ -25,7 +26,7 @@ export interface FaultEvent {
   readonly type: 'fault'
   /** A sentence in the present tense, without a full stop. */
   readonly text: string
-  readonly kind?: 'leader' | 'rebalance' | 'outage' | 'coordinator' | 'input' | 'postgres' | 'http'
+  readonly kind?: 'leader' | 'rebalance' | 'outage' | 'coordinator' | 'input' | DependencyKind
   /** Undefined: it lasts until it is healed. */
   readonly untilMs?: number
   /** True if it cuts a connection to a dependency. */

@@ -2,7 +2,7 @@
 
 import { plainMessage, plainText } from '../../../util/quote.ts'
 import { counted, some } from '../../../util/words.ts'
-import type { DependencyKind } from '../dependencies/dependency.ts'
+import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
 import { effectText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import { type LogEvent, NO_ANSWER, OK } from './events.ts'
@@ -21,16 +21,16 @@ export function seenOf(events: readonly LogEvent[], dependencies: readonly Depen
 }
 
 function dependencySentences(facts: Facts, kind: DependencyKind): string[] {
-  if (kind === 'postgres' && facts.of('connection').length === 0) return ['It has not connected to the Postgres of this run.']
-  const effects = facts.of(kind === 'http' ? 'call' : 'statement')
+  const { effect, unconnected, unused } = DEPENDENCIES[kind]
+  if (unconnected !== undefined && !facts.of('connection').some(each => each.kind === kind)) return [unconnected]
+  const effects = facts.of(effect)
   const sent = [...new Set(effects.flatMap(({ subject }) => subject ?? []))]
-  const none = kind === 'http' ? 'It has called no address of --http.' : 'It has connected to Postgres, and sent no write.'
   const failed = effects.filter(hasFailed).slice(0, 1)
   const advice = failed.some(each => each.type === 'statement' && each.code === UNDEFINED_TABLE)
     ? ['Make its tables with --sql FILE or --migrate COMMAND.']
     : []
   return [
-    sent.length === 0 ? none : `It has sent ${some(sent, 5)}.`,
+    sent.length === 0 ? unused : `It has sent ${some(sent, 5)}.`,
     ...failed.map(each => `${effectText(each, () => 'It')}.`),
     ...advice,
   ].map(plainMessage)
