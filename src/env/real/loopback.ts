@@ -65,10 +65,10 @@ export function limitSilence(socket: Socket, ms: number): Socket {
   return socket.setTimeout(ms)
 }
 
-/** Returns a function that begins TLS as the server, with a certificate that no client knows. */
-export function tlsStarter(): (socket: Socket) => Socket {
+/** Returns a function that begins TLS as the server, with a certificate that no client knows. @param protocol  its name in ALPN */
+export function tlsStarter(protocol: string): (socket: Socket) => Socket {
   const secureContext = createSecureContext(ownCertificates({ directory: undefined, names: [], secret: undefined }).node)
-  return socket => new TLSSocket(socket, { isServer: true, secureContext })
+  return socket => new TLSSocket(socket, { isServer: true, secureContext, ALPNProtocols: [protocol] })
 }
 
 /** Sends a request to `server`, whatever its path and headers name. It follows no redirect. */

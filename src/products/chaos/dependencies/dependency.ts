@@ -52,6 +52,10 @@ export interface Operation {
   readonly step: 'connect' | 'write' | 'before commit' | 'after commit'
   /** Such as `INSERT INTO orders`, or the store of a call. A commit has those of all writes of its transaction. */
   readonly subjects: readonly string[]
+  /** The ids that its writes hold. */
+  readonly ids?: readonly string[]
+  /** True for a poll that will most likely change nothing, so that a fault would be wasted on it. */
+  readonly isIdle?: boolean
 }
 
 export type Fault =

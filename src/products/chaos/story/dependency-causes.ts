@@ -47,7 +47,12 @@ export function takesPartForWhole({ facts, effects, deliveries, writes }: Life):
 export function emptyingOf({ facts, effects }: Life): EventOf<'statement'> | undefined {
   const emptying = facts.of('statement').filter(({ sql, error }) => EMPTIES.test(sql) && error === undefined)
   const stored = emptying.length === 0 ? undefined : eventsOf(effects, 'statement').findLast(each => facts.isLasting(each))
-  const table = stored?.subject?.split(' ').at(-1)?.toLowerCase() ?? ''
+  const table =
+    stored?.subject
+      ?.replace(/ (SET |#).*/, '')
+      .split(' ')
+      .at(-1)
+      ?.toLowerCase() ?? ''
   const isOfTable = (sql: string) =>
     sql
       .toLowerCase()

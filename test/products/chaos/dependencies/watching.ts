@@ -6,7 +6,7 @@ export const ID = 482910014
 
 export function watching() {
   const ids = new Ids()
-  ids.add(ID, String(ID))
+  for (const id of [ID, ID + 1]) ids.add(id, String(id))
   /** Each fault fires once. */
   const faults = new Map<Operation['step'], Fault>()
   const [steps, notes] = [[] as string[], [] as Parameters<Watcher['note']>[0][]]

@@ -5,19 +5,28 @@
 // - Outside a transaction, the statement is its own commit, which is complete at ReadyForQuery. A driver may already believe
 //   CommandComplete, so that waits for the next message.
 // - After an error, the server skips all messages up to Sync. During COPY FROM, it ignores Sync.
+// - The server goes on with the statements of a client that is gone. So its responses still count after `endClient`.
 import { NO_ANSWER } from '../../story/events.ts'
-import type { DependencySetting, Fault, Watcher } from '../dependency.ts'
-import { nextStatement, statementsIn, writeOf } from './statements.ts'
+import { type DependencySetting, type Fault, UNWATCHED, type Watcher } from '../dependency.ts'
+import { type Report, reportIn } from './reports.ts'
+import { nextStatement, statementsIn } from './statements.ts'
+import { type Subjects, shapeOf, unquoted } from './subjects.ts'
 import { errorMessage, FROM_CLIENT, FROM_SERVER, fieldsOf, IDLE, type Message, message, readBind, readString } from './wire.ts'
+import type { Attempt, WriteLog } from './write-log.ts'
 
 /** The messages to pass on, or the reason why there are none. After `hang`, the same message must be given again. */
 export type Passing = readonly Message[] | Exclude<Fault, { type: 'error' }>
 
-interface Sent {
-  readonly sql: string
-  readonly ids: string[]
-  /** See `writeOf`. */
-  readonly write: string | undefined
+export interface ConversationOptions extends Pick<DependencySetting, 'idsIn'> {
+  readonly subjects: Subjects
+  readonly log: WriteLog
+}
+
+type Prepared = Pick<Attempt, 'sql' | 'shape'>
+
+interface Sent extends Attempt {
+  /** As CommandComplete has it, or else as the reports do. */
+  rowCount?: number | undefined
   /** The index in the text of a Query; undefined for Execute. */
   readonly start?: number | undefined
   /** Takes the place of the server's error. */
@@ -31,29 +40,33 @@ const BEGINS = /^(begin|start\s+transaction)\b|^(commit|end|rollback|abort)\b.*\
 const COMMITS = /^(commit|end)\b/i
 const ENDS = /^(commit|end|abort|rollback(?!.*\bto\b))\b/is
 const EMPTIES = /^(drop\s+(table|schema)|truncate)\b/i
+const CREATES = /^(create|do)\b/i
 const COMPLETIONS: readonly string[] = [FROM_SERVER.complete, FROM_SERVER.emptyQuery, FROM_SERVER.suspended]
 const CUT = { type: 'cut' } as const
 
 export class Conversation {
-  readonly #watcher: Watcher
-  readonly #idsIn: DependencySetting['idsIn']
-  /** The texts of prepared statements, by name. */
-  readonly #prepared = new Map<string, string>()
-  readonly #portals = new Map<string, Sent>()
+  readonly #o: ConversationOptions
+  #watcher: Watcher
+  readonly #prepared = new Map<string, Prepared>()
+  readonly #portals = new Map<string, Prepared & Pick<Attempt, 'values'>>()
   /** The responses that the server owes, in their order. */
   #owed: (Sent | 'ready')[] = []
-  /** The writes that the client has sent in its transaction; undefined outside of one. */
-  #open: readonly string[] | undefined
-  /** The writes that have changed rows, and are not committed. */
-  readonly #written = new Set<string>()
+  /** The statements that the client has sent in its transaction; undefined outside of one. */
+  #open: Sent[] | undefined
+  /** The statements of the transaction that the server has responded to, without plain reads. */
+  readonly #transaction: Sent[] = []
+  /** The statements of a message that hangs. */
+  #hanging: readonly Sent[] = []
+  /** The state of the last transaction that may have created a table. */
+  #creation: 'none' | 'open' | 'ended' = 'none'
   /** The text of the last Parse, until the server is ready again. Drivers that prepare first get their error there. */
   #preparing: string | undefined
   /** A CommandComplete that waits for the next message. */
   #held: { readonly sent: Sent; readonly completion: Message } | undefined
 
-  constructor(watcher: Watcher, idsIn: DependencySetting['idsIn']) {
+  constructor(watcher: Watcher, o: ConversationOptions) {
     this.#watcher = watcher
-    this.#idsIn = idsIn
+    this.#o = o
   }
 
   fromClient(given: Message): Passing {
@@ -62,15 +75,19 @@ export class Conversation {
     if (type === FROM_CLIENT.query) return this.#query(given)
     if (type === FROM_CLIENT.execute) return this.#execute(given)
     if (type === FROM_CLIENT.sync || type === FUNCTION_CALL) this.#owed.push('ready')
-    if (type === FROM_CLIENT.copyData) this.#owed.findLast(each => each !== 'ready')?.ids.push(...this.#idsIn([body]))
+    if (type === FROM_CLIENT.copyData) {
+      const copy = this.#owed.findLast(each => each !== 'ready')
+      copy?.ids.push(...this.#o.idsIn([body]))
+      copy?.values.push(body)
+    }
     if (type === FROM_CLIENT.parse) {
       const [name, rest] = readString(body)
       this.#preparing = nextStatement(readString(rest)[0], 0)?.sql ?? ''
-      this.#prepared.set(name, this.#preparing)
+      this.#prepared.set(name, preparedOf(this.#preparing))
     }
     if (type === FROM_CLIENT.bind) {
       const { portal, name, parameters } = readBind(body)
-      this.#portals.set(portal, this.#sentOf(this.#prepared.get(name) ?? '', parameters))
+      this.#portals.set(portal, { ...(this.#prepared.get(name) ?? preparedOf('')), values: parameters })
     }
     if (type === FROM_CLIENT.close) {
       const [target] = readString(body)
@@ -81,16 +98,12 @@ export class Conversation {
   }
 
   fromServer(given: Message): readonly Message[] | typeof CUT {
-    const { type, body } = given
+    const { type } = given
     const [first] = this.#owed
     if (type === '') return CUT
-    if (type === FROM_SERVER.ready) {
-      const isIdle = body.toString() === IDLE
-      this.#preparing = undefined
-      this.#owed.splice(0, this.#owed.indexOf('ready') + 1)
-      if (this.#owed.length === 0) this.#open = isIdle ? undefined : (this.#open ?? [])
-      return isIdle && this.#isCutAfterCommit() ? CUT : [...this.#release(), given]
-    }
+    const report = reportIn(given)
+    if (report !== undefined) return this.#reported(report)
+    if (type === FROM_SERVER.ready) return this.#ready(given)
     const released = this.#release()
     if (type === FROM_SERVER.error) return [...released, this.#failed(given)]
     if (first === undefined || first === 'ready') return [...released, given]
@@ -98,23 +111,76 @@ export class Conversation {
     if (!COMPLETIONS.includes(type)) return [...released, given]
     this.#owed.shift()
     this.#held = { sent: first, completion: given }
-    if (first.write !== undefined && rowCountOf(given) !== 0) this.#written.add(first.write)
-    if (ENDS.test(first.sql) && readString(body)[0] !== 'COMMIT') this.#written.clear()
-    if (COMMITS.test(first.sql) && this.#isCutAfterCommit()) return CUT
-    return this.#written.size > 0 && this.#owed[0] === 'ready' ? released : [...released, ...this.#release()]
+    if (this.#isCutAtCompletion(first, given)) return CUT
+    return this.#owed[0] === 'ready' && this.#transaction.some(hasWritten) ? released : [...released, ...this.#release()]
   }
 
-  /** To be called when the connection has ended. */
-  end(): void {
-    if (this.#held !== undefined) this.#note(this.#held.sent, { rowCount: rowCountOf(this.#held.completion), isAnswerLost: true })
-    for (const sent of this.#owed.splice(0)) if (sent !== 'ready') this.#note(sent, { error: NO_ANSWER })
-    this.#held = undefined
+  /** True once after each transaction that may have created tables. */
+  takeCreation(): boolean {
+    if (this.#creation !== 'ended') return false
+    this.#creation = 'none'
+    return true
+  }
+
+  /** To be called when the client is gone. A cut or a kill has hit all its unfinished writes. */
+  endClient(): void {
+    const owed = this.#owed.filter(each => each !== 'ready')
+    if (this.#held !== undefined) this.#note(this.#held.sent, { rowCount: this.#held.sent.rowCount, isAnswerLost: true })
+    for (const sent of owed) this.#note(sent, { error: NO_ANSWER })
+    for (const sent of [...this.#transaction, ...owed, ...this.#hanging]) sent.isHit = true
+    this.#watcher = UNWATCHED
+  }
+
+  /** To be called when the server has closed the connection too. */
+  endServer(): void {
+    const unfinished = [...this.#transaction, ...this.#owed.filter(each => each !== 'ready'), ...this.#hanging]
+    this.#o.log.noteTransaction(unfinished, { isCommitted: false, isHit: false })
+  }
+
+  #ready(given: Message): readonly Message[] | typeof CUT {
+    const isIdle = given.body.toString() === IDLE
+    this.#preparing = undefined
+    const skipped = this.#owed.splice(0, this.#owed.indexOf('ready') + 1)
+    for (const sent of skipped) if (sent !== 'ready') this.#transaction.push(Object.assign(sent, { state: 'failed' }))
+    if (this.#owed.length === 0) this.#open = isIdle ? undefined : (this.#open ?? [])
+    if (isIdle && this.#isCutAtEnd(this.#transaction.every(({ state }) => state !== 'failed'))) return CUT
+    return [...this.#release(), given]
+  }
+
+  /** A deferred trigger runs at the commit. Its changes count for the last write. */
+  #reported(report: Report): [] {
+    const [first] = this.#owed
+    const isAtCommit = first === undefined || first === 'ready' || COMMITS.test(first.sql)
+    const sent = isAtCommit ? this.#transaction.findLast(hasWritten) : first
+    if (sent === undefined) return []
+    sent.reports.push(report)
+    sent.subject ??= this.#o.subjects.of(sent.shape, { hasIds: sent.ids.length > 0, isReported: true })
+    return []
+  }
+
+  #isCutAtCompletion(sent: Sent, completion: Message): boolean {
+    const [tag] = readString(completion.body)
+    sent.state = 'done'
+    sent.rowCount = rowCountOf(sent, tag)
+    this.#o.log.notePoll(sent)
+    if (CREATES.test(sent.sql)) this.#creation = 'open'
+    if (ENDS.test(sent.sql) || tag === 'PREPARE TRANSACTION') return this.#isCutAtEnd(tag === 'COMMIT')
+    if (tag === 'ROLLBACK' || tag === 'RELEASE') this.#leaveSavepoint(savepointOf(sent), tag)
+    else if (sent.subject !== undefined || sent.ids.length > 0 || tag === 'SAVEPOINT') this.#transaction.push(sent)
+    return false
+  }
+
+  #leaveSavepoint(name: string, tag: 'ROLLBACK' | 'RELEASE'): void {
+    const isSavepoint = ({ shape, state }: Sent) => shape.tokens[0] === 'savepoint' && state === 'done'
+    const at = this.#transaction.findLastIndex(each => isSavepoint(each) && savepointOf(each) === name)
+    const ended = tag === 'RELEASE' ? this.#transaction.slice(at).filter(isSavepoint) : this.#transaction.slice(at + 1)
+    for (const each of ended) if (each.state === 'done') each.state = 'undone'
   }
 
   #query(given: Message): Passing {
     // Each byte is one character, so the text keeps its bytes in any encoding.
     const spans = statementsIn(given.body.toString('latin1', 0, given.body.length - 1))
-    const all = spans.map(({ sql, start }): Sent => ({ ...this.#sentOf(Buffer.from(sql, 'latin1').toString(), []), start }))
+    const all = spans.map(({ sql, start }): Sent => ({ ...this.#sentOf(preparedOf(Buffer.from(sql, 'latin1').toString())), start }))
     const fault = this.#send(all)
     if (fault !== undefined) return fault
     this.#owed.push('ready')
@@ -123,27 +189,37 @@ export class Conversation {
   }
 
   #execute(given: Message): Passing {
-    const sent = { ...(this.#portals.get(readString(given.body)[0]) ?? this.#sentOf('', [])) }
+    const sent = this.#sentOf(this.#portals.get(readString(given.body)[0]) ?? preparedOf(''))
     return this.#send([sent]) ?? [sent.error === undefined ? given : message(given.type, MISSING, 0)]
   }
 
-  /** Asks the experiment about each statement. Nothing changes if one hangs. */
+  /** Asks the experiment about each statement. None is sent if one hangs. */
   #send(all: readonly Sent[]): Exclude<Fault, { type: 'error' }> | undefined {
     let open = this.#open
     let fault: Fault | undefined
+    this.#hanging = all
     for (const sent of all) {
-      const own = sent.write === undefined ? [] : [sent.write]
-      const committed = open === undefined ? own : COMMITS.test(sent.sql) ? open : []
-      if (own.length > 0) fault = this.#watcher.faultAt({ step: 'write', subjects: own })
-      if (committed.length > 0) fault ??= this.#watcher.faultAt({ step: 'before commit', subjects: committed })
+      const committed = open === undefined ? [sent] : COMMITS.test(sent.sql) ? open.filter(mayHaveWritten) : []
+      fault = this.#faultAt('write', [sent]) ?? this.#faultAt('before commit', committed)
       if (fault?.type === 'hang') return fault
       if (fault?.type === 'error') sent.error = errorMessage('ERROR', fault.code, fault.text)
+      sent.isHit = fault !== undefined
       if (fault !== undefined) break
-      open = BEGINS.test(sent.sql) ? [] : ENDS.test(sent.sql) ? undefined : open && [...new Set([...open, ...own])]
+      open = BEGINS.test(sent.sql) ? [] : ENDS.test(sent.sql) ? undefined : open
+      open?.push(sent)
     }
     this.#open = open
+    this.#hanging = []
     for (const sent of all) this.#owed.push(sent)
     return fault?.type === 'cut' ? fault : undefined
+  }
+
+  #faultAt(step: 'write' | 'before commit' | 'after commit', statements: readonly Sent[]): Fault | undefined {
+    const writes = statements.filter(({ subject }) => subject !== undefined)
+    if (writes.length === 0) return undefined
+    const subjects = [...new Set(writes.map(({ subject }) => subject!))]
+    const isIdle = writes.every(each => each.state === 'sent' && this.#o.log.isIdle(each))
+    return this.#watcher.faultAt({ step, subjects, ids: writes.flatMap(({ ids }) => ids), isIdle })
   }
 
   #failed(error: Message): Message {
@@ -152,15 +228,18 @@ export class Conversation {
     const shown = (fieldsOf(error)['M']?.includes(MISSING) && first?.error) || error
     const { M: text = '', C: code } = fieldsOf(shown)
     if (first !== undefined) this.#note({ ...first, ids: [first, ...skipped].flatMap(({ ids }) => ids) }, { error: text, code })
-    else if (this.#preparing !== undefined) this.#note({ sql: this.#preparing, ids: [], write: undefined }, { error: text, code })
-    if (this.#open === undefined) this.#written.clear()
+    else if (this.#preparing !== undefined) this.#note({ sql: this.#preparing, ids: [], subject: undefined }, { error: text, code })
+    // An error without a statement, as of a deferred constraint, also aborts the transaction.
+    for (const sent of [first ?? this.#sentOf(preparedOf('')), ...skipped]) this.#transaction.push(Object.assign(sent, { state: 'failed' }))
     return shown
   }
 
-  #isCutAfterCommit(): boolean {
-    const subjects = [...this.#written]
-    this.#written.clear()
-    return subjects.length > 0 && this.#watcher.faultAt({ step: 'after commit', subjects }) !== undefined
+  #isCutAtEnd(isCommitted: boolean): boolean {
+    const statements = this.#transaction.splice(0)
+    const isHit = isCommitted && this.#faultAt('after commit', statements.filter(hasWritten)) !== undefined
+    this.#o.log.noteTransaction(statements, { isCommitted, isHit })
+    if (this.#creation === 'open') this.#creation = 'ended'
+    return isHit
   }
 
   #release(): Message[] {
@@ -168,26 +247,34 @@ export class Conversation {
     const { sent, completion } = this.#held
     const isUndone = COMMITS.test(sent.sql) && readString(completion.body)[0] === 'ROLLBACK'
     this.#held = undefined
-    this.#note(sent, isUndone ? { error: 'the transaction was rolled back' } : { rowCount: rowCountOf(completion) })
+    this.#note(sent, isUndone ? { error: 'the transaction was rolled back' } : { rowCount: sent.rowCount })
     return [completion]
   }
 
-  #sentOf(sql: string, parameters: readonly (Buffer | null)[]): Sent {
-    const ids = [...this.#idsIn([Buffer.from(sql), ...parameters])]
-    return { sql, ids, write: writeOf(sql, ids.length > 0) }
+  #sentOf({ sql, shape, values = [] }: Prepared & Partial<Pick<Attempt, 'values'>>): Sent {
+    const ids = [...this.#o.idsIn([Buffer.from(sql), ...values])]
+    const subject = this.#o.subjects.of(shape, { hasIds: ids.length > 0, isReported: false })
+    return { sql, shape, values: [...values], ids, subject, reports: [], state: 'sent', isHit: false }
   }
 
   /** Polls and health checks would fill the log. */
   #note(
-    { sql, ids, write }: Sent,
+    { sql, ids, subject }: Pick<Sent, 'sql' | 'ids' | 'subject'>,
     end: { rowCount?: number | undefined; error?: string; code?: string | undefined; isAnswerLost?: true },
   ): void {
-    if (ids.length > 0 || write !== undefined || end.error !== undefined || [BEGINS, ENDS, EMPTIES].some(kind => kind.test(sql)))
-      this.#watcher.note({ type: 'statement', sql, ids, subject: write, ...end })
+    if (ids.length > 0 || subject !== undefined || end.error !== undefined || [BEGINS, ENDS, EMPTIES].some(kind => kind.test(sql)))
+      this.#watcher.note({ type: 'statement', sql, ids, subject, ...end })
   }
 }
 
-function rowCountOf({ body }: Message): number | undefined {
-  const digits = / (\d+)$/.exec(readString(body)[0])?.[1]
-  return digits === undefined ? undefined : Number(digits)
+const preparedOf = (sql: string): Prepared => ({ sql, shape: shapeOf(sql) })
+const savepointOf = ({ shape }: Sent): string => unquoted(shape.tokens.at(-1) ?? '')
+const hasWritten = ({ subject, state, rowCount }: Sent): boolean => subject !== undefined && state === 'done' && rowCount !== 0
+const mayHaveWritten = (sent: Sent): boolean => sent.state === 'sent' || hasWritten(sent)
+
+/** The tag of SELECT counts the rows of the result, even if the statement writes. */
+function rowCountOf({ subject, reports }: Sent, tag: string): number | undefined {
+  const digits = / (\d+)$/.exec(tag)?.[1]
+  if (subject === undefined) return digits === undefined ? undefined : Number(digits)
+  return (!tag.startsWith('SELECT') && Number(digits)) || reports.reduce((sum, { rowCount }) => sum + rowCount, 0)
 }

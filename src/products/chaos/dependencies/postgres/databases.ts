@@ -11,8 +11,11 @@ import { serveConnection } from './proxy.ts'
 import { inSession, type Login, Session } from './session.ts'
 import type { SqlFile } from './sql-file.ts'
 import { SqlLoader } from './sql-loader.ts'
+import { Subjects } from './subjects.ts'
 import { Tables } from './tables.ts'
+import { readTemplate, type Template } from './template.ts'
 import { postgresVariables } from './variables.ts'
+import { WriteLog } from './write-log.ts'
 
 export interface PostgresPlan {
   /** The folder of initdb, or a running server that the user has named as disposable. */
@@ -50,13 +53,15 @@ export class Databases {
   readonly #plan: PostgresPlan
   readonly #onTraces: (traces: PostgresTraces) => void
   readonly #role: { readonly user: string; readonly password: string }
-  readonly #startTls = tlsStarter()
+  readonly #startTls = tlsStarter('postgresql')
+  readonly #subjects = new Subjects()
   readonly #closed = new AbortController()
   /** Resolves when the server runs. */
   readonly #admin: Promise<Login>
   /** The administrator's statements run one after the other, so that none is under way at the clean-up. */
   #administering: Promise<unknown> = Promise.resolve()
   #traces: PostgresTraces | undefined
+  #template: Promise<Template> | undefined
   #count = 0
 
   /** Call `prepare` at once, and `close` in any case. */
@@ -97,18 +102,29 @@ export class Databases {
   async open(setting: DependencySetting): Promise<Dependency> {
     const { user } = this.#role
     const login = { ...(await this.#admin), ...this.#role, database: `${user}_${++this.#count}` }
+    const reader = { ...login, user: readerOf(user) }
+    this.#template ??= readTemplate(work => this.#inTurn(() => inSession(this.#env.random, { ...reader, database: user }, work)))
+    const template = await this.#template
     await this.#administer(`CREATE DATABASE ${login.database} OWNER ${user} TEMPLATE ${user}`)
-    const session = await Session.open(this.#env.random, { ...login, user: readerOf(user) })
+    const session = await Session.open(this.#env.random, reader)
     try {
-      const tables = await Tables.open(this.#env.clock, session, setting.idsIn)
-      const proxies = await this.#serve(login, setting)
+      const tables = await Tables.open({ clock: this.#env.clock, session, idsIn: setting.idsIn, template })
+      const proxies = await this.#serve(login, setting, tables)
       const close = async () => {
         session.close()
         await proxies.close()
         // The end of the run tries again, and reports a failure.
         await this.#administer(`DROP DATABASE ${login.database} WITH (FORCE)`).catch(() => {})
       }
-      return { variablesOf: proxies.variablesOf, outputs: () => tables.outputs(), usedStores: () => [...tables.used], close }
+      return {
+        variablesOf: proxies.variablesOf,
+        outputs: () => tables.outputs(),
+        usedStores: () => [...tables.used],
+        state: () => tables.state,
+        writes: () => tables.log.writes,
+        polls: () => tables.log.polls(),
+        close,
+      }
     } catch (error) {
       session.close()
       throw error
@@ -128,11 +144,17 @@ export class Databases {
   }
 
   #administer(sql: string): Promise<string[][]> {
-    const done = this.#administering.then(async () => {
-      this.#closed.signal.throwIfAborted()
-      return inSession(this.#env.random, await this.#admin, session => session.query(sql)).catch((cause: NodeJS.ErrnoException) => {
+    return this.#inTurn(async () =>
+      inSession(this.#env.random, await this.#admin, session => session.query(sql)).catch((cause: NodeJS.ErrnoException) => {
         throw new Error(`Postgres cannot be used: ${cause.message || cause.code}`, { cause })
-      })
+      }),
+    )
+  }
+
+  #inTurn<T>(task: () => Promise<T>): Promise<T> {
+    const done = this.#administering.then(() => {
+      this.#closed.signal.throwIfAborted()
+      return task()
     })
     this.#administering = done.catch(() => {})
     return done
@@ -176,11 +198,15 @@ export class Databases {
     if (!hasConnected) throw new Error(`the command of --migrate ${NEVER_CONNECTED}`)
   }
 
-  async #serve(login: Login, setting: DependencySetting): Promise<Pick<Dependency, 'variablesOf' | 'close'>> {
+  async #serve(login: Login, setting: DependencySetting, tables?: Tables): Promise<Pick<Dependency, 'variablesOf' | 'close'>> {
     const servers = new Map<number | undefined, LoopbackServer>()
     for (const copy of usersOf(setting)) {
       const watch = (cut: () => void) => (copy === undefined ? UNWATCHED : setting.watch('postgres', copy, cut))
-      const options = { random: this.#env.random, login, idsIn: setting.idsIn, startTls: this.#startTls, watch }
+      // The writes of a migration, and of commands beside the program, do not count.
+      const own =
+        tables && copy !== undefined ? { subjects: this.#subjects, log: tables.log } : { subjects: new Subjects(), log: new WriteLog() }
+      const watchNewTables = async () => tables?.watchNewTables()
+      const options = { ...own, watchNewTables, random: this.#env.random, login, idsIn: setting.idsIn, startTls: this.#startTls, watch }
       servers.set(copy, await serveSockets((copy === 0 && this.#plan.port) || 0, socket => serveConnection(socket, options)))
     }
     return {

@@ -2,16 +2,18 @@
 import type { Socket } from 'node:net'
 import type { Random } from '../../../../env/env.ts'
 import { dial } from '../../../../env/real/loopback.ts'
-import type { DependencySetting, Watcher } from '../dependency.ts'
-import { Conversation } from './conversation.ts'
+import type { Watcher } from '../dependency.ts'
+import { Conversation, type ConversationOptions } from './conversation.ts'
 import { type Login, PostgresError, Session } from './session.ts'
-import { decodeGreeting, encode, errorMessage, type Message, MessageReader } from './wire.ts'
+import { decodeGreeting, encode, errorMessage, isTls, type Message, MessageReader, negotiationOf, type Startup } from './wire.ts'
 
-export interface ProxyOptions extends Pick<DependencySetting, 'idsIn'> {
+export interface ProxyOptions extends ConversationOptions {
   readonly random: Random
   readonly login: Login
   startTls(socket: Socket): Socket
   watch(cut: () => void): Watcher
+  /** The response to a CREATE waits for it, so that the first write to a new table is reported. */
+  watchNewTables(): Promise<void>
 }
 
 const CONNECTION_FAILURE = '08006'
@@ -23,6 +25,10 @@ export function serveConnection(client: Socket, o: ProxyOptions): void {
     .on('error', () => {})
     .on('data', function greet(chunk: Buffer) {
       bytes = Buffer.concat([bytes, chunk])
+      if (isTls(bytes)) {
+        client.off('data', greet).pause().unshift(bytes)
+        return serveConnection(o.startTls(client), o)
+      }
       const first = decodeGreeting(bytes)
       if (first === undefined) return
       const { greeting, rest } = first
@@ -36,7 +42,7 @@ export function serveConnection(client: Socket, o: ProxyOptions): void {
           .end(bytes)
       else if (greeting.kind === 'startup') {
         client.pause().unshift(rest)
-        void connect(client, Object.fromEntries(greeting.parameters), o)
+        void connect(client, greeting, o)
       } else {
         client.write(greeting.kind === 'tls' ? 'S' : 'N')
         serveConnection(greeting.kind === 'tls' ? o.startTls(client) : client, o)
@@ -44,26 +50,31 @@ export function serveConnection(client: Socket, o: ProxyOptions): void {
     })
 }
 
-async function connect(client: Socket, parameters: Record<string, string>, o: ProxyOptions): Promise<void> {
+async function connect(client: Socket, startup: Startup, o: ProxyOptions): Promise<void> {
   const watcher = o.watch(() => client.destroy())
   const closed = new Promise<void>(resolve => client.on('close', () => resolve()))
-  const conversation = new Conversation(watcher, o.idsIn)
+  const conversation = new Conversation(watcher, o)
   const fault = watcher.faultAt({ step: 'connect', subjects: [] })
   let server: Session | undefined
+  let responses: Promise<void> | undefined
   try {
     if (fault?.type === 'error') throw new PostgresError(errorMessage('FATAL', fault.code, fault.text))
-    server = await Session.open(o.random, o.login, parameters)
-    client.write(encode(server.welcome))
-    await Promise.race([passRequests(client, server, conversation), passResponses(server, client, conversation), closed])
+    server = await Session.open(o.random, o.login, Object.fromEntries(startup.parameters))
+    client.write(encode([...negotiationOf(startup), ...server.welcome]))
+    responses = passResponses(server, client, conversation, o)
+    await Promise.race([passRequests(client, server, conversation), responses, closed])
   } catch (error) {
     // After the login, an error means that one side has closed its connection.
     const refusal = error instanceof PostgresError ? error.response : errorMessage('FATAL', CONNECTION_FAILURE, (error as Error).message)
     if (server === undefined) await send(client, [refusal])
   } finally {
     client.destroy()
-    server?.close()
-    conversation.end()
+    conversation.endClient()
     watcher.close()
+    server?.socket.end()
+    await responses?.catch(() => {})
+    server?.close()
+    conversation.endServer()
   }
 }
 
@@ -85,19 +96,22 @@ async function passRequests(client: Socket, server: Session, conversation: Conve
   }
 }
 
-async function passResponses(server: Session, client: Socket, conversation: Conversation): Promise<void> {
+async function passResponses(server: Session, client: Socket, conversation: Conversation, o: ProxyOptions): Promise<void> {
   for (;;) {
     const passed: Message[] = []
     for (const next of await server.read()) {
       const passing = conversation.fromServer(next)
-      if ('type' in passing) return
-      passed.push(...passing)
+      if ('type' in passing) {
+        client.destroy()
+        conversation.endClient()
+      } else passed.push(...passing)
     }
+    if (conversation.takeCreation()) await o.watchNewTables()
     await send(client, passed)
   }
 }
 
 /** Resolves when the system has taken the bytes, so a slow reader slows the other side down. */
 function send(socket: Socket, messages: readonly Message[]): Promise<void> {
-  return new Promise(resolve => (messages.length === 0 ? resolve() : socket.write(encode(messages), () => resolve())))
+  return new Promise(resolve => (messages.length === 0 || !socket.writable ? resolve() : socket.write(encode(messages), () => resolve())))
 }

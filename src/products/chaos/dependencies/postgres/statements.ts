@@ -1,4 +1,4 @@
-// Reads as much of SQL as aiming needs: where a statement ends, whether it is a step of a program, and a short name for it.
+// Reads as much of SQL as aiming needs: its tokens, where a statement ends, and whether it is a step of a simulated program.
 
 const COMMENTS = /--[^\n]*|\/\*.*?\*\//gs
 const WORK = /^[\s(]*(select|insert|update|delete|merge|with|call|copy|commit|end)\b/i
@@ -12,33 +12,15 @@ const WRITE = new RegExp(
 )
 const READ = new RegExp(String.raw`\bfrom\s+${TABLE}`, 'i')
 
-/**
- * Such as `INSERT INTO orders`. Undefined if the statement is no step.
- * @param hasIds  true if it holds the id of an input. Then it is no housekeeping, whichever words it has
- */
-export function subjectOf(sql: string, hasIds = false): string | undefined {
+/** Such as `INSERT INTO orders`. Undefined if the statement is no step. */
+export function subjectOf(sql: string): string | undefined {
   const text = sql.replace(COMMENTS, ' ').replace(/^\s*begin\b[^;]*;/i, '')
   const verb = WORK.exec(text)?.[1]?.toUpperCase()
-  if (verb === undefined || (!hasIds && HOUSEKEEPING.test(text))) return undefined
+  if (verb === undefined || HOUSEKEEPING.test(text)) return undefined
   const [, action, written] = (verb === 'SELECT' ? undefined : WRITE.exec(text)) ?? []
   const read = READ.exec(text)?.[1]
   const subject = action ? `${action.toUpperCase().replace(/\s+/, ' ')} ${written}` : read ? `SELECT FROM ${read}` : verb
   return subject.replaceAll('"', '')
-}
-
-const ROUTINE = /^\s*(select|execute|do)\b\s*(?:\*\s+from\s+)?([\w".]*)(?:\s*\(|\$)/i
-const READING_ROUTINE = /^(pg_|(exists|count|max|min|sum|coalesce|set_config)$)/i
-
-/**
- * As `subjectOf`, but undefined unless the statement may change rows.
- * @param hasIds  true if it holds the id of an input. Only then does the call of a function count
- */
-export function writeOf(sql: string, hasIds: boolean): string | undefined {
-  // The values must not make it look like housekeeping.
-  const subject = subjectOf(sql.replace(/'[^']*'/g, "''"), hasIds)
-  if (/^(INSERT|UPDATE|DELETE|MERGE|CALL|COPY)\b/.test(subject ?? '')) return /\bto\s+stdout\b/i.test(sql) ? undefined : subject
-  const [, verb, name = ''] = (hasIds && ROUTINE.exec(sql)) || []
-  return verb === undefined || READING_ROUTINE.test(name) ? undefined : `${verb.toUpperCase()} ${name}`.trim()
 }
 
 export interface Span {
@@ -50,7 +32,8 @@ export interface Span {
 }
 
 /** Source: PostgreSQL's manual, "Lexical Structure". A quote that is doubled reads as two texts in a row, which does no harm. */
-const TOKEN = /--[^\r\n]*|\/\*|[eE]'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|'[^']*'|"[^"]*"|(\$(?:[a-zA-Z_]\w*)?\$).*?\1|\w[\w$]*|\\[^\r\n]*|\S/gs
+const TOKEN =
+  /--[^\r\n]*|\/\*|[eE]'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|'[^']*'|(?:"[^"]*")+|(\$(?:[a-zA-Z_]\w*)?\$).*?\1|[\w\xa1-\ud7ff][\w$\xa1-\ud7ff]*|\\[^\r\n]*|\S/gs
 
 /** Returns the first statement from this index on. A command of psql, which begins with a backslash, ends with its line. */
 export function nextStatement(text: string, from: number): Span | undefined {
@@ -76,6 +59,17 @@ export function statementsIn(text: string): Span[] {
   const spans: Span[] = []
   for (let span = nextStatement(text, 0); span !== undefined; span = nextStatement(text, span.next)) spans.push(span)
   return spans
+}
+
+/** Without comments. A token without quotes is in lower case. */
+export function tokensIn(text: string): string[] {
+  const [pattern, tokens] = [new RegExp(TOKEN), [] as string[]]
+  for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
+    const [token] = found
+    if (token === '/*') pattern.lastIndex = endOfComment(text, pattern.lastIndex)
+    else if (!token.startsWith('--')) tokens.push(/^["'$]/.test(token) ? token : token.toLowerCase())
+  }
+  return tokens
 }
 
 /** Comments nest. */

@@ -35,6 +35,7 @@ export const FROM_SERVER = {
   notice: 'N',
   notification: 'A',
   copyIn: 'G',
+  negotiateVersion: 'v',
 } as const
 
 /** The status in ReadyForQuery outside of a transaction. */
@@ -132,12 +133,20 @@ export function readBind(body: Buffer): { readonly portal: string; readonly name
 
 /** The first packet of a connection. It has no type. */
 export type Greeting =
-  | { readonly kind: 'startup'; readonly parameters: ReadonlyMap<string, string> }
+  | Startup
   | { readonly kind: 'tls' }
   /** A client with a ticket of Kerberos asks for that encryption first. */
   | { readonly kind: 'gss' }
   | { readonly kind: 'cancel'; readonly id: number }
   | { readonly kind: 'invalid' }
+
+export interface Startup {
+  readonly kind: 'startup'
+  readonly parameters: ReadonlyMap<string, string>
+  readonly version: number
+  /** The options of the protocol that the client asks for. */
+  readonly extensions: readonly string[]
+}
 
 const PROTOCOL_VERSION = 3 << 16
 const CANCEL_CODE = 80_877_102
@@ -158,10 +167,21 @@ export function decodeGreeting(bytes: Buffer): { readonly greeting: Greeting; re
   if (code === TLS_CODE) return { greeting: { kind: 'tls' }, rest }
   if (code === GSS_CODE) return { greeting: { kind: 'gss' }, rest }
   if (code === CANCEL_CODE && body.length >= LENGTH_BYTES) return { greeting: { kind: 'cancel', id: body.readInt32BE(0) }, rest }
-  if (code < PROTOCOL_VERSION || code > NEWEST_VERSION) return { greeting: { kind: 'invalid' }, rest }
+  if (code >> 16 !== PROTOCOL_VERSION >> 16) return { greeting: { kind: 'invalid' }, rest }
   const pairs = [...body.toString().matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, name, value]): [string, string] => [name!, value!])
-  return { greeting: { kind: 'startup', parameters: new Map(pairs) }, rest }
+  const extensions = pairs.flatMap(([name]) => (name.startsWith('_pq_.') ? name : []))
+  const parameters = new Map(pairs.filter(([name]) => !extensions.includes(name)))
+  return { greeting: { kind: 'startup', parameters, version: code, extensions }, rest }
 }
+
+/** The first response to a client that asks for a newer version, or for extensions. Empty for any other client. */
+export function negotiationOf({ version, extensions }: Startup): Message[] {
+  if (version <= NEWEST_VERSION && extensions.length === 0) return []
+  return [message(FROM_SERVER.negotiateVersion, Math.min(version, NEWEST_VERSION), extensions.length, ...extensions)]
+}
+
+/** Since Postgres 17, a client may begin with the handshake of TLS. */
+export const isTls = (firstBytes: Buffer): boolean => firstBytes[0] === 0x16
 
 export function encodeStartup(parameters: Readonly<Record<string, string>>): Buffer {
   return encode([message(' ', PROTOCOL_VERSION, ...Object.entries(parameters).flat(), '')]).subarray(1)
@@ -175,5 +195,7 @@ function int32(value: number): Buffer {
 
 /** True for the first bytes of a client of Postgres. */
 export function isPostgres(firstBytes: Buffer): boolean {
-  return (decodeGreeting(firstBytes)?.greeting.kind ?? 'invalid') !== 'invalid'
+  const greeting = decodeGreeting(firstBytes)?.greeting
+  // A Metadata request of Kafka begins as a startup with a higher version does.
+  return greeting?.kind === 'startup' ? greeting.version <= NEWEST_VERSION : (greeting?.kind ?? 'invalid') !== 'invalid'
 }

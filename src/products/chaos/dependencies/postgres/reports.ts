@@ -1,0 +1,55 @@
+// Lets Postgres report each change of a table, whichever statement, function or rule has made it.
+// - A trigger runs after each statement, and sends a notice. The proxy reads the notice, and does not pass it on.
+// - The notice names the innermost subtransaction, so the server can tell later whether the change has lasted. Its statistics cannot:
+//   they also count an insert that fails in a function which catches the error.
+// - Only a new row shows the id of a subtransaction, so the trigger adds one to `MARKS`. These rows also tell which tables to read again.
+import { FROM_SERVER, fieldsOf, type Message } from './wire.ts'
+
+export interface Report {
+  /** The OID of the table or the partition that the statement names. */
+  readonly oid: string
+  readonly rowCount: number
+  /** For `txid_status`. Empty if no row has changed. */
+  readonly xid: string
+}
+
+export const OWN_SCHEMA = 'ottla_chaos'
+export const MARKS = `${OWN_SCHEMA}.marks`
+/** A condition on `pg_class c`. */
+export const REPORTS = `EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${OWN_SCHEMA}_insert')`
+/** No error of Postgres has this SQLSTATE. */
+const CODE = 'OT001'
+
+/** The program owns the schema, so that it can drop all schemas. The level INFO reaches the client, whatever `client_min_messages` is. */
+export const CREATE_REPORTER = `DO $$ BEGIN EXECUTE 'CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA} AUTHORIZATION '
+    || datdba::regrole FROM pg_database WHERE datname = current_database(); END $$;
+  CREATE UNLOGGED TABLE ${MARKS} (relation oid);
+  GRANT USAGE ON SCHEMA ${OWN_SCHEMA} TO PUBLIC;
+  GRANT ALL ON ${MARKS} TO PUBLIC;
+  CREATE OR REPLACE FUNCTION ${OWN_SCHEMA}.report() RETURNS trigger LANGUAGE plpgsql AS $$
+  DECLARE
+    total bigint;
+    own bigint;
+  BEGIN
+    SELECT count(*) INTO total FROM changed;
+    IF total > 0 THEN
+      INSERT INTO ${MARKS} VALUES (TG_RELID) RETURNING txid_current() + ((xmin::text::bigint - txid_current()) & 4294967295) INTO own;
+    END IF;
+    RAISE INFO USING ERRCODE = '${CODE}', MESSAGE = concat_ws(' ', TG_RELID, total, own);
+    RETURN NULL;
+  END $$`
+
+/** @param table  as the server quotes it */
+export function createTriggers(table: string): string {
+  const on = (event: string, rows: string) => `CREATE TRIGGER ${OWN_SCHEMA}_${event} AFTER ${event} ON ${table}
+    REFERENCING ${rows} TABLE AS changed EXECUTE FUNCTION ${OWN_SCHEMA}.report()`
+  return [on('insert', 'NEW'), on('update', 'NEW'), on('delete', 'OLD')].join(';')
+}
+
+/** Undefined for any other message. */
+export function reportIn(message: Message): Report | undefined {
+  if (message.type !== FROM_SERVER.notice) return undefined
+  const { C: code, M: text = '' } = fieldsOf(message)
+  const [, oid, rows, xid = ''] = (code === CODE && /^(\d+) (?:0|(\d+) (\d+))$/.exec(text)) || []
+  return oid === undefined ? undefined : { oid, rowCount: Number(rows ?? 0), xid }
+}
