@@ -34,7 +34,7 @@ const DEADLOCK: Fault = { type: 'error', code: '40P01', text: 'deadlock detected
 const STARTING: Fault = { type: 'error', code: '57P03', text: 'the database system is starting up' }
 
 /** Number of faults in one experiment, at most. */
-const MOST_TURNS = 4
+const MOST_TURNS = 10
 /** Time for which Ottla waits for a further kind of write, beside the program's own pace. */
 const NEXT_TARGET_MS = 5000
 /** Time after which a call without a response is cut, as a gateway would do. */

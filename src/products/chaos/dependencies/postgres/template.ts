@@ -53,7 +53,10 @@ export async function findReplaced(session: Session, seeded: SeededTable, { tabl
   const { identity, rowCount, hasKey } = seeded
   if (untouched.rowCount >= rowCount) return []
   const { byIdentity, byBucket } = await seeded.read()
-  const replaced = new Set([...known, ...(hasKey ? written.flatMap<Values>(values => byIdentity.get(keyText(values, identity)) ?? []) : [])])
+  const replaced = new Set([
+    ...known,
+    ...(hasKey ? written.flatMap<Values>(values => byIdentity.get(keyText(values, identity)) ?? []) : []),
+  ])
   if (replaced.size + untouched.rowCount >= rowCount) return [...replaced]
   const [bucket, from] = [bucketSql(identity), `FROM ${table.name} r WHERE ${untouched.sql}`]
   const counts = new Map((await session.query(`SELECT ${bucket}, count(*) ${from} GROUP BY 1`)) as [string, string][])
