@@ -92,9 +92,11 @@ function numbersIn(part: Buffer): number[] {
 /** A part of a longer number does not count, nor does a fraction, such as the nanoseconds of a time. */
 function numbersInText(text: string): number[] {
   // Escapes of JSON and of URLs end in digits.
-  const plain = text.replace(/\\u00[\da-f]{2}|%[23][\da-f]/gi, ' ')
+  const plain = text.replace(/\\u[\da-f]{4}|%(?!\d{9}(?!\d))[\da-f]{2}/gi, ' ')
+  // A comma behind a time begins a fraction, unless a field of CSV ends with the digits.
+  const fields = plain.replace(/(?<=:\d\d),(?=\d+(,|$))/gm, ' ')
   // Programs that read each number of JSON as a double write 4.82910014E8.
-  return (plain.match(/(?<!\d|\d\.|:\d\d,)(?:0*\d{9}(?!\d)|\d\.\d{1,16}e\+?0?8(?!\d))/gi) ?? []).map(Number)
+  return (fields.match(/(?<!\d|\d\.|:\d\d,)(?:0*\d{9}(?!\d)|\d\.\d{1,16}e\+?0?8(?!\d))/gi) ?? []).map(Number)
 }
 
 function binaryNumbersIn(bytes: Buffer): number[] {
