@@ -64,6 +64,11 @@ export function addChaos(ottla: Command): void {
       'put the address of an HTTP service that fails into this variable; it responds with 200, as this mock, or with this file; repeatable',
       collect,
     )
+    .option(
+      '--idempotency-key <name>',
+      'header or field by which that service knows a repeated call, if its name does not say so; repeatable',
+      collect,
+    )
     .option('--feed <command>', 'gives the program one input, in place of --in')
     .option('--check <command>', 'prints the ids of results outside Kafka, one a line')
     .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')

@@ -3,10 +3,13 @@ import {
   ADDRESS_PARTS,
   findPostgres,
   type HttpPlan,
+  linesOf,
   type PostgresPlan,
   percentDecoded,
   refuseServed,
+  type SampleLine,
 } from '../../../src/index/command-line/program-run.ts'
+
 import { UsageError, whole } from '../failure.ts'
 import { warn } from '../output.ts'
 import { fromFile } from './given-file.ts'
@@ -19,6 +22,7 @@ export interface DependencyOptions {
   readonly postgresEnv?: readonly string[]
   readonly disposableServer?: string
   readonly http?: readonly string[]
+  readonly idempotencyKey?: readonly string[]
 }
 
 const SERVER_URL = 'postgres://postgres:secret@localhost:5433'
@@ -90,10 +94,17 @@ function variableOf(option: string, text: string): [name: string, value: string 
 }
 
 /** @throws UsageError */
-export function httpPlansOf({ http = [] }: DependencyOptions): HttpPlan[] {
+export function httpPlansOf({ http = [], idempotencyKey: keyNames }: DependencyOptions, sample: readonly SampleLine[]): HttpPlan[] {
+  if (keyNames && http.length === 0) throw new UsageError('--idempotency-key needs --http')
+  const repeatedIds = sample.flatMap(linesOf).flatMap(({ otherIds }) => Object.entries(otherIds))
   const variables = http.map(text => variableOf('--http', text))
   if (new Map(variables).size < variables.length) throw new UsageError('--http names the same variable twice')
-  return variables.map(([name, value]) => ({ name, source: value === undefined ? responseOf('{}') : sourceOf(name, value) }))
+  return variables.map(([name, value]) => ({
+    name,
+    keyNames,
+    repeatedIds,
+    source: value === undefined ? responseOf('{}') : sourceOf(name, value),
+  }))
 }
 
 function sourceOf(name: string, value: string): HttpPlan['source'] {

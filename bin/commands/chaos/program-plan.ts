@@ -138,7 +138,7 @@ export async function planOf(command: readonly string[], options: ProgramOptions
     throw new UsageError(`${command[0]} starts the program where Ottla cannot kill or pause it. Give the command of the program itself`)
   const code = whyNotFound(command[0]!, process.env)
   if (code !== undefined) throw new UsageError(cannotRun(command[0]!, { code, message: code }, OTTLA))
-  const [postgres, http] = [await postgresPlanOf(options), httpPlansOf(options)]
+  const [postgres, http] = [await postgresPlanOf(options), httpPlansOf(options, sample)]
   const address = options.schemaRegistry ?? (schema && '0')
   const registry = address === undefined ? undefined : addressOf('--schema-registry', address)
   await refuseBusy('--port', settings.port)

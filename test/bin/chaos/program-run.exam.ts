@@ -111,6 +111,19 @@ describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, w
   })
 })
 
+test.for([
+  ['0', 1, /LOST +without faults: .*key 'charge-\d+'.*Make the idempotency key of/s],
+  ['1', 0, /The guarantee holds/],
+] as const)(
+  'the example with one idempotency key for different orders, with REPAIRED=%s, has exit code %i',
+  SLOW,
+  async ([REPAIRED, code, text]) => {
+    const args = ['--in', 'orders', '--http', 'PAYMENTS_URL', '--exactly-once', '--only', 'http-response-lost']
+    const ended = await run([...args, '--', process.execPath, join(EXAMPLE, '../node/key-of-the-offset.mjs')], { env: { REPAIRED } })
+    expect(ended).toMatchObject({ code, out: expect.stringMatching(text) })
+  },
+)
+
 test('a sample from Windows reaches a program that filters and has dead letters, inside ottla run', SLOW, async () => {
   const order = (total: string) => `{"order": {"id": "3f2b8c1e-9d4a-4c7b-8e21-0a1b2c3d4e5f"}${total}}\r\n`
   const files = { 'orders.jsonl': Buffer.from(`\ufeff${order(', "total": 5')}\r\n${order(', "total": 0')}${order('')}`, 'utf16le') }

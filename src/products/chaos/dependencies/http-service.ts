@@ -1,12 +1,13 @@
 // An HTTP service that the program calls. Ottla responds itself, or passes each call on to the user's mock.
-// A successful call that holds an id is an output. A repeated call is no second one if the service could recognize it: by its
-// Idempotency-Key, or because its method is idempotent (RFC 9110, 9.2.2) and its URL is the same.
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
-import { unzipSync } from 'node:zlib'
+import { brotliDecompressSync, unzipSync } from 'node:zlib'
 import { LOOPBACK, type LoopbackServer, passOn, serveCalls } from '../../../env/real/loopback.ts'
+import { fieldsOf, jsonIn } from '../state/fields.ts'
+import type { StateRow, StateWrite } from '../state/state.ts'
 import { type Dependency, type DependencySetting, type StoredOutput, UNWATCHED, usersOf, type Watcher } from './dependency.ts'
+import { type HttpCall, HttpLedger, type KeyRules } from './http-ledger.ts'
 
-export interface HttpPlan {
+export interface HttpPlan extends KeyRules {
   /** The variable that gets the address. */
   readonly name: string
   /** The user's mock, or the body of Ottla's own responses. */
@@ -20,18 +21,17 @@ interface Response {
 }
 
 const MOST_BODY_BYTES = 64 * 1024 * 1024
-const MOST_OUTPUTS = 500_000
-const IDEMPOTENT = ['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE']
 /** A part of a path that differs from call to call: a number, a date, or a random id. */
 const VARYING = /^\d+$|\d{4}|^(?=.*\d)[\w-]{16,}$/
+const EXTENSIONS = /(\.[a-z][a-z\d]{0,7})+$/
 
 export class HttpService implements Dependency {
   readonly #plan: HttpPlan
   readonly #setting: DependencySetting
   readonly #servers = new Map<number | undefined, LoopbackServer>()
-  /** Calls that count as one have the same key. */
-  readonly #outputs = new Map<string, StoredOutput>()
-  readonly #used = new Set<string>()
+  readonly #ledger: HttpLedger
+  /** The ledger as of the last call of `outputs`. */
+  #rows: readonly StateRow[] = []
   /** The requests that are at the mock. */
   readonly #passed = new Set<AbortController>()
   #failure: Error | undefined
@@ -46,6 +46,7 @@ export class HttpService implements Dependency {
   private constructor(plan: HttpPlan, setting: DependencySetting) {
     this.#plan = plan
     this.#setting = setting
+    this.#ledger = new HttpLedger(plan, setting.idsIn)
   }
 
   variablesOf(copy: number | undefined): Record<string, string> {
@@ -56,11 +57,20 @@ export class HttpService implements Dependency {
 
   async outputs(): Promise<StoredOutput[]> {
     if (this.#failure !== undefined) throw this.#failure
-    return [...this.#outputs.values()]
+    this.#rows = [...this.#ledger.rows.values()]
+    return [...this.#ledger.outputs.values()]
   }
 
   usedStores(): string[] {
-    return [...this.#used]
+    return [...this.#ledger.stores]
+  }
+
+  state(): readonly StateRow[] {
+    return this.#rows
+  }
+
+  writes(): StateWrite[] {
+    return [...this.#ledger.writes]
   }
 
   async close(): Promise<void> {
@@ -91,24 +101,26 @@ export class HttpService implements Dependency {
     body: Buffer,
     { watcher, closed }: { watcher: Watcher; closed: Promise<void> },
   ): Promise<Response | undefined> {
-    const { method = 'GET', url = '/', headers, socket } = request
-    const ids = this.#setting.idsIn([unpacked(body, request), ...[url, ...Object.values(headers)].map(text => Buffer.from(String(text)))])
-    const route = url.split('?')[0]!.replace(/[^/]+/g, part => (VARYING.test(part) ? '*' : part))
-    const store = `${method} $${this.#plan.name}${route === '/' ? '' : route}`
+    if (watcher === UNWATCHED) return this.#responseTo(request, body)
+    const parsed = await this.#parse(request, unpacked(body, request))
+    const { method, url, ids, store } = parsed
     const subjects = [store]
     const call = { type: 'call', server: this.#plan.name, method, url, ids, subject: store } as const
     let fault = watcher.faultAt({ step: 'write', subjects })
     while (fault?.type === 'hang') {
       await Promise.race([fault.until, closed])
-      fault = socket.destroyed ? { type: 'cut' } : watcher.faultAt({ step: 'write', subjects })
+      fault = request.socket.destroyed ? { type: 'cut' } : watcher.faultAt({ step: 'write', subjects })
     }
-    if (fault?.type === 'cut') return void watcher.note(call)
+    if (fault?.type === 'cut') {
+      this.#ledger.add(parsed, { isCommitted: false, isHit: true })
+      return void watcher.note(call)
+    }
     const result =
       fault === undefined ? await this.#responseTo(request, body) : own(Number(fault.code), Buffer.from(fault.text), 'text/plain')
-    const isSuccess = result.status < 300 && watcher !== UNWATCHED
-    if (isSuccess) this.#count(request, store, ids)
+    const isSuccess = result.status < 300
     const isAnswerLost = isSuccess && watcher.faultAt({ step: 'after commit', subjects }) !== undefined
-    watcher.note({ ...call, status: result.status, isAnswerLost })
+    const reusedKey = this.#ledger.add(parsed, { isCommitted: isSuccess, isHit: fault !== undefined || isAnswerLost })
+    watcher.note({ ...call, status: result.status, isAnswerLost, reusedKey })
     return isAnswerLost ? undefined : result
   }
 
@@ -120,18 +132,51 @@ export class HttpService implements Dependency {
     try {
       const response = await passOn(source, request, body, passed.signal)
       const { connection: _, 'keep-alive': __, 'transfer-encoding': ___, ...headers } = response.headers
+      if (headers.location !== undefined) headers.location = behindProxy(headers.location, source, request)
       return { status: response.statusCode!, headers, body: await bodyOf(response) }
     } finally {
       this.#passed.delete(passed)
     }
   }
 
-  #count({ method = '', url, headers }: IncomingMessage, store: string, ids: readonly string[]): void {
-    if (this.#outputs.size + this.#used.size > MOST_OUTPUTS) throw new Error(`there are more than ${MOST_OUTPUTS} calls`)
-    const key = IDEMPOTENT.includes(method) ? url : headers['idempotency-key'] || headers['x-idempotency-key'] || this.#outputs.size
-    for (const id of ids) this.#outputs.set(JSON.stringify([store, id, key]), { id, store })
-    this.#used.add(store)
+  async #parse({ method = 'GET', url = '/', headers }: IncomingMessage, body: Buffer): Promise<HttpCall> {
+    const [path = '', query] = url.split(/\?(.*)/s)
+    const route = path.replace(/[^/]+/g, part => (VARYING.test(part) || VARYING.test(part.replace(EXTENSIONS, '')) ? '*' : part))
+    return {
+      method,
+      url,
+      store: `${method} $${this.#plan.name}${route === '/' ? '' : route}`,
+      ids: this.#setting.idsIn([body, ...[url, ...Object.values(headers)].map(text => Buffer.from(String(text)))]),
+      fields: fieldsOf({ path, query: await membersOf(new URLSearchParams(query)), body: await contentOf(body, headers['content-type']) }),
+      headers: fieldsOf({ headers }),
+    }
   }
+}
+
+/** A mock builds its redirects from the Host header, which names the mock itself. */
+function behindProxy(location: string, mock: URL, { socket }: IncomingMessage): string {
+  const target = /^(https?:)?\/\//i.test(location) && URL.canParse(location, mock.href) ? new URL(location, mock) : undefined
+  return target?.origin === mock.origin
+    ? `http://${LOOPBACK}:${socket.localPort}${target.pathname}${target.search}${target.hash}`
+    : location
+}
+
+/** The members of a form, or else the bytes. Python's urllib and curl call each body a form, JSON too. */
+async function contentOf(body: Buffer, type = ''): Promise<object> {
+  if (body.length === 0) return {}
+  if (!/form-(urlencoded|data)/i.test(type) || !body.includes('=') || jsonIn(body.toString())) return body
+  const form = new globalThis.Response(new Uint8Array(body), { headers: { 'content-type': type } }).formData()
+  return form.then(membersOf, () => body)
+}
+
+/** A name that comes several times has a list. */
+async function membersOf(form: Iterable<[string, string | Blob]>): Promise<object> {
+  const lists = new Map<string, unknown[]>()
+  for (const [name, given] of form) {
+    const value = typeof given === 'string' ? given : Buffer.from(await given.arrayBuffer())
+    if (lists.get(name)?.push(value) === undefined) lists.set(name, [value])
+  }
+  return Object.fromEntries([...lists].map(([name, values]) => [name, values.length === 1 ? values[0] : values]))
 }
 
 function own(status: number, body: Buffer, contentType: string): Response {
@@ -150,6 +195,7 @@ async function bodyOf(stream: IncomingMessage): Promise<Buffer> {
 }
 
 function unpacked(body: Buffer, { headers }: IncomingMessage): Buffer {
-  const isPacked = body.length > 0 && /^(gzip|deflate)$/i.test(headers['content-encoding'] ?? '')
-  return isPacked ? unzipSync(body, { maxOutputLength: MOST_BODY_BYTES }) : body
+  const encoding = headers['content-encoding']?.toLowerCase() ?? ''
+  if (body.length === 0 || !['gzip', 'x-gzip', 'deflate', 'br'].includes(encoding)) return body
+  return (encoding === 'br' ? brotliDecompressSync : unzipSync)(body, { maxOutputLength: MOST_BODY_BYTES })
 }

@@ -11,6 +11,7 @@ import { seenOf } from '../story/seen.ts'
 import { type RecordStory, storyOf } from '../story/story.ts'
 import { timelineOf } from '../story/timeline.ts'
 import { EXPERIMENTS, obstacleOf } from './experiments.ts'
+import { withIgnoredCalls } from './ignored-calls.ts'
 import type { Profile } from './profile.ts'
 import {
   EXPERIMENT_NAMES,
@@ -115,7 +116,7 @@ class Run {
       },
     )
     this.#report(first)
-    const hints = profile === undefined ? [] : await this.#experiments(profile)
+    const hints = profile === undefined || first.result.outcome === 'lost' ? [] : await this.#experiments(profile)
     const experiments = this.#reported.map(({ result }) => result)
     return {
       verdict: verdictOf(experiments),
@@ -174,7 +175,9 @@ class Run {
     let events: readonly LogEvent[]
     this.#running.add(o.number)
     try {
-      ending = await attempt(testbed).then(decision => ({ ...decision, story: storyFor(testbed, decision) }), endingOf)
+      ending = await attempt(testbed)
+        .then(decision => withIgnoredCalls(decision, testbed.log.events))
+        .then(decision => ({ ...decision, story: storyFor(testbed, decision) }), endingOf)
       // The end of the processes is not part of the experiment.
       events = [...testbed.log.events]
     } finally {

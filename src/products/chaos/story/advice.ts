@@ -200,6 +200,7 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'part-taken-for-whole': { any: 'write all rows of a record in one transaction. Do other work before its commit, or through an outbox' },
   'failed-statement-skipped': { any: `if the transaction of a record fails, ${TRY_AGAIN}`, 'Spring Kafka': UNLIMITED },
   'failed-call-skipped': { any: `check the status of each call. If the call of a record fails, ${TRY_AGAIN}` },
+  'idempotency-key-reused': { any: "make the idempotency key of the record's id, so that only a retry has the same one" },
   'stuck-on-duplicate': { any: 'expect each record to come again, and insert its row with ON CONFLICT DO NOTHING' },
   'no-rollback': { any: 'roll the transaction back after each error' },
   'no-reconnect': { any: 'take a connection from a pool for each record, so that a broken one is replaced' },

@@ -7,6 +7,7 @@ import {
   emptyingOf,
   failsAtOwnRow,
   GIVEN_UP_MS,
+  ignoredCallOf,
   LOOP,
   neverReconnects,
   neverRollsBack,
@@ -31,6 +32,12 @@ export interface CauseRow {
 }
 
 const TABLE = {
+  'idempotency-key-reused': {
+    harms: ['lost'],
+    text: 'So it gives different records one idempotency key, and a service carries out only the first of these calls.',
+    side: 'consumer',
+    holds: ({ effects, record }) => ignoredCallOf(effects, record.id) !== undefined,
+  },
   'tables-emptied': {
     harms: ['lost'],
     text: 'So it empties its table at each start, while its offsets stay.',

@@ -131,7 +131,9 @@ export function effectText(effect: Effect, name: Naming): string {
   const lost = effect.isAnswerLost ? ', but the response did not arrive' : ''
   if (effect.type === 'call') {
     const outcome = effect.status === undefined ? 'got no response' : `${effect.server} responded with ${effect.status}${lost}`
-    return `${name(effect.process)} called ${effect.method} ${quoted(effect.url)}, and ${outcome}`
+    const { key, firstIds: [first = 'an earlier call'] = [] } = effect.reusedKey ?? {}
+    const reuse = key === undefined ? '' : ` with the idempotency key '${quoted(key)}', as for ${quoted(first)}`
+    return `${name(effect.process)} called ${effect.method} ${quoted(effect.url)}${reuse}, and ${outcome}`
   }
   const { sql, parameters = [], error, rowCount } = effect
   const result = error === undefined ? (rowCount === undefined ? '' : ` (${counted(rowCount, 'row')})`) : `, which failed: ${quoted(error)}`

@@ -16,9 +16,9 @@ export type ClientName =
   | 'sarama'
   | 'kafka-go'
 
-/** The name in ApiVersions, and the default client id. Wrappers of librdkafka send a name of their own. */
+/** The name in ApiVersions, and the default client id. Wrappers of librdkafka send a name of their own; Confluent's client for Rust is none. */
 const SIGNS: readonly (readonly [ClientName, software: RegExp | undefined, clientId: RegExp | undefined])[] = [
-  ['librdkafka', /rdkafka|^confluent-kafka/, /^rdkafka$/],
+  ['librdkafka', /rdkafka|^confluent-kafka-(python|go|dotnet|javascript)$/, /^rdkafka$/],
   ['Java', /^apache-kafka-java$/, undefined],
   ['kafka-python', /^kafka-python$/, /^kafka-python-/],
   ['aiokafka', /^aiokafka/, /^(aiokafka|faststream)-/],

@@ -33,6 +33,12 @@ function lastFailure({ facts, effects, deliveries, commit }: Life, type: Effect[
   return ends.findLast(each => hasFailed(each) || each.isAnswerLost) ?? unnamed().findLast(hasFailed)
 }
 
+/** A call that the service has ignored for its idempotency key, if no other call of that route has done the work for this input. */
+export function ignoredCallOf(effects: readonly Effect[], id: string): EventOf<'call'> | undefined {
+  const calls = eventsOf(effects, 'call').filter(call => call.ids?.includes(id) && !hasFailed(call))
+  return calls.find(({ subject }) => calls.every(call => call.subject !== subject || call.reusedKey?.ignoredIds.includes(id)))
+}
+
 /** True if the last attempt has found a row of an earlier one, and has done nothing more. */
 export function takesPartForWhole({ facts, effects, deliveries, writes }: Life): boolean {
   const last = effects.at(-1)

@@ -47,12 +47,22 @@ export interface Call {
   readonly status?: number | undefined
   readonly answer?: string | undefined
   readonly isAnswerLost?: boolean | undefined
+  readonly reusedKey?: ReusedKey | undefined
   /** The time at which it began. */
   readonly sinceMs: number
   /** True if it brings an input to the program whose story is told. */
   readonly isInput?: boolean
   /** The inputs that it belongs to. */
   readonly ids?: readonly string[]
+}
+
+/** An idempotency key that an earlier call has had for other inputs. */
+export interface ReusedKey {
+  readonly key: string
+  /** The inputs of that earlier call. */
+  readonly firstIds: readonly string[]
+  /** The inputs for which a service does nothing. */
+  readonly ignoredIds: readonly string[]
 }
 
 /** A statement of SQL, noted at its end. */

@@ -1,7 +1,7 @@
 // The programs of examples/chaos: how each is built and run, which experiment finds its mistake, and which cause the story names.
 // Others have no mistake: they follow the advice for a commit that comes too early.
 import { join } from 'node:path'
-import type { ExperimentName } from '../../../../src/products/chaos/program-run/result.ts'
+import type { ExperimentResult } from '../../../../src/products/chaos/program-run/result.ts'
 import type { ClientName } from '../../../../src/products/chaos/story/clients.ts'
 import { cacheDirectory, goPrograms, pythonPackages } from '../../../system/compat/install.ts'
 import { run } from '../../../system/compat/process.ts'
@@ -15,7 +15,7 @@ export interface Program {
   readonly name: string
   /** Options of `ottla chaos run`. */
   readonly options: readonly string[]
-  readonly experiment: ExperimentName
+  readonly experiment: ExperimentResult['name']
   readonly cause: string
 }
 
@@ -27,7 +27,7 @@ const POSTGRES = ['--postgres', '--sql', join(ROOT, 'examples/chaos/stock.sql')]
 const STOCK = ['--in', 'orders', ...POSTGRES]
 const PAYMENTS = ['--in', 'orders', '--http', 'PAYMENTS_URL']
 
-const ROWS: readonly (readonly [Language, name: string, options: readonly string[], ExperimentName, cause: string])[] = [
+const ROWS: readonly (readonly [Language, name: string, options: readonly string[], Program['experiment'], cause: string])[] = [
   ['python', 'auto_commit.py', TOPICS, 'kill-while-writing', 'commit-before-acknowledgement'],
   ['python', 'store_on_delivery.py', TOPICS, 'one-partition-waits', 'commit-before-acknowledgement'],
   ['java', 'OffsetsOutside', ONCE, 'kill-before-commit', 'offsets-outside-transaction'],
@@ -55,6 +55,7 @@ const ROWS: readonly (readonly [Language, name: string, options: readonly string
   ['node', 'no-outbox.mjs', [...CHECKOUT, ...POSTGRES], 'kill-after-db-commit', 'no-outbox'],
   ['node', 'one-connection.mjs', [...STOCK, '--out', 'orders-dlt'], 'db-outage', 'no-reconnect'],
   ['node', 'ignores-the-status.mjs', PAYMENTS, 'http-unavailable', 'failed-call-skipped'],
+  ['node', 'key-of-the-offset.mjs', [...PAYMENTS, '--exactly-once'], 'without-faults', 'idempotency-key-reused'],
   ['python', 'charges_twice.py', [...PAYMENTS, '--exactly-once'], 'http-response-lost', 'call-repeated'],
 ]
 

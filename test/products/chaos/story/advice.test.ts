@@ -41,6 +41,7 @@ test.for([
   ['no-outbox.mjs', 'no-outbox'],
   ['one-connection.mjs', 'no-reconnect'],
   ['ignores-the-status.mjs', 'failed-call-skipped'],
+  ['key-of-the-offset.mjs', 'idempotency-key-reused'],
   ['parses-blindly.mjs', 'stuck-on-bad-record'],
   ['parses-blindly.mjs', 'lost-with-bad-record'],
 ] as const)('the fixed version of %s quotes the advice for %s', ([name, cause]) => {

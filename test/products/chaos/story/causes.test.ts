@@ -26,6 +26,7 @@ const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: strin
   ['failed-statement-skipped', 'lost', '1 gets; 2 fault postgres; 2 sql COPY subject=t code=25006; 3 commits', HIDDEN],
   ['commit-before-work', 'lost', '1 gets; 1.5 commits; 2 fault postgres; 2 sql INSERT code=25006; 2.1 exits 1; 3 start', HIDDEN],
   ['failed-call-skipped', 'lost', '1 gets; 2 fault http; 2 calls status=503; 3 commits', HIDDEN],
+  ['idempotency-key-reused', 'lost', '1 gets; 2 calls ignored; 3 commits', HIDDEN],
   ['part-taken-for-whole', 'lost', '1 gets; 2 sql INSERT; 2.1 killed; 3 start; 4 gets; 5 sql SELECT rowCount=1; 6 commits', HIDDEN],
   ['tables-emptied', 'lost', '1 gets; 2 sql INSERT subject=t; 3 commits; 4 killed; 5 start; 6 sql DROP_TABLE_t', HIDDEN],
   ['lost-with-bad-record', 'lost', '1 bad; 1 gets; 2 commits'],
@@ -114,6 +115,7 @@ const UNEXPLAINED: readonly (readonly [why: string, kind: HarmKind, script: stri
     '1 gets; 2 fault postgres; 2 sql INSERT code=25006; 3 sql INSERT; 4 commits',
     HIDDEN,
   ],
+  ['its ignored call has come again with another key', 'lost', '1 gets; 2 calls ignored; 3 calls; 4 commits', HIDDEN],
   ['its failed call has succeeded later', 'lost', '1 gets; 2 fault http; 2 calls status=503; 3 calls; 4 commits', HIDDEN],
   [
     'it got the record again after its statement had failed',

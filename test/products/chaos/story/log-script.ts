@@ -41,7 +41,16 @@ const VERBS: Record<string, (word: string | undefined, fields: Record<string, un
     ids: /COMMIT|ROLLBACK|BEGIN|DROP|COPY/.test(word!) ? [] : [String(id)],
     rowCount: word === 'SELECT' ? 0 : 1,
   }),
-  calls: word => ({ type: 'call', server: 'pay', method: 'POST', url: '/', status: 200, ids: ['7'], isAnswerLost: word === 'lost' }),
+  calls: word => ({
+    type: 'call',
+    server: 'pay',
+    method: 'POST',
+    url: '/',
+    status: 200,
+    ids: ['7'],
+    isAnswerLost: word === 'lost',
+    ...(word === 'ignored' && { reusedKey: { key: 'k', firstIds: ['6'], ignoredIds: ['7'] } }),
+  }),
   bad: () => ({ type: 'bad-record', ...PLACE, offset: 4 }),
   prints: word => ({ type: 'output', text: word!.replaceAll('_', ' ') }),
 }

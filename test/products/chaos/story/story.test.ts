@@ -64,6 +64,7 @@ test.each([
   ['sarama', { clientId: 'sarama' }, ''],
   ['kafka-go', { clientId: 'billing@host (github.com/segmentio/kafka-go)' }, ''],
   [undefined, { clientId: 'billing' }, '0 member join;'],
+  [undefined, { software: 'confluent-kafka-rust' }, ''],
   [undefined, { software: 'a-new-client', clientId: 'kafkajs' }, ''],
 ])('the advice is for %s if the client says %j', (name, client, before) => {
   expect(storyIn('lost', `${before}${KILLED}`, { client }).advice?.client).toBe(name)
