@@ -13,11 +13,12 @@ import {
   WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
 import { USAGE, UsageError } from '../failure.ts'
-import { outliveOutput, print, printJson, remarkInPlace, visible, warn } from '../output.ts'
+import { outliveOutput, print, printJson, readerHasGone, remarkInPlace, visible, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
 import { discoveryLines, inputLines } from './first-steps.ts'
 import { junitOf } from './junit.ts'
+import { watchLoad } from './load.ts'
 import { pageOf } from './page.ts'
 import { inputOf, lacksTopics, type ProgramOptions, type ProgramPlan, planOf } from './program-plan.ts'
 import { RealSubject } from './real-subject.ts'
@@ -36,15 +37,19 @@ export async function run(command: readonly string[], options: ProgramOptions): 
   const interrupted = interruption()
   const over = new AbortController()
   const subject = new RealSubject(plan)
+  let partial: RunResult | undefined
+  const listener = { signal: over.signal, onAbort: (result: RunResult) => (partial = result) }
   const running = subject
     .prepare()
     .then<RunResult | Discovery>(() =>
-      lacksTopics(options) ? discoverTopics(plan.settings, subject.open, over.signal) : experiments(plan, subject, over.signal),
+      lacksTopics(options) ? discoverTopics(plan.settings, subject.open, over.signal) : experiments(plan, subject, listener),
     )
   const outcome = await Promise.race([running, interrupted]).catch((error: Error) => error)
   over.abort()
   // The clusters are in the memory of this process, so only the commands and the databases have to be ended.
   await subject.close()
+  // The signal would cut output that still waits for a pipe.
+  if (partial !== undefined) await report(partial, plan).then(readerHasGone)
   if (typeof outcome === 'string') return endInterrupted(outcome)
   if (outcome instanceof UsageError) throw outcome
   if (!(outcome instanceof Error)) return 'verdict' in outcome ? report(outcome, plan) : reportTopics(outcome, plan)
@@ -54,22 +59,32 @@ export async function run(command: readonly string[], options: ProgramOptions): 
 }
 
 /** Prints each result that has a row of its own as soon as it is known. */
-async function experiments({ settings, options, sample }: ProgramPlan, subject: RealSubject, signal: AbortSignal): Promise<RunResult> {
+async function experiments(
+  { settings, options, sample }: ProgramPlan,
+  subject: RealSubject,
+  { signal, onAbort }: { readonly signal: AbortSignal; onAbort(result: RunResult): void },
+): Promise<RunResult> {
   const progress = new ProgressLine()
-  const results: ExperimentResult[] = []
+  const explained = new Map<ExperimentResult, ExperimentResult>()
+  const whole = (run: RunResult) => ({ ...run, experiments: run.experiments.map(found => explained.get(found) ?? found) })
+  watchLoad(settings.jobs ?? 1, signal, text => {
+    progress.clear()
+    warn(`ottla: ${text}`)
+  })
   signal.addEventListener('abort', () => progress.clear())
   const run = await runProgram(settings, subject.open, {
     signal,
     onProgress: now => signal.aborted || progress.show(now),
+    onAbort: result => onAbort(whole(result)),
     onResult(found) {
       const result = withFailures(found, [...subject.sideFailures(), ...repeatedFields(found, sample)])
-      results.push(result)
-      if (options.json || signal.aborted || isUneventful(result)) return
+      explained.set(found, result)
+      if (options.json || isUneventful(result)) return
       progress.clear()
       void show([rowOf(result, settings)])
     },
   })
-  return { ...run, experiments: results }
+  return whole(run)
 }
 
 /** A result without a verdict is often the fault of --feed or --check. */
@@ -132,7 +147,7 @@ function interruption(): Promise<NodeJS.Signals> {
 }
 
 function endInterrupted(signal: NodeJS.Signals): void {
-  if (signal !== 'SIGPIPE') warn('ottla: interrupted, so there is no verdict')
+  if (signal !== 'SIGPIPE') warn('ottla: interrupted, so the experiments that had not finished have no verdict')
   endAs({ signal: process.platform === 'win32' ? 'SIGINT' : signal })
 }
 

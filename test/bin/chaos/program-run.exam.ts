@@ -213,6 +213,15 @@ describe.skipIf(findPostgres() === undefined || process.platform !== 'linux')('o
   )
 })
 
+test('an interrupted run writes the results that have finished', SLOW, async () => {
+  const { child, ended } = start([...TOPICS, '--only', 'no-leader', '--junit', 'run.xml', '--', ...PROGRAM, 'plain'])
+  await once(child.stdout, 'data')
+  child.kill('SIGINT')
+  const { code, out, cwd } = await ended
+  expect({ code, out }).toEqual({ code: 'SIGINT', out: expect.stringMatching(/ok +without faults.*Undecided/s) })
+  expect(readFileSync(join(cwd, 'run.xml'), 'utf8')).toContain('tests="2" failures="0" errors="1"')
+})
+
 test('a failure of --reset is named, and gives no verdict', SLOW, async () => {
   const { code, out, err } = await run([...TOPICS, '--reset', 'echo no such table >&2; exit 9', '--', ...PROGRAM, 'plain'])
   expect(out + err).toContain('the command of --reset has exited with code 9: no such table')

@@ -129,6 +129,8 @@ export interface Progress {
 export interface RunListener {
   onProgress?(progress: Progress): void
   onResult?(result: ExperimentResult): void
+  /** Called as `signal` aborts, after `onResult` has got all that have finished, if any has. The other experiments are undecided. */
+  onAbort?(result: RunResult): void
   /** Ends the run: its processes are killed, the cluster closes, and the run rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }

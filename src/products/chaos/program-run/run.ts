@@ -37,6 +37,7 @@ const GRACE_MS = 10_000
 /** `RunSettings.stuckMs` of an experiment that gives only a hint. */
 const HINT_STUCK_MS = 10_000
 const NO_FINDINGS: Findings = { inputs: 0, outputs: 0, outputsByTopic: {}, missing: [], twice: [], aborted: [], outOfOrder: [] }
+const UNFINISHED: Ending = { outcome: 'undecided', detail: 'the run has ended before this experiment' }
 /** The outcomes that the program's output and its requests help to explain. */
 const UNEXPLAINED: readonly Outcome[] = ['does-not-work', 'undecided', 'stuck', 'does-not-come-back']
 const HARMS: Partial<Record<Outcome, HarmKind>> = {
@@ -92,6 +93,8 @@ class Run {
   readonly #plan: readonly Planned[]
   /** The experiments that are reported, in the order of the plan. */
   readonly #reported: Tried[] = []
+  /** By the index in the plan. */
+  readonly #finished: (Tried | undefined)[] = []
   /** The numbers of the experiments that run now, from 1. */
   readonly #running = new Set<number>()
   #graceMs = GRACE_MS
@@ -103,7 +106,7 @@ class Run {
   }
 
   async all(): Promise<RunResult> {
-    const { clock, settings } = this.#common
+    const { clock, settings, signal } = this.#common
     const beganAt = clock.now()
     let profile: Profile | undefined
     const first = await this.#one(
@@ -116,22 +119,37 @@ class Run {
       },
     )
     this.#report(first)
+    const onAbort = () => this.#listener.onAbort?.(this.#resultOf(this.#cutShort(), [], beganAt))
+    signal?.addEventListener('abort', onAbort)
     const hints = profile === undefined || first.result.outcome === 'lost' ? [] : await this.#experiments(profile)
-    const experiments = this.#reported.map(({ result }) => result)
+    signal?.removeEventListener('abort', onAbort)
+    return this.#resultOf(this.#reported, hints, beganAt)
+  }
+
+  #resultOf(tried: readonly Tried[], hints: readonly Hint[], beganAt: number): RunResult {
+    const { clock, settings } = this.#common
+    const experiments = tried.map(({ result }) => result)
     return {
       verdict: verdictOf(experiments),
       experiments,
-      hints: [...hintsOf(this.#reported.map(({ events }) => events)), ...hints],
+      hints: [...hintsOf(tried.map(({ events }) => events)), ...hints],
       neverFailed: neverFailed(experiments, settings),
       durationMs: Math.round(clock.now() - beganAt),
     }
+  }
+
+  /** Reports the results that wait for earlier ones. @returns a result for each experiment of the plan */
+  #cutShort(): Tried[] {
+    for (const tried of this.#finished.slice(this.#reported.length - 1)) if (tried !== undefined) this.#listener.onResult?.(tried.result)
+    const planned = this.#plan.filter(({ isForHint }) => !isForHint)
+    return [this.#reported[0]!, ...planned.map((heading, i) => this.#finished[i] ?? this.#tried(heading, UNFINISHED, [], 0))]
   }
 
   /** A result waits for those before it, so the report is the same with any number of jobs. */
   async #experiments(profile: Profile): Promise<Hint[]> {
     const { jobs = 1 } = this.#common.settings
     const freeJobs = Array.from({ length: jobs }, (_, i) => i + 1)
-    const finished: Tried[] = []
+    const finished = this.#finished
     const hints: Hint[] = []
     await forEachAtOnce([...this.#plan.entries()], jobs, async ([index, { isForHint, ...heading }]) => {
       const [job, experiment] = [freeJobs.shift()!, EXPERIMENTS[heading.name]]
@@ -213,13 +231,16 @@ class Run {
   }
 
   #report(tried: Tried): void {
+    this.#common.signal?.throwIfAborted()
     this.#reported.push(tried)
     this.#listener.onResult?.(tried.result)
   }
 }
 
 function neverFailed(results: readonly ExperimentResult[], { dependencies = [], hasCheck }: RunSettings): RunResult['neverFailed'] {
-  const failed = results.map(({ name, outcome }) => name !== WITHOUT_FAULTS && outcome !== 'cannot-aim' && EXPERIMENTS[name].dependency)
+  const failed = results
+    .filter(({ detail }) => detail !== UNFINISHED.detail)
+    .map(({ name, outcome }) => name !== WITHOUT_FAULTS && outcome !== 'cannot-aim' && EXPERIMENTS[name].dependency)
   return hasCheck && dependencies.length === 0 ? ['check'] : dependencies.filter(kind => !failed.includes(kind))
 }
 

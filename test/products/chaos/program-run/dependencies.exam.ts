@@ -1,5 +1,5 @@
 // Chaos runs with a database on virtual time: healthy programs, broken ones, and those that show nothing.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { EXPERIMENT_NAMES, type ExperimentName, type Outcome } from '../../../../src/products/chaos/program-run/result.ts'
 import { careful, invoiceOf, orderOf, subscribed } from './programs.ts'
 import type { Connection } from './virtual-database.ts'
@@ -37,6 +37,16 @@ test('an idempotent program passes each fault of the database, with results in t
   expect(Object.entries(outcomesOf(result))).toEqual(['without-faults', ...only].map(name => [name, 'ok']))
   expect(result).toMatchObject({ verdict: 'kept', neverFailed: [] })
   expect(result.durationMs).toBeLessThan(result.experiments.reduce((sum, { durationMs }) => sum + durationMs, 0) * 0.7)
+})
+
+test('an aborted run gives the results that have finished, also behind one that has not', async () => {
+  const [over, onResult, onAbort] = [new AbortController(), vi.fn(), vi.fn()]
+  // The outage takes 35 s, and the other experiment is over long before.
+  const onProgress = ({ doing }: { doing: string }) => doing.endsWith('the end of the fault, at most 1 s more') && over.abort()
+  const listener = { signal: over.signal, onProgress, onResult, onAbort }
+  await expect(runVirtually(idempotent, { ...STORED, jobs: 2, only: ['db-long-outage', 'stop'], listener })).rejects.toThrow('aborted')
+  expect(onResult.mock.calls.map(([{ name }]) => name)).toEqual(['without-faults', 'stop'])
+  expect(outcomesOf(onAbort.mock.lastCall![0])).toEqual({ 'without-faults': 'ok', 'db-long-outage': 'undecided', stop: 'ok' })
 })
 
 test('refused writes outlast the ten attempts of a slow program', async () => {
