@@ -1,6 +1,6 @@
 // Reads the files and folders of --sql.
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { join, sep } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import { some } from '../../../src/index/command-line/printing.ts'
 import {
   changesSchema,
@@ -30,12 +30,13 @@ export function sqlFilesOf(paths: readonly string[], warn: (text: string) => voi
 }
 
 function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
-  const found = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path => !isFolder(join(folder, path)))
-  const paths = found.map(path => path.replaceAll(sep, '/'))
+  const sources = /^(.*)[\\/]resources([\\/]|$)/.exec(resolve(folder))?.[1]
+  const classes = sources === undefined ? [] : ['java', 'kotlin'].flatMap(name => pathsUnder(join(sources, name), folder))
   const read = (path: string) => fromFile('--sql', join(folder, path), text => text)
-  const { files, skipped } = refusing(`--sql ${folder}:`, () => migrationsIn({ paths, read }))
+  const { files, skipped, doubtful = [] } = refusing(`--sql ${folder}:`, () => migrationsIn({ paths: pathsUnder(folder), classes, read }))
   if (files.length === 0) throw new UsageError(`--sql ${folder}: the folder has no migration that ends in .sql. Use --migrate COMMAND`)
   if (skipped.length > 0) warn(visible(`--sql ${folder}: not run, because they are not among its SQL migrations: ${some(skipped)}`))
+  if (doubtful.length > 0) warn(visible(`--sql ${folder}: these files run, although your tool may ignore them: ${some(doubtful)}`))
   const parsed = files.map(({ path, tool, series }, i): SqlFile => {
     const isFirst = i === 0 || series !== files[i - 1]!.series
     return { ...fileAt(join(folder, path), tool), series, session: isFirst ? 'new' : (tool.session ?? 'shared') }
@@ -51,6 +52,11 @@ function fileAt(path: string, known?: MigrationTool): SqlFile {
     const tool = known ?? toolOf(path.replaceAll(sep, '/'), text) ?? PSQL
     return { path, statements: parseSqlFile(text, tool), isTransaction: !tool.noTransaction?.test(text) }
   })
+}
+
+function pathsUnder(folder: string, from = folder): string[] {
+  const paths = isFolder(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(path => join(folder, path)) : []
+  return paths.filter(path => !isFolder(path)).map(path => relative(from, path).replaceAll(sep, '/'))
 }
 
 const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()

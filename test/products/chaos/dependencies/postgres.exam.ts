@@ -29,12 +29,8 @@ const env = quietEnv()
 describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () => {
   let [traces, admin, databases] = [] as unknown as [ServerTraces, Login, Databases]
   const administer = (sql: string) => inSession(env.random, admin, session => session.query(sql))
-  const databasesOf = (sql: string) =>
-    new Databases(
-      env,
-      { server: admin, files: [{ path: 'a.sql', statements: parseSqlFile(sql) }], port: undefined, variables: {} },
-      () => {},
-    )
+  const databasesOf = (sql: string, server = admin) =>
+    new Databases(env, { server, files: [{ path: 'a.sql', statements: parseSqlFile(sql) }], port: undefined, variables: {} }, () => {})
 
   beforeAll(async () => {
     const path = await startServer(findPostgres()!, { onTraces: given => (traces = given), signal: new AbortController().signal })
@@ -103,6 +99,19 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     const { session, stores } = await open()
     await session.query(`${INSERT}; ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY`)
     expect([await session.query('SELECT n FROM t'), await stores()]).toEqual([[], ['table t']])
+  })
+
+  test('if the administrator cannot grant BYPASSRLS, rows that a policy hides are an error, and do not count as lost', async () => {
+    await administer("SET password_encryption = 'scram-sha-256'; CREATE ROLE modest LOGIN CREATEROLE CREATEDB PASSWORD 'modest'")
+    const sql = 'CREATE TABLE t (n int); ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY'
+    const other = databasesOf(sql, { ...admin, user: 'modest', password: 'modest' })
+    onTestFinished(() => other.close())
+    const scan = async () => {
+      await other.prepare()
+      const database = await other.open(watching().setting)
+      await database.outputs().finally(database.close)
+    }
+    await expect(scan()).rejects.toThrow(/row-level security/)
   })
 
   test('a refused write aborts its transaction, and the connection lives', async () => {

@@ -31,6 +31,7 @@ test.each([
   ['--changeset a:1\nSELECT 1\n--changeset a:2\nSELECT 2', 'SELECT 1', 'SELECT 2'],
   ['-- !Ups\nDO $$ BEGIN NULL;; END $$;', 'DO $$ BEGIN NULL; END $$'],
   ['SELECT 1;\n-- Cool down\nSELECT 2', 'SELECT 1', 'SELECT 2'],
+  ['CREATE SCHEMA a;\n-- Tear down\nDROP TABLE IF EXISTS t', 'CREATE SCHEMA a', 'DROP TABLE IF EXISTS t'],
   ['ALTER TABLE t RENAME owner TO holder', 'ALTER TABLE t RENAME owner TO holder'],
   ['ALTER TABLE t ADD n numeric(9), OWNER TO a; ALTER FUNCTION f(int, int) OWNER TO a', 'ALTER TABLE t ADD n numeric(9), OWNER TO a'],
   ['CREATE USER a; ALTER USER a SET search_path = b; SELECT 1', 'CREATE USER a', 'SELECT 1', 'ALTER USER a SET search_path = b'],
@@ -77,11 +78,18 @@ test.each([
   [{ 'a.sql': TABLE, 'main.xml': '<databaseChangeLog><addColumn >' }, 'main.xml has addColumn'],
 ])('%j is refused with the way out', (texts, message) => expect(() => readFolder(texts)).toThrow(new RegExp(`${message}.*--migrate`)))
 
+test("a migration of Flyway among the project's classes is named, and refused if it changes the schema", () => {
+  const beside = (java: string) => readFolder({ 'resources/db/V1__a.sql': TABLE, 'java/db/V2__B.java': java }, 'resources/db')
+  expect(beside('run("UPDATE t SET id = 1")').warnings.join()).toMatch(/not run.*V2__B.java$/)
+  expect(() => beside('run("ALTER TABLE t ADD n int")')).toThrow('V2__B.java is not plain SQL')
+})
+
 test('a binary dump is refused', () => expect(() => parseSqlFile('PGDMP\0')).toThrow('it is no text'))
 
 test.each([
   [named('V1__a.sql V2_b.sql U1__a.sql'), /not run.*: V2_b.sql$/],
   [{ 'a.sql': `\\c a\n${TABLE};\n\\c b\nCREATE TABLE u ()` }, /gets the tables of a, b$/],
   [{ '1.sql': 'SET search_path = a', '2.sql': TABLE }, /1.sql: its search_path ends with the file/],
+  [named('1_a.up.sql 2_b.sql'), /may ignore them: 2_b.sql$/],
   [named('1_a.up.sql 1_a.down.sql README.md'), /^$/],
 ])('the warnings for %j are %s', (texts, warning) => expect(readFolder(texts).warnings.join()).toMatch(warning))

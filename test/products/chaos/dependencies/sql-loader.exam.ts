@@ -109,6 +109,19 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     expect(await ask('SELECT rolname FROM pg_roles ORDER BY 1')).toEqual(before)
   })
 
+  test("a statement about the tool's own table is left out and named", async () => {
+    const lines: string[] = []
+    await onDisposable('ALTER TABLE _prisma_migrations ENABLE ROW LEVEL SECURITY').prepare(undefined, text => lines.push(text))
+    expect(lines[0]).toMatch(/leaves out a.sql, line 1: .*"_prisma_migrations" does not exist/)
+  })
+
+  test('a block that needs more rights is refused if it would create a table', async () => {
+    const { files } = readFolder({ 'a.sql': 'DO $$ BEGIN CREATE ROLE a SUPERUSER; CREATE TABLE t (); END $$' })
+    const other = new Databases(env, { server: findPostgres()!, files, port: undefined, variables: {} }, () => {})
+    onTestFinished(() => other.close())
+    await expect(other.prepare()).rejects.toThrow(/a.sql, line 1: .*superuser.*pg_dump/i)
+  })
+
   const fail = () => Promise.reject(new Error('exit 1'))
   test.each([
     ['never connects', async () => {}, /--migrate never connected.*may have reached another database/],

@@ -32,6 +32,8 @@ export type PostgresTraces = ServerTraces | { readonly admin: Login; readonly ro
 
 /** DROP DATABASE has FORCE from this version on. */
 const LEAST_VERSION = 13
+/** The default of Postgres 13 is MD5, with which Ottla cannot log in. */
+const SCRAM = "SET password_encryption = 'scram-sha-256'"
 const MOST_NAMED = 20
 const TABLE_COUNT = `SELECT count(*) FROM pg_class WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND NOT relispartition
   AND pg_has_role(relowner, 'usage')`
@@ -85,7 +87,7 @@ export class Databases {
     const version = Number.parseInt(String(await this.#administer('SHOW server_version')), 10)
     if (version < LEAST_VERSION) throw new Error(`Postgres has version ${version}, and chaos runs need ${LEAST_VERSION} or later`)
     if (typeof this.#plan.server !== 'string') this.#onTraces({ admin, role: user })
-    await this.#administer(`CREATE ROLE ${user} LOGIN PASSWORD '${password}'; GRANT ${user} TO CURRENT_USER`)
+    await this.#administer(`${SCRAM}; CREATE ROLE ${user} LOGIN PASSWORD '${password}'; GRANT ${user} TO CURRENT_USER`)
     await this.#administer(`CREATE DATABASE ${user} OWNER ${user} TEMPLATE template0`)
     const template = { ...admin, ...this.#role, database: user }
     await this.#load(template, version, tell)
@@ -94,7 +96,7 @@ export class Databases {
     const files = new Set(this.#plan.files.map(({ path }) => path)).size
     const ran = [files > 0 && counted(files, 'SQL file'), migrate && '--migrate'].filter(Boolean)
     if (ran.length > 0) tell(`${ran.join(' and ')} ran, and the database has ${counted(tables, 'table')}`)
-    await this.#administer(`CREATE ROLE ${readerOf(user)} LOGIN PASSWORD '${password}' IN ROLE ${user}`)
+    await this.#administer(`${SCRAM}; CREATE ROLE ${readerOf(user)} LOGIN PASSWORD '${password}' IN ROLE ${user} ROLE CURRENT_USER`)
     // The administrator of a disposable server may lack the right. Then the scan reports a table whose rows a policy would hide.
     await this.#administer(`DO $$ BEGIN ALTER ROLE ${readerOf(user)} BYPASSRLS; EXCEPTION WHEN insufficient_privilege THEN END $$`)
   }
@@ -169,7 +171,7 @@ export class Databases {
     if (isOwnServer) await asAdmin(lendRights(owner.user, version))
     let count = 0
     const onLeftOut = (text: string) => ++count <= MOST_NAMED && tell(`--sql leaves out ${text}`)
-    await SqlLoader.load(random, { owner, admin, isOwnServer }, this.#plan.files, onLeftOut)
+    await SqlLoader.load(random, { owner, admin, isOwnServer, version }, this.#plan.files, onLeftOut)
     if (count > MOST_NAMED) tell(`--sql leaves out ${counted(count - MOST_NAMED, 'more statement')}`)
     if (isOwnServer) await asAdmin(takeRightsBack(owner.user, version))
   }
@@ -221,7 +223,7 @@ export async function removePostgres(random: Random, traces: PostgresTraces): Pr
   const { admin, role } = traces
   const remove = async (session: Session) => {
     // A run that was killed may have left a CREATE DATABASE under way.
-    const creating = `SELECT pg_sleep(0.1) FROM pg_stat_activity WHERE state = 'active' AND query ~ '^CREATE (DATABASE|ROLE) ${role}'`
+    const creating = `SELECT pg_sleep(0.1) FROM pg_stat_activity WHERE state = 'active' AND query ~ '(^|; )CREATE (DATABASE|ROLE) ${role}'`
     while ((await session.query(creating)).length > 0);
     const owned = await session.query(`SELECT quote_ident(datname) FROM pg_database WHERE pg_get_userbyid(datdba) = '${role}'`)
     for (const [name] of owned) await session.query(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`)

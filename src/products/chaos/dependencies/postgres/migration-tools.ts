@@ -6,11 +6,17 @@ export class SqlFileError extends Error {
   override readonly name = 'SqlFileError'
 }
 
-export const WAY_OUT = 'Run your migration tool with --migrate COMMAND'
+export const OR_A_DUMP = 'or give --sql the output of pg_dump --schema-only'
+export const WAY_OUT = `Run your migration tool with --migrate COMMAND, ${OR_A_DUMP}`
+/** The tables in which the tools keep the versions. A run lacks them. */
+export const VERSION_TABLE =
+  /\b(flyway_schema_history|(__diesel_schema|_prisma|_sqlx|gorp|schema)_migrations|goose_db_version|databasechangelog)\b/
 
 export interface SqlFolder {
   /** All its files, also in subfolders, with `/` as the separator. */
   readonly paths: readonly string[]
+  /** The paths, from the folder, of the Java and Kotlin files of its project. Flyway finds migrations among them. */
+  readonly classes?: readonly string[]
   read(path: string): string
 }
 

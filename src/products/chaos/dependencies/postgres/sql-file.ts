@@ -1,7 +1,7 @@
 // Reads the SQL files from which the tables are made: dumps of pg_dump, scripts for Docker's image, and migrations. Pure.
 // A run has one database, whose tables belong to one role, so statements about other databases and owners are dropped.
 import { plainText } from '../../../../util/quote.ts'
-import { type MigrationTool, PSQL, SqlFileError, UNKNOWN, upPartOf, WAY_OUT } from './migration-tools.ts'
+import { type MigrationTool, OR_A_DUMP, PSQL, SqlFileError, UNKNOWN, upPartOf, WAY_OUT } from './migration-tools.ts'
 import { nextStatement } from './statements.ts'
 
 export interface SqlFile {
@@ -55,6 +55,7 @@ const KINDS = {
 const SCHEMA_OWNER = pattern`^(create schema (?:if not exists )?)(?:(${NAME}) )?authorization (?!(?:current|session)_)(${NAME})`
 /** Postgres refuses a placeholder by itself, unless it stands in quotes. */
 const PLACEHOLDER = /^(?:create|alter)\s+(?:table|schema)\b[^']*?(\$\{[\w:.-]+\}|\{\{.*?\}\})/i
+const BUILDS = pattern`^(create|alter) (?!extension|schema|role|user|database)\w`
 const UNDOES = /^(drop|alter|delete|begin|do)\b/i
 const UNKNOWN_DOWN = /^--[^\w\n]*(\w+[^\w\n]+)?(downs?|downgrade|undo|rollback|revert)([^\w\n]+(migration|script|section))?[^\w\n]*$/im
 
@@ -71,7 +72,8 @@ export function parseSqlFile(saved: string, tool = PSQL): FileStatement[] {
     counted = span.start
     const sql = span.sql.trimEnd().replace(SCHEMA_OWNER, (_, start, name, owner) => start + (name ?? owner))
     const kind = (Object.keys(KINDS) as (keyof typeof KINDS)[]).find(each => KINDS[each].some(form => form.test(sql))) ?? 'other'
-    const mayBeDown = mayHaveDown && statements.length > 0 && UNKNOWN_DOWN.test(text.slice(end, span.start)) && UNDOES.test(sql)
+    const mayBeDown =
+      mayHaveDown && UNKNOWN_DOWN.test(text.slice(end, span.start)) && UNDOES.test(sql) && statements.some(each => BUILDS.test(each.sql))
     const refusal = mayBeDown ? `a down migration may begin here. ${WAY_OUT}` : kind === 'other' ? refusalOf(sql) : undefined
     if (refusal !== undefined) throw new SqlFileError(`line ${lineNumber}: ${refusal}`)
     const rows = /^copy\b.*\bfrom\s+stdin\b/is.test(sql) ? /^[^\n]*\n(.*?)(?:(?<=\n)\\\.(?=\s|$)|$)/s.exec(text.slice(span.next)) : null
@@ -82,7 +84,8 @@ export function parseSqlFile(saved: string, tool = PSQL): FileStatement[] {
 }
 
 function refusalOf(sql: string): string | undefined {
-  if (sql.startsWith('\\')) return `only psql knows ${plainText(sql.split(/\s/)[0]!)}. Run the file with --migrate 'psql -f FILE'`
+  if (sql.startsWith('\\'))
+    return `only psql knows ${plainText(sql.split(/\s/)[0]!)}. Run the file with --migrate 'psql -f FILE', ${OR_A_DUMP}`
   const placeholder = PLACEHOLDER.exec(sql.replace(/--.*/g, ''))?.[1]
   return placeholder && `Ottla does not fill in ${plainText(placeholder)}. ${WAY_OUT}`
 }

@@ -11,6 +11,8 @@ export interface Migrations {
   }[]
   /** Scripts that do not run, although they are no down migrations. */
   readonly skipped: readonly string[]
+  /** Files that run, although they lack the name or the comment of the folder's tool. sqlx runs them, and golang-migrate does not. */
+  readonly doubtful?: readonly string[]
 }
 
 const SQL = /\.sql$/i
@@ -21,7 +23,7 @@ const CODE = /(?<!_test|\.test|\.spec|\.d)\.(go|java|kt|scala|[cm]?[jt]s|py|rb|r
 const CALLBACK = /(^|\/)(before|after)Migrate(__[^/]*)?\.sql$/
 
 /** @throws SqlFileError */
-export function migrationsIn({ paths: all, read }: SqlFolder): Migrations {
+export function migrationsIn({ paths: all, classes = [], read }: SqlFolder): Migrations {
   const paths = all.filter(path => !/(^|\/)\./.test(path)).sort()
   const sql = paths.filter(path => SQL.test(path))
   for (const tool of TOOLS) {
@@ -31,10 +33,10 @@ export function migrationsIn({ paths: all, read }: SqlFolder): Migrations {
     return { files: listed, skipped: sql.filter(isSkipped) }
   }
   const versions = new Set(sql.map(versionOf))
-  const scripts = paths.filter(path => path.endsWith('.sh'))
+  const scripts = [...paths.filter(path => path.endsWith('.sh')), ...classes.filter(path => /\/V\d[\d_]*__\w+\.(java|kt)$/.test(path))]
   const code =
     paths.find(path => CODE.test(path) && versionOf(path) !== '' && !versions.has(versionOf(path))) ??
-    scripts.find(path => versionOf(path) !== '' && /create\s+table/i.test(read(path)))
+    scripts.find(path => versionOf(path) !== '' && /\b(create|alter|replace)\s+(table|view)\b/i.test(read(path)))
   if (code !== undefined) throw new SqlFileError(`the migration ${plainText(code)} is not plain SQL. ${WAY_OUT}`)
   const ups = sql
     .filter(path => !DOWN.test(path))
@@ -45,7 +47,13 @@ export function migrationsIn({ paths: all, read }: SqlFolder): Migrations {
   const isMigration = (file: (typeof ups)[number]) =>
     tool === UNKNOWN || file.tool !== UNKNOWN || (tool === FLYWAY ? CALLBACK.test(file.path) : versionOf(file.path) !== '')
   const files = ups.filter(isMigration).map(file => (file.tool === UNKNOWN && tool.up === undefined ? { ...file, tool } : file))
-  return { files: ordered(fromBaseline(files)), skipped: [...ups.filter(file => !isMigration(file)).map(({ path }) => path), ...scripts] }
+  const unmarked = ups.filter(file => file.tool === UNKNOWN && tool !== UNKNOWN)
+  const others = unmarked.filter(file => !isMigration(file)).map(({ path }) => path)
+  return {
+    files: ordered(fromBaseline(files)),
+    skipped: [...others, ...sql.filter(path => DOWN.test(path) && FLYWAY.names!.test(path)), ...scripts],
+    doubtful: tool !== FLYWAY && (tool.names ?? tool.up) ? unmarked.filter(isMigration).map(({ path }) => path) : [],
+  }
 }
 
 /** @throws SqlFileError if the names do not tell */
@@ -53,7 +61,7 @@ function undoesAnother(path: string, sql: readonly string[]): true {
   const stem = path.replace(MAYBE_DOWN, '')
   const isUp = (other: string) => other.replace(/([._-]up)?\.sql$/i, '') === stem || versionOf(other) === (versionOf(path) || undefined)
   if (sql.some(other => other !== path && isUp(other))) return true
-  throw new SqlFileError(`${plainText(path)} may be a down migration. ${WAY_OUT}, or give each file with its own --sql`)
+  throw new SqlFileError(`${plainText(path)} may be a down migration. Give each file its own --sql, or use --migrate COMMAND`)
 }
 
 /** On an empty database, Flyway's newest baseline takes the place of all versions up to its own. */

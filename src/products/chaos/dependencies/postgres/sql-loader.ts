@@ -2,7 +2,7 @@
 import type { Random } from '../../../../env/env.ts'
 import { plainText } from '../../../../util/quote.ts'
 import { quoted, remedyFor } from './file-rights.ts'
-import { SqlFileError } from './migration-tools.ts'
+import { SqlFileError, VERSION_TABLE, WAY_OUT } from './migration-tools.ts'
 import { inSession, type Login, PostgresError, Session } from './session.ts'
 import { type FileStatement, forOwnRole, type SqlFile } from './sql-file.ts'
 
@@ -11,13 +11,16 @@ interface Template {
   readonly admin: Login
   /** False on the user's disposable server, where the files get no more rights than the program. */
   readonly isOwnServer: boolean
+  readonly version: number
 }
 
 const DENIED = '42501'
+const NO_SUCH_TABLE = '42P01'
 const MOST_REMEDIES = 100
 /** Such as CREATE INDEX CONCURRENTLY, COMMIT in a block, the use of a new value of an enum, and ALTER TABLE with pending triggers. */
 const NEEDS_COMMIT = ['25001', '2D000', '55P04', '55006']
-const SHAPES_TABLES = /^(create\s+(\w+\s+)?table|alter\s+table\b.*\badd|do\b.*\b(create\s+(\w+\s+)?table|(add|drop|alter)\s+column))\b/is
+const SHAPES_TABLES =
+  /^(create\s+(\w+\s+)?table|alter\s+table\b.*\badd|do\b.*\b(create\s+(\w+\s+)?table|alter\s+table\b[^;]*\b(add|drop|alter|rename)))\b/is
 
 export class SqlLoader {
   readonly #random: Random
@@ -51,12 +54,13 @@ export class SqlLoader {
     if (isTransaction) await this.#session.query('BEGIN')
     for (const statement of statements) {
       const place = `${path}, line ${statement.lineNumber}`
-      const reason = await this.#run(statement).catch(cause => refuse(place, cause, statement))
+      const reason = await this.#run(statement).catch(cause => this.#refuse(place, cause))
+      if (reason === undefined) continue
       // Later words may be a password.
-      const words = /^[^'$(\n]{0,60}/.exec(statement.sql)![0].trim()
-      if (reason !== undefined) this.#onLeftOut(`${place}: ${plainText(words)} (${reason})`)
+      const words = statement.sql.split(/['$(]/)[0]!.trim().split(/\s+/, 6).join(' ')
+      this.#onLeftOut(`${place}: ${plainText(words)} (${reason})`)
     }
-    if (isTransaction) await this.#session.query('COMMIT').catch(cause => refuse(path, cause))
+    if (isTransaction) await this.#session.query('COMMIT').catch(cause => this.#refuse(path, cause))
   }
 
   /** Returns the reason if the statement is left out. */
@@ -72,8 +76,9 @@ export class SqlLoader {
     const error = await this.#tryWithRemedies(kind === 'default' ? forOwnRole(sql) : sql, data)
     if (error === undefined) return undefined
     if (kind === 'extension' && error.code === DENIED) return void (await this.#createExtension(sql))
-    const isDenied = error.code === DENIED || error.message.startsWith('role "pg_')
-    if (kind === 'rights' || (isOwnServer && isDenied && !SHAPES_TABLES.test(sql))) return error.message.split(' (')[0]
+    const isDenied = isOwnServer && (error.code === DENIED || error.message.startsWith('role "pg_'))
+    const isForTool = error.code === NO_SUCH_TABLE && VERSION_TABLE.test(error.message)
+    if (kind === 'rights' || ((isDenied || isForTool) && !SHAPES_TABLES.test(sql))) return error.message.split(' (')[0]
     throw error
   }
 
@@ -137,12 +142,11 @@ export class SqlLoader {
   async #value(expression: string): Promise<string> {
     return (await this.#session.query(`SELECT ${expression}`))[0]![0]!
   }
-}
 
-function refuse(place: string, cause: Error, statement?: FileStatement): never {
-  const advice =
-    statement?.kind === 'extension' && /not available|control file/.test(cause.message)
-      ? 'Install the extension, or name a server that has it with --disposable-server'
-      : 'If the file works with your migration tool, run that with --migrate COMMAND, or give --sql the output of pg_dump --schema-only'
-  throw new SqlFileError(`${place}: ${cause.message}. ${advice}`, { cause })
+  #refuse(place: string, cause: Error): never {
+    const advice = /^extension .* is not available|extension control file|^collation .* does not exist/.test(cause.message)
+      ? 'Install it, or name a server that has it with --disposable-server'
+      : WAY_OUT
+    throw new SqlFileError(`${place}: ${cause.message} (Postgres ${this.#template.version}). ${advice}`, { cause })
+  }
 }
