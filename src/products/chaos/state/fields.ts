@@ -50,3 +50,13 @@ function textOf(bytes: Buffer): string {
   if (bytes.length !== 8) return `0x${bytes.toString('hex')}`
   return String(bytes[0] === 0 || bytes[0] === 0xff ? bytes.readBigInt64BE() : bytes.readDoubleBE())
 }
+
+/** Null also for a field that is missing. */
+export const valueIn = (fields: Fields, name: string): string | null => (Object.hasOwn(fields, name) ? fields[name]! : null)
+
+/** Undefined unless the value is a decimal number. */
+export const numberOf = (value: string | null): number | undefined =>
+  /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(value ?? '') ? Number(value) : undefined
+
+/** The last digits of a sum of fractions depend on the order of its terms. */
+export const rounded = (number: number): number => Number(number.toPrecision(12))

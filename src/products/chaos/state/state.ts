@@ -32,3 +32,19 @@ export interface StateWrite {
   /** True if a fault has hit it or its commit. If it is committed too, only the response was lost. */
   readonly isHit: boolean
 }
+
+/** The end of a run or an experiment, when its input has stopped and the program has finished. */
+export interface FinalState {
+  readonly rows: readonly StateRow[]
+  /** Those from the first input on. */
+  readonly writes: readonly StateWrite[]
+}
+
+/** Two runs without faults that had the same input, in different orders and at different speeds. */
+export type ReferencePair = readonly [FinalState, FinalState]
+
+/** Leaves out the rows and the writes that belong only to other inputs. */
+export function restrictedTo({ rows, writes }: FinalState, isKept: (id: string) => boolean): FinalState {
+  const isOwn = ({ ids }: { readonly ids: readonly string[] }) => ids.length === 0 || ids.some(isKept)
+  return { rows: rows.filter(isOwn), writes: writes.filter(isOwn).map(write => ({ ...write, ids: write.ids.filter(isKept) })) }
+}

@@ -36,7 +36,11 @@ export interface DrawnStory {
   /** Sentences: the cause, and the advice. */
   readonly conclusions: readonly string[]
   readonly output: readonly { readonly atMs: number; readonly process: string; readonly text: string }[]
+  readonly rows?: ComparedRows
 }
+
+/** Rows of a final state, each after the fault and without faults. */
+export type ComparedRows = readonly { readonly row: string; readonly actual: string; readonly expected: string }[]
 
 /** A chaos run of a program, as its page shows it. */
 export interface ProgramReport {
@@ -45,6 +49,8 @@ export interface ProgramReport {
   readonly command: string
   readonly experiments: readonly ReportedExperiment[]
   readonly hints: readonly string[]
+  /** Lines on the roles of the places, and on the noise. */
+  readonly places?: readonly string[]
 }
 
 export interface ReportedExperiment {
