@@ -1,7 +1,7 @@
 // The result of a chaos run of a program as a page, in the words of the terminal.
 import { shellWord } from '../../../src/index/command-line/printing.ts'
 import { type ExperimentResult, programRunPage, type RunResult, type RunSettings } from '../../../src/index/command-line/program-run.ts'
-import { findingOf, labelOf, titleOf, verdictOf } from './result-text.ts'
+import { findingOf, gapsOf, labelOf, surveyLines, titleOf, verdictOf } from './result-text.ts'
 
 export interface PageParts {
   readonly command: readonly string[]
@@ -12,7 +12,8 @@ export interface PageParts {
 
 export function pageOf(run: RunResult, { command, settings, again }: PageParts): string {
   return programRunPage({
-    title: verdictOf(run),
+    title: [verdictOf(run), ...gapsOf(run)].join(' '),
+    places: surveyLines(run.experiments[0]!, settings),
     command: command.map(shellWord).join(' '),
     hints: run.hints.map(({ text }) => text),
     experiments: run.experiments.map(result => {

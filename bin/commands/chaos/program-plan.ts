@@ -14,6 +14,8 @@ import {
   nearestName,
   type PostgresPlan,
   parseSample,
+  ROLES,
+  type Role,
   type RunSettings,
   type SampleLine,
   WITHOUT_FAULTS,
@@ -43,6 +45,9 @@ export interface ProgramOptions extends DependencyOptions {
   readonly reset?: string
   readonly exactlyOnce?: true
   readonly ordered?: true
+  readonly sameState?: true
+  readonly ignore?: readonly string[]
+  readonly role?: readonly string[]
   readonly only?: readonly string[]
   readonly badRecords?: true
   readonly jobs?: string
@@ -102,6 +107,7 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
     Number(o.copies) > 1 &&
     'a port for --postgres and --copies do not go together: each copy is known by ports of its own',
   o => !!o.badRecords && o.feed !== undefined && '--bad-records is for the records of --in',
+  o => !!o.entity && o.feed !== undefined && '--entity is for the records of --in',
   o => !!o.in && o.feed !== undefined && '--in and --feed do not go together: each of them is the input',
   o => o.schema !== undefined && o.feed !== undefined && '--schema is for the records of --in. --feed gets JSON',
   o => !!o.ordered && (!o.in || !o.out) && '--ordered compares the order of two topics, so it needs --in and --out',
@@ -109,8 +115,8 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
   o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic of --in cannot be one of --out: each input would be its own result',
   o => /\.svg$/i.test(o.report ?? '') && 'with a command, --report writes a page: name a file such as run.html',
   o => {
-    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'entity', 'sample', 'schema', 'junit', 'report'] as const).find(name =>
-      [o[name]].flat().some(value => value?.trim() === ''),
+    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'entity', 'ignore', 'sample', 'schema', 'junit', 'report'] as const).find(
+      name => [o[name]].flat().some(value => value?.trim() === ''),
     )
     return empty !== undefined && `--${empty} is empty`
   },
@@ -178,6 +184,9 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     port: options.port === undefined ? undefined : whole('--port', options.port, 1, 65_535),
     exactlyOnce: options.exactlyOnce === true,
     ordered: options.ordered === true,
+    sameState: options.sameState === true,
+    ignore: options.ignore,
+    roles: options.role?.map(roleOf),
     badRecords: options.badRecords === true,
     dependencies,
     only,
@@ -186,6 +195,14 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     stuckMs: options.stuckAfter === undefined ? undefined : 1000 * whole('--stuck-after', options.stuckAfter.replace(/s$/, ''), 5, 1800),
     repeat: whole('--repeat', options.repeat ?? '1', 1, 1000),
   }
+}
+
+function roleOf(text: string): [place: string, role: Role] {
+  const [, place, given] = /^(.+)=(.*)$/s.exec(text) ?? []
+  const role = ROLES.find(each => each === given)
+  if (role === undefined)
+    throw new UsageError(`--role is '${text}': expected a place, = and one of ${ROLES.join(', ')}, as in orders-retry=queue`)
+  return [place!, role]
 }
 
 function topicsOf(option: string, names: readonly string[] = []): string[] {

@@ -121,6 +121,7 @@ export class RealSubject {
       ...variablesFor({ bootstrapServers, schemaRegistry: this.#registry?.url }, this.#plan.options.env),
       ...Object.assign({}, ...dependencies.map(each => each.variablesOf(copy))),
       ...(copy !== undefined && { OTTLA_COPY: String(copy + 1), OTTLA_JOB: String(site.job) }),
+      OTTLA_EXPERIMENT: site.experiment,
     }
   }
 

@@ -1,6 +1,7 @@
 // The result of a chaos run of a program, in words. Pure.
-import { counted, verb } from '../../../src/index/command-line/printing.ts'
+import { counted, some, verb, visible } from '../../../src/index/command-line/printing.ts'
 import {
+  aliasesOf,
   CHECKED,
   countText,
   DEPENDENCIES,
@@ -9,6 +10,9 @@ import {
   mainPlaceOf,
   nounOf,
   type Outcome,
+  placeName,
+  ROLES,
+  type Role,
   type RunResult,
   type RunSettings,
   tell,
@@ -25,6 +29,7 @@ const LABELS: Readonly<Record<Outcome, string>> = {
   twice: 'twice',
   aborted: 'extra',
   'out-of-order': 'order',
+  differs: 'differs',
   'cannot-aim': 'n/a',
   undecided: '?',
   'does-not-work': 'FAILS',
@@ -32,15 +37,44 @@ const LABELS: Readonly<Record<Outcome, string>> = {
 
 const CHECK_NEVER_FAILED = 'The store that --check reads never failed: --postgres and --http can make theirs fail.'
 
-const row = (label: string, text: string): string => `  ${label.padEnd(7)}${text}`
+const ROLE_NAMES: Readonly<Record<Role, string>> = {
+  result: 'results',
+  queue: 'queues',
+  'dead-letters': 'dead letters',
+  ignored: 'ignored',
+}
+
+const row = (label: string, text: string): string => `  ${label.padEnd(6)} ${text}`
 
 /** True for the results that share one row at the end. */
-export function isUneventful({ name, outcome, detail }: ExperimentResult): boolean {
-  return outcome === 'ok' && name !== WITHOUT_FAULTS && detail === ''
+export function isUneventful({ name, outcome, detail, deadLetters }: ExperimentResult): boolean {
+  return outcome === 'ok' && name !== WITHOUT_FAULTS && detail === '' && Object.keys(deadLetters).length === 0
 }
 
 export function rowOf(result: ExperimentResult, settings: RunSettings): string {
-  return row(labelOf(result), `${titleOf(result, settings)}: ${findingOf(result, settings)}`)
+  const first = row(labelOf(result), `${titleOf(result, settings)}: ${findingOf(result, settings)}`)
+  return [first, ...surveyLines(result, settings).map(line => row('', line))].join('\n')
+}
+
+/** For the run without faults: the role of each place, and the parts of the state that are not compared. */
+export function surveyLines({ survey }: ExperimentResult, { roles = [], ignore = [] }: RunSettings): string[] {
+  if (survey === undefined) return []
+  const { places, noise, notCompared } = survey
+  const stated = [...roles, ...ignore.map(name => [name, 'ignored'] as const)]
+  const others = stated.filter(([given]) => !places.some(({ name }) => aliasesOf(name).includes(given)))
+  const byRole = ROLES.flatMap(role => {
+    const used = places.filter(place => place.role === role)
+    const names = [
+      ...used.map(({ name, showsIds }) => `${placeName(name)}${role === 'result' && !showsIds ? ' (not counted by ids)' : ''}`),
+      ...others.flatMap(([given, its]) => (its === role ? `${visible(given)}${role === 'ignored' ? '' : ' (not used so far)'}` : [])),
+    ]
+    return names.length === 0 ? [] : `${ROLE_NAMES[role]}: ${some(names)}`
+  })
+  return [
+    ...byRole,
+    ...(noise.length === 0 ? [] : [`noise, which differs from run to run and is left out: ${some(noise)}`]),
+    ...(notCompared === undefined ? [] : [`only ids are counted, and the final state is not compared: ${notCompared}`]),
+  ]
 }
 
 export function labelOf({ outcome, breaksPromise }: ExperimentResult): string {
@@ -53,7 +87,7 @@ export function titleOf({ name, title, round }: ExperimentResult, { repeat }: Ru
 
 /** Such as "36 of 49 orders have no invoice". */
 export function findingOf(result: ExperimentResult, settings: RunSettings): string {
-  const { outcome, detail, inputs, outputs, missing, twice, aborted, outOfOrder } = result
+  const { outcome, detail, inputs, outputs, missing, twice, aborted, outOfOrder, difference } = result
   const input = settings.in.length === 1 ? nounOf(settings.in[0]!) : { one: 'input', many: 'inputs' }
   const main = settings.hasCheck ? CHECKED : mainPlaceOf(settings)
   const [output, ofMain] = [outputNounOf(main, settings), nounOf(main === CHECKED ? 'results' : main)]
@@ -61,26 +95,34 @@ export function findingOf(result: ExperimentResult, settings: RunSettings): stri
   const others = Object.entries(result.outputsByTopic).filter(([topic]) => topic !== main)
   const usual = others.reduce((rest, [, count]) => rest - count, outputs)
   const counts = [
-    ...(isStore(main) ? [] : [counted(usual, ofMain.one, ofMain.many)]),
-    ...others.map(([place, count]) => (isStore(place) ? countText(count, place) : `${count} in ${place}`)),
+    ...(isStore(main) || usual === 0 ? [] : [counted(usual, ofMain.one, ofMain.many)]),
+    ...others
+      .filter(([place]) => !Object.hasOwn(result.deadLetters, place))
+      .map(([place, count]) => (isStore(place) ? countText(count, place) : `${count} in ${place}`)),
   ]
   const have = ({ length }: readonly string[], kind = '') =>
     `${counted(length, kind + input.one, kind + input.many)} ${verb(length, 'has', 'have')}`
   const allowed = (option: string) => (result.breaksPromise ? '' : ` (allowed without ${option})`)
   const findings: Readonly<Record<Outcome, string>> = {
     ok: [counted(inputs, input.one, input.many), ...counts].join(', '),
-    half: `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'is', 'are')} half done`,
-    lost: `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'has', 'have')} no ${output.one}`,
-    twice: `${have(twice)} two ${output.many}${allowed('--exactly-once')}`,
-    aborted: `${have(aborted, 'aborted ')} ${/^[aeiou]/.test(output.one) ? 'an' : 'a'} ${output.one}${allowed('--exactly-once')}`,
+    half: difference ?? `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'is', 'are')} half done`,
+    lost:
+      difference ??
+      `${missing.length} of ${counted(inputs, input.one, input.many)} ${verb(missing.length, 'has', 'have')} no ${output.one}`,
+    twice: `${difference ?? `${have(twice)} two ${output.many}`}${allowed('--exactly-once')}`,
+    aborted: `${difference ?? `${have(aborted, 'aborted ')} ${/^[aeiou]/.test(output.one) ? 'an' : 'a'} ${output.one}`}${allowed('--exactly-once')}`,
     'out-of-order': `${counted(outOfOrder.length, input.one, input.many)} ${verb(outOfOrder.length, 'was', 'were')} overtaken by later ones`,
+    differs: `${difference}${allowed('--same-state')}`,
     stuck: 'it is stuck',
     'does-not-come-back': 'it does not come back',
     'cannot-aim': 'cannot aim',
     undecided: 'undecided',
     'does-not-work': 'it does not work',
   }
-  return detail === '' ? findings[outcome] : `${findings[outcome]}: ${detail}`
+  const dead = Object.entries(result.deadLetters).map(
+    ([place, count]) => `${counted(count, input.one, input.many)} went to dead letters in ${placeName(place)}`,
+  )
+  return [detail === '' ? findings[outcome] : `${findings[outcome]}${difference === undefined ? ':' : ';'} ${detail}`, ...dead].join('; ')
 }
 
 /** A program with several kinds of places has "results". */
@@ -104,11 +146,11 @@ function lastRound(lines: readonly string[]): readonly string[] {
   return lines.slice(-(lines.findIndex((_, i) => repeatsAfter(i + 1)) + 1))
 }
 
-/** The results that need an explanation: the first of each cause that violates the guarantee, else those without a verdict. */
+/** The results that need an explanation: the first of each cause that violates the guarantee, else the open ones. */
 export function toExplain({ experiments }: RunResult): ExperimentResult[] {
   const broken = experiments.filter(({ breaksPromise, outcome }) => breaksPromise || outcome === 'does-not-work')
-  const chosen = broken.length > 0 ? broken : experiments.filter(({ outcome }) => outcome === 'undecided')
-  const kindOf = ({ story, name }: ExperimentResult) => story?.cause?.name ?? name
+  const chosen = broken.length > 0 ? broken : experiments.filter(({ outcome }) => outcome === 'undecided' || outcome === 'differs')
+  const kindOf = ({ story, name }: ExperimentResult) => story?.cause?.name ?? story?.advice?.text ?? name
   return chosen.filter(result => chosen.find(other => kindOf(other) === kindOf(result)) === result)
 }
 
@@ -125,8 +167,21 @@ export function endOf(run: RunResult, settings: RunSettings): string[] {
   const hints = run.hints.map(({ text }) => `Hint: ${text}`)
   const untested =
     run.experiments.length > 1 ? run.neverFailed.map(kind => (kind === 'check' ? CHECK_NEVER_FAILED : DEPENDENCIES[kind].neverFailed)) : []
-  const rest = [...sections, hints, [[verdictOf(run), ...untested].join(' ')]].flatMap(lines => (lines.length === 0 ? [] : ['', ...lines]))
+  const rest = [...sections, hints, [[verdictOf(run), ...untested, ...gapsOf(run)].join(' ')]].flatMap(lines =>
+    lines.length === 0 ? [] : ['', ...lines],
+  )
   return [...(passed.length === 0 ? [] : [row('ok', passed.join(' · '))]), ...rest]
+}
+
+/** The things that a pass does not cover, as sentences. */
+export function gapsOf({ experiments, unreached }: RunResult): string[] {
+  const { length } = experiments.filter(({ outcome, breaksPromise }) => outcome === 'differs' && !breaksPromise)
+  const isByIds = experiments.length > 1 && experiments[0]!.survey?.notCompared !== undefined
+  return [
+    ...(length === 0 ? [] : [`The final state differs in ${counted(length, 'experiment')}.`]),
+    ...(isByIds ? ['The final state was not compared.'] : []),
+    ...(unreached.length === 0 ? [] : [`No fault has reached ${some(unreached)}.`]),
+  ]
 }
 
 export function verdictOf({ verdict, experiments }: RunResult): string {

@@ -23,6 +23,7 @@ const result = (given: Partial<ExperimentResult>): ExperimentResult => ({
   ...{
     inputs: 49,
     outputs: 49,
+    deadLetters: {},
     outputsByTopic: { invoices: 49 },
     missing: [],
     twice: [],
@@ -39,6 +40,7 @@ const runOf = (verdict: RunResult['verdict'], ...experiments: ExperimentResult[]
   experiments: [result({ name: 'without-faults', title: 'without faults' }), ...experiments],
   hints: [],
   neverFailed: [],
+  unreached: [],
   durationMs: 3000,
 })
 

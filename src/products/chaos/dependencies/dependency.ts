@@ -16,9 +16,9 @@ export interface Dependency {
   /** The stores that the program has written to, with or without ids, as of the last call of `outputs`. */
   usedStores(): readonly string[]
   /** The rows that differ from those before the program's start, or the successful calls, as of the last call of `outputs`. */
-  state?(): readonly StateRow[]
+  state(): readonly StateRow[]
   /** The program's writes whose outcome is known, in the order in which it became known. */
-  writes?(): readonly StateWrite[]
+  writes(): readonly StateWrite[]
   /** The number of statements without an id that have looked for work in each table so far, as the relay of an outbox does. */
   polls?(): ReadonlyMap<string, number>
   close(): Promise<void>

@@ -125,7 +125,10 @@ export function beginBacklog({ flow, nowMs }: Testbed, { expectations, commitSpa
   const { window = 0 } = flow
   flow.window = window + commitSpan
   return {
-    waiting: () => flow.tally.inputs.filter(input => input.sentMs >= sinceMs && !isHandled(input, flow.tally, expectations)),
+    waiting: () =>
+      flow.tally.inputs.filter(
+        input => input.sentMs >= sinceMs && (flow.isCountedByOffsets || !isHandled(input, flow.tally, expectations)),
+      ),
     end() {
       flow.window = window
     },

@@ -1,6 +1,7 @@
 // Starts the program, and then its input. A program may begin at the end of a partition, so the input waits until it reads.
 import { counted, duration, some } from '../../../util/words.ts'
 import { hasJoined } from './aiming.ts'
+import { PARTITIONS } from './cluster.ts'
 import type { Supervised } from './supervisor.ts'
 import { partitionOf } from './tally.ts'
 import { type Testbed, Undecided, withLimit } from './testbed.ts'
@@ -58,9 +59,8 @@ function unread(testbed: Testbed): string[] {
       ({ source, atMs }) =>
         source === 'fetch' || (source === 'latest' && testbed.sessions.joins.size === 0 && testbed.nowMs() - atMs > NO_FETCH_MS),
     )
-  return testbed.flow.partitions.filter(
-    partition => !testbed.hasOffset(partition) && !positions.some(place => partitionOf({ place }) === partition),
-  )
+  const partitions = testbed.settings.in.flatMap(topic => PARTITIONS.map(partition => partitionOf({ place: { topic, partition } })))
+  return partitions.filter(partition => !testbed.offsets.has(partition) && !positions.some(place => partitionOf({ place }) === partition))
 }
 
 /** Signs of progress are a new kind of request, and a line of output that differs from all earlier ones in more than its numbers. */

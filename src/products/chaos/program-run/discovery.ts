@@ -8,7 +8,7 @@ import { readable, withoutRepeats } from '../story/output.ts'
 import { seenOf } from '../story/seen.ts'
 import { crashLoopOf } from './beginning.ts'
 import { createTopic } from './cluster.ts'
-import type { ExperimentResult } from './result.ts'
+import { type ExperimentResult, WITHOUT_FAULTS } from './result.ts'
 import type { OpenSubject, RunSettings } from './subject.ts'
 import { Testbed } from './testbed.ts'
 import { STUCK_MS } from './verdict.ts'
@@ -26,7 +26,18 @@ const INTERNAL = /^__|-(changelog|repartition)$/
 export function discoverTopics(settings: RunSettings, open: OpenSubject, signal?: AbortSignal, world?: World): Promise<Discovery> {
   return holdWhile(async () => {
     const clock = world?.clock ?? new RealClock()
-    const testbed = await Testbed.open({ clock, world, settings, open, signal, profile: undefined, layout: undefined, job: 1, onWait() {} })
+    const testbed = await Testbed.open({
+      clock,
+      world,
+      settings,
+      open,
+      signal,
+      profile: undefined,
+      layout: undefined,
+      job: 1,
+      experiment: WITHOUT_FAULTS,
+      onWait() {},
+    })
     try {
       return await observe(testbed)
     } finally {

@@ -8,7 +8,7 @@ import { hasDependencies } from './subject.ts'
 import { isGone } from './supervisor.ts'
 import { type Expectations, type Sent, steadyPlacesOf } from './tally.ts'
 import { type Testbed, withLimit } from './testbed.ts'
-import { type Decision, type Facts, judge, type Pace } from './verdict.ts'
+import { type Decision, type Facts, judge, type Pace, QUIET_MS } from './verdict.ts'
 
 const JUDGE_EVERY_MS = 100
 /** A process that has run for this long after its usual start does not crash at its start. */
@@ -22,14 +22,18 @@ export interface Question {
 }
 
 export async function decide(testbed: Testbed, question: Question): Promise<Decision> {
+  const { flow, offsets } = testbed
+  const queued = new Map<string, { topic: string; lastMs: number }>()
   for (;;) {
-    const answer = judge(factsOf(testbed, question), testbed.settings)
+    for (const { topic, ids } of offsets.waitingIn(flow.queueTopics)) for (const id of ids) queued.set(id, { topic, lastMs: flow.readMs })
+    const answer = judge({ ...factsOf(testbed, question), queued }, testbed.settings)
     if (!('waitsFor' in answer)) return answer
+    flow.pace = answer.isIdle && answer.waitedMs > QUIET_MS.gone ? 'trickle' : 'steady'
     await testbed.wait(withLimit(answer.waitsFor, answer), JUDGE_EVERY_MS)
   }
 }
 
-function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Question): Facts {
+function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Question): Omit<Facts, 'queued'> {
   const { flow, settings } = testbed
   const { tally, partitions, seen, readMs: nowMs } = flow
   const pace = question.pace()
@@ -46,6 +50,7 @@ function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Ques
     // An input of `--feed` has no offset, so no restart brings it back.
     isCommitted: input => testbed.isCommitted(input) || (input.place === undefined && hasDependencies(settings)),
     isQueued: flow.isQueued,
+    isUnderWay: flow.isUnderWay,
     mayBeHeld: input => mayBeHeld(testbed, input),
     absence: absenceOf(testbed, pace, liftedMs),
     trouble: troubleOf(testbed),
@@ -68,7 +73,7 @@ function troubleOf(testbed: Testbed): string | undefined {
         ({ subject, sql }) =>
           /\bwhere\b/i.test(sql) && subject?.toLowerCase() === `delete from ${table.replace(/.*\.|"/g, '').toLowerCase()}`,
       )
-  const cleaned = [...flow.shrunk].find(store => !flow.leftOut.has(store) && isCleaned(tableOf(store)))
+  const cleaned = [...flow.shrunk].find(store => !flow.leftOut.has(store) && flow.placeOf(store).showsIds && isCleaned(tableOf(store)))
   return cleaned && `it has deleted some rows of ${cleaned}, which it did not do without faults, so a missing row need not be lost`
 }
 

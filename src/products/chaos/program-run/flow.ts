@@ -2,28 +2,22 @@
 // A program that falls behind gets only a trickle: a backlog would make the experiment long, and a batch must still be able to fill.
 
 import { type Clock, sleep } from '../../../env/env.ts'
+import { type Place, placeOf, UNUSED } from '../state/places.ts'
+import type { FinalState } from '../state/state.ts'
 import type { RequestLog } from '../story/request-log.ts'
 import { PARTITIONS } from './cluster.ts'
-import { ANY_STORE, resultPlacesOf } from './main-place.ts'
-import { isQueue, shrunkStores } from './stores.ts'
-import { hasDependencies, type Input, type Output, type RunSettings, type Traffic } from './subject.ts'
-import {
-  countsByTopic,
-  type Expectations,
-  hasOutputIn,
-  isDeadLetter,
-  kindOf,
-  partitionOf,
-  type Sent,
-  steadyPlacesOf,
-  type Tally,
-  tallyOf,
-} from './tally.ts'
+import type { Offsets } from './offsets.ts'
+import type { Course } from './profile.ts'
+import { firstLineAt, type Lane, lanesOf, lineAt } from './script.ts'
+import { shrunkStores } from './stores.ts'
+import { hasDependencies, type Output, type RunSettings, type Traffic } from './subject.ts'
+import { isDeadLetter, kindOf, partitionOf, placeNameOf, type Sent, type Slot, type Tally, tallyOf } from './tally.ts'
 
 const INPUT_EVERY_MS = 40
 /** Time between two inputs of a partition in which the program is behind. */
 const TRICKLE_MS = 3000
-const LEAST_WINDOW = 20
+const EVENT_POLL_MS = 200
+export const LEAST_WINDOW = 20
 /** Number of inputs in each burst of a high load. */
 const HIGH_LOAD_BURST = 8
 const READ_EVERY_MS = { topics: 40, outside: 300 }
@@ -36,17 +30,14 @@ export interface FlowOptions {
   readonly traffic: Traffic
   readonly log: RequestLog
   readonly settings: RunSettings
+  readonly offsets: Offsets
   /** Undefined without faults, where all lines of the sample are tried. */
-  readonly expectations: Expectations | undefined
-  /** Number of inputs by which the program may be behind in a partition. Undefined: as many as it needed for its first output. */
-  readonly window: number | undefined
-  /** See `Flow.leftOut`. */
-  readonly leftOut: readonly string[]
+  readonly course: Course | undefined
 }
 
-/** One partition of the input; for `--feed`, all of it. */
-interface Lane {
-  readonly place: { readonly topic: string; readonly partition: number } | undefined
+interface OpenLane extends Lane {
+  /** Number of inputs that it has begun to write. */
+  position: number
   readonly sent: Sent[]
   /** Start times of the writes that are not acknowledged yet. */
   readonly pending: number[]
@@ -59,8 +50,8 @@ export class Flow {
   readonly seen = new Map<string, { readonly firstMs: number; lastMs: number }>()
   /** See `Input.isRefused`. The tally has their outputs, but not them. */
   readonly refused: Sent[] = []
-  /** The stores whose outputs do not count (stores.ts). */
-  readonly leftOut: Set<string>
+  /** Without faults: the stores that have turned out not to show each input (stores.ts). */
+  readonly leftOut = new Set<string>()
   /** The stores from which an id has vanished. */
   readonly shrunk = new Set<string>()
   /** The time at which the last reading of the outputs began. */
@@ -69,8 +60,13 @@ export class Flow {
   failure: Error | undefined
   /** The times at which the writes of all inputs began. With `--feed`, only of those that the program has accepted. */
   readonly begun: number[] = []
+  /** Number of inputs by which the program may be behind in a partition. Undefined: as many as it needed for its first output. */
   window: number | undefined
-  /** True: only lines that are known to give an output are sent; if some reach a place of `resultPlacesOf`, only these. */
+  /** `stopped` is final. After it, only `play` writes input. */
+  pace: 'steady' | 'trickle' | 'stopped' = 'steady'
+  /** True for a program that has only sums. An input is `seen` then when the program has passed its offset. */
+  isCountedByOffsets: boolean
+  /** Without faults: true if only lines that are known to give an output are sent; if some reach a place of `resultPlacesOf`, only these. */
   isProbing = false
   /**
    * While it is set, the program always has inputs in its hands. Bursts fill the window, for a program that is quick. Then single inputs
@@ -79,21 +75,61 @@ export class Flow {
   highLoad: { readonly beyond: number } | undefined
   readonly #o: FlowOptions
   readonly #inputs: Sent[] = []
-  readonly #lanes: readonly Lane[]
-  /** Number of inputs that each topic has got. */
-  readonly #turns = new Map<string | undefined, number>()
+  readonly #lanes: readonly OpenLane[]
+  readonly #places: Map<string, Place>
+  readonly #underWay = new Set<Sent>()
+  readonly #toFeed: Slot[] = []
+  /** For each dependency, the number of writes before the first input, such as those of a migration. */
+  #earlierWrites: readonly number[] = []
   /** The last reading, with the stores that are left out. */
   #outputs: readonly Output[] = []
   #isClosed = false
 
   constructor(o: FlowOptions) {
-    const places = o.settings.in.flatMap(topic => PARTITIONS.map(partition => ({ topic, partition })))
+    const lanes = o.course?.lanes ?? lanesOf(o.settings, o.traffic.lines)
     this.#o = o
-    this.#lanes = (places.length > 0 ? places : [undefined]).map(place => ({ place, sent: [], pending: [], lastMs: 0 }))
-    this.window = o.window
-    this.leftOut = new Set(o.leftOut)
-    this.tally = tallyOf(this.#inputs, [])
+    this.#lanes = lanes.map(lane => ({ ...lane, position: 0, sent: [], pending: [], lastMs: 0 }))
+    this.#places = new Map(o.course?.places.map(place => [place.name, place]))
+    this.window = o.course?.window
+    this.isCountedByOffsets = o.course?.isCountedByOffsets ?? false
+    this.tally = tallyOf(this.#inputs, [], this.placeOf)
   }
+
+  /** A place that was not used without faults gets its role at its first use. In the run without faults, each counts as written. */
+  readonly placeOf = (name: string): Place => {
+    const { course, settings, offsets } = this.#o
+    if (!this.#places.has(name)) {
+      const use = { ...UNUSED, isWritten: course === undefined, isConsumed: offsets.consumedTopics().includes(name) }
+      this.#places.set(name, placeOf(name, use, settings))
+    }
+    return this.#places.get(name)!
+  }
+
+  get queueTopics(): string[] {
+    return this.#o.offsets.consumedTopics().filter(topic => this.placeOf(topic).role === 'queue')
+  }
+
+  /** The rows as of the last reading, and the writes since the first input. */
+  state(): FinalState {
+    const { traffic, course } = this.#o
+    const rows = traffic.state().filter(({ place }) => this.placeOf(place).isCompared)
+    return {
+      rows: rows.map(row => (course?.overwritten.includes(row.place) ? { ...row, ids: [] } : row)),
+      writes: traffic.writes().flatMap((writes, i) => writes.slice(this.#earlierWrites[i])),
+    }
+  }
+
+  /** The most inputs that a partition has got. */
+  get longestLane(): number {
+    return Math.max(...this.#lanes.map(({ position }) => position))
+  }
+
+  get isWriting(): boolean {
+    return this.#toFeed.length > 0 || this.#lanes.some(({ pending }) => pending.length > 0)
+  }
+
+  /** True for an entity of which the program has not had all events yet. */
+  readonly isUnderWay = (input: Sent): boolean => this.#underWay.has(input)
 
   get partitions(): string[] {
     return this.#lanes.map(partitionOf)
@@ -109,7 +145,7 @@ export class Flow {
 
   /** True if an input of each partition has come out, and not as a dead letter. */
   get isThrough(): boolean {
-    const isOut = (input: Sent) => this.seen.has(input.id) && !isDeadLetter(input, this.tally, this.#o.expectations)
+    const isOut = (input: Sent) => this.seen.has(input.id) && !isDeadLetter(input, this.tally, this.#o.course?.expectations)
     return this.#lanes.every(({ sent }) => sent.some(isOut))
   }
 
@@ -119,18 +155,34 @@ export class Flow {
   }
 
   /** True if the input has a row in a table such as an outbox. */
-  readonly isQueued = (input: Sent): boolean => this.#outputs.some(({ id, store = '' }) => id === input.id && isQueue(store))
+  readonly isQueued = (input: Sent): boolean =>
+    this.placesOf(input).some(({ name, kind, role }) => kind === 'table' && (role === 'queue' || this.#o.course?.polled.includes(name)))
+
+  /** The places in which the input has an output, also those that do not count. */
+  placesOf(input: Sent): Place[] {
+    return this.#outputs.filter(({ id }) => id === input.id).map(output => this.placeOf(placeNameOf(output)))
+  }
 
   leaveOut(stores: readonly string[]): void {
     if (stores.length === 0) return
     for (const store of stores) this.leftOut.add(store)
     this.#count()
-    for (const id of this.seen.keys()) if (!this.tally.byId.has(id)) this.seen.delete(id)
+    for (const id of this.seen.keys()) if (!this.tally.byId.has(id) && !this.isCountedByOffsets) this.seen.delete(id)
   }
 
   begin(): void {
     this.#watch(this.#send())
     this.#watch(this.#read())
+  }
+
+  /** Writes those of these inputs that are not written yet. For `--feed`, call it only once. */
+  play(slots: readonly Slot[]): void {
+    if (this.#o.settings.in.length === 0) {
+      this.#toFeed.push(...slots)
+      this.#watch(this.#feedAll())
+    } else
+      for (const { lane, position } of slots)
+        if (position >= this.#lanes[lane]!.position) this.#watch(this.#write(this.#lanes[lane]!, position))
   }
 
   /** Writes this many inputs to each partition at once. */
@@ -141,7 +193,7 @@ export class Flow {
   /** Writes this many inputs to each partition in a transaction that is aborted. */
   async abort(count: number): Promise<void> {
     const sentMs = this.#o.nowMs()
-    const orders = this.#lanes.flatMap(lane => Array.from({ length: count }, () => ({ ...lane.place!, line: this.#nextLine(lane) })))
+    const orders = this.#lanes.flatMap(lane => Array.from({ length: count }, (_, i) => ({ ...lane.place!, line: this.#lineAt(lane, i) })))
     for (const input of await this.#o.traffic.writeAborted(orders)) this.#inputs.push({ ...input, sentMs, isAborted: true })
   }
 
@@ -149,7 +201,7 @@ export class Flow {
   async spoil(count: number): Promise<void> {
     const { traffic, log } = this.#o
     this.burst(count)
-    const written = this.#lanes.map(lane => traffic.writeBad({ ...lane.place!, line: this.#nextLine(lane) }))
+    const written = this.#lanes.map(lane => traffic.writeBad({ ...lane.place!, line: this.#lineAt(lane) }))
     this.burst(count)
     for (const place of await Promise.all(written)) log.note({ type: 'bad-record', ...place })
   }
@@ -160,10 +212,10 @@ export class Flow {
 
   async #send(): Promise<void> {
     const { clock, nowMs, settings } = this.#o
-    for (let turn = 0; !this.#isClosed; turn++) {
+    for (let turn = 0; !this.#isClosed && this.pace !== 'stopped'; turn++) {
       const lane = this.#lanes[turn % this.#lanes.length]!
       if (
-        !this.#isBehind(lane, this.highLoad?.beyond) ||
+        (this.pace === 'steady' && !this.#isBehind(lane, this.highLoad?.beyond)) ||
         nowMs() - lane.lastMs >= TRICKLE_MS / (lane.place === undefined ? PARTITIONS.length : 1)
       ) {
         if (lane.place === undefined) await this.#write(lane)
@@ -173,57 +225,65 @@ export class Flow {
     }
   }
 
-  #isBehind({ sent, pending }: Lane, beyond = 0): boolean {
+  /** Offers each input until the program accepts it. */
+  async #feedAll(): Promise<void> {
+    while (this.#toFeed.length > 0 && !this.#isClosed) {
+      const { count } = this
+      await this.#write(this.#lanes[0]!, this.#toFeed[0]!.position)
+      if (this.count > count) this.#toFeed.shift()
+      else await sleep(this.#o.clock, INPUT_EVERY_MS)
+    }
+  }
+
+  #isBehind({ sent, pending }: OpenLane, beyond = 0): boolean {
     const waiting = sent.slice(sent.findLastIndex(({ id }) => this.seen.has(id)) + 1)
-    const expected = waiting.filter(input => this.#o.expectations?.get(kindOf(input))?.total !== 0)
+    const expected = waiting.filter(input => this.isCountedByOffsets || this.#o.course?.expectations.get(kindOf(input))?.total !== 0)
     return pending.length + expected.length >= (this.window ?? Number.POSITIVE_INFINITY) + beyond
   }
 
-  async #write(lane: Lane): Promise<void> {
-    const { traffic, log, nowMs } = this.#o
+  async #write(lane: OpenLane, position = lane.position): Promise<void> {
+    const { traffic, log, nowMs, course } = this.#o
     const { place, pending } = lane
-    const [sentMs, line] = [nowMs(), this.#nextLine(lane)]
+    const [sentMs, line, slot] = [nowMs(), this.#lineAt(lane, position), { lane: this.#lanes.indexOf(lane), position }]
+    const name = course?.sharesIds ? `${slot.lane} ${position}` : undefined
+    if (this.count === 0) this.#earlierWrites = traffic.writes().map(({ length }) => length)
+    lane.position = position + 1
     lane.lastMs = sentMs
     pending.push(sentMs)
     if (place !== undefined) this.begun.push(sentMs)
-    const inputs: readonly Input[] = place === undefined ? await traffic.feed(line) : [await traffic.write({ ...place, line })]
+    const [input] = place === undefined ? await traffic.feed(line, name) : [await traffic.write({ ...place, line, name })]
     pending.splice(pending.indexOf(sentMs), 1)
-    for (const input of this.#isClosed ? [] : inputs) {
-      const sent = { ...input, sentMs, isAborted: false }
-      if (input.isRefused) {
-        this.refused.push(sent)
-        continue
-      }
-      lane.sent.push(sent)
-      this.#inputs.push(sent)
-      if (place !== undefined) continue
-      this.begun.push(sentMs)
-      log.note({ type: 'accepted', id: input.id })
-    }
+    if (input === undefined || this.#isClosed) return
+    const sent = { ...input, sentMs, slot, isAborted: false }
+    if (input.isRefused) return void this.refused.push(sent)
+    lane.sent.push(sent)
+    this.#inputs.push(sent)
+    if (place !== undefined) return this.#writeLaterEvents(sent, name)
+    this.begun.push(sentMs)
+    log.note({ type: 'accepted', id: input.id })
   }
 
-  /** With a filter, at least each second input gives an output, in a place of `resultPlacesOf` if a line does. */
-  #nextLine({ place }: Lane): number {
-    const { settings, expectations } = this.#o
-    // A feed that is refused has not used its line.
-    const turn = place === undefined ? this.count : (this.#turns.get(place.topic) ?? 0)
-    this.#turns.set(place?.topic, turn + 1)
-    const all = Array.from({ length: settings.lineCount }, (_, line) => line)
-    // The places take turns, so that a single good line among many bad ones is sent soon.
-    const reached = expectations === undefined ? [...countsByTopic(this.tally.outputs).keys()] : steadyPlacesOf(expectations)
-    const [goals, pair] = [resultPlacesOf(settings, reached), Math.floor(turn / 2)]
-    const goal = goals[pair % goals.length] ?? ANY_STORE
-    if (expectations === undefined) {
-      const seen = this.isProbing ? this.#inputs.filter(each => each.place?.topic === place?.topic && this.seen.has(each.id)) : []
-      const proven = preferring(seen, input => hasOutputIn(goal, input, this.tally))
-      return proven[turn % proven.length]?.line ?? turn % all.length
+  /** Two topics have no order, so an event in another topic waits until the program is done with the one before. */
+  async #writeLaterEvents(input: Sent, name: string | undefined): Promise<void> {
+    const { traffic, offsets, clock } = this.#o
+    const [{ id, line }, { topics }] = [input, traffic.lines[input.line]!]
+    if (topics.length === 1) return
+    let last = input.place!
+    this.#underWay.add(input)
+    for (let index = 1; index < topics.length && !this.#isClosed; index++) {
+      const topic = topics[index] ?? last.topic
+      while (topic !== last.topic && !offsets.isPassed(last) && !this.#isClosed) await sleep(clock, EVENT_POLL_MS)
+      last = input.lastPlace = (await traffic.write({ topic, partition: last.partition, line, name, event: { id, index } })).place!
     }
-    const expectedOf = (line: number) => expectations.get(kindOf({ line, place }))
-    const known = all.filter(expectedOf)
-    const giving = known.filter(line => expectedOf(line)!.total > 0)
-    const best = preferring(giving, line => expectedOf(line)!.byTopic.has(goal))
-    const isAimed = this.isProbing || turn % 2 === 0
-    return (isAimed ? best[Math.floor(pair / Math.max(1, goals.length)) % best.length] : known[pair % known.length]) ?? 0
+    while (!offsets.isCommitted(last) && !offsets.isWorkedOn(last) && !this.#isClosed) await sleep(clock, EVENT_POLL_MS)
+    this.#underWay.delete(input)
+  }
+
+  #lineAt(lane: OpenLane, position = lane.position): number {
+    const { settings, course } = this.#o
+    if (course !== undefined) return lineAt(lane, position, settings, course.expectations)
+    // A feed that is refused has not used its line.
+    return firstLineAt(lane, lane.place === undefined ? this.count : position, settings, this.isProbing ? this.tally : undefined)
   }
 
   async #read(): Promise<void> {
@@ -235,7 +295,7 @@ export class Flow {
       const shrunk = shrunkStores(this.#outputs, outputs)
       this.#outputs = outputs
       for (const store of shrunk) this.shrunk.add(store)
-      if (this.#o.expectations === undefined) this.leaveOut(shrunk)
+      if (this.#o.course === undefined) this.leaveOut(shrunk)
       this.#count()
       this.readMs = readMs
       if (outputs.length > 0) this.window ??= Math.max(LEAST_WINDOW, Math.ceil((2 * this.count) / this.#lanes.length))
@@ -247,8 +307,11 @@ export class Flow {
     const [before, nowMs] = [this.tally.byId, this.#o.nowMs()]
     this.tally = tallyOf(
       this.#inputs,
-      this.#outputs.filter(({ store = '' }) => !this.leftOut.has(store)),
+      this.#outputs.filter(output => this.placeOf(placeNameOf(output)).showsIds && !this.leftOut.has(placeNameOf(output))),
+      this.placeOf,
     )
+    for (const { id, place, isAborted } of this.isCountedByOffsets ? this.#inputs : [])
+      if (!isAborted && !this.seen.has(id) && this.#o.offsets.isPassed(place)) this.seen.set(id, { firstMs: nowMs, lastMs: nowMs })
     for (const [id, { length }] of this.tally.byId) {
       const seen = this.seen.get(id)
       if (seen === undefined) this.seen.set(id, { firstMs: nowMs, lastMs: nowMs })
@@ -261,9 +324,4 @@ export class Flow {
       if (!this.#isClosed) this.failure ??= error
     })
   }
-}
-
-/** The items that are good; all if none is. */
-function preferring<T>(items: readonly T[], isGood: (item: T) => boolean): readonly T[] {
-  return items.some(isGood) ? items.filter(isGood) : items
 }

@@ -1,22 +1,33 @@
 // The program as the run without faults has shown it. Experiments aim by it, and take their time limits from it.
+
+import { grouped } from '../../../util/grouped.ts'
 import type { DependencyKind } from '../dependencies/dependency.ts'
+import type { Place } from '../state/places.ts'
 import { isOfStreams } from '../story/clients.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
-import { type Expectations, grouped, partitionOf } from './tally.ts'
+import type { Lane } from './script.ts'
+import { type Expectations, partitionOf } from './tally.ts'
 import type { Pace } from './verdict.ts'
 
 export interface Profile extends Pace {
   readonly expectations: Expectations
-  /** See `FlowOptions.window`. */
+  /** See `Flow.window`. */
   readonly window: number | undefined
   /** See `RunSettings.stuckMs`. */
   readonly stuckMs: number
-  /** See `Flow.leftOut`. */
-  readonly leftOut: readonly string[]
+  /** The places that it uses without faults, and the topics of `--out`. */
+  readonly places: readonly Place[]
+  /** The tables of results from which ids vanish, as from a column for the last order. Their rows belong to no input. */
+  readonly overwritten: readonly string[]
+  /** The tables in which it looks for work. */
+  readonly polled: readonly string[]
+  readonly lanes: readonly Lane[]
+  /** See `Flow.isCountedByOffsets`. */
+  readonly isCountedByOffsets: boolean
+  /** True if all experiments have the same ids. That needs a fresh state in each. */
+  readonly sharesIds: boolean
   /** Its usual writes to each dependency, such as `INSERT INTO orders`. Those with ids come first, in the order in which it sends them. */
   readonly targets: Readonly<Record<DependencyKind, readonly string[]>>
-  /** The dependencies that it writes to without a result that Ottla could count. */
-  readonly unseen: readonly DependencyKind[]
   /** The topics that it writes, the one with most records first. */
   readonly writes: readonly string[]
   /** Number of partitions that it writes, in all topics together. */
@@ -36,12 +47,16 @@ export interface Profile extends Pace {
   readonly mayStartAtEnd: boolean
 }
 
+/** The part of a profile that guides the input, and the reading of the outputs. */
+export type Course = Pick<
+  Profile,
+  'expectations' | 'window' | 'places' | 'overwritten' | 'polled' | 'lanes' | 'isCountedByOffsets' | 'sharesIds'
+>
+
 /** Commits that are closer to each other belong to one round. */
 const ROUND_MS = 200
 
-export function habitsOf(
-  events: readonly LogEvent[],
-): Omit<Profile, 'expectations' | 'window' | 'leftOut' | 'unseen' | 'stuckMs' | 'startMs' | 'latencyMs'> {
+export function habitsOf(events: readonly LogEvent[]): Omit<Profile, keyof Course | 'stuckMs' | 'startMs' | 'latencyMs'> {
   const writes = eventsOf(events, 'write')
   const countOf = (ofTopic: typeof writes) => ofTopic.reduce((sum, { records }) => sum + records.length, 0)
   const byTopic = [...grouped(writes, ({ topic }) => topic)].sort(([, a], [, b]) => countOf(b) - countOf(a))

@@ -2,6 +2,7 @@
 
 import type { Timeline } from '../../operations/drawing/timeline.ts'
 import type { DependencyKind } from '../dependencies/dependency.ts'
+import type { Place } from '../state/places.ts'
 import type { Hint } from '../story/hints.ts'
 import type { RecordStory } from '../story/story.ts'
 
@@ -45,6 +46,7 @@ export const WITHOUT_FAULTS = 'without-faults'
  * - `lost`, `stuck` and `does-not-come-back` violate the guarantee.
  * - So does `half`: each input that lacks an output has another one. A run without dependencies calls that `lost`.
  * - `twice` and `aborted` (an aborted input has an output) break it with `exactlyOnce`, `out-of-order` with `ordered`.
+ * - `differs`: the final state is not that without faults, and no write explains it. It violates the guarantee with `sameState`.
  * - `cannot-aim`: the program does nothing that this fault could hit, such as a commit.
  * - `undecided`: the fault has missed, or the conditions for a verdict were not met.
  * - `does-not-work`: only without faults.
@@ -58,6 +60,7 @@ export type Outcome =
   | 'twice'
   | 'aborted'
   | 'out-of-order'
+  | 'differs'
   | 'cannot-aim'
   | 'undecided'
   | 'does-not-work'
@@ -72,6 +75,8 @@ export interface Findings {
   readonly outputs: number
   /** These outputs by topic; those of `--check` under '', and rows and calls under the name of their store. */
   readonly outputsByTopic: Readonly<Record<string, number>>
+  /** The numbers of inputs that went to dead letters, by place. */
+  readonly deadLetters: Readonly<Record<string, number>>
   /** Ids of inputs that lack an output. They are lost only if the outcome says so. */
   readonly missing: readonly string[]
   /** Ids of inputs with more outputs than without faults. */
@@ -97,10 +102,23 @@ export interface ExperimentResult extends Findings {
   readonly output: readonly string[]
   /** Sentences about the program's requests, for a program that does not work or is stuck. */
   readonly brokersSaw: readonly string[]
+  /** How the final state differs from that without faults, as a clause, if the outcome comes from that. */
+  readonly difference?: string
+  /** Only for the run without faults. */
+  readonly survey?: Survey
   /** The story of a harmed input, with its cause. */
   readonly story?: RecordStory
   /** For the page. */
   readonly timeline: Timeline
+}
+
+/** The things by which all experiments are judged. */
+export interface Survey {
+  readonly places: readonly Place[]
+  /** The fields and places that differ between runs without faults, and are left out. */
+  readonly noise: readonly string[]
+  /** Says why the final state is not compared, as a clause. */
+  readonly notCompared?: string
 }
 
 export interface RunResult {
@@ -110,6 +128,8 @@ export interface RunResult {
   readonly hints: readonly Hint[]
   /** The dependencies that no fault has hit. `check` is the store that `--check` reads, in a run without a proxy. */
   readonly neverFailed: readonly (DependencyKind | 'check')[]
+  /** The tables and routes that the program writes, and that no fault has reached, though their dependency has failed. */
+  readonly unreached: readonly string[]
   readonly durationMs: number
 }
 

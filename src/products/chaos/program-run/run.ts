@@ -3,16 +3,21 @@ import { RealClock } from '../../../env/real/clock.ts'
 import { holdWhile } from '../../../env/real/hold.ts'
 import { forEachAtOnce } from '../../../util/at-once.ts'
 import type { World } from '../../testing/embedded/machines.ts'
+import { isLookup, isStore, kindOfStore } from '../dependencies/dependency.ts'
+import { noiseNames } from '../state/difference-text.ts'
+import type { StateWrite } from '../state/state.ts'
+import { placesChangedBy } from '../state/write-counts.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
 import { badRecordHint, type Hint, hintsOf } from '../story/hints.ts'
-import type { HarmKind } from '../story/life.ts'
 import { readable, withoutRepeats } from '../story/output.ts'
 import { seenOf } from '../story/seen.ts'
-import { type RecordStory, storyOf } from '../story/story.ts'
+import type { RecordStory } from '../story/story.ts'
 import { timelineOf } from '../story/timeline.ts'
+import { storyFor } from './decision-story.ts'
 import { EXPERIMENTS, obstacleOf } from './experiments.ts'
 import { withIgnoredCalls } from './ignored-calls.ts'
 import type { Profile } from './profile.ts'
+import { type OnTestbed, References } from './references.ts'
 import {
   EXPERIMENT_NAMES,
   type ExperimentName,
@@ -23,8 +28,8 @@ import {
   type RunResult,
   WITHOUT_FAULTS,
 } from './result.ts'
-import { hasDependencies, type OpenSubject, type RunSettings } from './subject.ts'
-import { overtaken } from './tally.ts'
+import type { Conclusion } from './state-verdict.ts'
+import type { OpenSubject, RunSettings } from './subject.ts'
 import { Mishap, Testbed, type TestbedOptions, Undecided } from './testbed.ts'
 import { DoesNotWork, tryExperiment, tryWithoutFaults } from './trial.ts'
 import { breaksPromise, type Decision, verdictOf } from './verdict.ts'
@@ -36,23 +41,23 @@ const RETRIES = 2
 const GRACE_MS = 10_000
 /** `RunSettings.stuckMs` of an experiment that gives only a hint. */
 const HINT_STUCK_MS = 10_000
-const NO_FINDINGS: Findings = { inputs: 0, outputs: 0, outputsByTopic: {}, missing: [], twice: [], aborted: [], outOfOrder: [] }
+const NO_FINDINGS: Findings = {
+  inputs: 0,
+  outputs: 0,
+  outputsByTopic: {},
+  deadLetters: {},
+  missing: [],
+  twice: [],
+  aborted: [],
+  outOfOrder: [],
+}
 const UNFINISHED: Ending = { outcome: 'undecided', detail: 'the run has ended before this experiment' }
 /** The outcomes that the program's output and its requests help to explain. */
 const UNEXPLAINED: readonly Outcome[] = ['does-not-work', 'undecided', 'stuck', 'does-not-come-back']
-const HARMS: Partial<Record<Outcome, HarmKind>> = {
-  lost: 'lost',
-  half: 'lost',
-  twice: 'twice',
-  aborted: 'aborted',
-  'out-of-order': 'reordered',
-  stuck: 'stuck',
-  'does-not-come-back': 'gone',
-}
 
 type Heading = Pick<ExperimentResult, 'name' | 'title' | 'round'>
 type Ending = Pick<ExperimentResult, 'outcome' | 'detail'> &
-  Partial<Pick<Decision, 'findings'>> & { readonly story?: RecordStory | undefined; readonly isMishap?: boolean }
+  Partial<Pick<Decision, 'findings' | 'differing'>> & { readonly story?: RecordStory | undefined; readonly isMishap?: boolean }
 
 /**
  * @param world  time and network of the clusters. Default: the real ones
@@ -72,6 +77,15 @@ interface Planned extends Heading {
 interface Tried {
   readonly result: ExperimentResult
   readonly events: readonly LogEvent[]
+  /** The tables and routes whose writes its fault has hit. */
+  readonly reached?: readonly string[]
+}
+
+/** The things that experiments learn from the runs without faults. */
+interface Basis {
+  readonly profile: Profile
+  /** Or the reason why there are none. */
+  readonly references: References | string
 }
 
 function planOf(settings: RunSettings): Planned[] {
@@ -88,7 +102,7 @@ function planOf(settings: RunSettings): Planned[] {
 }
 
 class Run {
-  readonly #common: Omit<TestbedOptions, 'profile' | 'onWait' | 'layout' | 'job'>
+  readonly #common: Omit<TestbedOptions, 'profile' | 'onWait' | 'layout' | 'job' | 'experiment'>
   readonly #listener: RunListener
   readonly #plan: readonly Planned[]
   /** The experiments that are reported, in the order of the plan. */
@@ -106,34 +120,51 @@ class Run {
   }
 
   async all(): Promise<RunResult> {
-    const { clock, settings, signal } = this.#common
+    const { clock, signal } = this.#common
     const beganAt = clock.now()
-    let profile: Profile | undefined
-    const first = await this.#one(
-      { name: WITHOUT_FAULTS, title: 'without faults', round: 1 },
-      { number: 1, job: 1, profile, settings },
-      async testbed => {
-        const tried = await tryWithoutFaults(testbed)
-        profile = tried.profile
-        return tried.decision
-      },
-    )
+    const [first, basis] = await this.#withoutFaults()
     this.#report(first)
     const onAbort = () => this.#listener.onAbort?.(this.#resultOf(this.#cutShort(), [], beganAt))
     signal?.addEventListener('abort', onAbort)
-    const hints = profile === undefined || first.result.outcome === 'lost' ? [] : await this.#experiments(profile)
+    const hints = basis === undefined ? [] : await this.#experiments(basis)
     signal?.removeEventListener('abort', onAbort)
     return this.#resultOf(this.#reported, hints, beganAt)
+  }
+
+  /** @returns no basis if the program does not work */
+  async #withoutFaults(): Promise<[Tried, Basis?]> {
+    const { clock, settings } = this.#common
+    let basis: Basis | undefined
+    const attempt = async (testbed: Testbed): Promise<Conclusion> => {
+      const { decision, profile, checkSums } = await tryWithoutFaults(testbed)
+      if (withIgnoredCalls(decision, testbed.log.events).outcome === 'lost') return async () => decision
+      return async onTestbed => {
+        const references = await References.learn(onTestbed, profile, { ...settings, wallMs: clock.wallTime() })
+        checkSums(references)
+        basis = { references, profile: typeof references === 'string' ? profile : references.profile }
+        return decision
+      }
+    }
+    const heading = { name: WITHOUT_FAULTS, title: 'without faults', round: 1 } as const
+    const tried = await this.#one(heading, { number: 1, job: 1, profile: undefined, settings }, attempt)
+    if (basis === undefined) return [tried]
+    const { profile, references } = basis
+    const compared = typeof references === 'string' ? { noise: [], notCompared: references } : { noise: noiseNames(references.views) }
+    return [{ ...tried, result: { ...tried.result, survey: { places: profile.places, ...compared } } }, basis]
   }
 
   #resultOf(tried: readonly Tried[], hints: readonly Hint[], beganAt: number): RunResult {
     const { clock, settings } = this.#common
     const experiments = tried.map(({ result }) => result)
+    const spared = neverFailed(experiments, settings)
+    const stores = (experiments[0]!.survey?.places ?? []).flatMap(({ name, isCompared }) => (isCompared && isStore(name) ? name : []))
+    const isReached = (store: string) => isLookup(store) || tried.some(({ reached }) => reached?.includes(store))
     return {
       verdict: verdictOf(experiments),
       experiments,
       hints: [...hintsOf(tried.map(({ events }) => events)), ...hints],
-      neverFailed: neverFailed(experiments, settings),
+      neverFailed: spared,
+      unreached: stores.filter(store => !spared.includes(kindOfStore(store)) && !isReached(store)),
       durationMs: Math.round(clock.now() - beganAt),
     }
   }
@@ -146,7 +177,7 @@ class Run {
   }
 
   /** A result waits for those before it, so the report is the same with any number of jobs. */
-  async #experiments(profile: Profile): Promise<Hint[]> {
+  async #experiments({ profile, references }: Basis): Promise<Hint[]> {
     const { jobs = 1 } = this.#common.settings
     const freeJobs = Array.from({ length: jobs }, (_, i) => i + 1)
     const finished = this.#finished
@@ -155,9 +186,12 @@ class Run {
       const [job, experiment] = [freeJobs.shift()!, EXPERIMENTS[heading.name]]
       const settings = { ...this.#common.settings, ...(isForHint && { stuckMs: HINT_STUCK_MS }) }
       const obstacle = obstacleOf(experiment, profile, settings)
+      const compared = isForHint || typeof references === 'string' ? undefined : references
       const tried =
         obstacle === undefined
-          ? await this.#one(heading, { number: index + 2, job, profile, settings }, testbed => tryExperiment(testbed, experiment, profile))
+          ? await this.#one(heading, { number: index + 2, job, profile, settings }, testbed =>
+              tryExperiment(testbed, experiment, profile, compared),
+            )
           : this.#tried(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
       freeJobs.push(job)
       if (isForHint) hints.push(...badRecordHint(tried.result.story))
@@ -170,10 +204,10 @@ class Run {
   async #one(
     heading: Heading,
     o: Pick<TestbedOptions, 'job' | 'profile' | 'settings'> & { readonly number: number },
-    attempt: (testbed: Testbed) => Promise<Decision>,
+    attempt: (testbed: Testbed) => Promise<Conclusion>,
     retries = RETRIES,
   ): Promise<Tried> {
-    const { clock, signal } = this.#common
+    const { clock } = this.#common
     const beganAt = clock.now()
     const progress = { name: heading.name, title: heading.title, number: o.number, total: this.#plan.length + 1 }
     const onWait: TestbedOptions['onWait'] = ({ flow }, what) => {
@@ -181,35 +215,52 @@ class Run {
         this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.tally.outputs.length })
     }
     const layout = heading.name === WITHOUT_FAULTS ? undefined : EXPERIMENTS[heading.name].layout
-    let testbed: Testbed
-    try {
-      testbed = await Testbed.open({ ...this.#common, ...o, layout, onWait })
-    } catch (error) {
-      if (o.profile === undefined) throw error
-      signal?.throwIfAborted()
-      return this.#tried(heading, { outcome: 'undecided', detail: (error as Error).message }, [], clock.now() - beganAt)
-    }
+    const options = { ...this.#common, ...o, layout, onWait, experiment: heading.name }
+    const onReference: OnTestbed = (profile, work) =>
+      this.#onTestbed({ ...options, profile, settings: forReference(o.settings), layout: undefined, experiment: 'reference' }, work)
+    let [events, writes]: [readonly LogEvent[], readonly StateWrite[]] = [[], []]
     let ending: Ending
-    let events: readonly LogEvent[]
     this.#running.add(o.number)
     try {
-      ending = await attempt(testbed)
-        .then(decision => withIgnoredCalls(decision, testbed.log.events))
-        .then(decision => ({ ...decision, story: storyFor(testbed, decision) }), endingOf)
-      // The end of the processes is not part of the experiment.
-      events = [...testbed.log.events]
+      const [testbed, conclude] = await this.#onTestbed(options, async testbed => {
+        try {
+          return [testbed, await attempt(testbed)] as const
+        } finally {
+          // The end of the processes is not part of the experiment.
+          events = [...testbed.log.events]
+          writes = testbed.flow.state().writes
+        }
+      })
+      const decision = withIgnoredCalls(await conclude(onReference), events)
+      ending = { ...decision, story: storyFor(testbed, decision, events) }
+    } catch (error) {
+      ending = endingOf(error)
     } finally {
       this.#running.delete(o.number)
+    }
+    if (ending.isMishap && retries > 0) return this.#one(heading, o, attempt, retries - 1)
+    const hit = new Set(writes.flatMap(({ isHit, subject }) => (isHit ? subject : [])))
+    return { ...this.#tried(heading, ending, events, clock.now() - beganAt), reached: placesChangedBy([...hit], writes) }
+  }
+
+  /** @throws Undecided if a testbed after the first cannot be opened */
+  async #onTestbed<T>(options: TestbedOptions, work: (testbed: Testbed) => Promise<T>): Promise<T> {
+    const { signal, profile } = options
+    const testbed = await Testbed.open(options).catch((cause: Error) => {
+      signal?.throwIfAborted()
+      throw profile === undefined ? cause : new Undecided(cause.message, { cause })
+    })
+    try {
+      return await work(testbed)
+    } finally {
       // A program that ignores SIGTERM would cost this time in each experiment.
       if (!(await testbed.close(signal?.aborted ? 0 : this.#graceMs))) this.#graceMs = 0
     }
-    if (ending.isMishap && retries > 0) return this.#one(heading, o, attempt, retries - 1)
-    return this.#tried(heading, ending, events, clock.now() - beganAt)
   }
 
   #tried(
     heading: Heading,
-    { outcome, detail, findings = NO_FINDINGS, story }: Ending,
+    { outcome, detail, findings = NO_FINDINGS, story, differing }: Ending,
     events: readonly LogEvent[],
     durationMs: number,
   ): Tried {
@@ -224,6 +275,7 @@ class Run {
       durationMs: Math.round(durationMs),
       output: output.map(({ text }) => readable(text)),
       brokersSaw: isUnexplained ? seenOf(events, this.#common.settings.dependencies) : [],
+      ...(differing && { difference: differing.text }),
       ...(story && { story }),
       timeline: timelineOf(events, story),
     }
@@ -237,6 +289,11 @@ class Run {
   }
 }
 
+/** With one copy, the wait for further members of a group would only cost time. */
+function forReference(settings: RunSettings): RunSettings {
+  return settings.copies > 1 ? settings : { ...settings, config: { 'group.initial.rebalance.delay.ms': '0', ...settings.config } }
+}
+
 function neverFailed(results: readonly ExperimentResult[], { dependencies = [], hasCheck }: RunSettings): RunResult['neverFailed'] {
   const failed = results
     .filter(({ detail }) => detail !== UNFINISHED.detail)
@@ -248,24 +305,4 @@ function endingOf(error: unknown): Ending {
   if (error instanceof DoesNotWork) return { outcome: 'does-not-work', detail: error.message }
   if (error instanceof Undecided) return { outcome: 'undecided', detail: error.message, isMishap: error instanceof Mishap }
   throw error
-}
-
-function storyFor(
-  { log, flow: { tally, refused }, settings }: Testbed,
-  { outcome, findings, judged, expectations }: Decision,
-): RecordStory | undefined {
-  const kind = HARMS[outcome]
-  if (kind === undefined) return undefined
-  const ids = new Set(
-    { twice: findings.twice, aborted: findings.aborted, reordered: findings.outOfOrder }[kind as string] ?? findings.missing,
-  )
-  const overtakers = kind === 'reordered' ? overtaken(judged, tally) : undefined
-  const records = [...tally.inputs, ...refused]
-    .filter(({ id }) => ids.has(id))
-    .map(({ id, place, sentMs }) => ({ id, place, writtenAtMs: sentMs, overtakenBy: overtakers?.get(id) }))
-  // Beside tables and calls, the topics may be only for dead letters, which no story should miss.
-  const outputs = settings.out.filter(
-    topic => !hasDependencies(settings) || [...expectations.values()].some(({ byTopic }) => byTopic.has(topic)),
-  )
-  return storyOf(log.events, { kind, outputs, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })
 }

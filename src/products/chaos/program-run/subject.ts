@@ -3,10 +3,12 @@
 
 import type { Ending } from '../../../env/real/processes/launcher.ts'
 import type { DependencyKind, DependencySetting } from '../dependencies/dependency.ts'
+import type { Statements } from '../state/places.ts'
+import type { StateRow, StateWrite } from '../state/state.ts'
 import type { IdsIn } from '../story/readers.ts'
 import type { ExperimentName } from './result.ts'
 
-export interface RunSettings {
+export interface RunSettings extends Statements {
   /** Topics that the program reads. Empty if its input comes from `Traffic.feed`. */
   readonly in: readonly string[]
   /** Topics that hold its result, dead letters too. Empty if all results lie outside Kafka. */
@@ -29,6 +31,8 @@ export interface RunSettings {
   readonly inputEveryMs?: number | undefined
   readonly exactlyOnce: boolean
   readonly ordered: boolean
+  /** True if any difference from the state without faults violates the guarantee. */
+  readonly sameState?: boolean | undefined
   /** True if a whole run judges the experiment `bad-record`. Otherwise that gives only a hint. */
   readonly badRecords?: boolean | undefined
   /** Time without progress after which the program is stuck. Default: `STUCK_MS`. */
@@ -51,6 +55,8 @@ export interface Site {
   readonly copies: readonly string[]
   /** Differs between experiments that run at the same time, from 1. */
   readonly job: number
+  /** The name of the experiment, `without-faults` or `reference`. */
+  readonly experiment: string
   /** For the proxies of the dependencies. */
   readonly watch: DependencySetting['watch']
 }
@@ -88,17 +94,19 @@ export type { Ending }
 
 /** The experiment decides when an input is written, and where. An error of a method leaves the experiment undecided, with its message. */
 export interface Traffic {
+  /** One for each line of the sample, or for each of its entities. */
+  readonly lines: readonly LineShape[]
   /**
-   * Writes one input with a new id, exactly once, and resolves when it is acknowledged. It keeps trying while brokers are down.
+   * Writes one input, exactly once, and resolves when it is acknowledged. It keeps trying while brokers are down.
    * Calls overlap; those for one partition are written in their order.
    */
   write(order: InputOrder): Promise<Input>
   /** Writes inputs with new ids in one transaction, and aborts it after they are stored. */
   writeAborted(orders: readonly InputOrder[]): Promise<readonly Input[]>
   /** Writes a record whose value no parser takes, and that holds no id. */
-  writeBad(order: InputOrder): Promise<Place>
+  writeBad(order: InputOrder): Promise<Position>
   /** Runs `--feed` once. A refused input is in the result only if the run has dependencies. Calls do not overlap. */
-  feed(line: number): Promise<readonly Input[]>
+  feed(line: number, name?: string): Promise<readonly Input[]>
   /**
    * All results so far: the committed records of `out`, each partition in its order, what `--check` prints now, and the stores.
    * A record that holds several ids appears once for each. Calls do not overlap.
@@ -106,14 +114,27 @@ export interface Traffic {
   outputs(): Promise<readonly Output[]>
   /** See `Dependency.usedStores`. */
   usedStores(): readonly string[]
+  /** The rows of all places, as of the last call of `outputs`. */
+  state(): readonly StateRow[]
+  /** The writes to each dependency. See `Dependency.writes`. */
+  writes(): readonly (readonly StateWrite[])[]
+  /** See `Dependency.polls`. */
+  polls(): ReadonlyMap<string, number>
   /** Finds the ids in a record that the program writes, for the request log. */
   readonly idsIn: IdsIn
 }
 
-export interface Place {
+export interface Position {
   readonly topic: string
   readonly partition: number
   readonly offset: number
+}
+
+export interface LineShape {
+  /** Undefined unless all its inputs have this key. */
+  readonly key: string | undefined
+  /** The topic of each of its events. Undefined: any topic of the input. */
+  readonly topics: readonly (string | undefined)[]
 }
 
 export interface InputOrder {
@@ -121,6 +142,10 @@ export interface InputOrder {
   readonly partition: number
   /** Line of the sample, from 0. */
   readonly line: number
+  /** Inputs of one name have the same id in all experiments. Undefined: a new id. */
+  readonly name?: string | undefined
+  /** For a later event of an entity: the id that its first event has got, and the index of this one, from 1. */
+  readonly event?: { readonly id: string; readonly index: number }
 }
 
 export interface Input {
@@ -129,7 +154,7 @@ export interface Input {
   /** True if the program has not accepted it from `feed`. Then it must have all its outputs, or none. */
   readonly isRefused?: true
   /** Undefined for an input of `feed`. */
-  readonly place?: Place | undefined
+  readonly place?: Position | undefined
 }
 
 export interface Output {
@@ -138,7 +163,7 @@ export interface Output {
   /** See `StoredOutput.store`. */
   readonly store?: string
   /** Undefined outside Kafka. */
-  readonly place?: Place | undefined
+  readonly place?: Position | undefined
 }
 
 export const hasDependencies = ({ dependencies = [] }: Pick<RunSettings, 'dependencies'>): boolean => dependencies.length > 0

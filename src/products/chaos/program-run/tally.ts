@@ -1,14 +1,24 @@
 // Counts the outputs of each input, and compares them with those that its line of the sample gave without faults.
-import { isLookup } from '../dependencies/dependency.ts'
-import { CHECKED, countText } from './main-place.ts'
+import { grouped } from '../../../util/grouped.ts'
+import { CHECKED, countText, type Place } from '../state/places.ts'
 import type { Findings } from './result.ts'
-import type { Input, Output } from './subject.ts'
+import type { Input, Output, Position } from './subject.ts'
 
 /** An input that Kafka has acknowledged, or that the program has accepted. */
 export interface Sent extends Input {
   /** The time at which its write began. */
   readonly sentMs: number
   readonly isAborted: boolean
+  /** Undefined if it is aborted. */
+  readonly slot?: Slot
+  /** For an entity with several events, the newest that is written. */
+  lastPlace?: Position | undefined
+}
+
+/** Names an input in all experiments: by the index of its partition in `Profile.lanes`, and the number of inputs before it there. */
+export interface Slot {
+  readonly lane: number
+  readonly position: number
 }
 
 /** The numbers of outputs that one line of the sample gives. */
@@ -28,10 +38,11 @@ export interface Tally {
   readonly outputs: readonly Output[]
   /** The outputs by the id of their input. */
   readonly byId: ReadonlyMap<string, readonly Output[]>
+  placeOf(name: string): Place
 }
 
-export function tallyOf(inputs: readonly Sent[], outputs: readonly Output[]): Tally {
-  return { inputs, outputs, byId: grouped(outputs, ({ id }) => id) }
+export function tallyOf(inputs: readonly Sent[], outputs: readonly Output[], placeOf: Tally['placeOf']): Tally {
+  return { inputs, outputs, placeOf, byId: grouped(outputs, ({ id }) => id) }
 }
 
 /** Names the partition of an input or output. All that have none, from `--feed` or `--check`, count as one. */
@@ -88,11 +99,26 @@ export function isHandled(input: Sent, tally: Tally, expectations: Expectations)
   return hasUsualOutputs(input, tally, expectations) || isDeadLetter(input, tally, expectations)
 }
 
-/** True if the input lacks its usual outputs, and has one in a topic that its line does not usually reach. */
+/** True if the input has a dead letter in place of its usual outputs. */
 export function isDeadLetter(input: Sent, tally: Tally, expectations: Expectations | undefined): boolean {
-  const usual = expectations?.get(kindOf(input))?.byTopic
-  const isUnusual = (output: Output) => usual?.has(placeOf(output)) === false && !isLookup(placeOf(output))
-  return (tally.byId.get(input.id) ?? []).some(isUnusual) && !hasUsualOutputs(input, tally, expectations!)
+  return (
+    expectations !== undefined &&
+    deadLetterPlaceOf(input, tally, expectations) !== undefined &&
+    !hasUsualOutputs(input, tally, expectations)
+  )
+}
+
+/**
+ * The place of an output that the input's line does not usually have. That is one for dead letters, or one in which other lines end, such as
+ * a topic of rejected orders.
+ */
+export function deadLetterPlaceOf(input: Sent, tally: Tally, expectations: Expectations): string | undefined {
+  const usual = expectations.get(kindOf(input))?.byTopic
+  const unusual = (tally.byId.get(input.id) ?? []).map(placeNameOf).filter(name => usual?.has(name) === false)
+  return unusual.find(name => {
+    const { role, kind } = tally.placeOf(name)
+    return role === 'dead-letters' || (role === 'result' && kind !== 'call' && !hasUsualOutputs(input, tally, expectations))
+  })
 }
 
 function hasUsualOutputs(input: Sent, { byId }: Tally, expectations: Expectations): boolean {
@@ -104,7 +130,7 @@ function hasUsualOutputs(input: Sent, { byId }: Tally, expectations: Expectation
 }
 
 export function hasOutputIn(place: string, { id }: Sent, { byId }: Tally): boolean {
-  return byId.get(id)?.some(output => placeOf(output) === place) ?? false
+  return byId.get(id)?.some(output => placeNameOf(output) === place) ?? false
 }
 
 /** @param judged  inputs that are not aborted */
@@ -119,10 +145,12 @@ export function findingsOf(
       ([topic, count]) => count > (o.expectations.get(kindOf(input))?.byTopic.get(topic)?.usual ?? 1),
     )
   const ids = (inputs: readonly Sent[]) => inputs.map(({ id }) => id)
+  const deadLetters = judged.flatMap(input => deadLetterPlaceOf(input, tally, o.expectations) ?? [])
   return {
     inputs: judged.length,
     outputs: judged.reduce((sum, input) => sum + outputsOf(input).length, 0),
     outputsByTopic: Object.fromEntries(countsByTopic(judged.flatMap(outputsOf))),
+    deadLetters: Object.fromEntries([...grouped(deadLetters, String)].map(([place, { length }]) => [place, length])),
     missing: ids(judged.filter(input => !isHandled(input, tally, o.expectations))),
     twice: ids(judged.filter(isTwice)),
     aborted: ids(tally.inputs.filter(input => input.isAborted && outputsOf(input).length > 0)),
@@ -161,25 +189,16 @@ function sequencesOf(judged: readonly Sent[], { outputs, byId }: Tally): { reado
     .filter(({ store }) => store === undefined)
     .flatMap(output => {
       const own = ranked.get(output.id)
-      const inTopic = byId.get(output.id)!.filter(each => placeOf(each) === placeOf(output))
+      const inTopic = byId.get(output.id)!.filter(each => placeNameOf(each) === placeNameOf(output))
       if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) return []
       return [{ id: output.id, rank: own.rank, way: `${partitionOf(own.input)} ${partitionOf(output)}` }]
     })
   return [...grouped(firsts, ({ way }) => way).values()]
 }
 
-const placeOf = ({ place, store }: Output): string => place?.topic ?? store ?? CHECKED
+export const placeNameOf = ({ place, store }: Output): string => place?.topic ?? store ?? CHECKED
 
 /** The outputs of `--check` count under `CHECKED`. */
 export function countsByTopic(outputs: readonly Output[]): Map<string, number> {
-  return new Map([...grouped(outputs, placeOf)].map(([topic, { length }]) => [topic, length]))
-}
-
-export function grouped<T>(items: Iterable<T>, keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item])
-  }
-  return groups
+  return new Map([...grouped(outputs, placeNameOf)].map(([topic, { length }]) => [topic, length]))
 }

@@ -11,6 +11,7 @@ import { copyOf, type Layout, openCluster } from './cluster.ts'
 import { Connections } from './connections.ts'
 import { DeadSessions } from './dead-sessions.ts'
 import { Flow } from './flow.ts'
+import { Offsets } from './offsets.ts'
 import type { Profile } from './profile.ts'
 import type { OpenSubject, RunSettings, Subject } from './subject.ts'
 import { Supervisor } from './supervisor.ts'
@@ -41,14 +42,18 @@ export interface TestbedOptions {
   /** Undefined in the run without faults. */
   readonly profile: Profile | undefined
   readonly layout: Layout | undefined
-  /** See `Site.job`. */
+  /** See `Site`. */
   readonly job: number
+  readonly experiment: string
   readonly signal: AbortSignal | undefined
   /** Called at each poll, with the thing that is awaited. */
   onWait(testbed: Testbed, what: string): void
 }
 
-type Parts = Pick<Testbed, 'cluster' | 'view' | 'log' | 'triggers' | 'connections' | 'sessions' | 'supervisor' | 'flow' | 'nowMs'> & {
+type Parts = Pick<
+  Testbed,
+  'cluster' | 'view' | 'log' | 'triggers' | 'connections' | 'sessions' | 'supervisor' | 'offsets' | 'flow' | 'nowMs'
+> & {
   readonly subject: Subject
 }
 
@@ -62,13 +67,12 @@ export class Testbed {
   readonly connections: Connections
   readonly sessions: DeadSessions
   readonly supervisor: Supervisor
+  readonly offsets: Offsets
   readonly flow: Flow
   /** Milliseconds since the experiment began. */
   readonly nowMs: () => number
   readonly #o: TestbedOptions
   readonly #subject: Subject
-  /** The highest offset that a group of the program has committed, by `partitionOf`. */
-  readonly #committed = new Map<string, number>()
 
   /** No process of the program runs yet. */
   static async open(o: TestbedOptions): Promise<Testbed> {
@@ -86,23 +90,15 @@ export class Testbed {
     const intercept = log.around(triggers.intercept, context => newestOf(copyOf(context))?.name)
     const { cluster, view, site } = await openCluster(o, { around: () => intercept, logger: log.logger })
     try {
-      subject = await o.open({ ...site, job: o.job, watch: connections.watch })
+      subject = await o.open({ ...site, job: o.job, experiment: o.experiment, watch: connections.watch })
     } catch (error) {
       await cluster.close()
       throw error
     }
     supervisor = new Supervisor({ clock, subject, log, nowMs })
-    const flow = new Flow({
-      clock,
-      nowMs,
-      log,
-      settings,
-      traffic: subject.traffic,
-      expectations: profile?.expectations,
-      window: profile?.window,
-      leftOut: profile?.leftOut ?? [],
-    })
-    return new Testbed(o, { cluster, view, log, triggers, connections, sessions, supervisor, flow, nowMs, subject })
+    const offsets = new Offsets({ view, log, nowMs, topics: settings.in, commits: profile && profile.commitMs !== undefined })
+    const flow = new Flow({ clock, nowMs, log, settings, offsets, traffic: subject.traffic, course: profile })
+    return new Testbed(o, { cluster, view, log, triggers, connections, sessions, supervisor, offsets, flow, nowMs, subject })
   }
 
   private constructor(o: TestbedOptions, parts: Parts) {
@@ -116,6 +112,7 @@ export class Testbed {
     this.connections = parts.connections
     this.sessions = parts.sessions
     this.supervisor = parts.supervisor
+    this.offsets = parts.offsets
     this.flow = parts.flow
     this.nowMs = parts.nowMs
     this.#subject = parts.subject
@@ -134,7 +131,7 @@ export class Testbed {
       if (this.flow.failure !== undefined) throw new Undecided(this.flow.failure.message, { cause: this.flow.failure })
       this.#refuseBypass()
       this.sessions.end(this.view)
-      this.#noteCommits()
+      this.offsets.poll()
       const found = poll()
       if (found !== undefined && found !== false) return found
       if (this.nowMs() >= untilMs) return undefined
@@ -172,13 +169,7 @@ export class Testbed {
   }
 
   /** True if a group has committed past the input, as of the last poll. */
-  readonly isCommitted = (input: Sent): boolean =>
-    input.place !== undefined && input.place.offset < (this.#committed.get(partitionOf(input)) ?? 0)
-
-  /** True if a group has an offset in this partition. A share group has one from its first fetch on. */
-  hasOffset(partition: string): boolean {
-    return this.#committed.has(partition)
-  }
+  readonly isCommitted = (input: Sent): boolean => this.offsets.isCommitted(input.lastPlace ?? input.place)
 
   /** The answers to fetches that held this input. */
   deliveriesOf(input: Sent): EventOf<'delivery'>[] {
@@ -204,18 +195,6 @@ export class Testbed {
     if (!this.mayBypass || !isBypassing(this.log.events, this.nowMs())) return
     for (const each of this.supervisor.newest) this.supervisor.kill(each)
     throw new Undecided(BYPASS)
-  }
-
-  #noteCommits(): void {
-    const { view, settings } = this
-    for (const { groupId, isShared } of view.groups()) {
-      const inputs = settings.in.flatMap(topic => view.topic(topic)?.partitions.map((_, partition) => ({ topic, partition })) ?? [])
-      const offsets = isShared
-        ? inputs.map(place => ({ ...place, offset: view.shareStart(groupId, place) ?? -1 }))
-        : view.committed(groupId)
-      for (const place of offsets)
-        if (place.offset > (this.#committed.get(partitionOf({ place })) ?? -1)) this.#committed.set(partitionOf({ place }), place.offset)
-    }
   }
 
   /** @returns false if a process had to be killed after `graceMs` */

@@ -1,26 +1,23 @@
 // One experiment from the start of the program to its verdict, and the run without faults.
 
 import { duration, some } from '../../../util/words.ts'
-import { type DependencyKind, isLookup, isStore, kindOfStore } from '../dependencies/dependency.ts'
+import { isLookup, isStore, kindOfStore } from '../dependencies/dependency.ts'
+import { aliasesOf, CHECKED, kindOfPlace, placeName, suggestionOf } from '../state/places.ts'
 import { commitWaitMs, patienceMs } from './aiming.ts'
 import { begin, crashLoopOf } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
 import { decide } from './facts.ts'
-import {
-  ANY_STORE,
-  CHECKED,
-  countsText,
-  emptyPlacesOf,
-  isUsualStore,
-  mainCandidatesOf,
-  placeName,
-  resultPlacesOf,
-  untestedText,
-} from './main-place.ts'
-import { commitMsOf, habitsOf, type Profile } from './profile.ts'
-import { isQueue, unsteadyStores } from './stores.ts'
+import { LEAST_WINDOW } from './flow.ts'
+import { ANY_STORE, countsText, emptyPlacesOf, isUsualStore, mainCandidatesOf, resultPlacesOf, untestedText } from './main-place.ts'
+import { FIRST_COMMIT_MS } from './offsets.ts'
+import { type Course, commitMsOf, habitsOf, type Profile } from './profile.ts'
+import type { References } from './references.ts'
+import { keyedLanes, lanesOf } from './script.ts'
+import { type Conclusion, checkWritesCameAgain, endExperiment } from './state-verdict.ts'
+import { placesOf, unsteadyStores } from './stores.ts'
 import { hasDependencies } from './subject.ts'
-import { countsByTopic, hasOrder, hasOutputIn, partitionOf } from './tally.ts'
+import { followsInput, watchForSums } from './sums.ts'
+import { countsByTopic, hasOrder, hasOutputIn, partitionOf, placeNameOf } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
 import { breaksPromise, type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
 
@@ -28,16 +25,24 @@ import { breaksPromise, type Decision, QUIET_MS, STUCK_MS } from './verdict.ts'
 const INPUTS = 50
 /** Time after which the run without faults tries no more lines of a long sample. */
 const SAMPLE_MS = 20_000
-/** Longest interval of commits that is waited for. Flink and Kafka Connect commit each minute. */
-const FIRST_COMMIT_MS = 65_000
 
 const SHOW_RESULTS = 'Name a field that it stores with --id, or print the results with --check'
 
 /** The program does not work without faults. The message is a clause that says why. */
 export class DoesNotWork extends Error {}
 
+export interface FirstRun {
+  readonly decision: Decision
+  readonly profile: Profile
+  /**
+   * @param references  or the reason why there are none
+   * @throws DoesNotWork, Undecided if the usual results hold no ids, and cannot be judged by a comparison
+   */
+  checkSums(references: References | string): void
+}
+
 /** @throws DoesNotWork, Undecided */
-export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly decision: Decision; readonly profile: Profile }> {
+export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   const { flow, settings, nowMs, log } = testbed
   const { stuckMs = STUCK_MS, dependencies = [] } = settings
   const startedMs = nowMs()
@@ -47,17 +52,22 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly dec
   // Each line is sent twice, which shows whether its outputs depend on the line alone.
   const count = Math.max(INPUTS, 2 * settings.lineCount * Math.max(1, settings.in.length))
   const sampledMs = (await testbed.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
-  const liftedMs = Math.max(sampledMs, await firstResults(testbed, { startMs, beganMs }))
+  const { sentMs, sums } = await firstResults(testbed, { startMs, beganMs })
+  const liftedMs = Math.max(sampledMs, sentMs)
+  flow.isCountedByOffsets = sums.length > 0 && flow.tally.outputs.every(output => suggestionOf(placeNameOf(output), settings) !== 'result')
   flow.isProbing = true
 
-  const latencyMs = () => flow.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
+  const latencyMs = () =>
+    flow.isCountedByOffsets
+      ? (commitMsOf(log.events) ?? QUIET_MS.whole)
+      : flow.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
   const question = { liftedMs, expectations: undefined, pace: () => ({ startMs, latencyMs: latencyMs(), commitMs: undefined }) }
   const works = async () => checkWorks(testbed, await decide(testbed, question))
   await works()
   const hasOffsets = habitsOf(log.events).hasGroup || testbed.since(0, 'position').some(({ source }) => source === 'committed')
   if (hasOffsets) await testbed.until('its first commit', FIRST_COMMIT_MS - (nowMs() - beganMs), () => commitMsOf(log.events) !== undefined)
   // A topic that stays empty counts as one for dead letters, so a slow second output needs its time.
-  const hasAll = () => settings.out.every(topic => flow.tally.outputs.some(({ place }) => place?.topic === topic))
+  const hasAll = () => settings.out.every(topic => sums.includes(topic) || flow.tally.outputs.some(({ place }) => place?.topic === topic))
   await testbed.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
   await testbed.must('its connection to Postgres', STUCK_MS, () => !testbed.mayBypass)
   await testbed.until('its rows and calls', QUIET_MS.held, () =>
@@ -65,20 +75,40 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<{ readonly dec
   )
   if (hasDependencies(settings)) {
     const { judged } = await works()
-    flow.leaveOut(unsteadyStores(judged, flow.tally, testbed.traffic.usedStores()))
+    flow.leaveOut(unsteadyStores(judged, flow.tally, testbed.traffic.usedStores(), settings))
   }
   const decision = await works()
-  const { expectations, judged } = decision
+  const { judged } = decision
   if (settings.ordered && !hasOrder(judged, flow.tally))
     throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
-  const leftOut = [...flow.leftOut]
-  const unjudged = leftOut.length === 0 ? '' : `left out, because they do not show each input: ${some(leftOut)}`
-  const detail = decision.detail || [untestedText(settings, countsByTopic(flow.tally.outputs)), unjudged].filter(Boolean).join('; ')
-  const unseen = dependencies.filter(kind => isUnseen(testbed, kind))
+  const [habits, { rows }] = [habitsOf(log.events), flow.state()]
+  if (flow.isCountedByOffsets) flow.window = Math.max(LEAST_WINDOW, 2 * habits.commitSpan)
+  const course = courseOf(testbed, decision)
+  const untested = untestedText(settings, topic => course.places.some(({ name, role }) => name === topic && role === 'dead-letters'))
   return {
-    decision: { ...decision, detail },
-    profile: { ...habitsOf(log.events), stuckMs, startMs, latencyMs: latencyMs(), expectations, window: flow.window, leftOut, unseen },
+    decision: { ...decision, detail: decision.detail || untested },
+    profile: { ...habits, ...course, stuckMs, startMs, latencyMs: latencyMs() },
+    checkSums(references) {
+      if (sums.length === 0 || (typeof references !== 'string' && sums.some(place => followsInput(place, rows, references)))) return
+      const reason =
+        typeof references === 'string' ? `it cannot be compared: ${references}` : `nothing steady there follows the input. ${SHOW_RESULTS}`
+      const text = `it writes to ${some(sums.map(placeName))}, but the ids of the inputs do not stay there, and ${reason}`
+      throw sums.some(isStore) || typeof references === 'string' ? new Undecided(text) : new DoesNotWork(text)
+    },
   }
+}
+
+function courseOf({ flow, traffic, offsets, settings }: Testbed, { judged, expectations }: Decision): Course {
+  const [state, counted] = [flow.state(), [...countsByTopic(flow.tally.outputs).keys()]]
+  const places = placesOf({ ...state, judged, counted, used: traffic.usedStores(), consumed: offsets.consumedTopics() }, settings)
+  const overwritten = places.flatMap(({ name, role }) => (role === 'result' && flow.shrunk.has(name) ? name : []))
+  const sums = [...overwritten, ...state.rows.flatMap(({ place, ids }) => (ids.length === 0 ? place : []))]
+  const spread = lanesOf(settings, traffic.lines)
+  const keyed = keyedLanes(spread, traffic.lines, expectations)
+  // A table adds up over all partitions, so it is not worth leaving one without input.
+  const isKeyed = sums.some(place => keyed.length === spread.length || kindOfPlace(place) === 'topic')
+  const { window, isCountedByOffsets } = flow
+  return { expectations, places, overwritten, lanes: isKeyed ? keyed : spread, window, isCountedByOffsets, polled: [], sharesIds: false }
 }
 
 /** The stores that the program has written to. */
@@ -86,40 +116,39 @@ function storesOf({ flow, traffic }: Testbed): string[] {
   return [...new Set([...countsByTopic(flow.tally.outputs).keys(), ...flow.leftOut, ...traffic.usedStores()])].filter(isStore)
 }
 
-/** A failed write to a sum would go unnoticed. A failed write to an outbox shows in the place that the outbox feeds. */
-function isUnseen(testbed: Testbed, kind: DependencyKind): boolean {
-  const written = storesOf(testbed).filter(store => kindOfStore(store) === kind && !isLookup(store))
-  return !testbed.settings.hasCheck && written.length > 0 && written.every(store => testbed.flow.leftOut.has(store) && !isQueue(store))
-}
-
 /** @throws Undecided if the program writes rows or calls, and no place shows its inputs */
 function checkIsSeen(testbed: Testbed): void {
-  const stores = storesOf(testbed).filter(isUsualStore)
-  if (stores.length > 0 && testbed.flow.tally.outputs.length === 0 && !testbed.settings.hasCheck)
+  const stores = storesOf(testbed).filter(store => isUsualStore(store, testbed.settings))
+  if (stores.length > 0 && !testbed.flow.isCountedByOffsets && testbed.flow.tally.outputs.length === 0 && !testbed.settings.hasCheck)
     throw new Undecided(`it writes to ${some(stores)}, but the ids of the inputs do not stay there. ${SHOW_RESULTS}`)
 }
 
 /**
  * Waits for a result in each place that must have one.
- * @returns the time at which the input was written that the last of these results belongs to
+ * @returns the time at which the input was written that the last of these results belongs to, and the places that have sums instead
  * @throws DoesNotWork, Undecided
  */
 async function firstResults(
   testbed: Testbed,
   { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number },
-): Promise<number> {
+): Promise<{ readonly sentMs: number; readonly sums: readonly string[] }> {
   const { flow, settings, nowMs } = testbed
   const counts = () => countsByTopic(flow.tally.outputs)
   const empty = () => emptyPlacesOf(settings, counts())
-  await testbed.until(
+  const sumsAmong = watchForSums(testbed)
+  const found = await testbed.until(
     'its first result',
     (settings.stuckMs ?? FIRST_COMMIT_MS) + startMs,
-    () => empty().length === 0 || crashLoopOf(testbed),
+    () => empty().length === 0 || crashLoopOf(testbed) || sumsAmong(empty()),
   )
   const firstMs = (place: string) => flow.tally.inputs.find(input => hasOutputIn(place, input, flow.tally))?.sentMs ?? 0
   // Beside tables and calls, an empty topic may be one for dead letters.
-  const isStored = !settings.hasCheck && [...counts().keys()].some(place => isUsualStore(place) && !isQueue(place) && !isLookup(place))
-  if (empty().length === 0 || isStored) return Math.max(...resultPlacesOf(settings, [...counts().keys()]).map(firstMs))
+  const isStored =
+    !settings.hasCheck &&
+    [...counts().keys()].some(place => isStore(place) && suggestionOf(place, settings) === 'result' && !isLookup(place))
+  const sums = Array.isArray(found) && !isStored ? found : []
+  if (empty().length === 0 || isStored || sums.length > 0)
+    return { sums, sentMs: Math.max(0, ...resultPlacesOf(settings, [...counts().keys()]).map(firstMs)) }
   if (crashLoopOf(testbed) === undefined) checkIsSeen(testbed)
   const places =
     flow.seen.size === 0
@@ -147,7 +176,12 @@ function checkWorks(testbed: Testbed, decision: Decision): Decision {
 }
 
 /** @throws Undecided */
-export async function tryExperiment(testbed: Testbed, { begins, run, dependency }: Experiment, profile: Profile): Promise<Decision> {
+export async function tryExperiment(
+  testbed: Testbed,
+  { begins, run }: Experiment,
+  profile: Profile,
+  references: References | undefined,
+): Promise<Conclusion> {
   const { flow, settings } = testbed
   const copies = begins === 'one copy short' ? Math.max(1, settings.copies - 1) : settings.copies
   const failure = await begin(testbed, { copies, limitMs: patienceMs(profile) })
@@ -163,11 +197,23 @@ export async function tryExperiment(testbed: Testbed, { begins, run, dependency 
   }
   const remark = await run(testbed, profile)
   flow.highLoad = undefined
-  flow.isProbing = true
-  const decision = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
-  if (dependency !== undefined && profile.unseen.includes(dependency) && !breaksPromise(decision.outcome, settings))
-    throw new Undecided(`its other outputs have come, but no ${dependency === 'http' ? 'call' : 'table'} shows each input. ${SHOW_RESULTS}`)
-  return { ...decision, detail: decision.detail || (remark ?? '') }
+  const decided = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
+  const decision = { ...decided, detail: [decided.detail || remark, roleAdvice(testbed, decided)].filter(Boolean).join('; ') }
+  const isOpen = ['ok', 'twice', 'out-of-order'].includes(decision.outcome)
+  if (isOpen && references !== undefined) return endExperiment(testbed, references, decision)
+  if (isOpen && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
+  return async () => decision
+}
+
+/** For a lost input that a call or a queue has named. The user may count that as handling it. */
+function roleAdvice({ flow }: Testbed, { outcome, findings, judged }: Decision): string | undefined {
+  const lost = outcome === 'lost' || outcome === 'half' ? judged.find(({ id }) => id === findings.missing[0]) : undefined
+  const places = lost === undefined ? [] : flow.placesOf(lost)
+  const { name } =
+    places.find(({ name, kind, role }) =>
+      kind === 'call' ? role === 'ignored' && !isLookup(name) : kind === 'topic' && role === 'queue',
+    ) ?? {}
+  return name && `if ${name} takes dead letters, add --role ${aliasesOf(name)[0]}=dead-letters`
 }
 
 function adviceForStart({ jobs = 1, hasReset }: Testbed['settings']): string {

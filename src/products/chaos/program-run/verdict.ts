@@ -1,4 +1,5 @@
-// Judges an experiment after its faults are lifted. The judge is asked again and again, and either waits or decides.
+// Judges an experiment by its ids, after its faults are lifted. The judge is asked again and again, and either waits or decides.
+// If no input is lost, state-verdict.ts goes on.
 //
 // Input goes on all the time. A *later input* is one that was written after the faults were lifted. The inputs of a partition that stand
 // before its first later input with an output are judged; the others may still be on their way, in a batch for example.
@@ -7,16 +8,19 @@
 // An input is lost only if all this holds:
 // - a later input of each partition has come out
 // - the program has committed a later offset, if it commits at all. Otherwise its next start would read it again
+// - it does not wait in a topic that the program reads
 // - no judged input has got an output for a quiet time, and an input from after that time has come out. So a busy machine, on which the
 //   program stands still, makes the wait longer
+
+import { grouped } from '../../../util/grouped.ts'
 import { duration, some } from '../../../util/words.ts'
-import { placeName } from './main-place.ts'
+import { placeName } from '../state/places.ts'
+import type { Differing } from '../story/state-story.ts'
 import type { ExperimentResult, Findings, Outcome, Verdict } from './result.ts'
 import { hasDependencies, type RunSettings } from './subject.ts'
 import {
   type Expectations,
   findingsOf,
-  grouped,
   hasOutputIn,
   isDeadLetter,
   kindOf,
@@ -42,6 +46,8 @@ export const QUIET_MS = {
 export const STUCK_MS = 60_000
 /** A program that is still at work after this time is undecided. */
 export const LONGEST_MS = 600_000
+/** A record may wait in a queue for this many times the limit of a stuck program. Then the experiment is undecided. */
+export const QUEUE_PATIENCE = 10
 
 /** `Pace.latencyMs` is the time for a backlog of at least this many inputs, if the program is slower than its input. */
 const MEASURED_BACKLOG = 25
@@ -77,6 +83,10 @@ export interface Facts {
   mayBeHeld(input: Sent): boolean
   /** True if the input may wait in an outbox. A relay may take as long as a stuck program to try it again. */
   isQueued(input: Sent): boolean
+  /** The topic of the program in which a record of an input has waited, and the last reading at which it did, by its id. */
+  readonly queued: ReadonlyMap<string, { readonly topic: string; readonly lastMs: number }>
+  /** See `Flow.isUnderWay`. */
+  isUnderWay(input: Sent): boolean
   /** Says why a copy is not back at work, as a clause, and when it has last worked. Undefined if all are back. */
   readonly absence: { readonly text: string; readonly sinceMs: number } | undefined
   /** Says why harm may not be the program's fault, as a clause; undefined if it is. */
@@ -89,6 +99,8 @@ export interface Decision {
   readonly findings: Findings
   readonly judged: readonly Sent[]
   readonly expectations: Expectations
+  /** Only if the outcome comes from the final state. */
+  readonly differing?: Differing
 }
 
 export interface Waiting {
@@ -96,9 +108,11 @@ export interface Waiting {
   /** The time since the last progress, and the time that is left unless there is more. */
   readonly waitedMs: number
   readonly leftMs: number
+  /** True if more input would not shorten the wait. */
+  readonly isIdle?: true
 }
 
-export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered' | 'stuckMs' | 'dependencies'>
+export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered' | 'sameState' | 'stuckMs' | 'dependencies'>
 
 export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   const { nowMs, liftedMs, tally, pace, absence, trouble } = facts
@@ -115,6 +129,16 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
     if (nowMs - progressMs >= stuckMs) return broken(outcome, detail)
     if (nowMs - liftedMs < LONGEST_MS + stuckMs) return { waitsFor, waitedMs: nowMs - progressMs, leftMs: progressMs + stuckMs - nowMs }
     return decided('undecided', `after ${duration(nowMs - liftedMs)} it is still at work, and Ottla still waits for ${waitsFor}`)
+  }
+
+  const queueWait = (topic: string): Decision | Waiting => {
+    const [waitsFor, waitedMs] = [`its records in ${topic}`, nowMs - liftedMs]
+    const leftMs = QUEUE_PATIENCE * (promised.stuckMs ?? STUCK_MS) - waitedMs
+    if (leftMs > 0) return { waitsFor, waitedMs, leftMs, isIdle: true }
+    return decided(
+      'undecided',
+      `after ${duration(waitedMs)} Ottla still waits for ${waitsFor}. If they count as handled, add --role ${topic}=dead-letters`,
+    )
   }
 
   if (open.length > 0) {
@@ -134,13 +158,23 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   if (absence !== undefined) return waiting('all copies', absence.sinceMs, 'does-not-come-back', absence.text)
 
   const missingIds = new Set(findings.missing)
-  const missing = judged.filter(({ id }) => missingIds.has(id))
+  const lacking = judged.filter(({ id }) => missingIds.has(id))
+  const missing = lacking.filter(({ id }) => facts.queued.get(id)?.lastMs !== nowMs)
+  if (judged.some(facts.isUnderWay))
+    return waiting(
+      'the later events of its input',
+      newestMs(judged, 'lastMs', facts),
+      'stuck',
+      'it does not get through all events of an entity',
+    )
+  if (lacking.length > 0 && missing.length === 0) return queueWait(facts.queued.get(lacking[0]!.id)!.topic)
   const unreached = facts.resultPlaces.find(place => lacksLaterResult(place, facts, expectations))
   if (missing.length === 0 && unreached !== undefined) {
     const [place, sinceMs] = [placeName(unreached), Math.max(newestMs(judged, 'firstMs', facts), throughMs(facts))]
     return waiting(`a later input in ${place}`, sinceMs, 'stuck', `inputs come out, but for ${duration(nowMs - sinceMs)} none in ${place}`)
   }
-  const quietSinceMs = Math.max(newestMs(judged, 'lastMs', facts), throughMs(facts))
+  const dequeuedMs = missing.map(({ id }) => facts.queued.get(id)?.lastMs ?? 0)
+  const quietSinceMs = Math.max(newestMs(judged, 'lastMs', facts), throughMs(facts), ...dequeuedMs)
   const quietUntilMs = quietSinceMs + quietMs(facts, { missing, judged, expectations })
   if (missing.length === 0) return nowMs < quietUntilMs ? waiting('a quiet time', nowMs, 'undecided') : decided(worstOf(findings, promised))
   if (pace.commitMs !== undefined && !missing.some(facts.isCommitted)) {
@@ -200,7 +234,7 @@ function quietMs(facts: Facts, o: Pick<Decision, 'judged' | 'expectations'> & { 
 }
 
 /** A finding that violates the guarantee comes before one that is allowed. */
-function worstOf({ aborted, twice, outOfOrder }: Findings, promised: Promised): Outcome {
+export function worstOf({ aborted, twice, outOfOrder }: Findings, promised: Promised): Outcome {
   const found = (
     [
       ['aborted', aborted],
@@ -211,7 +245,8 @@ function worstOf({ aborted, twice, outOfOrder }: Findings, promised: Promised): 
   return found.find(outcome => breaksPromise(outcome, promised)) ?? found[0] ?? 'ok'
 }
 
-export function breaksPromise(outcome: Outcome, { exactlyOnce, ordered }: Promised): boolean {
+export function breaksPromise(outcome: Outcome, { exactlyOnce, ordered, sameState = false }: Promised): boolean {
+  if (outcome === 'differs') return sameState
   if (outcome === 'twice' || outcome === 'aborted') return exactlyOnce
   if (outcome === 'out-of-order') return ordered
   return outcome === 'lost' || outcome === 'half' || outcome === 'stuck' || outcome === 'does-not-come-back'

@@ -1,7 +1,7 @@
 // The story of a harmed record: when it was delivered, answered and committed, which fault lay between, and what that says of the program.
 
 import { visible } from '../../../util/quote.ts'
-import type { DrawnStory } from '../../operations/drawing/timeline.ts'
+import type { ComparedRows, DrawnStory } from '../../operations/drawing/timeline.ts'
 import { ACKNOWLEDGE_LAST, type Advice, adviceOf, adviceSentence, COMMIT_AFTER_WORK, REMEDIES, SAFE_TO_REPEAT } from './advice.ts'
 import { CAUSE_NAMES, CAUSES, type CauseName } from './causes.ts'
 import { type Clause, clausesOf, type Naming } from './clauses.ts'
@@ -10,6 +10,7 @@ import type { LogEvent } from './events.ts'
 import { Facts, type HarmedRecord, type HarmKind, hasFailed, isAcknowledged, type Life, stagesOf } from './life.ts'
 import { recordName, stemOf } from './nouns.ts'
 import { type OutputLine, tellingOutput } from './output.ts'
+import type { StateCauseName } from './state-causes.ts'
 
 /** The number of harmed records among which the clearest story is sought. */
 const MAX_CANDIDATES = 200
@@ -30,7 +31,7 @@ export interface Harm {
 
 /** Plain JSON. Its texts may hold any character, so escape them for a terminal or a page. */
 export interface RecordStory {
-  readonly harm: HarmKind
+  readonly harm: HarmKind | 'differs'
   /** Undefined if no record is known to be harmed. */
   readonly record?: HarmedRecord
   /** Such as "order 7". */
@@ -39,10 +40,12 @@ export interface RecordStory {
   /** The clauses as a paragraph. */
   readonly text: string
   /** Only if the log is evidence for it. */
-  readonly cause?: { readonly name: CauseName; readonly text: string }
+  readonly cause?: { readonly name: CauseName | StateCauseName; readonly text: string }
   readonly advice?: Advice
   /** The lines of the program that help to explain it. */
   readonly output: readonly OutputLine[]
+  /** Only if the final state differs from that without faults. */
+  readonly rows?: ComparedRows
 }
 
 /**
@@ -82,7 +85,7 @@ function hasFailures({ writes, effects }: Life): boolean {
   return writes.length === 0 || effects.some(hasFailed) || writes.some(write => !isAcknowledged(write))
 }
 
-function namingOf(events: readonly LogEvent[]): Naming {
+export function namingOf(events: readonly LogEvent[]): Naming {
   const names = new Set(events.flatMap(event => ('process' in event ? [event.process] : [])))
   return process => (names.size === 1 ? 'the program' : process)
 }
@@ -129,7 +132,8 @@ function paragraphOf(subject: string, clauses: readonly Clause[]): string {
 
 export const capitalized = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`
 
-const TITLES: Readonly<Record<HarmKind, string>> = {
+const TITLES: Readonly<Record<RecordStory['harm'], string>> = {
+  differs: 'is not as without faults',
   lost: 'is lost',
   twice: 'was handled twice',
   reordered: 'was overtaken',
@@ -138,14 +142,20 @@ const TITLES: Readonly<Record<HarmKind, string>> = {
   gone: 'still waits',
 }
 
-export function drawnStory({ harm, subject, clauses, cause, advice, output }: RecordStory): DrawnStory {
+export function drawnStory({ harm, subject, clauses, cause, advice, output, rows }: RecordStory): DrawnStory {
   const conclusions = [...(cause ? [cause.text] : []), ...(advice ? [adviceSentence(advice)] : [])]
-  return { title: `${capitalized(subject)} ${TITLES[harm]}`, clauses, conclusions, output }
+  return {
+    title: `${capitalized(subject)} ${rows && harm === 'lost' ? 'is half done' : TITLES[harm]}`,
+    clauses,
+    conclusions,
+    output,
+    ...(rows && { rows }),
+  }
 }
 
 /** The story as lines for a terminal. */
 export function tell(story: RecordStory, width = WIDTH): string[] {
-  const { text, clauses, cause, advice, output } = story
+  const { text, clauses, cause, advice, output, rows = [] } = story
   const timed = (atMs: number, line: string) => `  ${(atMs / 1000).toFixed(1).padStart(5)} s  ${line}`
   const isOfOne = new Set(output.map(({ process }) => process)).size === 1
   const printed = output.map(line => timed(line.atMs, `${isOfOne ? '' : `${line.process}: `}${line.text}`))
@@ -155,10 +165,17 @@ export function tell(story: RecordStory, width = WIDTH): string[] {
     ...wrapped(cause?.text ?? '', width),
   ]
   return [
+    ...sideBySide(rows),
     ...(clauses.length > MAX_SENTENCES ? list : wrapped(cause === undefined ? text : `${text} ${cause.text}`, width)),
     ...(advice === undefined ? [] : wrapped(adviceSentence(advice), width)),
     ...(printed.length === 0 ? [] : ['It printed:', ...printed]),
   ].map(visible)
+}
+
+function sideBySide(rows: ComparedRows): string[] {
+  const all = rows.length === 0 ? [] : [{ row: '', actual: 'after the fault', expected: 'without faults' }, ...rows]
+  const widthOf = (column: 'row' | 'actual') => Math.max(...all.map(each => each[column].length))
+  return all.map(({ row, actual, expected }) => `  ${row.padEnd(widthOf('row'))}   ${actual.padEnd(widthOf('actual'))}   ${expected}`)
 }
 
 function wrapped(text: string, width: number): string[] {

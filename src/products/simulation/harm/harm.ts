@@ -31,7 +31,7 @@ export function harmOf({ failed, calm, message }: Runs): DrawnStory | undefined 
   const named = new Set(message.split(/[^\w-]+/))
   const endMs = failed.profile.durationMs
   const stories = programs.flatMap(({ flows, ...runs }) => flows.flatMap(flow => storiesOf({ ...runs, flow, named, endMs })))
-  const rank = ({ harm, cause }: RecordStory) => 2 * KINDS.indexOf(harm) + (cause === undefined ? 1 : 0)
+  const rank = ({ harm, cause }: RecordStory) => 2 * KINDS.indexOf(harm as HarmKind) + (cause === undefined ? 1 : 0)
   const [first] = stories.sort((a, b) => rank(a) - rank(b) || (a.clauses[0]?.atMs ?? 0) - (b.clauses[0]?.atMs ?? 0))
   if (first !== undefined) return drawnStory(first)
   const isSeen = ({ links, ownTopic }: Flow) => links.size > 0 && ownTopic === undefined

@@ -2,6 +2,7 @@
 //   given WORD…             begins an experiment: exactly-once, ordered, no-commits, without-faults, fan-out, slow (10 s for an output)
 //                           postgres, impatient (stuck after 10 s)
 //   refused ID…, queued ID… the program has refused these inputs; they are in its outbox
+//   retry ID…, retried      these wait in a topic that the program reads; it has committed past all of them there
 //   in ID…                  inputs are written; `aborted ID…`; `filtered ID…` are of a line that gives no output
 //   out ID…                 outputs appear in invoices; `audit ID…` and `dead ID…` in other topics; `elsewhere ID…` in another partition
 //   commit ID…              the program has committed past these
@@ -14,6 +15,7 @@ import type { Outcome } from '../../../../src/products/chaos/program-run/result.
 import type { Output } from '../../../../src/products/chaos/program-run/subject.ts'
 import { type Expectation, type Sent, tallyOf } from '../../../../src/products/chaos/program-run/tally.ts'
 import { breaksPromise, type Facts, judge, verdictOf } from '../../../../src/products/chaos/program-run/verdict.ts'
+import { placeOf, UNUSED } from '../../../../src/products/chaos/state/places.ts'
 import { type Conversation, testConversations } from '../../../conversations.ts'
 
 const TOPICS: Record<string, string> = { out: 'invoices', elsewhere: 'invoices', audit: 'audit', dead: 'dead' }
@@ -40,7 +42,7 @@ function begin(given: string): Conversation {
       ])
   const pace = { startMs: 0, latencyMs: has('slow') ? 10_000 : 0, commitMs: has('no-commits') || has('without-faults') ? undefined : 5000 }
   const [inputs, outputs, committed, forgotten] = [[] as Sent[], [] as Output[], new Set<string>(), new Set<string>()]
-  const [refused, queued] = [[] as Sent[], new Set<string>()]
+  const [refused, queued, retried] = [[] as Sent[], new Set<string>(), new Map<string, number | undefined>()]
   const seen = new Map<string, { firstMs: number; lastMs: number }>()
   const state: { -readonly [F in 'nowMs' | 'liftedMs' | 'absence' | 'trouble']: Facts[F] } = {
     nowMs: 0,
@@ -51,7 +53,7 @@ function begin(given: string): Conversation {
 
   function ask(): string {
     const [isCommitted, mayBeHeld] = [({ id }: Sent) => committed.has(id), ({ id }: Sent) => !forgotten.has(id)]
-    const tally = tallyOf(inputs, outputs)
+    const tally = tallyOf(inputs, outputs, name => placeOf(name, { ...UNUSED, isWritten: usual.byTopic.has(name) }, {}))
     const answer = judge(
       {
         ...state,
@@ -64,6 +66,8 @@ function begin(given: string): Conversation {
         isCommitted,
         mayBeHeld,
         refused,
+        queued: new Map([...retried].map(([id, untilMs]) => [id, { topic: 'retry', lastMs: untilMs ?? state.nowMs }])),
+        isUnderWay: () => false,
         isQueued: ({ id }) => queued.has(id),
       },
       promised,
@@ -95,6 +99,8 @@ function begin(given: string): Conversation {
       else if (verb === 'refused')
         refused.push(...words.map(id => ({ id, line: 0, sentMs: nowMs, isAborted: false, isRefused: true as const })))
       else if (verb === 'queued') for (const id of words) queued.add(id)
+      else if (verb === 'retry') for (const id of words) retried.set(id, undefined)
+      else if (verb === 'retried') for (const id of retried.keys()) retried.set(id, nowMs)
       else if (verb === 'kill') for (const { id } of inputs) forgotten.add(id)
       else if (verb === 'lift') state.liftedMs = nowMs
       else if (verb === 'absent') state.absence = { text: words.join(' '), sinceMs: nowMs }

@@ -33,6 +33,7 @@ export type Program = (process: Process) => Promise<unknown>
 
 export interface Options extends Partial<RunSettings> {
   readonly sample?: string
+  readonly entityFields?: string[]
   readonly seed?: number
   readonly clientId?: string | undefined
   /** True if another process holds this port of the brokers' host. */
@@ -45,11 +46,14 @@ export const SPARSE = { inputEveryMs: 400 }
 
 export function runVirtually(
   program: Program,
-  { sample: text, seed = 1, listener, isTaken, clientId, ...given }: Options = {},
+  { sample: text, entityFields, seed = 1, listener, isTaken, clientId, ...given }: Options = {},
 ): Promise<RunResult> {
   const world = new SimWorld(seed)
   const env = world.env(CLUSTER)
-  const sample = text === undefined ? defaultSample(['id']) : parseSample(text, ['id'])
+  const sample =
+    text === undefined
+      ? defaultSample(['id'])
+      : parseSample(text, entityFields ? [] : ['id'], { entityFields, topics: given.in ?? ['orders'] })
   const usual = { in: ['orders'], out: ['invoices'], hasCheck: false, copies: 1, exactlyOnce: false, ordered: false, repeat: 1 }
   const settings = { ...usual, lineCount: sample.length, ...given }
   const plan = { sample, nextNumber: idNumbers(env.random), out: settings.out, ordered: settings.ordered }

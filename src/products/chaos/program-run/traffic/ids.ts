@@ -20,10 +20,11 @@ export interface RecordParts {
   readonly headers: readonly { readonly value: Uint8Array | null }[]
 }
 
-/** Returns a function that gives rising numbers. Two runs are unlikely to share any. */
-export function idNumbers(random: Random): () => number {
+/** Returns a function that gives rising numbers, and for a name always the same one. Two runs are unlikely to share any. */
+export function idNumbers(random: Random): (name?: string) => number {
+  const named = new Map<string, number>()
   let last = LEAST + 10_000 * random.integer(60_000)
-  return () => ++last
+  return name => (name === undefined ? ++last : (named.get(name) ?? named.set(name, ++last).get(name)!))
 }
 
 /** Returns an id that looks like a text in a sample: `A-17` becomes `A-482910014`, and a UUID or an email address stays one. */

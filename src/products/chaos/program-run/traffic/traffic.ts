@@ -1,18 +1,21 @@
-// Writes the inputs of one experiment, and collects the outputs that hold their ids.
+// Writes the inputs of one experiment, and collects its outputs and its state.
 
 import type { Consumer, DeliveredRecord, Producer, ProducerRecord } from '../../../../client/api.ts'
 import { Kafka } from '../../../../client/kafka.ts'
 import type { NetworkEnv } from '../../../../env/env.ts'
 import type { Dependency } from '../../dependencies/dependency.ts'
-import type { Input, InputOrder, Output, Place, Traffic } from '../subject.ts'
+import { fieldsOf, fieldsOfLine } from '../../state/fields.ts'
+import { CHECKED } from '../../state/places.ts'
+import type { StateRow, StateWrite } from '../../state/state.ts'
+import type { Input, InputOrder, LineShape, Output, Position, Traffic } from '../subject.ts'
 import { Ids, type RecordParts } from './ids.ts'
-import type { SampleLine, SampleRecord } from './sample.ts'
+import { linesOf, type SampleLine, type SampleRecord } from './sample.ts'
 
 /** The same for all experiments of a run. */
 export interface TrafficPlan {
   readonly sample: readonly SampleLine[]
-  /** Gives the numbers for ids, and none twice. */
-  readonly nextNumber: () => number
+  /** Gives the numbers for ids. See `InputOrder.name`. */
+  readonly nextNumber: (name?: string) => number
   readonly out: readonly string[]
   /** True: all inputs of a partition have one key, so that a program which keeps the order of each key keeps that of the partition. */
   readonly ordered: boolean
@@ -39,6 +42,7 @@ const BAD_VALUE = Buffer.from('\xff{"a bad record of ottla chaos run', 'latin1')
 const ABORT = new Error('the transaction is aborted on purpose')
 
 export class KafkaTraffic implements Traffic {
+  readonly lines: readonly LineShape[]
   readonly #plan: TrafficPlan
   readonly #doors: SideDoors
   readonly #kafka: Kafka
@@ -46,7 +50,12 @@ export class KafkaTraffic implements Traffic {
   readonly #ids = new Ids()
   /** Ids that `feed` has offered in vain. They may have outputs, and promise nothing. */
   readonly #refused = new Set<string>()
+  /** The number in each id. */
+  readonly #numbers = new Map<string, number>()
   readonly #read: Output[] = []
+  readonly #records: StateRow[] = []
+  /** The last lines of `--check`, and the number of records that had been read by then. */
+  #reading: { readonly checked: readonly string[]; readonly recordCount: number } = { checked: [], recordCount: 0 }
   #reader: Consumer | undefined
   #readFailure: unknown
 
@@ -63,6 +72,10 @@ export class KafkaTraffic implements Traffic {
     this.#kafka = kafka
     this.#plan = plan
     this.#doors = doors
+    this.lines = plan.sample.map(line => ({
+      key: plan.ordered ? undefined : line.ownKey?.toString('hex'),
+      topics: linesOf(line).map(({ topic }) => topic),
+    }))
     this.#producers.push(kafka.producer({ deliveryTimeoutMs: PATIENCE_MS, metadataTimeoutMs: PATIENCE_MS }))
   }
 
@@ -85,14 +98,15 @@ export class KafkaTraffic implements Traffic {
     return made.map(({ id }, i) => inputOf(id, orders[i]!, stored[i]!))
   }
 
-  async writeBad({ topic, partition, line }: InputOrder): Promise<Place> {
+  async writeBad({ topic, partition, line }: InputOrder): Promise<Position> {
     const { key, headers } = this.#plan.sample[line]!.withId(this.#plan.nextNumber())
     const { offset } = await this.#producers[0]!.send({ topic, partition, key, value: BAD_VALUE, headers })
     return { topic, partition, offset }
   }
 
-  async feed(line: number): Promise<readonly Input[]> {
-    const record = this.#withNewId(line)
+  async feed(line: number, name?: string): Promise<readonly Input[]> {
+    const record = this.#recordOf({ line, name })
+    this.#refused.delete(record.id)
     if (await this.#doors.feed?.(record)) return [{ id: record.id, line }]
     if (this.#doors.dependencies?.length) return [{ id: record.id, line, isRefused: true }]
     this.#refused.add(record.id)
@@ -103,12 +117,29 @@ export class KafkaTraffic implements Traffic {
     const checked = (await this.#doors.check?.()) ?? []
     const stored = await Promise.all((this.#doors.dependencies ?? []).map(each => each.outputs()))
     if (this.#readFailure !== undefined) throw this.#readFailure
+    this.#reading = { checked, recordCount: this.#records.length }
     const found = checked.flatMap(line => this.#ids.inText(line).map(id => ({ id })))
     return [...this.#read, ...found, ...stored.flat()].filter(({ id }) => !this.#refused.has(id))
   }
 
   usedStores(): readonly string[] {
     return (this.#doors.dependencies ?? []).flatMap(each => each.usedStores())
+  }
+
+  state(): readonly StateRow[] {
+    const { checked, recordCount } = this.#reading
+    const lines = checked.flatMap(line =>
+      line.trim() === '' ? [] : { place: CHECKED, ids: this.#ids.inText(line), fields: fieldsOfLine(line), key: [] },
+    )
+    return [...this.#records.slice(0, recordCount), ...lines, ...(this.#doors.dependencies ?? []).flatMap(each => each.state())]
+  }
+
+  writes(): readonly (readonly StateWrite[])[] {
+    return (this.#doors.dependencies ?? []).map(each => each.writes())
+  }
+
+  polls(): ReadonlyMap<string, number> {
+    return new Map((this.#doors.dependencies ?? []).flatMap(each => [...(each.polls?.() ?? [])]))
   }
 
   idsIn(record: RecordParts): readonly string[] {
@@ -141,16 +172,20 @@ export class KafkaTraffic implements Traffic {
   async #readAll(reader: Consumer): Promise<never> {
     for (;;) {
       for (const record of await reader.poll({ maxWaitMs: POLL_MS })) {
-        const { topic, partition, offset } = record
-        for (const id of this.#ids.inRecord(record)) this.#read.push({ id, place: { topic, partition, offset } })
+        const { topic, partition, offset, key, value } = record
+        const [ids, ofKey] = [this.#ids.inRecord(record), fieldsOf({ key })]
+        for (const id of ids) this.#read.push({ id, place: { topic, partition, offset } })
+        // Headers tell of a record's way, such as its trace and its retries, so they are no part of the state.
+        this.#records.push({ place: topic, ids, fields: { ...ofKey, ...fieldsOf({ value }) }, key: Object.keys(ofKey) })
       }
-      if (this.#read.length > MOST_OUTPUTS) throw new Error(`there are more than ${MOST_OUTPUTS}. Does the program read what it writes?`)
+      if (Math.max(this.#read.length, this.#records.length) > MOST_OUTPUTS)
+        throw new Error(`there are more than ${MOST_OUTPUTS}. Does the program read what it writes?`)
     }
   }
 
-  #next({ topic, partition, line }: InputOrder): { readonly id: string; readonly record: ProducerRecord } {
+  #next({ topic, partition, ...order }: InputOrder): { readonly id: string; readonly record: ProducerRecord } {
     const { ordered, encode } = this.#plan
-    const { id, key, json, headers } = this.#withNewId(line)
+    const { id, key, json, headers } = this.#recordOf(order)
     return { id, record: { topic, partition, key: ordered ? this.#keyOf(partition) : key, value: encode?.(json) ?? json, headers } }
   }
 
@@ -159,9 +194,11 @@ export class KafkaTraffic implements Traffic {
     return keys.length === 0 ? Buffer.from(String(partition + 1)) : keys[partition % keys.length]!
   }
 
-  #withNewId(line: number): SampleRecord {
-    const number = this.#plan.nextNumber()
-    const record = this.#plan.sample[line]!.withId(number)
+  /** The number of an event leads to the id of its entity. */
+  #recordOf({ line, name, event }: Omit<InputOrder, 'topic' | 'partition'>): SampleRecord {
+    const number = this.#plan.nextNumber(name && `${name} ${event?.index ?? 0}`)
+    const record = linesOf(this.#plan.sample[line]!)[event?.index ?? 0]!.withId(number, event && this.#numbers.get(event.id))
+    if (event === undefined) this.#numbers.set(record.id, number)
     this.#ids.add(number, record.id)
     return record
   }

@@ -6,7 +6,7 @@ import { Badge, Notice } from '../parts/status.tsx'
 import { Processes } from './processes.tsx'
 import { Lines, RecordStory } from './record-story.tsx'
 
-export function ProgramRun({ title, command, experiments, hints }: ProgramReport): VNode {
+export function ProgramRun({ title, command, experiments, hints, places = [] }: ProgramReport): VNode {
   const worst = experiments.find(({ severity }) => severity === 'critical') ?? experiments.find(({ severity }) => severity === 'warning')
   const [chosen, setChosen] = useState(worst ?? experiments[0])
   const choose = (experiment: ReportedExperiment): void => {
@@ -33,6 +33,7 @@ export function ProgramRun({ title, command, experiments, hints }: ProgramReport
               </li>
             ))}
           </ul>
+          <Lines title="Places" lines={places} />
           {hints.length > 0 && <h2>Hints</h2>}
           {hints.map(text => (
             <Notice key={text} severity="warning">

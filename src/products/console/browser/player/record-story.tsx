@@ -1,8 +1,15 @@
 // The story of a record as a numbered list, with its cause and the output that belongs to it.
 import type { VNode } from 'preact'
-import type { DrawnStory } from '../../../operations/drawing/timeline.ts'
+import type { ComparedRows, DrawnStory } from '../../../operations/drawing/timeline.ts'
 import { seconds } from '../drawing/legend.tsx'
 import { Notice } from '../parts/status.tsx'
+import { type Column, Table } from '../parts/table.tsx'
+
+const COMPARED: readonly Column<ComparedRows[number]>[] = [
+  { title: 'Row', cell: ({ row }) => row },
+  { title: 'After the fault', cell: ({ actual }) => <strong>{actual}</strong> },
+  { title: 'Without faults', cell: ({ expected }) => expected },
+]
 
 /** @param props.onChoose  makes each time a button */
 export function RecordStory({ story, onChoose }: { readonly story: DrawnStory; readonly onChoose?: (atMs: number) => void }): VNode {
@@ -10,6 +17,7 @@ export function RecordStory({ story, onChoose }: { readonly story: DrawnStory; r
   return (
     <section class="stack">
       <h2>{story.title}</h2>
+      {story.rows !== undefined && <Table label="Rows that differ" columns={COMPARED} rows={story.rows} keyOf={row => story.rows!.indexOf(row)} />}
       <ol class="clauses">
         {story.clauses.map((clause, index) => (
           <li key={clause}>

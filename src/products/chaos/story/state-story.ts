@@ -1,0 +1,60 @@
+// The story of a state that differs from its reference: the faults, and the writes that led to the difference.
+import { counted } from '../../../util/words.ts'
+import { comparedRows } from '../state/difference-text.ts'
+import type { Finding } from '../state/evidence.ts'
+import { aliasesOf, kindOfPlace, placeName } from '../state/places.ts'
+import type { StateWrite } from '../state/state.ts'
+import { adviceOf, REMEDIES } from './advice.ts'
+import { type Clause, effectText, happeningText } from './clauses.ts'
+import { clientNameOf } from './clients.ts'
+import type { LogEvent } from './events.ts'
+import { Facts, hasFailed } from './life.ts'
+import { STATE_CAUSES } from './state-causes.ts'
+import { namingOf, type RecordStory } from './story.ts'
+
+export interface Differing {
+  /** Those that decide the outcome come first. */
+  readonly findings: readonly Finding[]
+  /** Tells of those, as a clause. */
+  readonly text: string
+  /** The inputs that those belong to, as far as they are known. */
+  readonly ids: readonly string[]
+  readonly writes: readonly StateWrite[]
+}
+
+const MOST_CLAUSES = 8
+
+/** @param told  the story of the harmed inputs, if their ids are known. A cause of a loss in it is more exact than those here */
+export function stateStoryOf(events: readonly LogEvent[], { findings, writes }: Differing, told: RecordStory | undefined): RecordStory {
+  const [facts, first] = [new Facts(events), findings[0]!]
+  const { place, evidence, isStale, expected } = first
+  const story = { ...(told ?? faultStoryOf(facts, first, writes)), rows: comparedRows(findings) }
+  const name = isStale ? 'stale-overwrite' : evidence === 'missing' ? 'write-missing' : evidence === 'repeated' ? 'sum-repeated' : undefined
+  const { cause: _, advice: __, ...plain } = story
+  if (name === undefined) return { ...plain, harm: 'differs', advice: { text: `if that is meant, add --ignore ${ignoring(first)}` } }
+  if (story.cause !== undefined && (evidence === 'missing' || expected === null)) return story
+  const client = facts.of('write').at(-1)?.client
+  const inTopic = { 'sum-repeated': REMEDIES['work-repeated'], 'write-missing': REMEDIES['failed-write-ignored'] }[name as string]
+  const advice = adviceOf((kindOfPlace(place) === 'topic' && inTopic) || STATE_CAUSES[name].remedy, client && clientNameOf(client, facts))
+  return { ...plain, ...(evidence === 'none' && { harm: 'differs' }), cause: { name, text: STATE_CAUSES[name].text }, advice }
+}
+
+const ignoring = ({ place, changed }: Finding): string => [aliasesOf(place)[0], ...changed.slice(0, 1)].join('.')
+
+/** For a sum, which does not show whose write is missing or repeated. */
+function faultStoryOf(facts: Facts, { place, miscounts }: Finding, writes: readonly StateWrite[]): RecordStory {
+  const subjects = new Set(writes.flatMap(({ subject, changes }) => (changes[place] ? subject : [])))
+  const hits = facts.of('statement', 'call').filter(each => subjects.has(each.subject!) && (hasFailed(each) || each.isAnswerLost))
+  const name = namingOf(facts.all)
+  const happened: Clause[] = [
+    ...facts.of('fault', 'end', 'stop', 'pause').map(event => ({ atMs: event.atMs, type: event.type, text: happeningText(event, name)! })),
+    ...hits.slice(0, 2).map(effect => ({ atMs: effect.atMs, type: effect.type, process: effect.process, text: effectText(effect, name) })),
+  ]
+  const counts = miscounts.map(({ subject, excess }): Clause => {
+    const text = `${subject} had changed ${counted(Math.abs(excess), 'row')} ${excess < 0 ? 'fewer' : 'more'} than without faults`
+    return { atMs: facts.all.at(-1)!.atMs, type: 'statement', text }
+  })
+  const clauses = [...happened.sort((a, b) => a.atMs - b.atMs).slice(0, MOST_CLAUSES), ...counts]
+  const text = clauses.map(({ atMs, text }) => `At ${(atMs / 1000).toFixed(1)} s ${text}.`).join(' ')
+  return { harm: 'differs', subject: placeName(place), clauses, text, output: [] }
+}
