@@ -1,5 +1,6 @@
 // The command that repeats one experiment of a run, as a user can paste it.
 import { shellWord, visible } from '../../../src/index/command-line/printing.ts'
+import { passwordHider } from './dependency-plan.ts'
 import type { ProgramOptions } from './program-plan.ts'
 
 /** These choose the experiments, or the form of the result. */
@@ -19,6 +20,7 @@ export function commandAgain(
     return LEFT_OUT.includes(name) ? [] : value === true ? [option] : [value].flat().flatMap(each => [option, each])
   })
   return ['ottla', 'chaos', 'run', ...given, ...(experiment === undefined ? [] : ['--only', experiment]), '--', ...command]
+    .map(passwordHider(options))
     .map(platform === 'win32' ? forWindows : forPosix)
     .join(' ')
 }

@@ -69,6 +69,11 @@ export function addChaos(ottla: Command): void {
       'header or field by which that service knows a repeated call, if its name does not say so; repeatable',
       collect,
     )
+    .option(
+      '--proxy <name=address>',
+      'put the address of a proxy that fails into this variable; the program writes through it to your test server, such as redis://localhost:6399; repeatable',
+      collect,
+    )
     .option('--feed <command>', 'gives the program one input, in place of --in')
     .option('--check <command>', 'prints the ids of results outside Kafka, one a line')
     .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')

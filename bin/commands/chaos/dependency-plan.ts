@@ -1,10 +1,15 @@
-// Turns the options for Postgres and HTTP into plans, and refuses before anything runs what cannot work.
+// Turns the options for the dependencies into plans, and refuses before anything runs what cannot work.
+import { createHmac, randomBytes } from 'node:crypto'
 import {
   ADDRESS_PARTS,
   findPostgres,
   type HttpPlan,
+  hiding,
+  isLoopback,
   linesOf,
   type PostgresPlan,
+  type ProxyPlan,
+  parseServerAddress,
   percentDecoded,
   refuseServed,
   type SampleLine,
@@ -23,6 +28,7 @@ export interface DependencyOptions {
   readonly disposableServer?: string
   readonly http?: readonly string[]
   readonly idempotencyKey?: readonly string[]
+  readonly proxy?: readonly string[]
 }
 
 const SERVER_URL = 'postgres://postgres:secret@localhost:5433'
@@ -118,4 +124,29 @@ function sourceOf(name: string, value: string): HttpPlan['source'] {
 function responseOf(text: string): HttpPlan['source'] {
   const type = /^\s*[[{]/.test(text) ? 'application/json' : /^\s*</.test(text) ? 'application/xml' : 'text/plain; charset=utf-8'
   return { body: Buffer.from(text), contentType: type }
+}
+
+/** Connects to no server, because `--reset` may start it. @throws UsageError */
+export function proxyPlansOf({ proxy = [], http = [], postgresEnv = [] }: DependencyOptions): ProxyPlan[] {
+  const names = [...proxy, ...http, ...postgresEnv].map(text => text.split('=')[0])
+  return proxy.map(proxyOf).map(({ name, address }) => {
+    if (names.indexOf(name) !== names.lastIndexOf(name)) throw new UsageError(`--proxy ${name}: the options name this variable twice`)
+    if (!isLoopback(address.server.host))
+      warn(`ottla: --proxy ${name}: ${address.server.host} is outside the loopback. The program writes to it, so it must be a test server`)
+    const key = randomBytes(16)
+    return { name, address, checksumOf: bytes => createHmac('sha256', key).update(bytes).digest('hex').slice(0, 8) }
+  })
+}
+
+function proxyOf(text: string): Pick<ProxyPlan, 'name' | 'address'> {
+  const [, name, value] = /^([\w.-]+)=(.*)$/s.exec(text) ?? []
+  if (name === undefined) throw new UsageError('--proxy: expected a variable and an address, such as REDIS_URL=redis://localhost:6399')
+  const address = parseServerAddress(value!.trim())
+  if (typeof address === 'string') throw new UsageError(`--proxy ${name}: ${address}`)
+  return { name, address }
+}
+
+/** Returns a function that hides the passwords of `--proxy` in a text. Programs print their address, and commands repeat its password. */
+export function passwordHider({ proxy = [] }: DependencyOptions): (text: string) => string {
+  return hiding(proxy.flatMap(text => proxyOf(text).address.passwords))
 }

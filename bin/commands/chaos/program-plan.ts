@@ -13,6 +13,7 @@ import {
   loadSchemas,
   nearestName,
   type PostgresPlan,
+  type ProxyPlan,
   parseSample,
   ROLES,
   type Role,
@@ -27,7 +28,7 @@ import { cannotRun, refuseMisplaced, refuseWrongNames } from '../run/given-comma
 import { whyNotFound } from '../run/program.ts'
 import { addressOf } from '../schema-registry.ts'
 import { optionOf } from './again.ts'
-import { type DependencyOptions, httpPlansOf, postgresPlanOf } from './dependency-plan.ts'
+import { type DependencyOptions, httpPlansOf, postgresPlanOf, proxyPlansOf } from './dependency-plan.ts'
 import { fromFile } from './given-file.ts'
 import { refuseUnwritable } from './result-file.ts'
 
@@ -69,6 +70,7 @@ export interface ProgramPlan {
   readonly schema: InputSchema | undefined
   readonly postgres: PostgresPlan | undefined
   readonly http: readonly HttpPlan[]
+  readonly proxies: readonly ProxyPlan[]
   /** Undefined: the run has no schema registry. */
   readonly registry: { readonly host: string; readonly port: number } | undefined
 }
@@ -106,6 +108,7 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
     typeof o.postgres === 'string' &&
     Number(o.copies) > 1 &&
     'a port for --postgres and --copies do not go together: each copy is known by ports of its own',
+  o => !!o.proxy && Number(o.jobs) > 1 && '--jobs cannot be used: experiments that run at the same time would share the server of --proxy',
   o => !!o.badRecords && o.feed !== undefined && '--bad-records is for the records of --in',
   o => !!o.entity && o.feed !== undefined && '--entity is for the records of --in',
   o => !!o.in && o.feed !== undefined && '--in and --feed do not go together: each of them is the input',
@@ -152,7 +155,7 @@ export async function planOf(command: readonly string[], options: ProgramOptions
   for (const name of ['junit', 'report'] as const) if (options[name] !== undefined) refuseUnwritable(`--${name}`, options[name])
   if (/\bcurl\b/.test(options.feed ?? '') && !/\s(--fail|-[a-zA-Z]*f)|http_code|\|/.test(options.feed!))
     throw new UsageError('--feed: add --fail to curl. Without it, an input counts as accepted when the program responds with an error')
-  return { command, options, settings, sample, schema, registry, postgres, http }
+  return { command, options, settings, sample, schema, registry, postgres, http, proxies: proxyPlansOf(options) }
 }
 
 /** @throws UsageError */
@@ -189,6 +192,7 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     roles: options.role?.map(roleOf),
     badRecords: options.badRecords === true,
     dependencies,
+    proxies: options.proxy?.map(text => text.split('=')[0]!),
     only,
     impossible: impossibleHere(only),
     jobs: whole('--jobs', options.jobs ?? '1', 1, MOST_JOBS),

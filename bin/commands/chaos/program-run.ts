@@ -16,6 +16,7 @@ import { USAGE, UsageError } from '../failure.ts'
 import { outliveOutput, print, printJson, readerHasGone, remarkInPlace, visible, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
+import { passwordHider } from './dependency-plan.ts'
 import { discoveryLines, inputLines } from './first-steps.ts'
 import { junitOf } from './junit.ts'
 import { watchLoad } from './load.ts'
@@ -110,7 +111,8 @@ async function report(result: RunResult, { command, options, settings }: Program
   process.exitCode = EXIT_CODES[result.verdict]
   const again = ({ name }: ExperimentResult) => commandAgain(command, options, name)
   if (options.junit !== undefined) write('--junit', options.junit, junitOf(result, settings, again))
-  if (options.report !== undefined) write('--report', options.report, pageOf(result, { command, settings, again }))
+  if (options.report !== undefined)
+    write('--report', options.report, pageOf(result, { command: command.map(passwordHider(options)), settings, again }))
   if (options.json) return printJson({ ...result, experiments: result.experiments.map(each => ({ ...each, timeline: undefined })) })
   await show(endOf(result, settings))
   const names = new Set(toExplain(result).map(({ name }) => name))

@@ -10,6 +10,7 @@ import {
   KafkaTraffic,
   type OpenSubject,
   type ProgramProcess,
+  ProxiedServer,
   quietEnv,
   SqlFileError,
   startOwnRegistry,
@@ -19,6 +20,7 @@ import { UsageError } from '../failure.ts'
 import { warn } from '../output.ts'
 import { cannotRun } from '../run/given-command.ts'
 import { programOf } from '../run/program.ts'
+import { passwordHider } from './dependency-plan.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { SideCommands } from './side-commands.ts'
 
@@ -29,12 +31,14 @@ export class RealSubject {
   readonly #env = quietEnv()
   readonly #nextNumber = idNumbers(this.#env.random)
   readonly #launcher = new Launcher(process.argv[1]!)
+  readonly #hide: (text: string) => string
   #databases: Databases | undefined
   #registry: { readonly url: string; readonly encode: ((json: string) => Buffer) | undefined } | undefined
   #newest: SideCommands | undefined
 
   constructor(plan: ProgramPlan) {
     this.#plan = plan
+    this.#hide = passwordHider(plan.options)
   }
 
   /** Starts the servers that all experiments share. `close` may be called meanwhile. */
@@ -76,7 +80,8 @@ export class RealSubject {
       const setting = { copies: settings.copies, idsIn, watch: site.watch }
       if (this.#databases !== undefined) dependencies.push(await this.#databases.open(setting))
       for (const plan of http) dependencies.push(await HttpService.open(plan, setting))
-      const side = new SideCommands(this.#launcher, this.#variablesOf(site, dependencies, undefined))
+      for (const plan of this.#plan.proxies) dependencies.push(await ProxiedServer.open(plan, setting))
+      const side = new SideCommands(this.#launcher, this.#variablesOf(site, dependencies, undefined), this.#hide)
       this.#newest = side
       if (reset !== undefined) await side.prepare('reset', reset)
       const plan = { sample, nextNumber: this.#nextNumber, out: settings.out, ordered: settings.ordered, encode: this.#registry?.encode }
@@ -132,7 +137,7 @@ export class RealSubject {
       program: programOf(command, variables),
       variables,
       mayLeaveProcesses: false,
-      onLine,
+      onLine: line => onLine(this.#hide(line)),
       whyNotStarted,
     })
     const running: ProgramProcess = {

@@ -35,7 +35,7 @@ const LABELS: Readonly<Record<Outcome, string>> = {
   'does-not-work': 'FAILS',
 }
 
-const CHECK_NEVER_FAILED = 'The store that --check reads never failed: --postgres and --http can make theirs fail.'
+const CHECK_NEVER_FAILED = 'The store that --check reads never failed: put it behind --proxy, or use --postgres.'
 
 const ROLE_NAMES: Readonly<Record<Role, string>> = {
   result: 'results',

@@ -29,11 +29,14 @@ export class SideCommands {
   readonly failures = new Map<Name, string>()
   readonly #launcher: Launcher
   readonly #variables: NodeJS.ProcessEnv
+  readonly #hide: (text: string) => string
   readonly #closed = new AbortController()
   readonly #succeeded = new Set<Name>()
   #checked: readonly string[] = []
 
-  constructor(launcher: Launcher, variables: NodeJS.ProcessEnv) {
+  /** @param hide  removes passwords from a line that is quoted */
+  constructor(launcher: Launcher, variables: NodeJS.ProcessEnv, hide = (text: string) => text) {
+    this.#hide = hide
     this.#launcher = launcher
     this.#variables = variables
   }
@@ -99,7 +102,7 @@ export class SideCommands {
     signal.removeEventListener('abort', onClose)
     signal.throwIfAborted()
     if (code !== 0) reason ??= code === null ? `was killed by ${killer}` : `has exited with code ${code}`
-    const said = reason === undefined ? [] : causeAmong({ lines, errors })
+    const said = reason === undefined ? [] : causeAmong({ lines: lines.map(this.#hide), errors: errors.map(this.#hide) })
     const failure = reason && `the command of --${name} ${reason}${said.length === 0 ? '' : `: ${said.join(' / ')}`}`
     if (failure === undefined) this.#succeeded.add(name)
     if (this.#succeeded.has(name)) this.failures.delete(name)

@@ -21,6 +21,8 @@ export {
 } from '../../products/chaos/dependencies/postgres/sql-file.ts'
 export { migrationsIn } from '../../products/chaos/dependencies/postgres/sql-folder.ts'
 export { ADDRESS_PARTS } from '../../products/chaos/dependencies/postgres/variables.ts'
+export { hiding, parseServerAddress } from '../../products/chaos/dependencies/tcp/address.ts'
+export { ProxiedServer, type ProxyPlan } from '../../products/chaos/dependencies/tcp/proxied-server.ts'
 export { type Discovery, discoverTopics } from '../../products/chaos/program-run/discovery.ts'
 export { EXPERIMENTS } from '../../products/chaos/program-run/experiments.ts'
 export { mainPlaceOf } from '../../products/chaos/program-run/main-place.ts'
@@ -44,6 +46,7 @@ export { nounOf } from '../../products/chaos/story/nouns.ts'
 export { causeAmong } from '../../products/chaos/story/output.ts'
 export { tell } from '../../products/chaos/story/story.ts'
 export { variablesFor } from '../../products/testing/variables.ts'
+export { isLoopback } from '../../util/address.ts'
 export { nearestName } from '../../util/nearest.ts'
 
 /** The codecs are loaded only for a run that has a schema. */

@@ -55,6 +55,8 @@ describe('wrong usage is refused before anything runs', () => {
     [['--in', 'a', '--out', 'a', ...touch], 'each input would be its own result'],
     [[...TOPICS, '--only', 'kill-while-writting', ...touch], 'Did you mean kill-while-writing?'],
     [[...TOPICS, '--port', '9092', '--copies', '2', ...touch], '--port and --copies do not go together'],
+    [[...TOPICS, '--jobs', '2', '--proxy', 'DB=6399', ...touch], 'would share the server of --proxy'],
+    [[...TOPICS, '--proxy', 'redis://localhost:6399', ...touch], '--proxy: expected a variable and an address'],
     [[...TOPICS, '--jobs', '2', '--reset', 'true', ...touch], '--jobs cannot be used'],
     [[...TOPICS, '--jobs', '2', '--postgres', '5433', ...touch], 'would share the fixed port of --postgres'],
     [[...TOPICS, '--sql', 'a.sql', ...touch], '--sql needs --postgres'],

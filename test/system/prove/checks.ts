@@ -119,7 +119,7 @@ export const CHECKS: readonly Check[] = [
       name: `bugs-${language.toLowerCase()}`,
       page: 'reliability',
       what: `\`ottla chaos run\` does the same with programs in ${language}`,
-      commands: [`${CHAOS_PROGRAMS} --only ${language.toLowerCase()}/ --jobs 4`],
+      commands: [`env CI_ALL_SERVERS=1 ${CHAOS_PROGRAMS} --only ${language.toLowerCase()}/ --jobs 4`],
       counts: { verdicts: /^right /gm },
     }),
   ),

@@ -1,8 +1,8 @@
-// A dependency is a server beside Kafka that the program uses: its Postgres, or an HTTP service. A proxy stands before each.
+// A dependency is a server beside Kafka that the program uses: its Postgres, an HTTP service, or any other. A proxy stands before each.
 // The proxy shows each operation to the experiment, which may answer with a fault.
 import { visible } from '../../../util/quote.ts'
 import type { StateRow, StateWrite } from '../state/state.ts'
-import type { Call, Statement } from '../story/events.ts'
+import type { Call, Exchange, Statement } from '../story/events.ts'
 import type { DependencyKind } from './kinds.ts'
 
 export type { DependencyKind }
@@ -35,20 +35,22 @@ export interface DependencySetting {
   readonly copies: number
   /** Returns each id once that these values hold. */
   idsIn(values: readonly (Uint8Array | null)[]): readonly string[]
-  /** To be called for each new connection or call of a copy. @param cut  breaks it */
-  watch(kind: DependencyKind, copy: number, cut: () => void): Watcher
+  /** To be called for each new connection or call of a copy. @param cut  breaks it @param server  see `Operation.server` */
+  watch(kind: DependencyKind, copy: number, cut: () => void, server?: string): Watcher
 }
 
 /** The experiment, as one connection or call sees it. */
 export interface Watcher {
   /** Undefined: the operation goes on. */
   faultAt(operation: Operation): Fault | undefined
-  note(event: Omit<Statement, 'process' | 'connection'> | Omit<Call, 'process' | 'sinceMs'>): void
+  note(
+    event: Omit<Statement, 'process' | 'connection'> | Omit<Exchange, 'process' | 'connection'> | Omit<Call, 'process' | 'sinceMs'>,
+  ): void
   close(): void
 }
 
 export interface Operation {
-  /** An HTTP call is a `write`, and its successful response is `after commit`. */
+  /** An HTTP call or a request through `--proxy` is a `write`, and its successful response is `after commit`. */
   readonly step: 'connect' | 'write' | 'before commit' | 'after commit'
   /** Such as `INSERT INTO orders`, or the store of a call. A commit has those of all writes of its transaction. */
   readonly subjects: readonly string[]
@@ -56,6 +58,10 @@ export interface Operation {
   readonly ids?: readonly string[]
   /** True for a poll that will most likely change nothing, so that a fault would be wasted on it. */
   readonly isIdle?: boolean
+  /** Only for `--proxy`: the name of its variable. */
+  readonly server?: string
+  /** Only for a request through `--proxy`: see `ProxiedRequest`. */
+  readonly request?: { readonly ids: readonly string[]; readonly checksum: string }
 }
 
 export type Fault =

@@ -2,7 +2,7 @@
 
 interface KindRow {
   /** The type of its events in the request log. */
-  readonly effect: 'statement' | 'call'
+  readonly effect: 'statement' | 'call' | 'exchange'
   /** Its name in a story. */
   readonly server: string
   /** The plural noun for the program's results there. */
@@ -11,6 +11,8 @@ interface KindRow {
   readonly hanging: string
   /** Says that the program has opened no connection. Undefined if the log has no connections of this kind. */
   readonly unconnected: string | undefined
+  /** The reason to stop a program that works without a connection, as a clause. Undefined: it may go on. */
+  readonly bypass: string | undefined
   /** Says that the program has sent no work. */
   readonly unused: string
   /** Says that no fault has hit it. */
@@ -24,6 +26,9 @@ const TABLE = {
     results: 'rows',
     hanging: 'its writes to the database hang',
     unconnected: 'It has not connected to the Postgres of this run.',
+    bypass:
+      'it handles input without a connection to the Postgres of this run, and was stopped: it may have written to its real database. ' +
+      'Let it read DATABASE_URL, name its variables with --postgres-env, or give its fixed port to --postgres',
     unused: 'It has connected to Postgres, and sent no write.',
     neverFailed: 'Postgres never failed.',
   },
@@ -33,8 +38,21 @@ const TABLE = {
     results: 'calls',
     hanging: 'its calls get no response',
     unconnected: undefined,
+    bypass: undefined,
     unused: 'It has called no address of --http.',
     neverFailed: 'No HTTP call ever failed.',
+  },
+  proxy: {
+    effect: 'exchange',
+    server: 'the server',
+    results: 'results',
+    hanging: 'its requests to the server hang',
+    unconnected: 'It has connected to no address of --proxy.',
+    bypass:
+      'it handles input without a connection to an address of --proxy, and was stopped: it may have written to its real server. ' +
+      'Name the variable from which it takes that address, and see that no file of settings overrides it',
+    unused: 'It has connected to an address of --proxy, and no request there got a response.',
+    neverFailed: 'No server of --proxy ever failed.',
   },
 } satisfies Record<string, KindRow>
 

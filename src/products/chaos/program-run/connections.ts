@@ -20,16 +20,16 @@ export class Connections {
   /** The dependencies that the program has reached. */
   readonly reached = new Set<DependencyKind>()
   readonly #o: ConnectionsOptions
-  readonly #open = new Set<{ readonly kind: DependencyKind; cut(): void }>()
+  readonly #open = new Set<{ readonly kind: DependencyKind; readonly server: string | undefined; cut(): void }>()
   #count = 0
 
   constructor(o: ConnectionsOptions) {
     this.#o = o
   }
 
-  readonly watch: DependencySetting['watch'] = (kind, copy, cut) => {
+  readonly watch: DependencySetting['watch'] = (kind, copy, cut, server) => {
     const { newestOf, log, nowMs } = this.#o
-    const [sender, own, connection, sinceMs] = [newestOf(copy), { kind, cut }, ++this.#count, nowMs()]
+    const [sender, own, connection, sinceMs] = [newestOf(copy), { kind, server, cut }, ++this.#count, nowMs()]
     // `--reset` may use the fixed port of the program.
     if (sender === undefined) return UNWATCHED
     const process = sender.name
@@ -44,7 +44,7 @@ export class Connections {
     }
   }
 
-  cutAll(kind: DependencyKind): void {
-    for (const each of this.#open) if (each.kind === kind) each.cut()
+  cutAll(kind: DependencyKind, server?: string): void {
+    for (const each of this.#open) if (each.kind === kind && each.server === server) each.cut()
   }
 }

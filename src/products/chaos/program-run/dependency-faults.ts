@@ -10,7 +10,7 @@ import type { Profile } from './profile.ts'
 import { isGone, type Supervised } from './supervisor.ts'
 import type { Testbed } from './testbed.ts'
 
-type Run = (testbed: Testbed, profile: Profile) => Promise<string | undefined>
+export type Run = (testbed: Testbed, profile: Profile) => Promise<string | undefined>
 type CommitStep = 'before commit' | 'after commit'
 
 interface Refusal {
@@ -36,7 +36,7 @@ const STARTING: Fault = { type: 'error', code: '57P03', text: 'the database syst
 /** Number of faults in one experiment, at most. */
 const MOST_TURNS = 10
 /** Time for which Ottla waits for a further kind of write, beside the program's own pace. */
-const NEXT_TARGET_MS = 5000
+export const NEXT_TARGET_MS = 5000
 /** Time after which a call without a response is cut, as a gateway would do. */
 const NO_RESPONSE_MS = 10_000
 /** Number of attempts that a refusal outlasts. Spring Kafka skips a record after ten. */
@@ -215,7 +215,7 @@ function setRule({ connections }: Testbed, target: string, { kind, step, inject 
   return () => hit
 }
 
-function heal({ connections, log }: Testbed, kind: DependencyKind): void {
+export function heal({ connections, log }: Testbed, kind: DependencyKind): void {
   connections.rules.delete(kind)
   log.note({ type: 'healed', text: `${DEPENDENCIES[kind].server} works again` })
 }

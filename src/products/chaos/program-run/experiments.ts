@@ -41,6 +41,7 @@ import {
 } from './dependency-faults.ts'
 import { mainCandidatesOf } from './main-place.ts'
 import type { Profile } from './profile.ts'
+import { PROXY_EXPERIMENTS } from './proxy-faults.ts'
 import type { ExperimentName } from './result.ts'
 import type { RunSettings } from './subject.ts'
 import { isGone, type Supervised } from './supervisor.ts'
@@ -107,6 +108,7 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'http-unavailable': { title: 'calls get 503 for a while', ...OF_CALLS, run: refuseFor(3000, UNAVAILABLE) },
   'http-no-response': { title: 'calls get no response', ...OF_CALLS, run: leaveWithoutResponse },
   'http-response-lost': { title: 'a call succeeds, and its response is lost', ...OF_CALLS, run: cutAt('http', 'after commit') },
+  ...PROXY_EXPERIMENTS,
   'kill-while-writing': { title: 'killed while its writes are in flight', needs: ['writes'], run: killWhileWriting },
   'one-partition-waits': {
     title: 'killed while one output partition waits',

@@ -5,6 +5,7 @@ import type { DependencyKind } from '../dependencies/dependency.ts'
 import type { Place } from '../state/places.ts'
 import { isOfStreams } from '../story/clients.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
+import { proxyTargetsOf } from './proxy-targets.ts'
 import type { Lane } from './script.ts'
 import { type Expectations, partitionOf } from './tally.ts'
 import type { Pace } from './verdict.ts'
@@ -62,7 +63,7 @@ export function habitsOf(events: readonly LogEvent[]): Omit<Profile, keyof Cours
   const byTopic = [...grouped(writes, ({ topic }) => topic)].sort(([, a], [, b]) => countOf(b) - countOf(a))
   return {
     commitMs: commitMsOf(events),
-    targets: { postgres: targetsOf(events, 'statement'), http: targetsOf(events, 'call') },
+    targets: { postgres: targetsOf(events, 'statement'), http: targetsOf(events, 'call'), proxy: proxyTargetsOf(events) },
     commitSpan: Math.max(0, ...[...grouped(eventsOf(events, 'commit'), place => partitionOf({ place })).values()].map(spanOf)),
     writes: byTopic.map(([topic]) => topic),
     writtenPartitionCount: grouped(writes, place => partitionOf({ place })).size,

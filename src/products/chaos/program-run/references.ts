@@ -46,7 +46,7 @@ export class References {
 
   /** @returns why the state cannot be compared, as a clause, if it cannot */
   static async learn(onTestbed: OnTestbed, given: Profile, settings: RunSettings & Viewing): Promise<References | string> {
-    if (!settings.hasReset && (settings.hasCheck || settings.dependencies?.some(kind => kind !== 'postgres' && kind !== 'http')))
+    if (!settings.hasReset && (settings.hasCheck || settings.dependencies?.includes('proxy')))
       return 'that needs a fresh state: add --reset'
     const profile = { ...given, sharesIds: true }
     // Each line comes twice, and a batch can fill.

@@ -19,6 +19,8 @@ export interface RunSettings extends Statements {
   readonly hasReset?: boolean | undefined
   /** The kinds of servers beside Kafka that have a proxy. */
   readonly dependencies?: readonly DependencyKind[] | undefined
+  /** The variables of `--proxy`. */
+  readonly proxies?: readonly string[] | undefined
   /** Number of lines of the sample; 1 without a sample. */
   readonly lineCount: number
   /** Number of processes that run at the same time. */

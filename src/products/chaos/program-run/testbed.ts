@@ -6,7 +6,7 @@ import type { World } from '../../testing/embedded/machines.ts'
 import type { ClusterView } from '../../testing/fixtures/cluster-view.ts'
 import { type EventOf, eventsOf, type LogEvent } from '../story/events.ts'
 import { RequestLog } from '../story/request-log.ts'
-import { BYPASS, isBypassing } from './bypass.ts'
+import { bypassOf, isBypassing } from './bypass.ts'
 import { copyOf, type Layout, openCluster } from './cluster.ts'
 import { Connections } from './connections.ts'
 import { DeadSessions } from './dead-sessions.ts'
@@ -184,17 +184,17 @@ export class Testbed {
 
   /** True while the program has a database, and has not shown that it finds it. */
   get mayBypass(): boolean {
-    return (
-      this.#o.profile === undefined &&
-      this.settings.dependencies?.includes('postgres') === true &&
-      !this.connections.reached.has('postgres')
-    )
+    return this.#o.profile === undefined && this.#bypass !== undefined
+  }
+
+  get #bypass(): string | undefined {
+    return bypassOf(this.settings.dependencies ?? [], this.connections.reached)
   }
 
   #refuseBypass(): void {
     if (!this.mayBypass || !isBypassing(this.log.events, this.nowMs())) return
     for (const each of this.supervisor.newest) this.supervisor.kill(each)
-    throw new Undecided(BYPASS)
+    throw new Undecided(this.#bypass)
   }
 
   /** @returns false if a process had to be killed after `graceMs` */

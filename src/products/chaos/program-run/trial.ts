@@ -69,9 +69,9 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   // A topic that stays empty counts as one for dead letters, so a slow second output needs its time.
   const hasAll = () => settings.out.every(topic => sums.includes(topic) || flow.tally.outputs.some(({ place }) => place?.topic === topic))
   await testbed.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
-  await testbed.must('its connection to Postgres', STUCK_MS, () => !testbed.mayBypass)
+  await testbed.must('its connection to its database', STUCK_MS, () => !testbed.mayBypass)
   await testbed.until('its rows and calls', QUIET_MS.held, () =>
-    dependencies.every(kind => storesOf(testbed).map(kindOfStore).includes(kind)),
+    dependencies.every(kind => kind === 'proxy' || storesOf(testbed).map(kindOfStore).includes(kind)),
   )
   if (hasDependencies(settings)) {
     const { judged } = await works()

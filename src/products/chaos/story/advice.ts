@@ -201,6 +201,8 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'failed-statement-skipped': { any: `if the transaction of a record fails, ${TRY_AGAIN}`, 'Spring Kafka': UNLIMITED },
   'failed-call-skipped': { any: `check the status of each call. If the call of a record fails, ${TRY_AGAIN}` },
   'idempotency-key-reused': { any: "make the idempotency key of the record's id, so that only a retry has the same one" },
+  'failed-request-skipped': { any: `check the result of each request, also of a commit. If the work on a record fails, ${TRY_AGAIN}` },
+  'marked-before-work': { any: 'mark a record as done only after its work, and make that work safe to repeat' },
   'stuck-on-duplicate': { any: 'expect each record to come again, and insert its row with ON CONFLICT DO NOTHING' },
   'no-rollback': { any: 'roll the transaction back after each error' },
   'no-reconnect': { any: 'take a connection from a pool for each record, so that a broken one is replaced' },
@@ -257,6 +259,11 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'commit-before-work': COMMIT_LAST,
   'retry-without-idempotence': IDEMPOTENCE,
   'sent-again': { any: 'leave retries to the producer. After an error that leaves the outcome open, a new write can be a duplicate' },
+  'request-repeated': {
+    any:
+      "make each write safe to repeat. Give it a key made of the record's id, or store the record's offset in the same atomic step " +
+      'and skip the offsets that its partition has passed',
+  },
   'call-repeated': SAFE_TO_REPEAT,
   'check-then-insert': { any: 'give the table a unique key, and use INSERT … ON CONFLICT DO NOTHING' },
   'zombie-not-fenced': {

@@ -17,6 +17,7 @@ import {
 } from './dependency-causes.ts'
 import { type EventOf, eventsOf, NO_ANSWER, OK } from './events.ts'
 import { type Effect, type HarmKind, isAcknowledged, isAt, type Life, skippingStart } from './life.ts'
+import { marksBeforeWork, repeatsRequest } from './proxy-causes.ts'
 
 const FINAL_ERRORS = new Set(ERROR_CODES.filter(code => !isRetriable(code)).map(errorName))
 
@@ -79,6 +80,18 @@ const TABLE = {
     text: 'So it skips a record whose call has failed.',
     side: 'consumer',
     holds: life => skipsFailed(life, 'http'),
+  },
+  'marked-before-work': {
+    harms: ['lost'],
+    text: 'So its first request marks the record as done, and the next attempt skips the rest of the work.',
+    side: 'consumer',
+    holds: marksBeforeWork,
+  },
+  'failed-request-skipped': {
+    harms: ['lost'],
+    text: 'So it skips a record whose request has failed.',
+    side: 'consumer',
+    holds: life => skipsFailed(life, 'proxy'),
   },
   'weak-acks': {
     harms: ['lost'],
@@ -200,6 +213,12 @@ const TABLE = {
     side: 'producer',
     holds: life => retriesOf(life).some(([first, again]) => first.sequence !== again.sequence),
   },
+  'request-repeated': {
+    harms: ['twice'],
+    text: 'So it or its driver repeats a request whose response was lost, and the server carries it out again.',
+    side: 'consumer',
+    holds: repeatsRequest,
+  },
   'call-repeated': {
     harms: ['twice'],
     text: 'So it repeats a call whose response it did not get, and the other side carries it out again.',
@@ -207,7 +226,7 @@ const TABLE = {
     holds: life =>
       life.effects.some((first, index) => {
         const again = life.effects.slice(index + 1).find(({ type }) => type === first.type)
-        return first.isAnswerLost === true && again !== undefined && !isDeliveredBetween(life, first, again)
+        return first.type !== 'exchange' && first.isAnswerLost === true && again !== undefined && !isDeliveredBetween(life, first, again)
       }),
   },
   'check-then-insert': {

@@ -56,7 +56,7 @@ const rank = ({ type }: Clause): number => (['fault', 'end', 'pause', 'stop'].in
 
 export function clauseOf(event: LogEvent, text: string): Clause {
   // A proxy notes a statement or a call when its connection ends, which is after the kill that has aimed at it.
-  const atMs = ((event.type === 'statement' || event.type === 'call') && event.processEndMs) || event.atMs
+  const atMs = (['statement', 'call', 'exchange'].includes(event.type) && event.processEndMs) || event.atMs
   return { atMs, type: event.type, ...('process' in event && { process: event.process }), text }
 }
 
@@ -135,6 +135,8 @@ export function effectText(effect: Effect, name: Naming): string {
     const reuse = key === undefined ? '' : ` with the idempotency key '${quoted(key)}', as for ${quoted(first)}`
     return `${name(effect.process)} called ${effect.method} ${quoted(effect.url)}${reuse}, and ${outcome}`
   }
+  if (effect.type === 'exchange')
+    return `${name(effect.process)} sent a request to $${effect.server}, which ${hasFailed(effect) ? 'did not reach' : 'reached'} the server${lost}`
   const { sql, parameters = [], error, rowCount } = effect
   const result = error === undefined ? (rowCount === undefined ? '' : ` (${counted(rowCount, 'row')})`) : `, which failed: ${quoted(error)}`
   if (error === NO_ANSWER) return `${name(effect.process)} sent ${quoted(effect.subject ?? sql)}, and got no response`

@@ -69,12 +69,14 @@ export function emptyingOf({ facts, effects }: Life): EventOf<'statement'> | und
 
 /** True if the program still reads, but has neither connected nor sent a statement since its connection was cut. */
 export function neverReconnects({ facts }: Life): boolean {
-  const cut = facts.of('fault').findLast(({ kind, isCut }) => kind === 'postgres' && isCut)
+  const cut = facts.of('fault').findLast(({ kind, isCut }) => (kind === 'postgres' || kind === 'proxy') && isCut)
   if (cut === undefined) return false
   const overMs = cut.untilMs ?? facts.of('healed').at(-1)?.atMs ?? cut.atMs
   const isBack = facts
-    .of('connection', 'start', 'statement')
-    .some(each => each.atMs > overMs && (each.type !== 'statement' || !(hasFailed(each) || each.isAnswerLost)))
+    .of('connection', 'start', 'statement', 'exchange')
+    .some(
+      each => each.atMs > overMs && ((each.type !== 'statement' && each.type !== 'exchange') || !(hasFailed(each) || each.isAnswerLost)),
+    )
   return !isBack && facts.of('delivery').some(({ atMs }) => atMs > overMs + GIVEN_UP_MS)
 }
 

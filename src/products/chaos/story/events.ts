@@ -21,6 +21,7 @@ export type NotedEvent =
   | { readonly type: 'unreadable'; readonly reason: string; readonly advice: string }
   | Call
   | Statement
+  | Exchange
 
 export interface FaultEvent {
   readonly type: 'fault'
@@ -82,6 +83,24 @@ export interface Statement {
   readonly isAnswerLost?: boolean | undefined
   /** The inputs that it belongs to. */
   readonly ids?: readonly string[]
+}
+
+/** A request to a server of `--proxy`, noted at its end. The log has none of its bytes. */
+export interface Exchange {
+  readonly type: 'exchange'
+  readonly process: string
+  readonly connection: number
+  /** The name of the server's variable. */
+  readonly server: string
+  /** Names its position among the requests of its input. */
+  readonly subject: string
+  /** The ids that it holds. */
+  readonly ids: readonly string[]
+  /** Its ids, or else those of the request before it. That guess is right for a COMMIT, and wrong for a BEGIN. */
+  readonly inputs: readonly string[]
+  /** Set if it has not reached the server. */
+  readonly error: string | undefined
+  readonly isAnswerLost: boolean
 }
 
 export interface Place {

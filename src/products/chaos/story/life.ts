@@ -23,7 +23,7 @@ const COMMITS = /^\s*(commit|end)/i
 
 type Write = EventOf<'write'>
 type Commit = EventOf<'commit'>
-export type Effect = EventOf<'call' | 'statement'>
+export type Effect = EventOf<'call' | 'statement' | 'exchange'>
 
 /** A log, sorted by the type of its events. */
 export class Facts {
@@ -135,7 +135,7 @@ export function lifeOf(facts: Facts, record: HarmedRecord, outputs: readonly str
     .of('commit')
     .filter(each => isAt(each, place) && each.offset > offset && (each.share?.firstOffset ?? 0) <= offset && each.share?.verb !== 'release')
   const commit = past.find(each => facts.validFromMs(each) !== undefined)
-  const own = facts.of('call', 'statement').filter(({ ids }) => ids?.includes(id))
+  const own = facts.of('call', 'statement', 'exchange').filter(({ ids }) => ids?.includes(id))
   const isInput = (effect: Effect) => effect.type === 'call' && effect.isInput === true
   const requests = eventsOf(own.filter(isInput), 'call')
   return {

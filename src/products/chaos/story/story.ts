@@ -109,7 +109,8 @@ function adviceFor({ facts, writes, deliveries, outputs, effects }: Life, cause:
   const client = CAUSES[cause].side === 'producer' ? (producer ?? consumer) : (consumer ?? producer)
   // Only the writes of a chaos run have a subject.
   const isElsewhere = outputs.length === 0 || effects.some(({ subject }) => subject !== undefined)
-  if (isElsewhere && (cause === 'work-repeated' || cause === 'zombie')) return adviceOf(SAFE_TO_REPEAT, undefined)
+  if (isElsewhere && (cause === 'work-repeated' || cause === 'zombie'))
+    return adviceOf(facts.of('exchange').length > 0 ? REMEDIES['request-repeated'] : SAFE_TO_REPEAT, undefined)
   const name = client && clientNameOf(client, facts)
   if (!cause.startsWith('commit-before')) return adviceOf(REMEDIES[cause], name)
   if (facts.of('commit').some(({ share }) => share !== undefined)) return adviceOf(ACKNOWLEDGE_LAST, name)

@@ -65,6 +65,7 @@ function markOf(event: LogEvent): Pick<Mark, 'kind' | 'text' | 'isTrouble'> | un
       )
     case 'call':
     case 'statement':
+    case 'exchange':
       return mark('work', capitalized(effectText(event, () => '').trim()), hasFailed(event) || event.isAnswerLost)
     case 'output':
       return event.text.trim() === '' ? undefined : mark('output', outputLine(event).text, isTrouble(event.text))

@@ -6,6 +6,7 @@ import type { ClientName } from '../../../../src/products/chaos/story/clients.ts
 import { cacheDirectory, goPrograms, pythonPackages } from '../../../system/compat/install.ts'
 import { run } from '../../../system/compat/process.ts'
 import { ROOT } from '../../../system/compat/root.ts'
+import { SERVERS, type Server } from './servers.ts'
 
 export type Language = 'python' | 'node' | 'go' | 'java'
 
@@ -17,6 +18,7 @@ export interface Program {
   readonly options: readonly string[]
   readonly experiment: ExperimentResult['name']
   readonly cause: string
+  readonly server: Server | undefined
 }
 
 export const TOPICS = ['--in', 'orders', '--out', 'invoices']
@@ -27,7 +29,7 @@ const POSTGRES = ['--postgres', '--sql', join(ROOT, 'examples/chaos/stock.sql')]
 const STOCK = ['--in', 'orders', ...POSTGRES]
 const PAYMENTS = ['--in', 'orders', '--http', 'PAYMENTS_URL']
 
-const ROWS: readonly (readonly [Language, name: string, options: readonly string[], Program['experiment'], cause: string])[] = [
+const ROWS: readonly (readonly [Language, name: string, options: readonly string[], Program['experiment'], cause: string, Server?])[] = [
   ['python', 'auto_commit.py', TOPICS, 'kill-while-writing', 'commit-before-acknowledgement'],
   ['python', 'store_on_delivery.py', TOPICS, 'one-partition-waits', 'commit-before-acknowledgement'],
   ['java', 'OffsetsOutside', ONCE, 'kill-before-commit', 'offsets-outside-transaction'],
@@ -57,14 +59,18 @@ const ROWS: readonly (readonly [Language, name: string, options: readonly string
   ['node', 'ignores-the-status.mjs', PAYMENTS, 'http-unavailable', 'failed-call-skipped'],
   ['node', 'key-of-the-offset.mjs', [...PAYMENTS, '--exactly-once'], 'without-faults', 'idempotency-key-reused'],
   ['python', 'charges_twice.py', [...PAYMENTS, '--exactly-once'], 'http-response-lost', 'call-repeated'],
+  ['node', 'counts-twice.mjs', ['--in', 'orders', '--exactly-once'], 'proxy-response-lost', 'request-repeated', SERVERS.redis],
+  ['go', 'ignores-the-commit', ['--in', 'orders'], 'proxy-request-cut', 'failed-request-skipped', SERVERS.mysql],
+  ['python', 'marks_too_early.py', ['--in', 'orders'], 'kill-after-proxy-request', 'marked-before-work', SERVERS.mongodb],
 ]
 
-export const PROGRAMS: readonly Program[] = ROWS.map(([language, name, options, experiment, cause]) => ({
+export const PROGRAMS: readonly Program[] = ROWS.map(([language, name, options, experiment, cause, server]) => ({
   language,
   name,
   options,
   experiment,
   cause,
+  server,
 }))
 
 export interface AdvisedProgram extends Pick<Program, 'language' | 'name'> {

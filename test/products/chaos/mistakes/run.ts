@@ -7,6 +7,7 @@ import { freePort } from '../../../free-ports.ts'
 import { run } from '../../../system/compat/process.ts'
 import { built } from '../../../system/compat/root.ts'
 import { ADVISED, type AdvisedProgram, build, type CommandOf, type Language, PROGRAMS, type Program, TOPICS } from './programs.ts'
+import { withServer } from './servers.ts'
 
 const HELP = `npm run mistakes:chaos [-- options]
   --only WORDS   the programs whose language or name contains one of these, such as go,auto_commit
@@ -61,7 +62,9 @@ async function main(): Promise<void> {
   await inParallel(attempts, jobs, async attempt => {
     const { program, isRepaired } = attempt
     const command = commands.get(program.language)!(program.name)
-    attempt.isRight = await ('client' in program ? judgeAdvice(program, command) : judgeMistake(program, isRepaired, command))
+    attempt.isRight = await ('client' in program
+      ? judgeAdvice(program, command)
+      : withServer(program.server, more => judgeMistake({ ...program, options: [...program.options, ...more] }, isRepaired, command)))
   })
 
   print('')

@@ -42,12 +42,21 @@ test.for([
   ['one-connection.mjs', 'no-reconnect'],
   ['ignores-the-status.mjs', 'failed-call-skipped'],
   ['key-of-the-offset.mjs', 'idempotency-key-reused'],
+  ['counts-twice.mjs', 'request-repeated'],
+  ['ignores-the-commit', 'failed-request-skipped'],
+  ['marks_too_early.py', 'marked-before-work'],
   ['parses-blindly.mjs', 'stuck-on-bad-record'],
   ['parses-blindly.mjs', 'lost-with-bad-record'],
 ] as const)('the fixed version of %s quotes the advice for %s', ([name, cause]) => {
   const program = PROGRAMS.find(each => each.name === name)!
   const { text } = adviceOf(REMEDIES[cause], program.language === 'java' ? 'Spring Kafka' : undefined)
   expect(quotesIn(textOf(sourceOf(program))).join(' ')).toContain(text)
+})
+
+test.for(PROGRAMS.filter(({ server }) => server))('the manual shows the options with which $name is tested', ({ options, server }) => {
+  const text = textOf(new URL('../../../../docs/develop/chaos-proxy.md', import.meta.url)).replace(/\\\n */g, '')
+  const quoted = Object.entries(server!.options).map(([name, value]) => `--${name} '${value}'`)
+  expect(text).toContain(`ottla chaos run ${[...options, ...quoted].join(' ')} -- `)
 })
 
 test('the program for Spring Kafka leaves enable-auto-commit unset', () => {

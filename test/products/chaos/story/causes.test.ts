@@ -18,6 +18,7 @@ const thrice = (event: string) => [5, 6, 7].map(time => `${time} ${event}`).join
 const STORED = '1 gets; 2 sql INSERT id=1; 2 sql INSERT id=2; 2 sql INSERT id=3'
 const atEachRow = (then: (time: number) => string) =>
   [1, 2, 3].map(id => `${4 + id} sql INSERT id=${id} code=23505; ${then(4 + id)}`).join('; ')
+const TWO_EACH = '1 gets; 1 sends id=1; 1 sends id=1; 1 sends id=2; 1 sends id=2'
 const CUT = '1 fault postgres isCut=true; 2 healed'
 
 const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: string, variant?: Variant])[] = [
@@ -68,6 +69,14 @@ const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: strin
   ['retry-without-idempotence', 'twice', '1 gets; 2 writes lost; 3 writes'],
   ['retry-without-idempotence', 'twice', '1 gets; 2 writes REQUEST_TIMED_OUT; 3 writes'],
   ['sent-again', 'twice', '1 gets; 2 writes lost sequence=1/0/4; 3 writes sequence=1/0/5'],
+  ['failed-request-skipped', 'lost', '1 gets; 2 fault proxy; 2 sends dropped; 3 commits', HIDDEN],
+  ['failed-request-skipped', 'lost', '1 gets; 2 sends; 3 fault proxy; 3 sends dropped id=0; 4 commits', HIDDEN],
+  ['marked-before-work', 'lost', `${TWO_EACH}; 2 sends lost; 2 killed; 3 start; 4 gets; 5 sends; 6 commits`, HIDDEN],
+  ['marked-before-work', 'lost', '1 gets; 2 sends lost; 3 sends; 4 commits'],
+  ['request-repeated', 'twice', '1 gets; 2 sends lost; 3 sends', HIDDEN],
+  ['request-repeated', 'twice', '1 gets; 2 sends lost id=0; 3 sends id=0', HIDDEN],
+  ['work-repeated', 'twice', '1 gets; 2 sends lost; 2 killed; 3 start; 4 gets; 5 sends; 6 commits', HIDDEN],
+  ['no-reconnect', 'stuck', '1 fault proxy isCut=true; 2 healed; 9 gets'],
   ['call-repeated', 'twice', '1 gets; 2 calls lost; 3 calls', HIDDEN],
   ['check-then-insert', 'twice', '1 sql SELECT; 1.1 b sql SELECT; 2 sql INSERT; 2.1 b sql INSERT', HIDDEN],
   ['zombie-not-fenced', 'twice', `${ZOMBIE}; 7 commits ${T} namesMember=false; 8 transaction commit`],
@@ -130,6 +139,9 @@ const UNEXPLAINED: readonly (readonly [why: string, kind: HarmKind, script: stri
   ['the row that is in its way is not its own', 'stuck', `1 gets; ${thrice('sql INSERT code=23505')}`],
   ['it has gone on after each duplicate', 'stuck', `${STORED}; ${atEachRow(time => `${time} sql ROLLBACK`)}`],
   ['it has rolled back in the end', 'stuck', `1 gets; ${thrice('sql INSERT code=25P02')}; 8 sql ROLLBACK`],
+  ['its second attempt has sent all requests', 'lost', `${TWO_EACH}; 2 sends lost; 4 gets; 5 sends; 5 sends; 6 commits`, HIDDEN],
+  ['its request has arrived at last', 'lost', '1 gets; 2 fault proxy; 2 sends dropped; 3 sends; 4 commits', HIDDEN],
+  ['the lost response was for another record', 'twice', '1 gets; 2 sends lost id=1; 3 sends id=1; 4 sends', HIDDEN],
   ['it has connected again', 'stuck', `${CUT}; 3 connection; 9 gets`],
   ['it has dropped the record and gone on', 'lost', '1 gets; 2 commits; 3 writes id=8'],
   ['it was killed long after it had dropped the record', 'lost', '1 gets; 2 commits; 3 writes id=8; 9 killed; 10 start'],

@@ -51,6 +51,10 @@ const VERBS: Record<string, (word: string | undefined, fields: Record<string, un
     isAnswerLost: word === 'lost',
     ...(word === 'ignored' && { reusedKey: { key: 'k', firstIds: ['6'], ignoredIds: ['7'] } }),
   }),
+  sends: (word, { id = 7 }) => ({
+    ...{ type: 'exchange', server: 'DB', subject: 'a request', ids: id ? [String(id)] : [], inputs: id ? [String(id)] : [] },
+    ...{ error: word === 'dropped' ? NO_ANSWER : undefined, isAnswerLost: word === 'lost' },
+  }),
   bad: () => ({ type: 'bad-record', ...PLACE, offset: 4 }),
   prints: word => ({ type: 'output', text: word!.replaceAll('_', ' ') }),
 }

@@ -1,0 +1,52 @@
+// The address of a server behind `--proxy`, in the forms that drivers take. Pure. Only its host and port are replaced, so the login,
+// the database and all demands on TLS reach the driver as the user wrote them.
+import { percentDecoded } from '../../../../env/real/http/client.ts'
+import { type Address, parseAddress } from '../../../../util/address.ts'
+
+export interface ServerAddress {
+  readonly server: Address
+  /** As the user wrote it. */
+  readonly text: string
+  readonly passwords: readonly string[]
+  /** Returns the text that leads to this port of the loopback. */
+  at(port: number): string
+}
+
+/** A scheme, a login, the `tcp(` of Go's driver for MySQL, host and port, and the rest. */
+const FORM = /^((?:jdbc:|r2dbc:)?[\w+.-]+:\/\/)?(?:([^?]*)@)?(tcp\()?((?:[\w.-]+|\[[\da-f:.]+\]):\d+)([/?;,)].*)?$/is
+const SECRET_PARAMETER = /[?&;,][\w.-]*(?:pass|pwd|secret|token|api_?key)\w*=(?=([^&]+))([^&;,]+)/gi
+const ASKS_FOR_TLS = /^(rediss|valkeys|https|amqps|tls):|[?&;,]\w*(ssl|tls)[\w-]*(?<!disabled)=(?!false|disable)/i
+/** A shorter password is hidden only where it stands alone, because it may be a part of any word or id. */
+const LONG_PASSWORD = 8
+
+/** @returns the reason if the text is no such address. It never quotes the text, which may have a password */
+export function parseServerAddress(text: string): ServerAddress | string {
+  if (/^\w+\+srv:/i.test(text)) return 'with +srv, the driver looks its servers up by itself. Name one server with its port'
+  const isPort = /^\d+$/.test(text)
+  const [, scheme = '', login, dial = '', hostAndPort = '', rest = ''] = FORM.exec(isPort ? `localhost:${text}` : text) ?? []
+  const server = parseAddress(hostAndPort)
+  if (server === undefined || /@.*:\d|^[^=]*@/s.test(rest))
+    return 'expected a URL with a port, such as redis://localhost:6399, or HOST:PORT, or a port. Use %-escapes for signs in a password'
+  if (/^,[^=,/?]+([,/?]|$)/.test(rest)) return 'the driver could reach the further servers without the proxy. Name only one'
+  // A certificate may be for `localhost`. Otherwise that name is avoided, because MySQL's own clients take it for a Unix socket.
+  const host = server.host === 'localhost' && ASKS_FOR_TLS.test(`${scheme}${rest}`) ? 'localhost' : '127.0.0.1'
+  const start = `${scheme}${login === undefined ? '' : `${login}@`}${dial}`
+  // For Redis and NATS, a login without a colon is a password.
+  const ofLogin = login?.includes(':') || /^(redis|valkey|nats)/i.test(scheme) ? login?.slice(login.indexOf(':') + 1) : undefined
+  const written = [ofLogin || [], ...[...rest.matchAll(SECRET_PARAMETER)].map(match => match.slice(1))].flat()
+  const passwords = [...new Set(written.flatMap(each => [each, percentDecoded(each), encodeURIComponent(percentDecoded(each))]))]
+  return { server, text, passwords, at: port => (isPort ? String(port) : `${start}${host}:${port}${rest}`) }
+}
+
+/** Returns a function that replaces these passwords in a text by `***`. */
+export function hiding(passwords: readonly string[]): (text: string) => string {
+  if (passwords.length === 0) return text => text
+  const patterns = passwords
+    .toSorted((a, b) => b.length - a.length)
+    .map(password => {
+      const literal = password.replace(/[^\w\s]/g, '\\$&')
+      return password.length >= LONG_PASSWORD ? literal : `(?<=^|\\W|-[ap])${literal}(?![\\w-]|://)`
+    })
+  const pattern = new RegExp(patterns.join('|'), 'g')
+  return text => text.replace(pattern, '***')
+}

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { hiding, parseServerAddress, type ServerAddress } from '../../../../src/products/chaos/dependencies/tcp/address.ts'
+
+const parsed = (text: string) => parseServerAddress(text) as ServerAddress
+
+test.each([
+  ['6399', '7'],
+  ['localhost:6399', '127.0.0.1:7'],
+  ['[::1]:6399', '127.0.0.1:7'],
+  ['localhost:6399,password=a,ssl=false', '127.0.0.1:7,password=a,ssl=false'],
+  ['redis://:a@b/$&:1@localhost:6399/2', 'redis://:a@b/$&:1@127.0.0.1:7/2'],
+  ['rediss://localhost:6399', 'rediss://localhost:7'],
+  ['root:12@tcp(localhost:6399)/shop?parseTime=true', 'root:12@tcp(127.0.0.1:7)/shop?parseTime=true'],
+  ['jdbc:mysql://localhost:6399/shop?sslMode=VERIFY_IDENTITY', 'jdbc:mysql://localhost:7/shop?sslMode=VERIFY_IDENTITY'],
+  ['mysql+pymysql://localhost:6399/shop?ssl_disabled=true', 'mysql+pymysql://127.0.0.1:7/shop?ssl_disabled=true'],
+  ['mongodb://db.example:6399/?tls=true&appName=a@b', 'mongodb://127.0.0.1:7/?tls=true&appName=a@b'],
+])('only the host and the port of %s are replaced', (text, proxied) => {
+  expect([parsed(text).server.port, parsed(text).at(7)]).toEqual([6399, proxied])
+})
+
+test.each([
+  ['', 'expected a URL with a port'],
+  ['99999', 'expected a URL with a port'],
+  ['redis://:hunter2@localhost', 'expected a URL with a port'],
+  ['redis://user:12/hunter2@localhost', 'expected a URL with a port'],
+  ['redis://user:12?hunter2@localhost:6399', '%-escapes'],
+  ['/run/redis.sock', 'expected a URL with a port'],
+  ['mongodb+srv://user:hunter2@db.example', '+srv'],
+  ['mongodb://user:hunter2@a:1,b:2/shop?replicaSet=rs', 'Name only one'],
+])("'%s' is refused without its password", (text, reason) => {
+  expect(parseServerAddress(text)).toContain(reason)
+  expect(parseServerAddress(text)).not.toContain('hunter2')
+})
+
+test.each([
+  ['redis://:p%40ss(@h:1', 'redis://:p%40ss(@h:1 -a p@ss(', 'redis://:***@h:1 -a ***'],
+  ['redis://hunter2@h:1', 'redis://hunter2@h:1', 'redis://***@h:1'],
+  ['redis://:redis@h:1', 'redis-cli -u redis://:redis@h:1', 'redis-cli -u redis://:***@h:1'],
+  ['root:12@tcp(h:1)/', 'mysql -p12, order 481291004', 'mysql -p***, order 481291004'],
+  ['mysql://root@h:1', 'root', 'root'],
+  ['jdbc:mysql://h:1/?user=u&password=long,secret&a=b', 'xlong,secretx', 'x***x'],
+  ['h:1,password=abc,ssl=true', 'AUTH abc', 'AUTH ***'],
+])('the password of %s is hidden in: %s', (address, text, shown) => {
+  expect(hiding(parsed(address).passwords)(text)).toBe(shown)
+})
