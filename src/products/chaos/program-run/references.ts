@@ -24,8 +24,8 @@ export type Order = 'mixed' | 'reversed' | 'shifted'
 
 /** A `mixed` input comes in this many rounds, a poll of the testbed apart. */
 const ROUNDS = 30
-/** In `reversed`, the longest wait for the program to finish a partition that it has fetched. */
-const PARTITION_MS = 500
+/** The longest wait for the program to finish the input that it has fetched, before the next part comes. */
+const FINISHING_MS = 500
 /** The least number of inputs in each partition. */
 const LEAST_SIZE = 12
 /** No producer of a chaos run gets this id. */
@@ -123,7 +123,7 @@ async function replay(
   profile: Profile,
   { order, ...o }: { readonly slots: readonly Slot[]; readonly order: Order; readonly habits?: Habits; readonly lagMs?: number },
 ): Promise<Settled> {
-  const { flow, settings, offsets, nowMs } = testbed
+  const { flow, settings } = testbed
   const isFed = settings.in.length === 0
   const slots = isFed && order !== 'mixed' ? inOrder(o.slots).reverse() : inOrder(o.slots)
   flow.pace = 'stopped'
@@ -131,20 +131,34 @@ async function replay(
   const failure = await begin(testbed, { copies: settings.copies, limitMs: patienceMs(profile) })
   if (failure !== undefined) throw new Undecided(`in a further run without faults, ${failure}`)
   if (order === 'shifted') await shiftOffsets(testbed)
-  const size = slots.at(-1)?.position || 1
-  const parts = grouped(isFed ? [] : slots, ({ lane, position }) =>
-    String(order === 'mixed' ? Math.floor((ROUNDS * position) / size) : lane),
-  )
-  for (const part of order === 'mixed' ? parts.values() : [...parts.values()].reverse()) {
-    const count = flow.tally.inputs.length + part.length
-    flow.play(part)
-    await testbed.wait('its input', 1)
-    if (order === 'mixed') continue
-    const last = await testbed.must('its input', BROKERS_MS, () => flow.tally.inputs[count - 1])
-    await testbed.until('its next fetch', patienceMs(profile), () => offsets.deliveredMs(last.place!) <= nowMs())
-    await testbed.until('its work', PARTITION_MS, () => flow.seen.has(last.id))
-  }
+  if (!isFed) await (order === 'mixed' ? playMixed : playReversed)(testbed, profile, slots)
   return settle(testbed, profile, o)
+}
+
+/** The last input comes alone, so that the two orders are sure to end differently. */
+async function playMixed(testbed: Testbed, profile: Profile, slots: readonly Slot[]): Promise<void> {
+  const size = slots.at(-1)?.position || 1
+  for (const round of grouped(slots.slice(0, -1), ({ position }) => String(Math.floor((ROUNDS * position) / size))).values()) {
+    testbed.flow.play(round)
+    await testbed.wait('its input', 1)
+  }
+  await letFinish(testbed, profile)
+  testbed.flow.play(slots.slice(-1))
+}
+
+async function playReversed(testbed: Testbed, profile: Profile, slots: readonly Slot[]): Promise<void> {
+  for (const partition of [...grouped(slots, ({ lane }) => String(lane)).values()].reverse()) {
+    await letFinish(testbed, profile)
+    testbed.flow.play(partition)
+  }
+}
+
+async function letFinish(testbed: Testbed, profile: Profile): Promise<void> {
+  const { flow, offsets, nowMs } = testbed
+  await testbed.must('its input', BROKERS_MS, () => !flow.isWriting)
+  const lasts = [...new Map(flow.tally.inputs.map(input => [input.slot!.lane, input])).values()]
+  await testbed.until('its next fetch', patienceMs(profile), () => lasts.every(({ place }) => offsets.deliveredMs(place!) <= nowMs()))
+  await testbed.until('its work', FINISHING_MS, () => lasts.every(({ id }) => flow.seen.has(id)))
 }
 
 /** A marker takes an offset, and is no record. Stored offsets then show as noise, as they must beside aborted or bad records. */

@@ -1,10 +1,12 @@
 // Recognizes results that hold no ids, such as a balance or a count by key. Only a comparison can judge them.
 
+import { grouped } from '../../../util/grouped.ts'
 import { isStore } from '../dependencies/dependency.ts'
 import { differencesOf, rowText } from '../state/differences.ts'
+import { numberOf } from '../state/fields.ts'
 import { lastOfKeys } from '../state/noise.ts'
 import { kindOfPlace, suggestionOf } from '../state/places.ts'
-import type { StateRow } from '../state/state.ts'
+import type { Fields, StateRow } from '../state/state.ts'
 import { ANY_STORE } from './main-place.ts'
 import type { References } from './references.ts'
 import type { Testbed } from './testbed.ts'
@@ -17,13 +19,16 @@ const POLL_MS = 500
  * @returns a function that is given the places without a result, and returns their sums if all have some
  */
 export function watchForSums({ flow, offsets, settings, nowMs }: Testbed): (empty: readonly string[]) => string[] | undefined {
-  const [earlier, changing] = [new Set(flow.state().rows.map(rowText)), new Set<string>()]
+  const textsOf = () => {
+    const shared = flow.state().rows.filter(({ ids, place }) => ids.length === 0 || flow.shrunk.has(place))
+    return new Map([...grouped(shared, ({ place }) => place)].map(([place, rows]) => [place, rows.map(rowText).sort().join()]))
+  }
+  const [earlier, changing] = [textsOf(), new Set<string>()]
   let [polledMs, passedMs]: [number, number | undefined] = [0, undefined]
   return empty => {
     if (nowMs() - polledMs < POLL_MS) return undefined
     polledMs = nowMs()
-    for (const row of flow.state().rows)
-      if ((row.ids.length === 0 || flow.shrunk.has(row.place)) && !earlier.has(rowText(row))) changing.add(row.place)
+    for (const [place, text] of textsOf()) if (text !== earlier.get(place)) changing.add(place)
     if (flow.tally.inputs.slice(0, 1).some(({ place }) => offsets.isPassed(place))) passedMs ??= nowMs()
     const sums = empty.map(goal =>
       [...changing].filter(place => (goal === ANY_STORE ? isStore(place) && suggestionOf(place, settings) === 'result' : place === goal)),
@@ -41,9 +46,10 @@ export function watchForSums({ flow, offsets, settings, nowMs }: Testbed): (empt
 export function followsInput(place: string, larger: readonly StateRow[], { habits, pair }: References): boolean {
   const isTopic = kindOfPlace(place) === 'topic'
   const rowsOf = (rows: readonly StateRow[]) => {
-    const steady = habits.steady(rows.filter(row => row.place === place))
+    const steady = habits.steady(rows.flatMap(row => (row.place === place ? { ...row, ids: [] } : [])))
     return isTopic ? lastOfKeys(steady) : steady
   }
   const differences = differencesOf({ actual: rowsOf(larger), expected: rowsOf(pair[0].rows) })
-  return differences.some(({ changed }) => !isTopic || changed.length > 0)
+  const hasNumber = (fields: Fields | null) => Object.values(fields ?? {}).some(value => numberOf(value) !== undefined)
+  return differences.some(({ changed, actual }) => changed.length > 0 || (!isTopic && hasNumber(actual)))
 }

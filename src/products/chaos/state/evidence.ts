@@ -69,16 +69,16 @@ function findingOf(difference: Difference, rows: Rows, counts: WriteCounts, comp
     miscounts: miscounts.filter(({ excess }) => evidence === (excess < 0 ? 'missing' : 'repeated')),
   })
   if (actual !== null && expected !== null && changed.length === 0) return found('none')
-  if (ids.some(id => counts.handledOtherwise.has(id))) return found('none')
-  if (miscounts.some(({ excess }) => excess < 0)) return found('missing')
+  const isHandledOtherwise = ids.some(id => counts.handledOtherwise.has(id))
   const countOf = (all: Rows['actual']) => all.filter(row => String(row.ids) === String(ids)).length
-  if (ids.length > 0 && countOf(rows.actual) < countOf(rows.expected)) return found('missing')
+  const lacksRow = ids.length > 0 && countOf(rows.actual) < countOf(rows.expected)
+  if (lacksRow || miscounts.some(({ excess }) => excess < 0)) return found(isHandledOtherwise ? 'none' : 'missing')
   // A write that only sets a value is safe to repeat, unless it brings an older value of the same input back.
-  const sums = changed.filter(name => !older.includes(name) && hasGrown(name, difference))
+  const isSum = (name: string) => mayBeSum(name, difference) && (!older.includes(name) || excessOf(rows, all => totalOf(all, name)) > 0)
   const isRepeated = miscounts.some(({ excess, id }) => excess > 0 && (id !== undefined || !comparison.hasPartialInputs))
-  if (isRepeated && (expected === null || sums.length > 0 || (ids.length > 0 && older.length > 0))) return found('repeated')
-  const isCounted = counts.usual.length > 0 && counts.uncounted.length === 0
-  return found(isCounted || ids.length > 0 ? 'none' : evidenceOfTotals({ ...difference, changed }, rows, comparison))
+  if (isRepeated && (expected === null || (ids.length > 0 && older.length > 0))) return found('repeated')
+  if ((isRepeated || isHandledOtherwise) && changed.some(isSum)) return found('repeated')
+  return found(!counts.isOpen || ids.length > 0 ? 'none' : evidenceOfTotals({ ...difference, changed }, rows, comparison))
 }
 
 /** True for a count of attempts, and for a field that no row has without faults, such as the text of the last error. */
@@ -97,7 +97,7 @@ function wasWrittenBefore(name: string, { place, ids, actual }: Difference, writ
 }
 
 /** True for a number, and for a list with one more member. */
-function hasGrown(name: string, { actual, expected }: Difference): boolean {
+function mayBeSum(name: string, { actual, expected }: Difference): boolean {
   const usual = valueIn(expected!, name)
   return usual === null ? /\[\d+\]/.test(name) : numberOf(usual) !== undefined && numberOf(valueIn(actual!, name)) !== undefined
 }
@@ -107,10 +107,10 @@ function hasGrown(name: string, { actual, expected }: Difference): boolean {
  * fault, too much work is in it, and an input that came again explains that. If it has fallen by 870, a failed write does.
  */
 function evidenceOfTotals({ place, changed, actual, expected }: Difference, rows: Rows, comparison: Comparison): Finding['evidence'] {
-  const excessOf = (measure: (rows: Rows['actual']) => number) =>
-    Math.sign(measure(rows.actual) - measure(rows.expected)) * Math.sign(measure(rows.expected) - measure(rows.smaller))
-  const measures = changed.map(name => (all: Rows['actual']) => totalOf(all, name))
-  const excesses = actual === null || expected === null ? [excessOf(({ length }) => length)] : measures.map(excessOf)
+  const excesses =
+    actual === null || expected === null
+      ? [excessOf(rows, all => all.length)]
+      : changed.map(name => excessOf(rows, all => totalOf(all, name)))
   const { writes } = comparison.actual
   // A proxy that knows no protocol cannot tell which of its requests write, and repeated ones may look alike.
   const hasFailed = {
@@ -126,6 +126,11 @@ function evidenceOfTotals({ place, changed, actual, expected }: Difference, rows
   return excesses.includes(1) && hasRepeated && !comparison.hasPartialInputs ? 'repeated' : 'none'
 }
 
+/** 1 if the measure has gone further than in the reference, and -1 if less far. 0 also if it does not move with the input. */
+function excessOf({ actual, expected, smaller }: Rows, measure: (rows: Rows['actual']) => number): number {
+  return Math.sign(measure(actual) - measure(expected)) * Math.sign(measure(expected) - measure(smaller))
+}
+
 /** A write that a fault has made fail, of which nothing shows that it came again or that the state is right without it. */
 export function unaccountedIn(comparison: Comparison): [StateWrite, place: string] | undefined {
   const { actual, expected, views, statements } = comparison
@@ -134,12 +139,12 @@ export function unaccountedIn(comparison: Comparison): [StateWrite, place: strin
   for (const [place, view] of views) {
     const noise = [...(view?.noise ?? [])].filter(([name, kind]) => kind !== 'time' && !isIgnored(place, name, statements))
     if (view !== null && noise.length === 0) continue
-    const { miscounts, uncounted } = writeCountsOf(place, comparison)
+    const { miscounts, counted } = writeCountsOf(place, comparison)
     const isOpen = (write: StateWrite) =>
       miscounts.some(
-        ({ subject, excess, id }) => subject === write.subject && excess < 0 && (id === undefined || write.ids.includes(id)),
+        ({ subjects, excess, id }) => subjects.includes(write.subject) && excess < 0 && (id === undefined || write.ids.includes(id)),
       ) ||
-      (dropped.includes(write) && (write.ids.length > 0 || uncounted.includes(write.subject)))
+      (dropped.includes(write) && (write.ids.length > 0 || !counted.includes(write.subject)))
     const open = failed.find(write => isOpen(write) && placesChangedBy([write.subject], expected.writes).includes(place))
     if (open !== undefined) return [open, place]
   }

@@ -5,7 +5,8 @@ import type { FinalState, ReferencePair, StateWrite } from './state.ts'
 
 /** A usual write that was committed less often or more often than without faults. */
 export interface Miscount {
-  readonly subject: string
+  /** Most often one. */
+  readonly subjects: readonly string[]
   /** Undefined if only the total is known. */
   readonly id: string | undefined
   /** Negative: writes are missing. */
@@ -14,39 +15,44 @@ export interface Miscount {
 
 export interface WriteCounts {
   readonly miscounts: readonly Miscount[]
-  /** The subjects that change the place without faults, and those of them whose number varies for the same inputs. */
-  readonly usual: readonly string[]
-  readonly uncounted: readonly string[]
+  /** The subjects whose counts are evidence. */
+  readonly counted: readonly string[]
+  /** True if the counts cannot tell: the wire shows no writes to the place, or their number varies for the same inputs. */
+  readonly isOpen: boolean
   /** The inputs for which the program has changed the place in a way that it has not without faults, such as by marking a failure. */
   readonly handledOtherwise: ReadonlySet<string>
 }
+
+type Writes = readonly StateWrite[]
 
 export function writeCountsOf(
   place: string,
   o: { readonly actual: FinalState; readonly expected: FinalState; readonly pairs: readonly ReferencePair[] },
 ): WriteCounts {
-  const bySubject = ({ writes }: FinalState) =>
-    grouped(
-      writes.filter(({ isCommitted, changes }) => isCommitted && changes[place]),
-      ({ subject }) => subject,
-    )
-  const [actual, expected, pairs] = [bySubject(o.actual), bySubject(o.expected), o.pairs.map(pair => pair.map(bySubject))]
-  const total = (writes: readonly StateWrite[]) => writes.reduce((sum, { changes }) => sum + changes[place]!, 0)
+  const changing = ({ writes }: FinalState) => writes.filter(({ isCommitted, changes }) => isCommitted && changes[place])
+  const [actual, expected, pairs] = [changing(o.actual), changing(o.expected), o.pairs.map(pair => pair.map(changing))]
+  const among = (subjects: readonly string[], writes: Writes) => writes.filter(({ subject }) => subjects.includes(subject))
+  const agree = (subjects: readonly string[], measure: (writes: Writes) => unknown) =>
+    pairs.every(pair => new Set(pair.map(run => String(measure(among(subjects, run))))).size === 1)
+  const hasSameInputs = (subjects: readonly string[]) => agree(subjects, writes => [...new Set(idsOf(writes))])
+  const total = (writes: Writes) => writes.reduce((sum, { changes }) => sum + changes[place]!, 0)
+  const usual = [...new Set(expected.map(({ subject }) => subject))]
+  // The first input of an account inserts its row, and the others update it. Only together do such writes reach the same inputs.
+  const groups = [...grouped(usual, subject => (hasSameInputs([subject]) ? subject : '')).values()].filter(hasSameInputs)
   const [miscounts, uncounted]: [Miscount[], string[]] = [[], []]
-  for (const [subject, usual] of expected) {
-    const agree = (measure: (writes: readonly StateWrite[]) => unknown) =>
-      pairs.every(pair => new Set(pair.map(run => String(measure(run.get(subject) ?? [])))).size === 1)
-    if (!agree(writes => [...new Set(idsOf(writes))])) continue
-    const own = actual.get(subject) ?? []
-    const isPerInput = [...usual, ...own].every(({ ids }) => ids.length === 1) && agree(idsOf)
-    const [ownById, usualById] = [grouped(idsOf(own), String), grouped(idsOf(usual), String)]
-    if (isPerInput)
-      for (const [id, { length }] of usualById) miscounts.push({ subject, id, excess: (ownById.get(id)?.length ?? 0) - length })
-    else if (agree(total)) miscounts.push({ subject, id: undefined, excess: total(own) - total(usual) })
-    else uncounted.push(subject)
+  for (const subjects of groups) {
+    const [own, wanted] = [among(subjects, actual), among(subjects, expected)]
+    const ownById = grouped(idsOf(own), String)
+    if ([...own, ...wanted].every(({ ids }) => ids.length === 1) && agree(subjects, idsOf))
+      for (const [id, { length }] of grouped(idsOf(wanted), String))
+        miscounts.push({ subjects, id, excess: (ownById.get(id)?.length ?? 0) - length })
+    else if (agree(subjects, total)) miscounts.push({ subjects, id: undefined, excess: total(own) - total(wanted) })
+    else uncounted.push(...subjects)
   }
-  const handledOtherwise = new Set([...actual].flatMap(([subject, writes]) => (expected.has(subject) ? [] : idsOf(writes))))
-  return { miscounts: miscounts.filter(({ excess }) => excess !== 0), usual: [...expected.keys()], uncounted, handledOtherwise }
+  const handledOtherwise = new Set(idsOf(actual.filter(({ subject }) => !usual.includes(subject))))
+  const counted = groups.flat().filter(subject => !uncounted.includes(subject))
+  const isOpen = usual.length === 0 || uncounted.length > 0
+  return { miscounts: miscounts.filter(({ excess }) => excess !== 0), counted, isOpen, handledOtherwise }
 }
 
 const idsOf = (writes: readonly StateWrite[]): string[] => writes.flatMap(({ ids }) => ids).sort()
@@ -54,14 +60,15 @@ const idsOf = (writes: readonly StateWrite[]): string[] => writes.flatMap(({ ids
 /** The writes that a fault has made fail, and that have not come again. Work that was rolled back may take another path the next time. */
 export function droppedWrites(writes: readonly StateWrite[]): StateWrite[] {
   const keysOf = ({ subject, ids, text }: StateWrite) => (ids.length === 0 ? [text] : ids.map(id => `${id} ${subject}`))
-  const lastCommit = new Map(writes.flatMap((write, i) => (write.isCommitted ? keysOf(write).map(key => [key, i] as const) : [])))
-  const hasComeAfter = (write: StateWrite, index: number) => keysOf(write).every(key => (lastCommit.get(key) ?? -1) > index)
-  return writes.filter((write, i) => {
-    if (!write.isHit || write.isCommitted || hasComeAfter(write, i)) return false
-    const before = writes[i - 1]
+  const committed = writes.flatMap((write, i) => (write.isCommitted ? [write.text, ...keysOf(write)].map(key => [key, i] as const) : []))
+  const lastCommit = new Map(committed)
+  const comesAgain = (index: number): boolean => {
+    const [write, before] = [writes[index]!, writes[index - 1]]
     const isOneTransaction = write.ids.length > 0 && before?.isCommitted === false && String(before.ids) === String(write.ids)
-    return !(isOneTransaction && hasComeAfter(before, i))
-  })
+    const isSame = keysOf(write).every(key => (lastCommit.get(key) ?? -1) > index)
+    return isSame || (isOneTransaction && before.subject !== write.subject && comesAgain(index - 1))
+  }
+  return writes.filter(({ isHit, isCommitted }, i) => isHit && !isCommitted && !comesAgain(i))
 }
 
 /** The places that writes with one of these subjects have changed. */

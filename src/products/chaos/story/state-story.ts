@@ -43,15 +43,15 @@ const ignoring = ({ place, changed }: Finding): string => [aliasesOf(place)[0], 
 
 /** For a sum, which does not show whose write is missing or repeated. */
 function faultStoryOf(facts: Facts, { place, miscounts }: Finding, writes: readonly StateWrite[]): RecordStory {
-  const subjects = new Set(writes.flatMap(({ subject, changes }) => (changes[place] ? subject : [])))
-  const hits = facts.of('statement', 'call').filter(each => subjects.has(each.subject!) && (hasFailed(each) || each.isAnswerLost))
+  const changing = new Set(writes.flatMap(({ subject, changes }) => (changes[place] ? subject : [])))
+  const hits = facts.of('statement', 'call').filter(each => changing.has(each.subject!) && (hasFailed(each) || each.isAnswerLost))
   const name = namingOf(facts.all)
   const happened: Clause[] = [
     ...facts.of('fault', 'end', 'stop', 'pause').map(event => ({ atMs: event.atMs, type: event.type, text: happeningText(event, name)! })),
     ...hits.slice(0, 2).map(effect => ({ atMs: effect.atMs, type: effect.type, process: effect.process, text: effectText(effect, name) })),
   ]
-  const counts = miscounts.map(({ subject, excess }): Clause => {
-    const text = `${subject} had changed ${counted(Math.abs(excess), 'row')} ${excess < 0 ? 'fewer' : 'more'} than without faults`
+  const counts = miscounts.map(({ subjects, excess }): Clause => {
+    const text = `${subjects.join(' and ')} had changed ${counted(Math.abs(excess), 'row')} ${excess < 0 ? 'fewer' : 'more'} than without faults`
     return { atMs: facts.all.at(-1)!.atMs, type: 'statement', text }
   })
   const clauses = [...happened.sort((a, b) => a.atMs - b.atMs).slice(0, MOST_CLAUSES), ...counts]

@@ -92,8 +92,8 @@ test.each<[string, Outcome, Program, Options?]>([
     }),
   ],
   [
-    'may have lost a part of a sum',
-    'undecided',
+    'loses a part of a sum',
+    'half',
     storing((_, { insert }, send) =>
       insert(1, 'sums')
         .catch(() => {})
@@ -111,7 +111,8 @@ test.each<[string, Outcome, Program, Options?]>([
 test.each<[string, Outcome, string, Program, Options?]>([
   ['does nothing', 'does-not-work', 'no id of an input has appeared in a table', storing(() => {})],
   ['stores only errors', 'does-not-work', 'rows in failed_orders', storing((order, { insert }) => insert(order, 'failed_orders'))],
-  ['keeps a sum', 'undecided', 'table sums, but the ids', storing((_, { insert }) => insert(1, 'sums'))],
+  ['keeps a sum', 'ok', '', storing((_, { insert }) => insert(1, 'sums'))],
+  ['only logs a text', 'undecided', 'table log, but the ids', storing((_, { insert }) => insert('cannot parse', 'log'))],
   [
     'overwrites one row',
     'undecided',
@@ -119,15 +120,19 @@ test.each<[string, Outcome, string, Program, Options?]>([
     storing((order, { rowsOf }) => rowsOf('latest').fill(order).length || rowsOf('latest').push(order)),
   ],
   ['never connects', 'undecided', 'may have written to its real database', careful(), { out: ['invoices'] }],
-  [
-    'also notes its first order',
-    'ok',
-    'each input: table firsts',
-    storing((order, { insert, rowsOf }) => insert(order, 'moves', ...(rowsOf('firsts').length === 0 ? ['firsts'] : []))),
-  ],
 ])('without faults, a program that %s is %s', async (_, outcome, words, program, options) => {
   const { experiments } = await runVirtually(program, { ...STORED, only: [], ...options })
   expect(experiments).toMatchObject([{ outcome, detail: expect.stringContaining(words) }])
+})
+
+test('a table that notes only the first order is not counted by ids', async () => {
+  const program = storing((order, { insert, rowsOf }) => insert(order, 'moves', ...(rowsOf('firsts').length === 0 ? ['firsts'] : [])))
+  const { experiments } = await runVirtually(program, { ...STORED, only: [] })
+  const places = [
+    { name: 'table moves', showsIds: true },
+    { name: 'table firsts', showsIds: false },
+  ]
+  expect(experiments).toMatchObject([{ outcome: 'ok', survey: { places } }])
 })
 
 test('a service that is killed between its row and its record has half of a refused input', async () => {

@@ -14,6 +14,7 @@ import { type Connection, virtualDatabase } from './virtual-database.ts'
 export interface Process {
   readonly kafka: Kafka
   readonly copy: number
+  readonly experiment: string
   /** Counts the processes of an experiment, from 1. */
   readonly number: number
   /** Outlives the process, as a database does. `--check` prints it. */
@@ -89,6 +90,7 @@ export function runVirtually(
             { bootstrapServers: site.copies[copy]!, ...(clientId && { clientId }), onConnectivity: () => {} },
           ),
           copy,
+          experiment: site.experiment,
           number: ++count,
           table,
           print,

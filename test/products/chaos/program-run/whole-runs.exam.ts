@@ -176,7 +176,7 @@ describe('a topic for errors that is named first', () => {
 test('an experiment begins anew if the port of a broker was taken while it was down', async () => {
   let starts = 0
   const counting: Program = process => {
-    starts++
+    if (process.experiment !== 'reference') starts++
     return careful()(process)
   }
   // A broker asks for a certain port only at its restart.

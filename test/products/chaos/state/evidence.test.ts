@@ -1,0 +1,130 @@
+// Each program here is a function from the inputs that it has worked on, in their order, to its final state.
+import { expect, test } from 'vitest'
+import { differenceText, noiseNames } from '../../../../src/products/chaos/state/difference-text.ts'
+import { type Comparison, findingsIn } from '../../../../src/products/chaos/state/evidence.ts'
+import { fieldsOf, fieldsOfLine } from '../../../../src/products/chaos/state/fields.ts'
+import { viewsOf } from '../../../../src/products/chaos/state/noise.ts'
+import type { FinalState, ReferencePair, StateRow, StateWrite } from '../../../../src/products/chaos/state/state.ts'
+
+/** @param run  differs for each run */
+type Program = (ids: string[], run: number) => Partial<FinalState>
+
+const WALL_MS = Date.parse('2030-05-01T12:00:00Z')
+const TABLE = 'table t'
+const row = (fields: Record<string, unknown>, more: Partial<StateRow> = {}): StateRow => ({
+  place: TABLE,
+  ids: [],
+  key: [],
+  fields: fieldsOf(fields),
+  ...more,
+})
+const write = (subject: string, ids: string[], values: unknown = ''): StateWrite => ({
+  subject,
+  text: `${subject} ${values}`,
+  ids,
+  changes: { [TABLE]: 1 },
+  isCommitted: true,
+  isHit: false,
+})
+const times = (ids: string[], id: string) => ids.filter(each => each === id).length
+const perInput = (ids: string[], fields: (id: string) => Record<string, unknown>) =>
+  [...new Set(ids)].map(id => row(fields(id), { ids: [id] }))
+
+/** The input is abcdef. */
+function judged(program: Program, worked: string, more: Partial<Comparison> = {}) {
+  let run = 0
+  const stateOf = (ids: string): FinalState => ({ rows: [], writes: [], ...program([...ids], run++) })
+  const pairs: ReferencePair[] = [
+    [stateOf('abcd'), stateOf('dcba')],
+    [stateOf('abcdef'), stateOf('fedcba')],
+  ]
+  const views = viewsOf(pairs, { wallMs: WALL_MS })
+  const usual = { statements: {}, twice: [], hasRedelivery: true, hasPartialInputs: false, failedTopics: [] }
+  const findings = findingsIn({ actual: stateOf(worked), expected: pairs[1]![0], pairs, views, ...usual, ...more })
+  return { text: findings.length === 0 ? 'same' : `${findings[0]!.evidence}: ${differenceText(findings)}`, noise: noiseNames(views) }
+}
+
+const PROGRAMS = {
+  balance: ids => ({
+    rows:
+      ids.length === 0
+        ? []
+        : [row({ name: 'alice', balance: 1000 + 10 * ids.length }, { key: ['name'], before: { name: 'alice', balance: '1000' } })],
+    writes: ids.map(() => write('UPDATE', [])),
+  }),
+  'balance that the first input inserts': ids => ({
+    rows: [row({ balance: 10 * ids.length })],
+    writes: ids.map((id, i) => write(i === 0 ? 'INSERT' : 'UPDATE', [id], `${10 * i + 10} ${10 * i + 20}`)),
+  }),
+  'balance in batches': (ids, run) => ({ rows: [row({ stock: -5 * ids.length })], writes: ids.slice(run).map(() => write('UPDATE', [])) }),
+  'sum of fractions': ids => ({ rows: [row({ sum: ids.reduce((sum, id) => sum + 1 / id.charCodeAt(0), 0) })] }),
+  'amount of an order': ids => ({
+    rows: perInput(ids, id => ({ paid: 25 * times(ids, id) })),
+    writes: ids.map(id => write('UPDATE', [id])),
+  }),
+  'count of attempts': ids => ({ rows: perInput(ids, id => ({ n: times(ids, id) })), writes: ids.map(id => write('UPDATE', [id])) }),
+  'last error': ids => ({
+    rows: perInput(ids, id => ({ error: times(ids, id) > 1 ? 'again' : null })),
+    writes: ids.map(id => write('UPDATE', [id])),
+  }),
+  'version of a shared row': ids => ({ rows: [row({ version: ids.length })], writes: ids.map(id => write('UPDATE', [id])) }),
+  'time of payment': (ids, run) => ({
+    rows: perInput([...(run < 2 ? 'abcd' : 'abcdef')], id => ({ paid: ids.includes(id) ? '2030-05-01' : null })),
+    writes: ids.map(id => write('UPDATE', [id])),
+  }),
+  'child rows': ids => ({ rows: ids.map(id => row({ sku: 'x' }, { ids: [id] })), writes: ids.map(id => write('INSERT', [id])) }),
+  'credit limit': ids => ({
+    rows: [row({ used: ids[0] === 'c' ? 20 : 30 })],
+    writes: ids.slice(0, ids[0] === 'c' ? 2 : 3).map(id => write('UPDATE', [id])),
+  }),
+  'time windows': (ids, run) => ({
+    rows: (run < 4 ? [ids.length] : [2, ids.length - 2]).map((n, i) => row({ minute: WALL_MS + 60_000 * i, n }, { key: ['minute'] })),
+    writes: ids.map(() => write('UPDATE', [])),
+  }),
+  'row for each start': (_, run) => ({ rows: (run < 4 ? [1] : [1, 2]).map(() => row({ host: 'me' })) }),
+  'count in a topic, with a cache': (ids, run) => ({
+    rows: ids.map((_, i) => row({ key: 'k', value: i + 1 }, { place: 'counts', key: ['key'] })).slice(run),
+  }),
+  'events without ids': ids => ({ rows: ids.map(() => row({ key: null, value: 5 }, { place: 'fees', key: ['key'] })) }),
+  'stock in --check': ids => ({ rows: [row(fieldsOfLine(`tea ${100 - ids.length}`), { place: '' })] }),
+} satisfies Record<string, Program>
+
+test.each<[keyof typeof PROGRAMS, string, string, Partial<Comparison>?]>([
+  ['balance', 'abccdef', "repeated: t.balance of 'alice' is 1,070, and 1,060 without faults"],
+  ['balance', 'abdef', "missing: t.balance of 'alice' is 1,050, and 1,060 without faults"],
+  ['balance', '', "missing: t.balance of 'alice' is 1,000, and 1,060 without faults"],
+  ['balance', 'abccdef', 'none:', { hasPartialInputs: true }],
+  ['balance', 'abccdef', 'same', { statements: { ignore: ['t.balance'] } }],
+  ['balance that the first input inserts', 'bcadeff', 'repeated:'],
+  ['balance that the first input inserts', 'bcade', 'missing:'],
+  ['balance in batches', 'abccdef', 'repeated:'],
+  ['balance in batches', 'abccdef', 'none:', { hasRedelivery: false }],
+  ['amount of an order', 'abccddef', 'repeated: 2 rows of t have paid 50, and 25 without faults'],
+  ['count of attempts', 'abccdef', 'none: t.n of c is 2, and 1 without faults'],
+  ['last error', 'abccdef', "none: t.error of c is 'again', and not set without faults"],
+  ['version of a shared row', 'abccdef', 'none:'],
+  ['time of payment', 'abdef', 'missing: t.paid of c is not set, and set without faults'],
+  ['time of payment', 'abccdef', 'same'],
+  ['child rows', 'abdef', 'missing: 1 row of t is missing'],
+  ['child rows', 'abccdef', 'repeated: 1 row of t does not exist without faults'],
+  ['credit limit', 'cabdef', 'none:'],
+  ['time windows', 'abccdef', 'repeated: t.n is 7, and 6 without faults'],
+  ['row for each start', 'abccdef', 'none:'],
+  ['count in a topic, with a cache', 'abccdef', "repeated: counts.value of 'k' is 7, and 6 without faults"],
+  ['count in a topic, with a cache', 'abdef', 'missing:', { failedTopics: ['counts'] }],
+  ['events without ids', 'abdef', 'missing: 1 record of fees is missing'],
+  ['stock in --check', 'abccdef', "repeated: for 'tea', --check prints 93, and 94 without faults"],
+])('%s, after the inputs "%s": %s', (name, worked, text, more = {}) => {
+  expect(judged(PROGRAMS[name], worked, more).text.slice(0, text.length)).toBe(text)
+})
+
+test.each(Object.entries(PROGRAMS).filter(([name]) => name !== 'row for each start'))('%s is the same in another order', (_, program) => {
+  expect(judged(program, 'bdfeca').text).toBe('same')
+})
+
+test('serial numbers, random values and the time of day are noise, and a date of the input is not', () => {
+  const program: Program = (ids, run) => ({
+    rows: ids.map((id, serial) => row({ serial, sku: id, token: `${id}${run}`, day: '2030-05-01', due: '2020-01-01' })),
+  })
+  expect(judged(program, 'bdfeca')).toEqual({ text: 'same', noise: ['t.token', 't.day', 't.serial'] })
+})
