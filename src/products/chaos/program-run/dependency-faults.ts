@@ -4,10 +4,11 @@
 import { some } from '../../../util/words.ts'
 import type { DependencyKind, Fault, Operation } from '../dependencies/dependency.ts'
 import { DEPENDENCIES } from '../dependencies/kinds.ts'
-import { beginBacklog, commitWaitMs, killWhileHeld, patienceMs, type Refused, returnsToWork } from './aiming.ts'
+import { beginBacklog, commitWaitMs, killWhileHeld, MOMENT_MS, patienceMs, type Refused, returnsToWork } from './aiming.ts'
 import { CUT, type Rule } from './connections.ts'
 import type { Profile } from './profile.ts'
 import { isGone, type Supervised } from './supervisor.ts'
+import type { Sent } from './tally.ts'
 import type { Testbed } from './testbed.ts'
 
 export type Run = (testbed: Testbed, profile: Profile) => Promise<string | undefined>
@@ -33,7 +34,7 @@ export const UNAVAILABLE: Refusal = {
 const DEADLOCK: Fault = { type: 'error', code: '40P01', text: 'deadlock detected' }
 const STARTING: Fault = { type: 'error', code: '57P03', text: 'the database system is starting up' }
 
-/** Number of faults in one experiment, at most. */
+/** Number of writes that one experiment aims at, at most. */
 const MOST_TURNS = 10
 /** Time for which Ottla waits for a further kind of write, beside the program's own pace. */
 export const NEXT_TARGET_MS = 5000
@@ -46,8 +47,10 @@ const LONGEST_REFUSAL_MS = 60_000
 interface Aim {
   readonly kind: DependencyKind
   readonly step: Operation['step']
+  /** True if another fault has hit already, so that the experiment has a verdict even if this one misses. */
+  readonly isAfterFault?: true
   /** Acts while the operation waits. It may set a rule for the time after it. */
-  inject(target: string, sender: Supervised): Fault
+  inject(target: string, sender: Supervised, operation: Operation): Fault
   /** Ends a fault that lasts. */
   lift?(): Promise<void>
 }
@@ -138,8 +141,41 @@ export const stopDatabase =
     return undefined
   }
 
-export async function killWhileWriteHangs(testbed: Testbed, profile: Profile): Promise<undefined> {
+/** While all writes hang, a program stops at the first one that it awaits. So each of several writes also hangs alone. */
+export async function killWhileWriteHangs(testbed: Testbed, profile: Profile): Promise<string | undefined> {
   await killWhileHeld(testbed, profile, holdOperations(testbed, profile, 'postgres'))
+  if (profile.targets.postgres.length < 2 || !(await returnsToWork(testbed, profile))) return undefined
+  return atEachTarget(testbed, profile, holdOne(testbed, profile))
+}
+
+/** The program is killed only if it commits or accepts the input meanwhile. */
+function holdOne(testbed: Testbed, profile: Profile): Aim {
+  const kind = 'postgres'
+  let held: { readonly sender: Supervised; readonly ids: readonly string[]; readonly sinceMs: number; release(): void }
+  const hasMovedOn = () => {
+    const { inputs } = testbed.flow.tally
+    const isPassed = (input: Sent) => input.place === undefined || testbed.isCommitted(input)
+    if (held.ids.length > 0) return inputs.some(input => held.ids.includes(input.id) && isPassed(input))
+    // A write without ids may belong to any input so far.
+    return inputs.some(({ sentMs }) => sentMs > held.sinceMs) && inputs.every(input => input.sentMs > held.sinceMs || isPassed(input))
+  }
+  return {
+    kind,
+    step: 'write',
+    isAfterFault: true,
+    inject(target, sender, { ids = [] }) {
+      testbed.log.note({ type: 'fault', kind, text: `one ${target} hangs` })
+      return { type: 'hang', until: new Promise(release => (held = { sender, ids, sinceMs: testbed.nowMs(), release })) }
+    },
+    async lift() {
+      const { end } = beginBacklog(testbed, profile)
+      const waitMs = 1.25 * (profile.commitMs ?? profile.latencyMs) + 2 * MOMENT_MS
+      if (await testbed.until('its next commit', waitMs, hasMovedOn)) testbed.supervisor.kill(held.sender)
+      heal(testbed, kind)
+      end()
+      held.release()
+    },
+  }
 }
 
 /** A program that commits meanwhile is killed, because it may have left the call to another thread. */
@@ -185,11 +221,12 @@ async function atEachTarget(testbed: Testbed, profile: Profile, aim: Aim): Promi
   const targets = profile.targets[aim.kind]
   const hits: Operation[] = []
   const isHit = (target: string) => hits.some(({ subjects }) => subjects.includes(target))
+  let turn = 0
   for (const target of targets) {
     if (isHit(target)) continue
-    if (hits.length === MOST_TURNS || (hits.length > 0 && !(await returnsToWork(testbed, profile)))) break
+    if (++turn > MOST_TURNS || (hits.length > 0 && !(await returnsToWork(testbed, profile)))) break
     const [what, fired] = [`its next ${target}`, setRule(testbed, target, aim)]
-    const hit = await (hits.length === 0
+    const hit = await (hits.length === 0 && !aim.isAfterFault
       ? testbed.must(what, patienceMs(profile), fired)
       : testbed.until(what, NEXT_TARGET_MS + 2 * profile.latencyMs, fired))
     if (hit !== undefined) {
@@ -206,10 +243,10 @@ async function atEachTarget(testbed: Testbed, profile: Profile, aim: Aim): Promi
 function setRule({ connections }: Testbed, target: string, { kind, step, inject }: Aim): () => Operation | undefined {
   let hit: Operation | undefined
   const rule: Rule = (operation, sender) => {
-    if (operation.step !== step || !operation.subjects.includes(target) || sender.state !== 'running') return undefined
+    if (operation.step !== step || operation.isIdle || !operation.subjects.includes(target) || sender.state !== 'running') return undefined
     connections.rules.delete(kind)
     hit = operation
-    return inject(target, sender)
+    return inject(target, sender, operation)
   }
   connections.rules.set(kind, rule)
   return () => hit

@@ -49,6 +49,18 @@ test('an aborted run gives the results that have finished, also behind one that 
   expect(outcomesOf(onAbort.mock.lastCall![0])).toEqual({ 'without-faults': 'ok', 'db-long-outage': 'undecided', stop: 'ok' })
 })
 
+test.each<[string, ExperimentName, Outcome, (write: Promise<void>) => unknown]>([
+  ['awaits', 'db-write-hangs', 'ok', write => write],
+  ['does not await', 'db-write-hangs', 'half', write => void write.catch(() => {})],
+  ['ignores an error of', 'db-deadlock', 'half', write => write.catch(() => {})],
+])('a program that %s its eighth write ends %s as %s', async (_, name, outcome, finish) => {
+  const program = storing(async (order, { insert, rowsOf }) => {
+    for (const table of 'abcdefg') if (!rowsOf(table).includes(order)) await insert(order, table)
+    if (!rowsOf('last').includes(order)) await finish(insert(order, 'last'))
+  })
+  expect(outcomesOf(await runVirtually(program, { ...STORED, only: [name] }))).toEqual({ 'without-faults': 'ok', [name]: outcome })
+})
+
 test('refused writes outlast the ten attempts of a slow program', async () => {
   const program: Program = process =>
     storing(async (order, { insert, rowsOf }) => {
