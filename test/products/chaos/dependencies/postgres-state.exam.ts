@@ -73,6 +73,12 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     expect([order!.key, order!.fields['id'], line!.fields]).toEqual([['id'], `${ID}`, { order: `${ID}` }])
   })
 
+  test('a key counts as generated if its table has a sequence, as Hibernate names it', async () => {
+    const { stateAfter } = await open()
+    const sql = `CREATE SEQUENCE bill_seq; CREATE TABLE bill (id int PRIMARY KEY, n int); INSERT INTO bill VALUES (nextval('bill_seq'), 5)`
+    expect(await stateAfter(sql)).toEqual([{ place: 'table bill', ids: [], fields: { n: '5' }, key: [] }])
+  })
+
   test('a parent passes no id on if it was seeded, or has had another id', async () => {
     const { stateAfter } = await open()
     await stateAfter(`${ORDER}; ${CHILDREN}`)

@@ -29,12 +29,14 @@ export interface TableContent {
   readonly identity: readonly string[]
 }
 
-/** The ids that earlier scans have shown. */
-export interface IdHistory {
+/** The results of earlier scans. */
+export interface History {
   /** By table and unique key. */
   readonly idsByRow: Map<string, string>
   /** The OIDs of the tables in which a row has changed its ids. */
   readonly shared: Set<string>
+  /** A row is made again only if its parents give it other ids or keys. */
+  readonly made: WeakMap<Values, { readonly inherited: string; readonly row: StateRow }>
 }
 
 interface LinkedRow extends WrittenRow {
@@ -54,17 +56,26 @@ export function valuesOf(columns: readonly Column[], json: string): Values {
   return Object.fromEntries(columns.map(({ name }, i) => [name, texts[i] ?? null]))
 }
 
-export const keyText = (values: Values, columns: readonly string[]): string => JSON.stringify(columns.map(name => values[name]))
+/** No text of Postgres holds a zero. */
+export const keyText = (values: Values, columns: readonly string[]): string => columns.map(name => values[name] ?? '\0-').join('\0,')
 
 /** @param history  is brought up to date */
-export function stateOf(contents: readonly TableContent[], history: IdHistory): StateRow[] {
+export function stateOf(contents: readonly TableContent[], history: History): StateRow[] {
   const matched = contents.map(matchSeeded)
   const rows = matched.flatMap(each => each.rows)
   linkParents(rows)
+  const referenced = new Set(contents.flatMap(({ table }) => table.foreignKeys.map(({ parent }) => parent)))
+  const parents = rows.filter(({ table }) => table.members.some(oid => referenced.has(oid)))
   // Own ids come first, because a parent that changes its ids would also change those of its children.
-  noteIds(rows, history, row => row.ids)
-  noteIds(rows, history, row => idsOf(row, history))
-  return [...rows.map(row => stateRowOf(row, idsOf(row, history))), ...matched.flatMap(each => each.deleted)]
+  for (const row of parents) if (row.ids.length > 0) noteIds(row, history)
+  for (const row of parents) if (row.ids.length === 0) noteIds(row, history)
+  const current = rows.map(row => {
+    const ids = idsOf(row, history)
+    const inherited = JSON.stringify([ids, row.parents.map(({ key }) => key.columns.map(name => steadyValueOf(row, name, 0)))])
+    if (history.made.get(row.values)?.inherited !== inherited) history.made.set(row.values, { inherited, row: stateRowOf(row, ids) })
+    return history.made.get(row.values)!.row
+  })
+  return current.concat(matched.flatMap(each => each.deleted))
 }
 
 function matchSeeded({ table, written, replaced, identity }: TableContent): { rows: LinkedRow[]; deleted: StateRow[] } {
@@ -75,7 +86,16 @@ function matchSeeded({ table, written, replaced, identity }: TableContent): { ro
     unmatched.get(key)!.push(values)
   }
   const rows = written
-    .map((row): LinkedRow => ({ ...row, table, before: unmatched.get(keyText(row.values, identity))?.pop(), parents: [] }))
+    .map(
+      ({ values, ids, generated }): LinkedRow => ({
+        values,
+        ids,
+        generated,
+        table,
+        before: unmatched.get(keyText(values, identity))?.pop(),
+        parents: [],
+      }),
+    )
     .filter(({ values, before }) => before === undefined || table.columns.some(({ name }) => values[name] !== (before[name] ?? null)))
   if (isOfMigrations(table.bareName)) return { rows: rows.filter(({ ids }) => ids.length > 0), deleted: [] }
   const deleted = [...unmatched.values()].flat().map(values => {
@@ -99,17 +119,15 @@ function linkParents(rows: readonly LinkedRow[]): void {
     }
 }
 
-function noteIds(rows: readonly LinkedRow[], { idsByRow, shared }: IdHistory, idsOfRow: (row: LinkedRow) => readonly string[]): void {
-  for (const row of rows) {
-    const [key, ids] = [row.table.uniqueKeys[0], idsOfRow(row).toSorted().join()]
-    if (key === undefined || ids === '') continue
-    const name = `${row.table.oid} ${keyText(row.values, key)}`
-    if ((idsByRow.get(name) ?? ids) !== ids) shared.add(row.table.oid)
-    idsByRow.set(name, ids)
-  }
+function noteIds(row: LinkedRow, history: History): void {
+  const [key, ids] = [row.table.uniqueKeys[0], idsOf(row, history).toSorted().join()]
+  if (key === undefined || ids === '') return
+  const name = `${row.table.oid} ${keyText(row.values, key)}`
+  if ((history.idsByRow.get(name) ?? ids) !== ids) history.shared.add(row.table.oid)
+  history.idsByRow.set(name, ids)
 }
 
-function idsOf({ ids, parents }: LinkedRow, history: IdHistory, level = 0): readonly string[] {
+function idsOf({ ids, parents }: LinkedRow, history: History, level = 0): readonly string[] {
   if (ids.length > 0 || level === MOST_LEVELS) return ids
   return [...new Set(parents.flatMap(({ row }) => (history.shared.has(row.table.oid) ? [] : idsOf(row, history, level + 1))))]
 }

@@ -5,7 +5,7 @@ import type { StateRow } from '../../state/state.ts'
 import { type DependencySetting, type StoredOutput, tableStore } from '../dependency.ts'
 import { addTriggers, CATALOG_VERSION, isOfMigrations, OF_PROGRAM, readCatalog, SETTINGS, type Table, valuesSql } from './catalog.ts'
 import { MARKS, REPORTS } from './reports.ts'
-import { type IdHistory, stateOf, type TableContent, valuesOf, type WrittenRow } from './rows.ts'
+import { type History, stateOf, type TableContent, valuesOf, type WrittenRow } from './rows.ts'
 import { PostgresError, type Session } from './session.ts'
 import { findReplaced, type Template } from './template.ts'
 import { WriteLog } from './write-log.ts'
@@ -43,7 +43,7 @@ export class Tables {
   readonly #o: TablesOptions
   /** A condition on the row `r`: it is older than the program's start. */
   readonly #untouched: string
-  readonly #history: IdHistory = { idsByRow: new Map(), shared: new Set() }
+  readonly #history: History = { idsByRow: new Map(), shared: new Set(), made: new WeakMap() }
   #catalog: { readonly version: string; readonly tables: readonly Table[] } = { version: '', tables: [] }
   #scanned = new Map<string, Scanned>()
   #outputs: readonly StoredOutput[] = []
@@ -118,16 +118,17 @@ export class Tables {
 
   async #readTable(table: Table, version: string): Promise<Scanned> {
     const { session, template } = this.#o
-    const groups = (await session.query(`SELECT CASE WHEN ${this.#untouched} THEN '' ELSE ${valuesSql(table.columns)} END, count(*)
-      FROM ${table.name} r GROUP BY 1 ORDER BY 1 LIMIT ${MOST_ROWS + 1}`)) as [json: string, count: string][]
-    const [last, response] = [this.#scanned.get(table.oid), `${JSON.stringify(table)}${groups.join('\n')}`]
+    const [last, seeded] = [this.#scanned.get(table.oid), template.get(table.oid)]
+    const rows = await session.query(
+      `SELECT ${valuesSql(table.columns)} FROM ${table.name} r WHERE NOT ${this.#untouched} ORDER BY 1 LIMIT ${MOST_ROWS}`,
+    )
+    if (rows.length === MOST_ROWS) throw new Error(`the program has written ${MOST_ROWS} rows or more`)
+    const rowCount = seeded === undefined ? 0 : Number(await session.query(`SELECT count(*) FROM ${table.name}`)) - rows.length
+    const response = `${JSON.stringify(table)}${rowCount}${rows.join('')}`
     if (last?.response === response) return { ...last, version }
-    const untouched = { sql: this.#untouched, rowCount: groups[0]?.[0] === '' ? Number(groups.shift()![1]) : 0 }
-    if (groups.reduce((sum, [, count]) => sum + Number(count), 0) >= MOST_ROWS)
-      throw new Error(`the program has written ${MOST_ROWS} rows or more`)
-    const byJson = new Map(groups.map(([json]) => [json, (last?.table === table && last.byJson.get(json)) || this.#rowOf(table, json)]))
-    const written = groups.flatMap(([json, count]) => Array<WrittenRow>(Number(count)).fill(byJson.get(json)!))
-    const seeded = template.get(table.oid)
+    const written = rows.map(([json]) => (last?.table === table && last.byJson.get(json!)) || this.#rowOf(table, json!))
+    const byJson = new Map(rows.map(([json], i) => [json!, written[i]!]))
+    const untouched = { sql: this.#untouched, rowCount }
     const search = { table, untouched, written: written.map(({ values }) => values), known: last?.replaced ?? [] }
     const isComparable = seeded?.identity.every(name => table.columns.some(column => column.name === name))
     const replaced = seeded && isComparable ? await findReplaced(session, seeded, search) : []
