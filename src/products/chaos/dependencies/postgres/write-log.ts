@@ -29,8 +29,8 @@ interface Ended extends Omit<StateWrite, 'changes'> {
   readonly hasFailed: boolean
 }
 
-/** Number of characters for the statement, and as many for its values. */
-const TEXT_LENGTH = 160
+/** Number of characters for the statement, and as many for its values. The judge searches them for a stale value. */
+const TEXT_LENGTH = 1000
 
 export class WriteLog {
   /** See `Dependency.writes`. */
