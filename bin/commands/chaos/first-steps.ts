@@ -1,6 +1,5 @@
 // The two ways to look before a run: the input that the program would get, and the topics that it uses.
-import { isUtf8 } from 'node:buffer'
-import { type Discovery, linesOf, type SampleLine } from '../../../src/index/command-line/program-run.ts'
+import { type Discovery, linesOf, recordLine, type SampleLine } from '../../../src/index/command-line/program-run.ts'
 import { commandAgain } from './again.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { explanationOf } from './result-text.ts'
@@ -10,13 +9,8 @@ const FIRST_SHOWN_ID = 482_910_001
 
 /** Each line is a record as `--sample` takes it. An entity has a line for each event. */
 export function inputLines(sample: readonly SampleLine[]): string[] {
-  const shown = (bytes: Buffer | null) => bytes && (isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') })
   const events = Array.from({ length: SHOWN_INPUTS }, (_, i) => [...linesOf(sample[i % sample.length]!).entries()]).flat()
-  return events.map(([position, { topic, withId }], i) => {
-    const { key, json, headers } = withId(FIRST_SHOWN_ID + i, FIRST_SHOWN_ID + i - position)
-    const pairs = headers.length === 0 ? '' : `,"headers":${JSON.stringify(headers.map(header => [header.key, shown(header.value)]))}`
-    return `{${topic === undefined ? '' : `"topic":${JSON.stringify(topic)},`}"key":${JSON.stringify(shown(key))},"value":${json}${pairs}}`
-  })
+  return events.map(([position, { topic, withId }], i) => recordLine(withId(FIRST_SHOWN_ID + i, FIRST_SHOWN_ID + i - position), topic))
 }
 
 export function discoveryLines(found: Discovery, { command, options, settings }: ProgramPlan): string[] {

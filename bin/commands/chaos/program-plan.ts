@@ -40,6 +40,8 @@ export interface ProgramOptions extends DependencyOptions {
   readonly entity?: readonly string[]
   readonly showInput?: true
   readonly schema?: string
+  readonly unframed?: true
+  readonly encode?: string
   readonly schemaRegistry?: string
   readonly feed?: string
   readonly check?: string
@@ -113,14 +115,18 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
   o => !!o.entity && o.feed !== undefined && '--entity is for the records of --in',
   o => !!o.in && o.feed !== undefined && '--in and --feed do not go together: each of them is the input',
   o => o.schema !== undefined && o.feed !== undefined && '--schema is for the records of --in. --feed gets JSON',
+  o => !!o.unframed && o.schema === undefined && '--unframed needs --schema',
+  o => o.encode !== undefined && o.feed !== undefined && '--encode is for the records of --in. --feed gets JSON',
+  o =>
+    o.encode !== undefined && o.schema !== undefined && '--encode and --schema do not go together. For a registry, add --schema-registry 0',
   o => !!o.ordered && (!o.in || !o.out) && '--ordered compares the order of two topics, so it needs --in and --out',
   o => o.port !== undefined && Number(o.copies) > 1 && '--port and --copies do not go together: each copy is known by ports of its own',
   o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic of --in cannot be one of --out: each input would be its own result',
   o => /\.svg$/i.test(o.report ?? '') && 'with a command, --report writes a page: name a file such as run.html',
   o => {
-    const empty = (['feed', 'check', 'reset', 'migrate', 'id', 'entity', 'ignore', 'sample', 'schema', 'junit', 'report'] as const).find(
-      name => [o[name]].flat().some(value => value?.trim() === ''),
-    )
+    const empty = (
+      ['feed', 'check', 'reset', 'migrate', 'encode', 'id', 'entity', 'ignore', 'sample', 'schema', 'junit', 'report'] as const
+    ).find(name => [o[name]].flat().some(value => value?.trim() === ''))
     return empty !== undefined && `--${empty} is empty`
   },
   o => {
@@ -148,8 +154,7 @@ export async function planOf(command: readonly string[], options: ProgramOptions
   const code = whyNotFound(command[0]!, process.env)
   if (code !== undefined) throw new UsageError(cannotRun(command[0]!, { code, message: code }, OTTLA))
   const [postgres, http] = [await postgresPlanOf(options), httpPlansOf(options, sample)]
-  const address = options.schemaRegistry ?? (schema && '0')
-  const registry = address === undefined ? undefined : addressOf('--schema-registry', address)
+  const registry = registryOf(options)
   await refuseBusy('--port', settings.port)
   await refuseBusy('--schema-registry', registry?.port)
   for (const name of ['junit', 'report'] as const) if (options[name] !== undefined) refuseUnwritable(`--${name}`, options[name])
@@ -170,9 +175,16 @@ export async function inputOf(options: ProgramOptions): Promise<Pick<ProgramPlan
   return fromFile('--schema', options.schema, read, advice)
 }
 
+function registryOf({ schemaRegistry, schema, unframed }: ProgramOptions): ProgramPlan['registry'] {
+  const address = schemaRegistry ?? (schema === undefined || unframed ? undefined : '0')
+  return address === undefined ? undefined : addressOf('--schema-registry', address)
+}
+
 function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
   const dependencies = DEPENDENCY_KINDS.filter(kind => options[kind] !== undefined)
   const only = options.only && experimentsOf(options.only)
+  if (only?.includes('registry-unavailable') && registryOf(options) === undefined)
+    throw new UsageError('--only registry-unavailable needs --schema or --schema-registry')
   for (const name of only ?? []) {
     const { dependency } = EXPERIMENTS[name]
     if (dependency !== undefined && !dependencies.includes(dependency)) throw new UsageError(`--only ${name} needs --${dependency}`)
@@ -191,6 +203,7 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     ignore: options.ignore,
     roles: options.role?.map(roleOf),
     badRecords: options.badRecords === true,
+    registryPort: registryOf(options)?.port,
     dependencies,
     proxies: options.proxy?.map(text => text.split('=')[0]!),
     only,

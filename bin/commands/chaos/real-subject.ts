@@ -5,15 +5,18 @@ import {
   Databases,
   type Dependency,
   type DependencySetting,
+  type Encode,
   HttpService,
   idNumbers,
   KafkaTraffic,
+  linesOf,
+  loadRegistry,
   type OpenSubject,
   type ProgramProcess,
   ProxiedServer,
   quietEnv,
+  type RunRegistry,
   SqlFileError,
-  startOwnRegistry,
   variablesFor,
 } from '../../../src/index/command-line/program-run.ts'
 import { UsageError } from '../failure.ts'
@@ -21,6 +24,7 @@ import { warn } from '../output.ts'
 import { cannotRun } from '../run/given-command.ts'
 import { programOf } from '../run/program.ts'
 import { passwordHider } from './dependency-plan.ts'
+import { EncodeCommand } from './encode-command.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { SideCommands } from './side-commands.ts'
 
@@ -33,7 +37,8 @@ export class RealSubject {
   readonly #launcher = new Launcher(process.argv[1]!)
   readonly #hide: (text: string) => string
   #databases: Databases | undefined
-  #registry: { readonly url: string; readonly encode: ((json: string) => Buffer) | undefined } | undefined
+  #registry: RunRegistry | undefined
+  #encode: Encode | undefined
   #newest: SideCommands | undefined
 
   constructor(plan: ProgramPlan) {
@@ -46,7 +51,6 @@ export class RealSubject {
     const {
       postgres,
       registry,
-      schema,
       settings,
       options: { migrate },
     } = this.#plan
@@ -57,10 +61,24 @@ export class RealSubject {
     await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate, tell).catch(cause => {
       throw cause instanceof SqlFileError ? new UsageError(`--sql ${cause.message}`, { cause }) : cause
     })
-    if (registry === undefined) return
-    const { url, ask } = await startOwnRegistry(registry)
+    this.#registry = registry && (await (await loadRegistry()).startRegistry(this.#env, registry, settings.jobs ?? 1))
+    this.#encode = await this.#openEncoder()
+  }
+
+  async #openEncoder(): Promise<Encode | undefined> {
+    const { schema, sample, settings, options } = this.#plan
     // A run that looks for the topics does not know their names yet.
-    this.#registry = { url, encode: await schema?.register(ask, settings.in.length > 0 ? settings.in : ['input']) }
+    const topics = settings.in.length > 0 ? settings.in : ['input']
+    if (schema !== undefined) {
+      const write = options.unframed ? schema.unframed : await schema.register(this.#registry!.ask, topics)
+      return async ({ key, json, headers }) => ({ key, value: write(json), headers })
+    }
+    if (options.encode === undefined) return undefined
+    const variables = { PYTHONUNBUFFERED: '1', ...process.env, ...(this.#registry && { SCHEMA_REGISTRY_URL: this.#registry.url }) }
+    const { encode } = new EncodeCommand(this.#launcher, options.encode, variables)
+    // The command starts, and meets each line, before any experiment waits for it.
+    await Promise.all(sample.flatMap(linesOf).map(line => encode(line.withId(this.#nextNumber()), line.topic ?? topics[0]!)))
+    return encode
   }
 
   readonly open: OpenSubject = async site => {
@@ -84,7 +102,14 @@ export class RealSubject {
       const side = new SideCommands(this.#launcher, this.#variablesOf(site, dependencies, undefined), this.#hide)
       this.#newest = side
       if (reset !== undefined) await side.prepare('reset', reset)
-      const plan = { sample, nextNumber: this.#nextNumber, out: settings.out, ordered: settings.ordered, encode: this.#registry?.encode }
+      const plan = {
+        sample,
+        nextNumber: this.#nextNumber,
+        out: settings.out,
+        ordered: settings.ordered,
+        encode: this.#encode,
+        decode: this.#registry?.decode,
+      }
       traffic = await KafkaTraffic.open(this.#env, site.bootstrapServers, plan, {
         feed: feed === undefined ? undefined : record => side.feed(feed, record),
         check: check === undefined ? undefined : () => side.check(check, () => awake.size >= settings.copies),
@@ -92,6 +117,7 @@ export class RealSubject {
       })
       return {
         traffic,
+        registry: this.#registry?.gateOf(site.job),
         start: (copy, onLine) => this.#start(this.#variablesOf(site, dependencies, copy), onLine, awake),
         close() {
           side.close()
@@ -117,13 +143,14 @@ export class RealSubject {
   /** @param copy  undefined: for the commands beside the program */
   #variablesOf(site: Site, dependencies: readonly Dependency[], copy: number | undefined): NodeJS.ProcessEnv {
     const bootstrapServers = copy === undefined ? site.bootstrapServers : site.copies[copy]!
+    const registry = copy === undefined ? this.#registry : this.#registry?.gateOf(site.job)
     return {
       // Python keeps the output for a pipe in a buffer, which a kill would lose.
       PYTHONUNBUFFERED: '1',
       ...process.env,
       // Inside `ottla run`, it would lead to another cluster.
       OTTLA_CONTROL: undefined,
-      ...variablesFor({ bootstrapServers, schemaRegistry: this.#registry?.url }, this.#plan.options.env),
+      ...variablesFor({ bootstrapServers, schemaRegistry: registry?.url }, this.#plan.options.env),
       ...Object.assign({}, ...dependencies.map(each => each.variablesOf(copy))),
       ...(copy !== undefined && { OTTLA_COPY: String(copy + 1), OTTLA_JOB: String(site.job) }),
       OTTLA_EXPERIMENT: site.experiment,

@@ -8,8 +8,9 @@ await eachOrder(async ({ message }) => {
     JSON.parse(String(message.value))
   } catch (error) {
     if (!isRepaired) throw error
-    // Advice: If that fails, log the record or write a dead letter, and go on with the next one
+    // Advice: If its bytes are wrong, log the record or write a dead letter, and go on with the next one.
     return console.error('skipped the record at offset', message.offset, message.value)
   }
+  // Advice: Skip no record for another error, such as one of a schema registry
   await sendInvoice(message)
 })

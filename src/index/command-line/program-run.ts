@@ -1,8 +1,5 @@
 // For `ottla chaos run -- COMMAND`.
-import { httpClient } from '../../env/real/http/client.ts'
 import { realNetworkEnv } from '../../env/real/network-env.ts'
-import { startCluster } from '../../products/testing/cluster.ts'
-import { openRegistry } from '../../products/testing/fixtures/test-registry.ts'
 
 export { percentDecoded } from '../../env/real/http/client.ts'
 export { refuseServed } from '../../env/real/loopback.ts'
@@ -21,6 +18,7 @@ export {
 } from '../../products/chaos/dependencies/postgres/sql-file.ts'
 export { migrationsIn } from '../../products/chaos/dependencies/postgres/sql-folder.ts'
 export { ADDRESS_PARTS } from '../../products/chaos/dependencies/postgres/variables.ts'
+export type { RunRegistry } from '../../products/chaos/dependencies/schema-registry.ts'
 export { hiding, parseServerAddress } from '../../products/chaos/dependencies/tcp/address.ts'
 export { ProxiedServer, type ProxyPlan } from '../../products/chaos/dependencies/tcp/proxied-server.ts'
 export { type Discovery, discoverTopics } from '../../products/chaos/program-run/discovery.ts'
@@ -29,6 +27,7 @@ export { mainPlaceOf } from '../../products/chaos/program-run/main-place.ts'
 export * from '../../products/chaos/program-run/result.ts'
 export { runProgram } from '../../products/chaos/program-run/run.ts'
 export type { Ending, OpenSubject, ProgramProcess, RunSettings } from '../../products/chaos/program-run/subject.ts'
+export { type Encode, encodedIn, recordLine } from '../../products/chaos/program-run/traffic/encoding.ts'
 export { idNumbers } from '../../products/chaos/program-run/traffic/ids.ts'
 export type { InputSchema } from '../../products/chaos/program-run/traffic/input-schema.ts'
 export {
@@ -55,9 +54,4 @@ export const loadSchemas = () => import('../../products/chaos/program-run/traffi
 /** For Ottla's own clients, whose troubles under faults are no news. */
 export const quietEnv = () => realNetworkEnv({ logger: { log: () => {} } })
 
-/** A schema registry for a whole run. It has a node of its own, so no fault hits it, and its schemas outlive each experiment. */
-export async function startOwnRegistry(address: { readonly host: string; readonly port: number }) {
-  const cluster = await startCluster({ nodes: 1 })
-  const { url, close } = await openRegistry(quietEnv(), { bootstrapServers: cluster.bootstrapServers }, { ...address, allowedHosts: [] })
-  return { url, ask: httpClient(new URL(url)), close: () => close().then(() => cluster.close()) }
-}
+export const loadRegistry = () => import('../../products/chaos/dependencies/schema-registry.ts')

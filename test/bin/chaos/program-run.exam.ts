@@ -146,6 +146,20 @@ test('--schema writes Avro, whose schema the program finds in the registry', ALO
   expect({ code, out }, err).toEqual({ code: 0, out: expect.stringMatching(/without faults: (\d+) orders, \1 invoices/) })
 })
 
+test.skipIf(!has('python3', '-V'))("the reference's command for --encode serves two jobs, where Python is installed", SLOW, async () => {
+  const page = readFileSync(new URL('../../../docs/reference/chaos.md', import.meta.url), 'utf8')
+  const files = { 'pack.py': /### Other encodings.*?```python(.*?)```/s.exec(page)![1]! }
+  const args = [...TOPICS, '--encode', 'python3 pack.py', '--jobs', '2', '--only', 'aborted-input,kill-before-commit']
+  expect(await run([...args, '--', ...PROGRAM, 'packed'], { files })).toMatchObject({ code: 0, out: expect.stringContaining('holds in 2') })
+})
+
+test.for([
+  ['echo no such module >&2; exit 3', 'has ended with exit code 3 before its input has. It printed: no such module'],
+  ['read line; echo ready; cat', "has printed 'ready': expected a record"],
+] as const)('--encode %j is named, and gives no verdict', SLOW, async ([command, message]) => {
+  expect(await run([...TOPICS, '--encode', command, '--', 'true'])).toMatchObject({ code: 5, err: expect.stringContaining(message) })
+})
+
 test.skipIf(!has('curl', '--version'))('a service is fed by curl, where that is installed, and checked by its file', SLOW, async () => {
   const feed = 'curl --fail --silent --noproxy "*" --data-binary @- "127.0.0.1:$(tail -1 ports || echo 0)"'
   const args = ['--feed', feed, '--check', 'cat ids', '--reset', 'rm -f ids ports; echo >> resets', '--only', 'kill-while-writing']

@@ -1,6 +1,7 @@
 // A correct program for chaos runs. Its arguments choose what it does beside writing an invoice for each order.
 import { appendFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { gunzipSync } from 'node:zlib'
 import { Kafka } from 'ottla'
 import pg from 'pg'
 
@@ -15,6 +16,7 @@ if (mode === 'stock') await pool.query('SELECT 1')
 const WORK = {
   stock: ({ value }) => pool.query('INSERT INTO größen VALUES ($1, true)', [JSON.parse(value).id]),
   plain: ({ value }) => producer.send({ topic: 'invoices', value }),
+  packed: ({ value }) => producer.send({ topic: 'invoices', value: gunzipSync(value) }),
   // It skips free orders, and sends those without a total to the dead letters.
   filter({ value }) {
     const { total, order } = JSON.parse(value)

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { closeWriters, openPipes, readLines } from './output-pipes.ts'
@@ -25,7 +26,7 @@ export interface Launch {
   readonly program: Program
   readonly variables: NodeJS.ProcessEnv
   /** Without it, the command's standard input is empty. */
-  readonly input?: Uint8Array | undefined
+  readonly input?: Uint8Array | Readable | undefined
   /** True: processes that the command leaves behind, such as a database that it has started, live until the end of the run. */
   readonly mayLeaveProcesses: boolean
   onLine(text: string, isError: boolean): void
@@ -126,7 +127,9 @@ export class Launched {
       closeWriters(pipes)
     }
     this.tree = { leaders: child.pid === undefined ? [] : [child.pid], mark, known: new Set() }
-    child.stdin?.on('error', () => {}).end(input)
+    child.stdin?.on('error', () => {})
+    if (input instanceof Readable && child.stdin) input.pipe(child.stdin)
+    else child.stdin?.end(input)
     const readers = [pipes[0]?.reader ?? child.stdout!, pipes[1]?.reader ?? child.stderr!]
     const read = Promise.all(readers.map((reader, i) => readLines(reader, text => onLine(text, i === 1))))
     this.ended = endingOf(child, launch).then(async ending => {

@@ -71,6 +71,14 @@ export type Fault =
   | { readonly type: 'hang'; readonly until: Promise<void> }
   | { readonly type: 'cut' }
 
+/** The program's way to the schema registry. That holds no results, so it is no `Dependency`. */
+export interface RegistryGate {
+  readonly url: string
+  /** While it is true, each request gets 503. */
+  isClosed: boolean
+  readonly refusedCount: number
+}
+
 /** For commands beside the program, which no fault hits. */
 export const UNWATCHED: Watcher = { faultAt: () => undefined, note() {}, close() {} }
 

@@ -1,4 +1,4 @@
-// What the calls of a program have done at an HTTP service. Pure. As a real service does, it recognizes a repeated call:
+// The effects of the calls to an HTTP service. Pure. As a real service does, it recognizes a repeated call:
 // - by its URL, if the method is idempotent (RFC 9110, 9.2.2). The last body counts;
 // - else by its idempotency key, within its route. The first call counts, even if a later one is for another input.
 import { plainText } from '../../../util/quote.ts'

@@ -40,8 +40,10 @@ import {
   UNAVAILABLE,
 } from './dependency-faults.ts'
 import { mainCandidatesOf } from './main-place.ts'
+import type { Need } from './needs.ts'
 import type { Profile } from './profile.ts'
 import { PROXY_EXPERIMENTS } from './proxy-faults.ts'
+import { restartWithoutRegistry } from './registry-fault.ts'
 import type { ExperimentName } from './result.ts'
 import type { RunSettings } from './subject.ts'
 import { isGone, type Supervised } from './supervisor.ts'
@@ -68,26 +70,6 @@ export interface Experiment {
   readonly dependency?: DependencyKind
   /** @returns a remark on the program's behaviour, as a clause */
   run(testbed: Testbed, profile: Profile): Promise<string | undefined>
-}
-
-/** Each says why the program lacks it, or returns false. */
-const NEEDS = {
-  writes: ({ writes }) => writes.length === 0 && 'it writes nothing to Kafka',
-  partitions: ({ writtenPartitionCount }) => writtenPartitionCount < 2 && 'all its writes go to one partition',
-  reads: (_, settings) => settings.in.length === 0 && 'its input does not come from Kafka',
-  commits: ({ commitMs }) => commitMs === undefined && 'it commits no offsets',
-  group: ({ hasGroup }) => !hasGroup && 'it joins no group',
-  answers: ({ writesGetAnswers, commitMs }) =>
-    !writesGetAnswers && commitMs === undefined && 'it sends no write or commit that gets a response',
-  brokers: ({ writes }, settings) => writes.length + settings.in.length === 0 && 'it neither reads from Kafka nor writes to it',
-  rows: ({ targets }) => targets.postgres.length === 0 && 'it writes nothing to Postgres',
-  calls: ({ targets }) => targets.http.length === 0 && 'it makes no successful call to an address of --http',
-} satisfies Record<string, (profile: Profile, settings: RunSettings) => string | false>
-type Need = keyof typeof NEEDS
-
-/** Says why the experiment cannot aim at the program, as a clause; undefined if it can. */
-export function obstacleOf({ needs }: Experiment, profile: Profile, settings: RunSettings): string | undefined {
-  return needs.map(need => NEEDS[need](profile, settings)).find(reason => reason !== false)
 }
 
 const OF_ROWS = { dependency: 'postgres', needs: ['rows'] } as const
@@ -140,6 +122,12 @@ export const EXPERIMENTS: Readonly<Record<ExperimentName, Experiment>> = {
   'brokers-restart': { title: 'all brokers restart', needs: ['brokers'], run: restartAllBrokers },
   'coordinator-dies': { title: "only the group's coordinator dies", needs: ['group'], layout: 'one coordinator', run: killCoordinator },
   'bad-record': { title: 'a record cannot be parsed', needs: ['reads'], isFor: ({ badRecords }) => badRecords === true, run: spoilInput },
+  'registry-unavailable': {
+    title: 'it starts again while the schema registry is down',
+    needs: ['registry'],
+    isFor: ({ badRecords, registryPort }) => badRecords === true && registryPort !== undefined,
+    run: restartWithoutRegistry,
+  },
 }
 
 /** Number of inputs that each partition gets at once, so that the program has a batch in its hands. */

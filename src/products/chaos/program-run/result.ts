@@ -41,6 +41,7 @@ export const EXPERIMENT_NAMES = [
   'brokers-restart',
   'coordinator-dies',
   'bad-record',
+  'registry-unavailable',
 ] as const
 export type ExperimentName = (typeof EXPERIMENT_NAMES)[number]
 

@@ -8,14 +8,15 @@ import { noiseNames } from '../state/difference-text.ts'
 import type { StateWrite } from '../state/state.ts'
 import { placesChangedBy } from '../state/write-counts.ts'
 import { eventsOf, type LogEvent } from '../story/events.ts'
-import { badRecordHint, type Hint, hintsOf } from '../story/hints.ts'
+import { HINT_EXPERIMENTS, type Hint, hintFrom, hintsOf } from '../story/hints.ts'
 import { readable, withoutRepeats } from '../story/output.ts'
 import { seenOf } from '../story/seen.ts'
 import type { RecordStory } from '../story/story.ts'
 import { timelineOf } from '../story/timeline.ts'
 import { storyFor } from './decision-story.ts'
-import { EXPERIMENTS, obstacleOf } from './experiments.ts'
+import { EXPERIMENTS } from './experiments.ts'
 import { withIgnoredCalls } from './ignored-calls.ts'
+import { obstacleOf } from './needs.ts'
 import type { Profile } from './profile.ts'
 import { type OnTestbed, References } from './references.ts'
 import {
@@ -97,8 +98,9 @@ function planOf(settings: RunSettings): Planned[] {
   const names = EXPERIMENT_NAMES.filter(name => only?.includes(name) ?? isUsual(name))
   const planned = (name: ExperimentName, round: number) => ({ name, title: EXPERIMENTS[name].title, round })
   const judged = names.flatMap(name => Array.from({ length: repeat }, (_, i) => planned(name, i + 1)))
-  const hasHint = only === undefined && !names.includes('bad-record') && settings.in.length > 0
-  return hasHint ? [...judged, { ...planned('bad-record', 1), isForHint: true }] : judged
+  const isHinted = (name: ExperimentName) => !names.includes(name) && EXPERIMENTS[name].isFor!({ ...settings, badRecords: true })
+  const hinted = only === undefined && settings.in.length > 0 ? HINT_EXPERIMENTS.filter(isHinted) : []
+  return [...judged, ...hinted.map(name => ({ ...planned(name, 1), isForHint: true as const }))]
 }
 
 class Run {
@@ -194,7 +196,7 @@ class Run {
             )
           : this.#tried(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
       freeJobs.push(job)
-      if (isForHint) hints.push(...badRecordHint(tried.result.story))
+      if (isForHint) hints.push(...hintFrom(heading.name, tried.result.story))
       else finished[index] = tried
       for (let next = this.#reported.length - 1; finished[next] !== undefined; next++) this.#report(finished[next]!)
     })

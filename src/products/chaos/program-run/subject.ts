@@ -2,7 +2,7 @@
 // The command line fills these interfaces with real processes. Tests fill them with programs on virtual time.
 
 import type { Ending } from '../../../env/real/processes/launcher.ts'
-import type { DependencyKind, DependencySetting } from '../dependencies/dependency.ts'
+import type { DependencyKind, DependencySetting, RegistryGate } from '../dependencies/dependency.ts'
 import type { Statements } from '../state/places.ts'
 import type { StateRow, StateWrite } from '../state/state.ts'
 import type { IdsIn } from '../story/readers.ts'
@@ -35,8 +35,10 @@ export interface RunSettings extends Statements {
   readonly ordered: boolean
   /** True if any difference from the state without faults violates the guarantee. */
   readonly sameState?: boolean | undefined
-  /** True if a whole run judges the experiment `bad-record`. Otherwise that gives only a hint. */
+  /** True if a whole run judges `HINT_EXPERIMENTS`. */
   readonly badRecords?: boolean | undefined
+  /** The port of the schema registry; 0 if each job has its own. Undefined if the run has none. */
+  readonly registryPort?: number | undefined
   /** Time without progress after which the program is stuck. Default: `STUCK_MS`. */
   readonly stuckMs?: number | undefined
   /** Number of experiments that run at the same time. Default: 1. */
@@ -68,6 +70,7 @@ export type OpenSubject = (site: Site) => Promise<Subject>
 
 export interface Subject {
   readonly traffic: Traffic
+  readonly registry?: RegistryGate | undefined
   /**
    * Starts one process. The experiment restarts it, as a supervisor would.
    * @param copy  index into `Site.copies`

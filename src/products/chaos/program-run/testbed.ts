@@ -178,6 +178,10 @@ export class Testbed {
     return inPartition.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset)
   }
 
+  get registry(): Subject['registry'] {
+    return this.#subject.registry
+  }
+
   get traffic(): Subject['traffic'] {
     return this.#subject.traffic
   }

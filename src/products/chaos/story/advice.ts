@@ -190,11 +190,16 @@ const UNLIMITED =
   'let the exception leave the listener. Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten'
 
 export const SKIP_BAD_RECORDS: Remedy = {
-  any: 'parse each record by itself. If that fails, log the record or write a dead letter, and go on with the next one',
+  any:
+    'parse each record by itself. If its bytes are wrong, log the record or write a dead letter, and go on with the next one. ' +
+    'Skip no record for another error, such as one of a schema registry',
 }
+
+export const WAIT_FOR_SCHEMAS: Remedy = { any: `if the schema registry fails for a record, ${TRY_AGAIN}` }
 
 export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'tables-emptied': { any: 'keep the tables at a start, as CREATE TABLE IF NOT EXISTS does' },
+  'skipped-without-schema': WAIT_FOR_SCHEMAS,
   'lost-with-bad-record': SKIP_BAD_RECORDS,
   'stuck-on-bad-record': SKIP_BAD_RECORDS,
   'part-taken-for-whole': { any: 'write all rows of a record in one transaction. Do other work before its commit, or through an outbox' },

@@ -12,6 +12,7 @@ import {
   neverReconnects,
   neverRollsBack,
   skipsFailed,
+  skipsWithoutSchema,
   takesPartForWhole,
   waitsBehindBadRecord,
 } from './dependency-causes.ts'
@@ -56,6 +57,12 @@ const TABLE = {
     text: 'So without a committed offset it starts at the end, and skips the records that wait.',
     side: 'consumer',
     holds: life => skippingStart(life) !== undefined,
+  },
+  'skipped-without-schema': {
+    harms: ['lost'],
+    text: 'So it skips a good record when it cannot get a schema.',
+    side: 'consumer',
+    holds: skipsWithoutSchema,
   },
   'lost-with-bad-record': {
     harms: ['lost'],

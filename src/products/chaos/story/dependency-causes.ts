@@ -97,6 +97,14 @@ export function failsAtOwnRow({ facts }: Life): boolean {
   return failed.at(-1)?.ids?.some(id => failed.filter(({ ids }) => ids?.includes(id)).length >= LOOP && isStored(id)) ?? false
 }
 
+/** True if a process has got the record while the schema registry was down, has done nothing for it, and has committed past it. */
+export function skipsWithoutSchema({ facts, deliveries, writes, effects, commit }: Life): boolean {
+  const [fault, delivery] = [facts.of('fault').find(({ kind }) => kind === 'registry'), deliveries.at(-1)]
+  if (fault === undefined || delivery === undefined || commit === undefined || delivery.processEndMs !== undefined) return false
+  const isMeanwhile = delivery.atMs > fault.atMs && facts.of('healed').every(({ atMs }) => atMs > delivery.atMs)
+  return isMeanwhile && facts.isSameProcess(delivery, commit) && [...writes, ...effects].every(({ atMs }) => atMs < delivery.atMs)
+}
+
 /** True if the record has come in one response with a bad record. The deliveries of a response are noted within a moment. */
 export function cameWithBadRecord({ facts, deliveries }: Life): boolean {
   return deliveriesOfBad(facts).some(bad =>

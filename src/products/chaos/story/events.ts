@@ -27,7 +27,7 @@ export interface FaultEvent {
   readonly type: 'fault'
   /** A sentence in the present tense, without a full stop. */
   readonly text: string
-  readonly kind?: 'leader' | 'rebalance' | 'outage' | 'coordinator' | 'input' | DependencyKind
+  readonly kind?: 'leader' | 'rebalance' | 'outage' | 'coordinator' | 'input' | 'registry' | DependencyKind
   /** Undefined: it lasts until it is healed. */
   readonly untilMs?: number
   /** True if it cuts a connection to a dependency. */

@@ -12,6 +12,7 @@ import {
   type Remedy,
   SAME_PARTITIONER,
   SKIP_BAD_RECORDS,
+  WAIT_FOR_SCHEMAS,
 } from './advice.ts'
 import { clientNameOf } from './clients.ts'
 import { type Client, type EventOf, eventsOf, type LogEvent } from './events.ts'
@@ -19,7 +20,7 @@ import { Facts } from './life.ts'
 import type { RecordStory } from './story.ts'
 
 export interface Hint {
-  readonly name: keyof typeof HINTS | 'bad-record'
+  readonly name: keyof typeof HINTS | (typeof HINT_EXPERIMENTS)[number]
   /** The risk and its remedy, safe for a terminal. */
   readonly text: string
 }
@@ -89,16 +90,29 @@ export function hintsOf(logs: readonly (readonly LogEvent[])[]): Hint[] {
   })
 }
 
-/** @param story  of the experiment `bad-record`, if it has done harm */
-export function badRecordHint(story: RecordStory | undefined): Hint[] {
+/** A whole run has these experiments only for a hint, unless the user asks for their verdict. */
+export const HINT_EXPERIMENTS = ['bad-record', 'registry-unavailable'] as const
+
+/** @param story  of the experiment, if it has done harm */
+export function hintFrom(experiment: string, story: RecordStory | undefined): Hint[] {
   if (story === undefined || !['lost', 'stuck', 'gone'].includes(story.harm)) return []
-  const risk = `A record that it cannot parse ${story.harm === 'lost' ? 'costs the records around it' : 'holds up the records behind it'}.`
-  return [
-    {
-      name: 'bad-record',
-      text: `${risk} ${adviceSentence(adviceOf(SKIP_BAD_RECORDS, undefined))} With --bad-records, the verdict covers this.`,
-    },
+  const isLost = story.harm === 'lost'
+  const hint = (name: Hint['name'], risk: string, remedy: Remedy) => [
+    { name, text: `${risk}. ${adviceSentence(adviceOf(remedy, undefined))} With --bad-records, the verdict covers this.` },
   ]
+  if (experiment === 'bad-record')
+    return hint(
+      experiment,
+      `A record that it cannot parse ${isLost ? 'costs the records around it' : 'holds up the records behind it'}`,
+      SKIP_BAD_RECORDS,
+    )
+  // The kill alone may lose records, which other experiments show.
+  if (isLost && story.cause?.name !== 'skipped-without-schema') return []
+  return hint(
+    'registry-unavailable',
+    `If it starts while the schema registry is down, it ${isLost ? 'skips good records' : 'does not recover'}`,
+    WAIT_FOR_SCHEMAS,
+  )
 }
 
 /** Static members and Kafka Streams keep their place on purpose. A process that was killed, or met a fault, had no chance to leave. */

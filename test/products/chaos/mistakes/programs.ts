@@ -47,6 +47,13 @@ const ROWS: readonly (readonly [Language, name: string, options: readonly string
   ['java', 'AtLeastOnceStreams', ONCE, 'kill-before-commit', 'work-repeated'],
   ['go', 'stops-at-commit', TOPICS, 'coordinator-dies', 'stops-consuming'],
   ['node', 'parses-blindly.mjs', [...TOPICS, '--bad-records'], 'bad-record', 'stuck-on-bad-record'],
+  [
+    'node',
+    'skips-without-schema.mjs',
+    [...TOPICS, '--schema', join(ROOT, 'examples/chaos/order.avsc'), '--bad-records'],
+    'registry-unavailable',
+    'skipped-without-schema',
+  ],
   ['java', 'stock.SkipsFailedInserts', STOCK, 'db-refuses-writes', 'failed-statement-skipped'],
   ['go', 'copies-late', STOCK, 'db-write-hangs', 'commit-before-work'],
   ['python', 'no_rollback.py', STOCK, 'db-deadlock', 'no-rollback'],

@@ -45,6 +45,7 @@ test.for([
   ['counts-twice.mjs', 'request-repeated'],
   ['ignores-the-commit', 'failed-request-skipped'],
   ['marks_too_early.py', 'marked-before-work'],
+  ['skips-without-schema.mjs', 'skipped-without-schema'],
   ['parses-blindly.mjs', 'stuck-on-bad-record'],
   ['parses-blindly.mjs', 'lost-with-bad-record'],
 ] as const)('the fixed version of %s quotes the advice for %s', ([name, cause]) => {

@@ -30,6 +30,8 @@ const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: strin
   ['idempotency-key-reused', 'lost', '1 gets; 2 calls ignored; 3 commits', HIDDEN],
   ['part-taken-for-whole', 'lost', '1 gets; 2 sql INSERT; 2.1 killed; 3 start; 4 gets; 5 sql SELECT rowCount=1; 6 commits', HIDDEN],
   ['tables-emptied', 'lost', '1 gets; 2 sql INSERT subject=t; 3 commits; 4 killed; 5 start; 6 sql DROP_TABLE_t', HIDDEN],
+  ['skipped-without-schema', 'lost', '1 killed; 1 fault registry; 2 start; 3 gets; 4 commits; 13 healed'],
+  ['commit-before-work', 'lost', '1 gets; 2 commits; 2.1 killed; 2.1 fault registry; 3 start; 13 healed'],
   ['lost-with-bad-record', 'lost', '1 bad; 1 gets; 2 commits'],
   ['stuck-on-bad-record', 'stuck', '1 bad; 1 gets'],
   ['stuck-on-duplicate', 'gone', `1 gets; 2 sql INSERT; ${thrice('sql INSERT code=23505')}`],

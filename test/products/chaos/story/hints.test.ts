@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { hintsOf } from '../../../../src/products/chaos/story/hints.ts'
-import { logOf } from './log-script.ts'
+import { hintFrom, hintsOf } from '../../../../src/products/chaos/story/hints.ts'
+import { logOf, storyIn } from './log-script.ts'
 
 const SAFE = 'sequence=1/0/0'
 const AT_WORK = '1 member join; 2 gets'
@@ -44,4 +44,15 @@ test.each([
 test('a hint comes once for all runs, in the words of its client', () => {
   const logs = ['invoices', 'mails'].map(topic => logOf(`1 writes acks=1 topic=${topic} ${SAFE}`, { clientId: 'sarama' }))
   expect(hintsOf(logs)).toEqual([{ name: 'acks-1', text: expect.stringMatching(/invoices, mails with acks=1.*With sarama: .*WaitForAll/) }])
+})
+
+test.each([
+  ['lost', '1 killed; 1 fault registry; 2 start; 3 gets; 4 commits; 13 healed', ['skips good records']],
+  ['stuck', '1 killed; 1 fault registry; 2 start; 3 gets; 13 healed', ['does not recover']],
+  ['lost', '1 gets; 2 commits; 2.1 killed; 2.1 fault registry; 3 start; 13 healed', []],
+  ['twice', '1 gets; 2 writes; 3 killed; 3 fault registry; 4 start; 5 gets; 13 healed; 14 writes', []],
+] as const)('without the schema registry, a record that is %s after "%s" gives the hints %j', (kind, script, risks) => {
+  expect(hintFrom('registry-unavailable', storyIn(kind, script)).map(({ text }) => text)).toEqual(
+    risks.map(risk => expect.stringContaining(risk)),
+  )
 })

@@ -1,13 +1,15 @@
-// The schema in which inputs are written, as Confluent's serializers write them: the byte 0, the id of the schema, and the data.
+// The schema in which inputs are written, alone or in the frame of Confluent's serializers: the byte 0 and the id of the schema.
 import type { HttpHandler } from '../../../../env/http.ts'
 import { plainMessage } from '../../../../util/quote.ts'
-import { InvalidSchemaError, type ParsedSchema, type SchemaType, UnfitDataError } from '../../../registry/formats/format.ts'
+import { InvalidSchemaError, type ParsedSchema, type SchemaType, UnfitDataError, unlessUnfit } from '../../../registry/formats/format.ts'
 import { FORMATS } from '../../../registry/formats/formats.ts'
 import { linesOf, type SampleLine } from './sample.ts'
 import { SampleError } from './saved-records.ts'
 import type { IdRules } from './slots.ts'
 
 export interface InputSchema {
+  /** Turns the JSON of an input into its bytes, without a frame. */
+  unframed(json: string): Buffer
   /**
    * Registers the schema for the values of these topics.
    * @returns a function that turns the JSON of an input into its bytes
@@ -25,15 +27,17 @@ const MOST_DEPTH = 16
 const SOME_ID = 999_999_999
 
 /**
- * Reads a schema of Avro, Protobuf or JSON. A Protobuf file uses its first message that all lines fit.
+ * Reads a schema of Avro, Protobuf or JSON. A Protobuf file uses its first message that all lines fit, or else the first that each fits.
  * @throws SampleError if the schema is not valid, or a line does not fit it
  */
 export function inputSchema(saved: string, sample: readonly SampleLine[]): InputSchema {
   const text = schemaIn(saved)
   const schemaType = typeOf(text)
   const parsed = parsedAs(schemaType, text)
-  const start = startFor(parsed, schemaType, sample.flatMap(linesOf))
+  const starts = startsFor(parsed, schemaType, sample.flatMap(linesOf))
+  const startOf = (json: string) => starts.find((start, i) => i === starts.length - 1 || unlessUnfit(() => parsed.write(json, start)))!
   return {
+    unframed: json => parsed.write(json, startOf(json)).subarray(startOf(json).length),
     async register(registry, topics) {
       const prefix = Buffer.alloc(5)
       for (const topic of topics) {
@@ -43,7 +47,7 @@ export function inputSchema(saved: string, sample: readonly SampleLine[]): Input
         if (status !== 200) throw new Error(`the schema registry has refused the schema: ${plainMessage(body)}`)
         prefix.writeInt32BE(JSON.parse(body).id, 1)
       }
-      return json => Buffer.concat([prefix, parsed.write(json, start)])
+      return json => Buffer.concat([prefix, parsed.write(json, startOf(json))])
     },
   }
 }
@@ -123,16 +127,22 @@ function parsedAs(type: SchemaType, text: string): ParsedSchema {
 }
 
 /** Returns the bytes before the data: for Protobuf they name the message. */
-function startFor(schema: ParsedSchema, type: SchemaType, sample: readonly SampleLine[]): Buffer {
+function startsFor(schema: ParsedSchema, type: SchemaType, sample: readonly SampleLine[]): Buffer[] {
   const indexes = Array.from({ length: MOST_MESSAGES }, (_, index) => (index === 0 ? Buffer.of(0) : Buffer.of(2, 2 * index)))
-  const reasons: string[] = []
-  for (const start of type === 'PROTOBUF' ? indexes : [Buffer.alloc(0)]) {
-    const reason = sample.map(line => whyUnfit(schema, start, line)).find(each => each !== undefined)
-    if (reason === undefined) return start
-    if (reasons.length > 0 && reason.endsWith('a message that the schema does not have')) break
-    reasons.push(reason)
-  }
-  throw new SampleError(plainMessage(reasons.join('; ')))
+  const starts = type === 'PROTOBUF' ? indexes : [Buffer.alloc(0)]
+  const common = starts.find(start => sample.every(line => whyUnfit(schema, start, line) === undefined))
+  if (common !== undefined) return [common]
+  const firsts = sample.map(line => {
+    const reasons = starts.map(start => whyUnfit(schema, start, line))
+    if (reasons.includes(undefined)) return reasons.indexOf(undefined)
+    const telling = reasons.filter((reason, i) => i === 0 || !reason!.endsWith('a message that the schema does not have'))
+    // Most messages of a file lack some field of the line. The one that is meant has another reason.
+    const meant = telling.filter(reason => !reason!.endsWith('is unknown'))
+    throw new SampleError(
+      plainMessage(`line ${line.lineNumber} of the sample does not fit it: ${(meant.length > 0 ? meant : telling).join('; ')}`),
+    )
+  })
+  return starts.filter((_, i) => firsts.includes(i))
 }
 
 function whyUnfit(schema: ParsedSchema, start: Buffer, line: SampleLine): string | undefined {
@@ -141,6 +151,6 @@ function whyUnfit(schema: ParsedSchema, start: Buffer, line: SampleLine): string
     return undefined
   } catch (error) {
     if (!(error instanceof UnfitDataError)) throw error
-    return `line ${line.lineNumber} of the sample does not fit it: ${error.message}`
+    return error.message
   }
 }

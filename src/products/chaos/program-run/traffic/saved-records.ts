@@ -99,7 +99,7 @@ function payloadOf(given: unknown, document: Members): unknown {
   return given['encoding'] === 'null' ? null : (given['payload'] ?? null)
 }
 
-function headersOf(given: unknown): SavedRecord['headers'] {
+export function headersOf(given: unknown): SavedRecord['headers'] {
   const list: unknown[] = Array.isArray(given) ? given : Object.entries(given ?? {})
   // kcat prints names and values in turn.
   const isFlat = typeof list[0] === 'string' && list.length % 2 === 0

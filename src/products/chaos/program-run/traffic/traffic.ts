@@ -8,6 +8,7 @@ import { fieldsOf, fieldsOfLine } from '../../state/fields.ts'
 import { CHECKED } from '../../state/places.ts'
 import type { StateRow, StateWrite } from '../../state/state.ts'
 import type { Input, InputOrder, LineShape, Output, Position, Traffic } from '../subject.ts'
+import { AS_JSON, type Encode } from './encoding.ts'
 import { Ids, type RecordParts } from './ids.ts'
 import { linesOf, type SampleLine, type SampleRecord } from './sample.ts'
 
@@ -19,8 +20,10 @@ export interface TrafficPlan {
   readonly out: readonly string[]
   /** True: all inputs of a partition have one key, so that a program which keeps the order of each key keeps that of the partition. */
   readonly ordered: boolean
-  /** Turns the JSON of an input into its value. Default: as it is. */
-  readonly encode?: ((json: string) => Buffer) | undefined
+  /** Default: `AS_JSON`. */
+  readonly encode?: Encode | undefined
+  /** Turns the key or the value of an output into JSON, if it can. */
+  readonly decode?: ((bytes: Buffer | null) => Promise<Buffer | null>) | undefined
 }
 
 /** Ways in and out beside Kafka. */
@@ -30,6 +33,11 @@ export interface SideDoors {
   /** Resolves with lines that hold the ids of all results so far. */
   readonly check?: (() => Promise<readonly string[]>) | undefined
   readonly dependencies?: readonly Dependency[] | undefined
+}
+
+interface Outgoing {
+  readonly id: string
+  readonly record: ProducerRecord
 }
 
 /** Longer than any experiment. */
@@ -80,14 +88,14 @@ export class KafkaTraffic implements Traffic {
   }
 
   async write(order: InputOrder): Promise<Input> {
-    const { id, record } = this.#next(order)
+    const { id, record } = await this.#next(order)
     return inputOf(id, order, await this.#producers[0]!.send(record))
   }
 
   async writeAborted(orders: readonly InputOrder[]): Promise<readonly Input[]> {
     const producer = this.#kafka.producer({ transactionalId: `ottla-chaos-${this.#producers.length}` })
     this.#producers.push(producer)
-    const made = orders.map(order => this.#next(order))
+    const made = await Promise.all(orders.map(order => this.#next(order)))
     let stored: readonly DeliveredRecord[] = []
     await producer
       .transaction(async transaction => {
@@ -99,8 +107,8 @@ export class KafkaTraffic implements Traffic {
   }
 
   async writeBad({ topic, partition, line }: InputOrder): Promise<Position> {
-    const { key, headers } = this.#plan.sample[line]!.withId(this.#plan.nextNumber())
-    const { offset } = await this.#producers[0]!.send({ topic, partition, key, value: BAD_VALUE, headers })
+    const { record } = await this.#encoded(this.#plan.sample[line]!.withId(this.#plan.nextNumber()), { topic, partition })
+    const { offset } = await this.#producers[0]!.send({ ...record, value: BAD_VALUE })
     return { topic, partition, offset }
   }
 
@@ -172,7 +180,8 @@ export class KafkaTraffic implements Traffic {
   async #readAll(reader: Consumer): Promise<never> {
     for (;;) {
       for (const record of await reader.poll({ maxWaitMs: POLL_MS })) {
-        const { topic, partition, offset, key, value } = record
+        const { topic, partition, offset } = record
+        const [key, value] = await Promise.all([record.key, record.value].map(bytes => this.#plan.decode?.(bytes) ?? bytes))
         const [ids, ofKey] = [this.#ids.inRecord(record), fieldsOf({ key })]
         for (const id of ids) this.#read.push({ id, place: { topic, partition, offset } })
         // Headers tell of a record's way, such as its trace and its retries, so they are no part of the state.
@@ -183,15 +192,22 @@ export class KafkaTraffic implements Traffic {
     }
   }
 
-  #next({ topic, partition, ...order }: InputOrder): { readonly id: string; readonly record: ProducerRecord } {
-    const { ordered, encode } = this.#plan
-    const { id, key, json, headers } = this.#recordOf(order)
-    return { id, record: { topic, partition, key: ordered ? this.#keyOf(partition) : key, value: encode?.(json) ?? json, headers } }
+  #next({ topic, partition, ...order }: InputOrder): Promise<Outgoing> {
+    const record = this.#recordOf(order)
+    return this.#encoded(this.#plan.ordered ? { ...record, key: this.#keyOf(partition) } : record, { topic, partition })
+  }
+
+  /** All records take this one way, which keeps them in the order of the calls. */
+  async #encoded(record: SampleRecord, place: Pick<InputOrder, 'topic' | 'partition'>): Promise<Outgoing> {
+    return { id: record.id, record: { ...place, ...(await (this.#plan.encode ?? AS_JSON)(record, place.topic)) } }
   }
 
   #keyOf(partition: number): Buffer | null {
     const keys = this.#plan.sample.flatMap(({ ownKey }) => (ownKey === undefined ? [] : [ownKey]))
-    return keys.length === 0 ? Buffer.from(String(partition + 1)) : keys[partition % keys.length]!
+    if (keys.length > 0) return keys[partition % keys.length]!
+    // A binary integer must stay one.
+    const { key } = this.#plan.sample[0]!.withId(partition + 1)
+    return key?.[0] === 0 ? key : Buffer.from(String(partition + 1))
   }
 
   /** The number of an event leads to the id of its entity. */

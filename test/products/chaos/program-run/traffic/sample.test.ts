@@ -196,3 +196,11 @@ test.each([
 ])('entities are refused: %s', (message, line, ids, options) => {
   expect(() => parseSample(`${LIVES}\n${line}`, ids, { ...OF_LIVES, ...options })).toThrow(message)
 })
+
+test.each([
+  [AVRO, ['{"id":1,"note":"a"}'], ['02020261']],
+  [PROTOBUF, ['{"id":1,"note":"a"}', '{"sku":"a"}'], ['0801120161', '0a0161']],
+])('an unframed input has only its data, and lines may be different messages', (schema, lines, bytes) => {
+  const { unframed } = inputSchema(schema, parseSample(lines.join('\n'), ['key']))
+  expect(lines.map(json => unframed(json).toString('hex'))).toEqual(bytes)
+})

@@ -2,11 +2,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Kafka } from '../../../../../src/client/kafka.ts'
 import { quietEnv } from '../../../../../src/index/command-line/program-run.ts'
 import { parseSample } from '../../../../../src/products/chaos/program-run/traffic/sample.ts'
-import { KafkaTraffic, type SideDoors } from '../../../../../src/products/chaos/program-run/traffic/traffic.ts'
+import { KafkaTraffic, type SideDoors, type TrafficPlan } from '../../../../../src/products/chaos/program-run/traffic/traffic.ts'
 import { startCluster } from '../../../../../src/products/testing/cluster.ts'
 
 /** The outputs are read from `orders` too, so each input is its own result. */
-async function open(o: { ordered?: boolean; doors?: SideDoors } = {}) {
+async function open({ doors, ...given }: Partial<TrafficPlan> & { doors?: SideDoors } = {}) {
   const cluster = await startCluster({ nodes: 1 })
   const kafka = new Kafka(quietEnv(), { bootstrapServers: cluster.bootstrapServers })
   await kafka.admin().createTopics([{ name: 'orders', numPartitions: 2 }])
@@ -15,9 +15,10 @@ async function open(o: { ordered?: boolean; doors?: SideDoors } = {}) {
     sample: parseSample('{"id":1}\n{"id":"A-1"}', ['id']),
     nextNumber: () => ++last,
     out: ['orders'],
-    ordered: o.ordered === true,
+    ordered: false,
+    ...given,
   }
-  const traffic = await KafkaTraffic.open(quietEnv(), cluster.bootstrapServers, plan, o.doors)
+  const traffic = await KafkaTraffic.open(quietEnv(), cluster.bootstrapServers, plan, doors)
   onTestFinished(async () => {
     await Promise.all([traffic.close(), kafka.close()])
     await cluster.close()
@@ -50,4 +51,16 @@ test('only an input that was accepted counts, once for each line of the check th
   const { traffic } = await open({ doors: { feed: async ({ id }) => id.endsWith('1'), check: async () => lines } })
   expect([await traffic.feed(0), await traffic.feed(0)]).toEqual([[{ id: '482910001', line: 0 }], []])
   expect(await traffic.outputs()).toEqual([{ id: '482910001' }, { id: '482910001' }])
+})
+
+test('inputs are encoded, the state has the decoded fields, and a binary key stays one if the input is ordered', async () => {
+  const { traffic } = await open({
+    sample: parseSample('{"key":{"base64":"AAAABw=="},"value":{"id":7}}', ['id']),
+    ordered: true,
+    encode: async record => ({ ...record, value: Buffer.from(`!${record.json}`) }),
+    decode: async bytes => (String(bytes).startsWith('!') ? bytes!.subarray(1) : Buffer.from(bytes!.toString('hex'))),
+  })
+  const { id } = await traffic.write({ topic: 'orders', partition: 1, line: 0 })
+  await expect.poll(() => traffic.outputs()).toHaveLength(1)
+  expect(traffic.state().map(({ fields }) => fields)).toEqual([{ key: '00000002', 'value.id': id }])
 })
