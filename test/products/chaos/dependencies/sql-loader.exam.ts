@@ -31,7 +31,7 @@ const FILES = {
     CREATE PUBLICATION p; ALTER PUBLICATION p ADD TABLE orders;
     DO $$ BEGIN PERFORM pg_create_logical_replication_slot('cdc', 'wal2json'); END $$`,
   'V2__transaction.sql': `LOCK orders; CREATE TEMP TABLE t ON COMMIT DROP AS VALUES (1), (2); INSERT INTO orders TABLE t;
-    CREATE SCHEMA ext; SET search_path = ext; CREATE EXTENSION pageinspect; CREATE TYPE mood AS ENUM (); CREATE TABLE inside ()`,
+    CREATE SCHEMA ext; SET search_path = ext; CREATE EXTENSION dblink; CREATE TYPE mood AS ENUM (); CREATE TABLE inside ()`,
   'V3__index.sql': 'CREATE TABLE later (mood ext.mood); CREATE INDEX CONCURRENTLY ON later (mood)',
   'V4__enum.sql': "ALTER TYPE ext.mood ADD VALUE 'ok'; INSERT INTO later VALUES ('ok'); BEGIN; DROP TABLE later; ROLLBACK",
   'V5__functions.sql': `CREATE FUNCTION run() RETURNS text SECURITY DEFINER LANGUAGE plpgsql
@@ -92,6 +92,11 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     const ask = await asProgram()
     for (const sql of FORBIDDEN) await expect(ask(sql), sql).rejects.toMatchObject({ code: expect.stringMatching(/42501|42704/) })
     expect([await ask('TABLE lines'), existsSync(join(folder, 'data/ran'))]).toEqual([[], false])
+  })
+
+  test('dblink does not lead to the superuser, who needs no password', async () => {
+    const login = `host=${folder} dbname=postgres user=ottla_admin password=any`
+    await expect((await asProgram())(`SELECT dblink_connect('${login}')`)).rejects.toMatchObject({ code: '2F003' })
   })
 
   test('on a disposable server, files get no rights, and the run leaves no role', async () => {
