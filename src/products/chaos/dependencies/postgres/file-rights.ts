@@ -1,6 +1,6 @@
 // The rights that the program's role has on Ottla's own server while the SQL files run. Pure.
 // Facts:
-// - Up to Postgres 15, CREATEROLE can grant any role but a superuser, also the three that run programs and reach files. So those are deleted.
+// - Up to Postgres 15, CREATEROLE can grant any role but a superuser, also the three that run programs and reach files. They are deleted.
 // - From Postgres 16 on, CREATEROLE passes on only the attributes and roles that it has itself.
 // - A logical slot loads the library that its creator names. A copy of a database has no slots, so a physical slot takes its place.
 // - Many files and migrations name the role postgres. Here it is an ordinary role.
