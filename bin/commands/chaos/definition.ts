@@ -25,7 +25,7 @@ database. A value of --postgres-env can hold {url}, {host}, {port},
 standard input. Exit code 0 means accepted; another one, or no exit within 10 s,
 means not accepted:
   --feed 'curl --fail --json @- localhost:8080/orders'
---check prints an id once for each of its results:
+--check prints each result on a line. Without --reset, only their ids count:
   --check 'sqlite3 shop.db "select order_id from invoices"'
 
 Exit codes with a command: 0 the guarantee holds · 1 it is violated · 2 wrong
@@ -77,7 +77,7 @@ export function addChaos(ottla: Command): void {
       collect,
     )
     .option('--feed <command>', 'gives the program one input, in place of --in')
-    .option('--check <command>', 'prints the ids of results outside Kafka, one a line')
+    .option('--check <command>', 'prints the results outside Kafka, one a line')
     .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')
     .option('--exactly-once', 'duplicates, and results of aborted input, violate the guarantee')
     .option('--ordered', 'results out of the order of their input partition violate the guarantee')

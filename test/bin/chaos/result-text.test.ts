@@ -51,6 +51,12 @@ test.each<[Partial<ExperimentResult>, string]>([
   [{ outcome: 'twice', twice: ids(11) }, 'twice  it gets SIGTERM: 11 orders have two invoices (allowed without --exactly-once)'],
   [{ outcome: 'twice', breaksPromise: true, twice: ids(1) }, 'TWICE  it gets SIGTERM: 1 order has two invoices'],
   [{ outcome: 'aborted', breaksPromise: true, aborted: ids(3) }, 'EXTRA  it gets SIGTERM: 3 aborted orders have an invoice'],
+  [
+    { outputsByTopic: { invoices: 47, dlt: 2 }, deadLetters: { dlt: 2 } },
+    'ok     it gets SIGTERM: 49 orders, 47 invoices; 2 orders went to dead letters in dlt',
+  ],
+  [{ outcome: 'half', breaksPromise: true, difference: '1 row of lines is missing' }, 'HALF   it gets SIGTERM: 1 row of lines is missing'],
+  [{ outcome: 'differs', difference: 'a.n is 2' }, 'differs it gets SIGTERM: a.n is 2 (allowed without --same-state)'],
   [{ outcome: 'cannot-aim', detail: 'it never commits' }, 'n/a    it gets SIGTERM: cannot aim: it never commits'],
 ])('%j is shown as "%s"', (given, line) => {
   expect(rowOf(result(given), SETTINGS)).toBe(`  ${line}`)
@@ -119,6 +125,12 @@ test('rows and calls are counted by their stores', () => {
 
 test('the last line names the dependency that never failed', () => {
   expect(endOf({ ...runOf('kept', result({})), neverFailed: ['check'] }, SETTINGS).at(-1)).toMatch(/holds .* --check reads never failed/)
+})
+
+test('the last line names a state that differs, and a table that no fault has reached', () => {
+  expect(endOf({ ...runOf('kept', result({ outcome: 'differs' })), unreached: ['table audit'] }, SETTINGS).at(-1)).toBe(
+    'The guarantee holds in 1 experiment. The final state differs in 1 experiment. No fault has reached table audit.',
+  )
 })
 
 test('the command that repeats a run has no password', () => {

@@ -85,7 +85,7 @@ export async function settle(testbed: Testbed, profile: Profile, o: Settling): P
   }
 }
 
-interface Moment extends Settling, Pick<Settled, 'inputs' | 'polled'> {
+interface Progress extends Settling, Pick<Settled, 'inputs' | 'polled'> {
   readonly state: FinalState
   /** Without noise, if that is known. */
   readonly rows: readonly StateRow[]
@@ -94,7 +94,7 @@ interface Moment extends Settling, Pick<Settled, 'inputs' | 'polled'> {
 }
 
 /** The time without a change after which the wait ends. With `what`, it ends without a verdict. */
-function waitOf(testbed: Testbed, profile: Profile, now: Moment): { readonly ms: number; readonly what?: string } {
+function waitOf(testbed: Testbed, profile: Profile, now: Progress): { readonly ms: number; readonly what?: string } {
   const { flow, offsets, settings } = testbed
   const { habits, lagMs = habits?.lagMs, inputs, open } = now
   if (flow.isWriting) return { ms: patienceMs(profile), what: 'the end of its input' }
@@ -129,7 +129,7 @@ function isDead({ flow: { tally } }: Testbed, { expectations }: Profile, id: str
 }
 
 /** The places in which the rows of some input are not yet as usual. */
-function placesBehind(testbed: Testbed, profile: Profile, { habits, rows, inputs }: Moment): string[] {
+function placesBehind(testbed: Testbed, profile: Profile, { habits, rows, inputs }: Progress): string[] {
   const byInput = grouped(rows, ({ ids }) => String(ids))
   const places = inputs.flatMap(input => {
     const own = byInput.get(input.id) ?? []

@@ -109,8 +109,8 @@ export function isDeadLetter(input: Sent, tally: Tally, expectations: Expectatio
 }
 
 /**
- * The place of an output that the input's line does not usually have. That is one for dead letters, or one in which other lines end, such as
- * a topic of rejected orders.
+ * The place of an output that the input's line does not usually have. That is one for dead letters, or one in which other lines end,
+ * such as a topic of rejected orders.
  */
 export function deadLetterPlaceOf(input: Sent, tally: Tally, expectations: Expectations): string | undefined {
   const usual = expectations.get(kindOf(input))?.byTopic
