@@ -1,6 +1,7 @@
+import { access } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
-import { type Subject, turn } from './subject.ts'
+import type { Subject } from './subject.ts'
 
 export function clockContract(subject: Subject): void {
   describe(`clock: ${subject.name}`, () => {
@@ -51,15 +52,17 @@ export function clockContract(subject: Subject): void {
         expect(order).toEqual(['work', 'microtask', 'first turn', 'second turn'])
       }))
 
-    test('a turn comes before a timer of no delay that was set first', () =>
-      subject.run(async env => {
-        await turn(env)
+    test('a turn comes before a timer of no delay that was set first', async () => {
+      // Node runs the turn right after an event of I/O. After another turn it looks at its timers first, and 1 ms may have passed.
+      await access('.')
+      await subject.run(async env => {
         const order: string[] = []
         env.clock.setTimer(1, () => order.push('timer'))
         env.clock.turn(() => order.push('turn'))
         await sleep(env.clock, 20)
         expect(order).toEqual(['turn', 'timer'])
-      }))
+      })
+    })
 
     test('a turn requested during a turn runs after it, not within it', () =>
       subject.run(async ({ clock }) => {
