@@ -109,12 +109,15 @@ test('a narrow terminal does not break that command', () => {
   expect(wrapped(`Again: ${again}`, 80)).toContain(again)
 })
 
-test.skipIf(process.platform === 'win32')('where there is bash, it reads that command as the words that were given', () => {
-  const words = ['sh', '-c', 'echo "$HOME" \'a\\n\'\n\tls *', '', "it's"]
-  const again = commandAgain(words, { check: 'cat `ls`; echo $x' }, 'stop')
-  const { stdout } = spawnSync('bash', ['-c', `ottla() { printf '%s\\0' "$@"; }; ${again}`], { encoding: 'utf8' })
-  expect(stdout.split('\0')).toEqual(['chaos', 'run', '--check', 'cat `ls`; echo $x', '--only', 'stop', '--', ...words, ''])
-})
+test.skipIf(process.platform === 'win32' || spawnSync('bash', ['-c', ':']).error)(
+  'where there is bash, it reads that command as the words that were given',
+  () => {
+    const words = ['sh', '-c', 'echo "$HOME" \'a\\n\'\n\tls *', '', "it's"]
+    const again = commandAgain(words, { check: 'cat `ls`; echo $x' }, 'stop')
+    const { stdout } = spawnSync('bash', ['-c', `ottla() { printf '%s\\0' "$@"; }; ${again}`], { encoding: 'utf8' })
+    expect(stdout.split('\0')).toEqual(['chaos', 'run', '--check', 'cat `ls`; echo $x', '--only', 'stop', '--', ...words, ''])
+  },
+)
 
 test('rows and calls are counted by their stores', () => {
   const settings = { ...SETTINGS, out: [], dependencies: ['postgres'] } as const

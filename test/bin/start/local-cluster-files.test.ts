@@ -48,7 +48,7 @@ describe('a data directory', () => {
     expect(readdirSync(folder)).toEqual(['cluster.json'])
   })
 
-  test('can be read only by its owner, because its token allows stopping nodes', () => {
+  test.skipIf(process.platform === 'win32')('can be read only by its owner on Unix, because its token allows stopping nodes', () => {
     writeClusterFile(folder, { ...FILE, running: { pid: 1, controlPort: 2, token: 'secret' } })
     expect(statSync(join(folder, 'cluster.json')).mode & 0o077).toBe(0)
   })

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { constants, tmpdir } from 'node:os'
 import { describe, expect, test } from 'vitest'
@@ -51,6 +52,8 @@ socketContract(givenSockets)
 diskContract(real)
 kvContract(real)
 
+const withFullDevice = test.runIf(existsSync('/dev/full'))
+
 describe('the real environment', () => {
   test('a damaged store is reported as such', () =>
     real.run(async (env, directory) => {
@@ -64,7 +67,7 @@ describe('the real environment', () => {
       await expect(env.kv.open(path)).rejects.toMatchObject({ name: 'EnvError', code: 'ECORRUPT' })
     }))
 
-  test('a failed write keeps its code and its place in the order', () =>
+  withFullDevice('a failed write keeps its code and its place in the order (needs /dev/full)', () =>
     real.run(async env => {
       const file = await env.disk.open('/dev/full', 'readWrite')
       const seen: (string | undefined)[] = []
@@ -78,13 +81,14 @@ describe('the real environment', () => {
       })
       expect(seen).toEqual(['ENOSPC', 'ENOSPC'])
       await file.close()
-    }))
+    }),
+  )
 
   // LevelDB's next log file or table is a link to /dev/full, which accepts no bytes.
-  test.each([
+  withFullDevice.each([
     { what: 'log file', next: (log: number) => `${log + 1}.log` },
     { what: 'table', next: (log: number) => `${log + 2}.ldb` },
-  ])('a store whose $what meets a full disk refuses writes until there is space, and keeps the writes it accepts then', ({ next }) =>
+  ])('a store whose $what meets a full disk refuses writes until there is space, and keeps later writes (needs /dev/full)', ({ next }) =>
     real.run(async (env, directory) => {
       const path = `${directory}/store`
       const kv = await env.kv.open(path)
