@@ -270,6 +270,8 @@ describe('imports', () => {
     const wrong: string[] = []
     for (const path of sources) {
       if (TOUCHES_THE_WORLD.test(path) || CRYPTO_OF_TEXTS.includes(path)) continue
+      // Codecs have no `env`, and must know the processor before they load a binary.
+      if (path === 'src/util/native/processor.ts') continue
       for (const { target, typeOnly } of importsOf(path)) {
         if (doors.test(target) && !typeOnly) wrong.push(`${path} imports ${target}`)
       }

@@ -3,9 +3,12 @@
 
 import * as zlib from 'node:zlib'
 import { loadNativePackage } from './package.ts'
+import { isOlderArm } from './processor.ts'
 
 const PACKAGES = { snappy: 'snappy', lz4: 'lz4-napi', zstd: '@toondepauw/node-zstd', crc32c: '@node-rs/crc32' } as const
 type Binary = keyof typeof PACKAGES
+
+const OLDER_ARM = 'its binary needs a processor with ARMv8.1'
 
 interface Log {
   log(level: 'warn', event: string, fields: Readonly<Record<string, unknown>>): void
@@ -22,7 +25,7 @@ let warning: Readonly<Record<string, unknown>> | 'not needed' | 'written' = 'not
  */
 export function loadBinary<T>(name: Binary): T | undefined {
   try {
-    return loadNativePackage<T>(PACKAGES[name])
+    return load<T>(name)
   } catch (error) {
     if (warning === 'not needed') warning = describeMissing(name, error as Error)
     warnIfDue()
@@ -63,13 +66,21 @@ function describeMissing(first: Binary, error: Error): Readonly<Record<string, u
     slower: needed.filter(name => name === first || !canLoad(name)).join(','),
     platform: `${process.platform}-${process.arch}`,
     cause: `${PACKAGES[first]}: ${causeOf(error)}`,
-    advice: 'nothing is lost; for full speed, install Ottla on this platform with its optional dependencies',
+    advice:
+      error.message === OLDER_ARM
+        ? 'nothing is lost'
+        : 'nothing is lost; for full speed, install Ottla on this platform with its optional dependencies',
   }
+}
+
+function load<T>(name: Binary): T {
+  if (name === 'snappy' && isOlderArm()) throw new Error(OLDER_ARM)
+  return loadNativePackage<T>(PACKAGES[name])
 }
 
 function canLoad(name: Binary): boolean {
   try {
-    loadNativePackage(PACKAGES[name])
+    load(name)
     return true
   } catch {
     return false
