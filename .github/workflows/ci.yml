@@ -52,6 +52,6 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: examples/round-trip.sh
+      - run: node examples/round-trip.mjs
       - run: npm test
         if: ${{ !cancelled() }}
