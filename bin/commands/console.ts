@@ -32,7 +32,7 @@ export interface ConsoleOptions extends ClientOptions, AllowHostOption {
 
 export async function webConsole(options: ConsoleOptions): Promise<void> {
   const { host } = options
-  const address = { host, port: whole('--port', options.port, 0, 65_535) }
+  const address = { host, port: whole('--port', options.port, 0, 65_535), isExplicit: host !== '127.0.0.1' }
   const given = { allowedHosts: allowedHosts(options), registry: registryUrl(options.schemaRegistry), keys: await keysOf(options) }
   const exposed = `--host ${host}: other machines get the console only with a login and over TLS.`
   if (!isLoopback(host) && given.keys === undefined) throw new UsageError(`${exposed} Give --tls-cert and --tls-key.`)

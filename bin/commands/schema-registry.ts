@@ -1,6 +1,6 @@
 // `ottla schema-registry`: serves clients of Confluent's Schema Registry, for any Kafka cluster. `ottla start --schema-registry` does the
 // same beside its brokers.
-import { parseServiceAddress } from '../../src/index/address.ts'
+import { parseServiceAddress, type ServiceAddress } from '../../src/index/address.ts'
 import { writeToStderr } from '../../src/index/own-output.ts'
 import type { KafkaOptions, LogLevel, RunningSchemaRegistry } from '../../src/index.ts'
 import { type ClientOptions, withKafka } from './connection.ts'
@@ -36,17 +36,22 @@ export async function schemaRegistry(options: SchemaRegistryOptions): Promise<vo
 }
 
 /** Parses the value of an option as a port of this machine, or as HOST:PORT. */
-export function addressOf(option: string, text: string): { readonly host: string; readonly port: number } {
+export function addressOf(option: string, text: string): ServiceAddress {
   const address = parseServiceAddress(text)
   if (address === undefined || address.host === '') throw new UsageError(`${option} is '${text}': expected a port, or HOST:PORT`)
   return address
 }
 
 export async function serveRegistry(
-  address: { readonly host: string; readonly port: number; readonly allowedHosts: readonly string[] },
+  { host, isExplicit, ...address }: ServiceAddress & { readonly allowedHosts: readonly string[] },
   connection: KafkaOptions,
   { logLevel, json }: { readonly logLevel: LogLevel; readonly json?: true },
 ): Promise<RunningSchemaRegistry> {
   const { startSchemaRegistry } = await import('../../src/index/schema-registry.ts')
-  return startSchemaRegistry({ ...connection, ...address, logger: loggerTo(writeToStderr, logLevel, json === true) })
+  return startSchemaRegistry({
+    ...connection,
+    ...address,
+    ...((isExplicit || host !== '127.0.0.1') && { host }),
+    logger: loggerTo(writeToStderr, logLevel, json === true),
+  })
 }

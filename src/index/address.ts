@@ -1,2 +1,2 @@
 // Addresses for the command line.
-export { formatAddress, isLoopback, parseBindAddress, parseServiceAddress, whyNoHostName } from '../util/address.ts'
+export { formatAddress, isLoopback, parseBindAddress, parseServiceAddress, type ServiceAddress, whyNoHostName } from '../util/address.ts'

@@ -72,7 +72,7 @@ export async function startSchemaRegistry(options: SchemaRegistryOptions): Promi
   const kafka = new Kafka(env, settings, holdProcess, tell)
   const registry = await Registry.open(env, kafka, { hosts: hostsOf(host, allowedHosts) })
   try {
-    const server = await serveHttp(registry.answer, { host, port })
+    const server = await serveHttp(registry.answer, { host, port, isExplicit: options.host !== undefined })
     const close = async () => {
       await server.close()
       await registry.close()

@@ -133,6 +133,13 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
   const named = options.dataDirectory ?? plain['log.dirs']?.[0] ?? plain['log.dir'] ?? 'ottla-data'
   const directory = memory ? named : resolve(named)
   const [{ Node }, env] = await Promise.all([import('../node/node.ts'), memory ? memoryDoors(options) : realDoors(options)])
+  // Checked before any data is written: the data of a node that never served would prevent a later `start -n` in this directory.
+  const { checkListeners } = await import('../env/real/free-port.ts')
+  await checkListeners(withListeners(options)['listeners'] ?? '', {
+    isExplicit: 'listeners' in options.config,
+    neededPort: options.port,
+    logger: env.logger,
+  })
   if (plain['archive.address']) {
     const { checkArchivePlace } = await import('./archive/place.ts')
     await checkArchivePlace(plain['archive.address'], { directory: memory ? undefined : directory, logger: env.logger })

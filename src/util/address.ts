@@ -23,9 +23,16 @@ export function parseBindAddress(text: string): Address | undefined {
   return match === null || port > 65_535 ? undefined : { host: match[1] ?? match[2]!, port }
 }
 
+export interface ServiceAddress extends Address {
+  /** True if the user has named the host, and not only a port. */
+  readonly isExplicit?: boolean
+}
+
 /** Like `parseBindAddress`, but a port alone means this machine only. */
-export function parseServiceAddress(text: string): Address | undefined {
-  return parseBindAddress(/^\d+$/.test(text) ? `127.0.0.1:${text}` : text)
+export function parseServiceAddress(text: string): ServiceAddress | undefined {
+  if (/^\d+$/.test(text)) return parseBindAddress(`127.0.0.1:${text}`)
+  const address = parseBindAddress(text)
+  return address && { ...address, isExplicit: true }
 }
 
 /**

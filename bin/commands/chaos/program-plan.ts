@@ -21,8 +21,8 @@ import {
   type SampleLine,
   WITHOUT_FAULTS,
 } from '../../../src/index/command-line/program-run.ts'
+import { checkPort } from '../../../src/index/http/lazy-port.ts'
 import { UsageError, whole } from '../failure.ts'
-import { refuseTaken } from '../local/ports.ts'
 import { warn } from '../output.ts'
 import { cannotRun, refuseMisplaced, refuseWrongNames } from '../run/given-command.ts'
 import { whyNotFound } from '../run/program.ts'
@@ -266,7 +266,7 @@ function sampleOf({ sample, entity, id = entity ? [] : ['id'], in: topics }: Pro
 
 async function refuseBusy(option: string, port: number | undefined): Promise<void> {
   if (!port) return
-  await refuseTaken(port).catch(({ code, message }: NodeJS.ErrnoException) => {
+  await checkPort({ port }).catch(({ code, message }: NodeJS.ErrnoException) => {
     const advice = code === 'EACCES' ? 'Choose one from 1024 on' : 'Stop the program that listens there, or choose another port'
     throw new UsageError(`${option}: ${message}. ${advice}`)
   })

@@ -2,12 +2,11 @@
 // So they lie below the range from which the system takes ports for outgoing connections:
 // otherwise a client could take the port of a node that is down, or connect to itself.
 import { readFileSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { checkPort } from '../../../src/index/http/lazy-port.ts'
 import { EnvError } from '../../../src/index.ts'
 
 const LEAST = 10_000
 const EPHEMERAL = 32_768
-const HOST = '127.0.0.1'
 
 export interface WantedPorts {
   readonly nodeCount: number
@@ -32,7 +31,7 @@ export async function choosePorts({ nodeCount, port, before }: WantedPorts): Pro
   for (let i = 0; i < nodeCount; i++) {
     if (port === 0) ports.push(await firstFree([before[i]?.port, ...anywhere()], taken))
     else {
-      await refuseTaken(port + i, `, for node ${i + 1},`)
+      await checkPort({ port: port + i }, { name: `port ${port + i}, for node ${i + 1},` })
       taken.add(port + i)
       ports.push(port + i)
     }
@@ -44,14 +43,6 @@ export async function choosePorts({ nodeCount, port, before }: WantedPorts): Pro
     chosen.push({ port: clientPort, internalPort: await firstFree(candidates, taken) })
   }
   return chosen
-}
-
-/** @throws EnvError EADDRINUSE, EACCES */
-export async function refuseTaken(port: number, whose = ''): Promise<void> {
-  const why = port > 65_535 ? 'EADDRNOTAVAIL' : await tryPort(port)
-  if (why === undefined) return
-  if (why === 'EACCES') throw new EnvError('EACCES', `port ${port}${whose} may not be opened`)
-  throw new EnvError('EADDRINUSE', `port ${port}${whose} cannot be used (${why})`)
 }
 
 const TRIES = 200
@@ -73,18 +64,16 @@ function ephemeralStart(): number {
 
 async function firstFree(candidates: Iterable<number | undefined>, taken: Set<number>): Promise<number> {
   for (const port of candidates) {
-    if (port === undefined || port < 1 || taken.has(port) || (await tryPort(port)) !== undefined) continue
+    if (port === undefined || port < 1 || taken.has(port) || !(await isFree(port))) continue
     taken.add(port)
     return port
   }
   throw new EnvError('EADDRINUSE', `no free port was found between ${LEAST} and ${ephemeralStart()}`)
 }
 
-/** @returns why the port cannot be used; undefined if it can */
-function tryPort(port: number): Promise<string | undefined> {
-  return new Promise(resolve => {
-    const server = createServer()
-    server.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
-    server.listen({ port, host: HOST, exclusive: true }, () => server.close(() => resolve(undefined)))
-  })
+function isFree(port: number): Promise<boolean> {
+  return checkPort({ port }).then(
+    () => true,
+    () => false,
+  )
 }

@@ -100,8 +100,6 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
   const port = options.port === undefined || options.host !== undefined ? defaultPort(config) : whole('--port', options.port, 0, 65_535)
   if (typed.port !== undefined && typed.set.some(text => text.startsWith('listeners=') && !new RegExp(`:(0|${port})\\b`).test(text)))
     given.remark(`--port ${port} replaces the port in -X listeners`)
-  // Checked before any data is written: the data of a node that never served would prevent a later `start -n` in this directory.
-  if (port !== undefined && port > 0) await (await import('../local/ports.ts')).refuseTaken(port)
   let consolePort = consoleAddress && (await openGivenPort(consoleAddress))
   const logger = loggerTo(writeToStderr, options.logLevel, options.json === true)
   // Listens for signals before the ready line is printed, so that a signal right after it is not missed.

@@ -73,6 +73,7 @@ export async function openTestCluster(options: StartOptions, purpose: Purpose): 
   const bed = await WorkerCluster.open({
     cluster: { ...plan.cluster, logger },
     firstId: plan.firstId,
+    ports: plan.ports,
     connection: ({ bootstrapServers, tls }) => ({ bootstrapServers, ...(tls && { tls }), ...(sasl && { sasl }) }),
     login: firstLogin(config),
     isShared: options.share === true,
@@ -158,12 +159,13 @@ async function createNamedTopics(bed: TestBed, { topic = [] }: StartOptions, giv
 
 async function serve(
   bed: TestBed,
-  { host, port }: Address,
+  address: Address,
   o: { readonly hosts: readonly string[]; readonly createTopics?: () => Promise<void> },
 ): Promise<HttpServer> {
+  const { host, port } = address
   const api = new ControlApi(bed, { ...o, version: VERSION, hosts: [host, ...o.hosts] })
   try {
-    return await serveHttp(request => api.answer(request), { host, port, maxBodyMib: MAX_BODY_MIB })
+    return await serveHttp(request => api.answer(request), { ...address, maxBodyMib: MAX_BODY_MIB })
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     const cause = code === 'EADDRINUSE' ? 'a node of this cluster or another program uses the port' : message

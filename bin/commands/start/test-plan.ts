@@ -15,6 +15,8 @@ export type Purpose = 'start' | 'run' | 'package'
 export interface TestPlan {
   readonly cluster: StartClusterOptions
   readonly firstId: number
+  /** The ports for which the user has named no host. */
+  readonly ports: readonly number[]
   readonly given: GivenSettings
 }
 
@@ -46,8 +48,9 @@ export async function planOf(typed: StartOptions, purpose: Purpose): Promise<Tes
   const given = await givenSettings({ ...typed, set: all, environment })
   const options = withEnvironment(typed, given)
   const config = { ...(purpose !== 'start' && from === undefined && configForTests(nodes)), ...usable(given, purpose) }
+  const ports = portsOf(options.port, { nodes, purpose })
   const nodeConfig = Object.fromEntries(
-    portsOf(options.port, { nodes, purpose }).map((port, i) => {
+    ports.map((port, i) => {
       const own = settings('-X', byNode.get(firstId + i) ?? [])
       if (given.config['listeners'] === undefined) return [firstId + i, { ...listenerOf({ ...options, port }, given, purpose), ...own }]
       // Port 0 leaves the choice to the cluster, so it contradicts no listener.
@@ -57,7 +60,14 @@ export async function planOf(typed: StartOptions, purpose: Purpose): Promise<Tes
       throw new UsageError('listeners is a setting of one node: leave it out, and give the first port with --port')
     }),
   )
-  return { cluster: { nodes, config, nodeConfig, ...(from && { from }), ...(typed.tls && { tls: true }) }, firstId, given }
+  const isExplicit =
+    options.host !== undefined || given.config['listeners'] !== undefined || typed.set.some(text => /^\d+:listeners=/.test(text))
+  return {
+    cluster: { nodes, config, nodeConfig, ...(from && { from }), ...(typed.tls && { tls: true }) },
+    firstId,
+    ports: isExplicit ? [] : ports.map(Number),
+    given,
+  }
 }
 
 /** Leaves out the keys that have no effect here. */

@@ -5,6 +5,7 @@ import { request as httpsRequest } from 'node:https'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, TLSSocket } from 'node:tls'
 import type { Address } from '../../util/address.ts'
+import { checkPort } from './free-port.ts'
 import { ownCertificates } from './tls/own-certificates.ts'
 
 export const LOOPBACK = '127.0.0.1'
@@ -35,6 +36,7 @@ export async function serveSockets(port: number, onSocket: (socket: Socket) => v
 
 /** @throws the system's error if `serveSockets` cannot have this port */
 export async function refuseServed(port: number): Promise<void> {
+  await checkPort({ port })
   await (await serveSockets(port, socket => socket.destroy())).close()
 }
 

@@ -4,6 +4,7 @@
 import type { Broker } from '../../broker/broker.ts'
 import { isQuick, type Timing } from '../../config/config.ts'
 import { sleep } from '../../env/env.ts'
+import { checkListeners } from '../../env/real/free-port.ts'
 import { holdWhile } from '../../env/real/hold.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 import { formatAddress } from '../../util/address.ts'
@@ -102,7 +103,11 @@ export class Cluster implements AsyncDisposable {
    * @param firstId  id of the first node. Default: 1, or that of the snapshot
    */
   static async open(options: StartClusterOptions, around?: Around, firstId?: number, world?: World): Promise<Cluster> {
-    return new Cluster(await NodeSet.open(readOptions(options), around, firstId, world))
+    const read = readOptions(options)
+    if (world === undefined)
+      for (const config of [read.config, ...Object.values(read.nodeConfig ?? {})])
+        await checkListeners(String(config?.['listeners'] ?? ''), { isExplicit: true, logger: read.logger })
+    return new Cluster(await NodeSet.open(read, around, firstId, world))
   }
 
   private constructor(nodes: NodeSet) {

@@ -1,7 +1,8 @@
 // A TCP port whose server is loaded by the first connection. Until then it costs one socket, and Node's HTTP is not loaded.
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { type Address, formatAddress } from '../../../util/address.ts'
+import { type Address, formatAddress, type ServiceAddress } from '../../../util/address.ts'
 import { envError } from '../errors.ts'
+import { checkPort } from '../free-port.ts'
 
 /** Further connections are closed at once. */
 const MOST_CONNECTIONS = 256
@@ -26,9 +27,11 @@ export interface ConnectionServer {
  * @returns the address that was bound
  * @throws EnvError EADDRINUSE, EACCES or EADDRNOTAVAIL
  */
-export async function listenOn(server: Server, address: Address): Promise<Address> {
+export async function listenOn(server: Server, address: ServiceAddress): Promise<Address> {
+  const doing = `listen for HTTP on ${formatAddress(address)}`
+  await checkPort(address, { name: `${doing}: the port` })
   await new Promise<void>((resolve, reject) => {
-    server.once('error', error => reject(envError(error, `listen for HTTP on ${formatAddress(address)}`)))
+    server.once('error', error => reject(envError(error, doing)))
     server.listen(address.port, address.host === '' ? undefined : address.host, resolve)
   })
   const bound = server.address() as AddressInfo
@@ -46,7 +49,7 @@ export class LazyPort {
   #loading: Promise<ConnectionServer | undefined> | undefined
 
   /** @throws EnvError as `listenOn` */
-  static async open(address: Address): Promise<LazyPort> {
+  static async open(address: ServiceAddress): Promise<LazyPort> {
     const listener = createServer({ pauseOnConnect: true, noDelay: true })
     listener.maxConnections = MOST_CONNECTIONS
     return new LazyPort(listener, await listenOn(listener, address))

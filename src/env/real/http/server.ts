@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { formatAddress } from '../../../util/address.ts'
+import { formatAddress, type ServiceAddress } from '../../../util/address.ts'
 import type { HttpAnswer, HttpHandler } from '../../http.ts'
 import { cutOff, listenOn, UNFINISHED } from './port.ts'
 
@@ -23,9 +23,7 @@ export interface HttpServer {
   close(): Promise<void>
 }
 
-export interface ServeOptions {
-  readonly host: string
-  readonly port: number
+export interface ServeOptions extends ServiceAddress {
   readonly keepsProcess?: boolean
   /** Largest body of a request, in MiB. Default: 1. */
   readonly maxBodyMib?: number
