@@ -74,6 +74,8 @@ class CompiledScript {
 
   /** Makes the script a loaded module, as `require` does. Does nothing if it is loaded already, or if there is no such file. */
   load(): void {
+    // Bun has no V8, and takes seconds to make its own kind of compiled code.
+    if (process.versions['bun'] !== undefined) return
     // A program that was bundled with Ottla may have no `require` of Node's own.
     const requireHere = createRequire(this.#file)
     if (requireHere.cache[this.#file] !== undefined) return

@@ -3,9 +3,8 @@
 // up to version 20, Node reads ES modules through libuv's thread pool, which fixes the pool's size at first use.
 // Only a CommonJS entry can still set the size. A node uses 16 threads for its disk; a client command needs no more than the default.
 // This file uses no syntax that Node 12 lacks (`??`, `?.`), so that old releases get as far as this check.
-const { bun, node } = process.versions
-if (bun !== undefined || typeof process.getBuiltinModule !== 'function') {
-  const runtime = bun === undefined ? `Node ${node}` : `Bun ${bun}`
+if (typeof process.getBuiltinModule !== 'function') {
+  const runtime = `Node ${process.versions.node}`
   process.stderr.write(`ottla: this command does not run on ${runtime}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`)
   process.exit(1)
 }

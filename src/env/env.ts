@@ -51,8 +51,8 @@ export interface Clock {
   /** Wall clock, integer milliseconds since 1970. May jump in either direction; use it for record timestamps only. */
   wallTime(): number
   /**
-   * Monotonic milliseconds (fractional) since an arbitrary start. All timeouts use it. It stands still while the machine is suspended, and
-   * while a process with an embedded cluster stands still (src/env/lateness.ts).
+   * Monotonic milliseconds (fractional) since an arbitrary start. All timeouts use it. It stands still while a process with an embedded
+   * cluster stands still (src/env/lateness.ts). While the machine is suspended, it stands still on Linux, but not on macOS.
    */
   now(): number
   /** Calls back once, at least `delayMs` (≥ 0) later. A timer never keeps the process alive. */
@@ -405,7 +405,7 @@ export function within(clock: Clock, timeoutMs: number, promise: Promise<unknown
   })
 }
 
-// While a machine is suspended, its monotonic clock stands still (Linux, macOS), and so do timers and leases. The wall clock goes on.
+// While a machine is suspended, its monotonic clock stands still (on Linux), and so do timers and leases. The wall clock goes on.
 
 /** Both clocks, read at the same moment. */
 export interface ClockReading {

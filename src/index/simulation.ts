@@ -4,6 +4,7 @@
  */
 import { RealClock } from '../env/real/clock.ts'
 import { holdWhile } from '../env/real/hold.ts'
+import { otherRuntime } from '../env/real/process.ts'
 import type { SimulationBody } from '../products/simulation/context.ts'
 import { explore, helpExplore, type SimulatedTest } from '../products/simulation/explore.ts'
 import { readSettings, type SimulationOptions } from '../products/simulation/options.ts'
@@ -27,6 +28,9 @@ export type { Expect, ValueMatchers } from '../products/simulation/run/expect.ts
 
 /** The runner's limit is this much longer than ours, so that the run is ended, and the thread given back, before the next test begins. */
 const SPARE_MS = HELPER_END_MS + 10_000
+
+if (otherRuntime() !== undefined)
+  throw new Error(`Simulations need Node, and this is ${otherRuntime()}. Run this file with node --test, Vitest or Jest.`)
 
 /** How many tests each file has defined with each name. */
 const nameCounts = new Map<string, number>()

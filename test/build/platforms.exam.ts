@@ -27,16 +27,30 @@ test('the entry of the command line has no operator that Node 12 cannot read', (
   expect(readFileSync(built('bin/ottla.js'), 'utf8').replace(/^\/\/.*/gm, '')).not.toMatch(/\?\?|\?\.|\|\|=|&&=/)
 })
 
-describe.each([
-  ['an old Node', 'delete process.getBuiltinModule', `Node ${process.versions.node}`],
-  ['Bun', "process.versions.bun = '1.2.3'", 'Bun 1.2.3'],
-])('on %s', (_, disguise, name) => {
+test.skipIf(process.platform === 'win32')('without /proc, the limit of open files is known all the same', () => {
+  const program = `import fs from 'node:fs'; import { syncBuiltinESMExports } from 'node:module'
+    const { openFileLimit } = await import(process.argv[1])
+    const { openSync } = fs; fs.openSync = path => openSync('/no' + path); syncBuiltinESMExports(); console.log(String(openFileLimit()))`
+  const args = [
+    '-c',
+    'ulimit -n 300 && exec "$@"',
+    'sh',
+    process.execPath,
+    '--input-type=module',
+    '-e',
+    program,
+    './src/env/real/file-limit.js',
+  ]
+  expect(spawnSync('sh', args, { cwd: built('.'), encoding: 'utf8' }).stdout).toBe('300\n')
+})
+
+describe('on an old Node', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-runtime-'))
   const hook = join(folder, 'hook.cjs')
-  writeFileSync(hook, disguise)
+  writeFileSync(hook, 'delete process.getBuiltinModule')
   afterAll(() => rmSync(folder, { recursive: true }))
   const run = (...args: string[]) => spawnSync(process.execPath, ['-r', hook, ...args], { cwd: built('.'), encoding: 'utf8' })
-  const sentence = `does not run on ${name}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`
+  const sentence = `does not run on Node ${process.versions.node}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`
 
   test('the command line ends with a sentence', () => {
     expect(run('bin/ottla.js', 'start', '-n', '3')).toMatchObject({ status: 1, stdout: '', stderr: `ottla: this command ${sentence}` })

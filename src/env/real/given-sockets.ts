@@ -14,7 +14,6 @@ export type OpenSocket = (address: Address, onConnect: () => void) => NodeSocket
 /** Listens like `base`, and connects with sockets of the program. The option `tls` is ignored. */
 export function netWithSockets(base: Net, clock: Clock, open: OpenSocket): Net {
   return {
-    maxFiles: base.maxFiles,
     listen: options => base.listen(options),
     certificateOf: keys => base.certificateOf(keys),
     connect: ({ host, port, timeoutMs, onCancelable }) => connect({ host, port }, { clock, timeoutMs, open, onCancelable }),

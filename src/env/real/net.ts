@@ -7,7 +7,6 @@
 // a new socket made with `onread`. If Node has no such handle (`_handle` is undocumented), 'data' events are used, at a higher cost.
 // The handle of an accepted TLS connection cannot be moved, so tls/shared-buffer.ts gives it the buffer.
 
-import { closeSync, openSync, readSync } from 'node:fs'
 import * as net from 'node:net'
 import { formatAddress, plainHost } from '../../util/address.ts'
 import { connectError, connectTimeout } from '../connect-error.ts'
@@ -28,6 +27,7 @@ import type {
   TlsKeys,
 } from '../env.ts'
 import { codeOf, envError, messageOf } from './errors.ts'
+import { openFileLimit } from './file-limit.ts'
 import { lookup } from './lookup.ts'
 import { processWide } from './process-wide.ts'
 import { clearTimeout, nextTick, setTimeout } from './time.ts'
@@ -128,7 +128,7 @@ export class RealNet implements Net {
   }
 
   get maxFiles(): number | undefined {
-    return (maxFiles ??= openFileLimit())
+    return openFileLimit()
   }
 
   #acceptFailed(error: Error): void {
@@ -180,25 +180,6 @@ export class RealNet implements Net {
 async function tlsDialler(address: ConnectOptions, tls: ClientTls) {
   const { TlsDialler } = await import('./tls/dialler.ts')
   return new TlsDialler(address, tls)
-}
-
-let maxFiles: number | undefined
-
-const LIMITS_BYTES = 4096
-
-/** Reads the limit from /proc, so it is known only on Linux. `readFileSync` would take a millisecond when it is first used. */
-export function openFileLimit(): number | undefined {
-  let file: number | undefined
-  try {
-    file = openSync('/proc/self/limits', 'r')
-    const limits = Buffer.allocUnsafe(LIMITS_BYTES)
-    const match = /^Max open files\s+(\d+)/m.exec(limits.toString('latin1', 0, readSync(file, limits, 0, LIMITS_BYTES, null)))
-    return match === null ? undefined : Number(match[1])
-  } catch {
-    return undefined
-  } finally {
-    if (file !== undefined) closeSync(file)
-  }
 }
 
 /** All sockets read into this buffer. The bytes of one read are handled before the next read starts. */
@@ -274,7 +255,8 @@ function watchLastChange(): LastChange {
 function withSharedReader(accepted: net.Socket, reader: SharedReader): net.Socket {
   const from = accepted as unknown as { _handle: object | null }
   const handle = from._handle
-  if (handle === null || typeof handle !== 'object') return accepted
+  // Bun has a `_handle` too, but a socket that is made from it never reads.
+  if (handle === null || typeof handle !== 'object' || process.versions['bun'] !== undefined) return accepted
   from._handle = null
   const options = { handle, allowHalfOpen: true, readable: true, writable: true, pauseOnCreate: true, onread: reader.onread }
   return new net.Socket(options as net.SocketConstructorOpts)

@@ -4,6 +4,8 @@
  */
 import { test as base, type TestContext, type TestOptions } from 'node:test'
 import { holdProcessFor } from '../../env/real/hold.ts'
+import { otherRuntime } from '../../env/real/process.ts'
+import { processWide } from '../../env/real/process-wide.ts'
 import { needsEmbeddedCluster } from '../../products/testing/fixtures/test-bed.ts'
 import { beginTest, type KafkaFixtures } from '../../products/testing/fixtures/with-kafka.ts'
 import type { KafkaTestOptions } from '../../products/testing/fixtures/worker-cluster.ts'
@@ -62,6 +64,9 @@ export function kafkaTest(options: KafkaTestOptions = {}): KafkaTest {
 /** The `test` of node:test with the fixtures `kafka` and `topic`. */
 export const test: KafkaTest = kafkaTest()
 
+/** Each test ends the one before it on Bun, which tells a test nothing when the time limit of `bun test` is over. */
+const LAST_TEST = processWide('last test on Bun 1', (): { end?: () => Promise<void> } => ({}))
+
 async function run(
   {
     options,
@@ -71,19 +76,24 @@ async function run(
   body: TestBody,
   context: TestContext,
 ): Promise<void> {
+  // A failed clean-up is not the fault of this test.
+  await LAST_TEST.end?.().catch(() => undefined)
   const running = await beginTest(options, name)
   const release = holdProcessFor(Number.isFinite(timeoutMs) ? Math.max(timeoutMs, IDLE_MS) : IDLE_MS)
   const end = async () => {
     await running.end().finally(release)
     running.worker.remindAfter(REMINDER_MS)
   }
+  if (otherRuntime() === 'Bun') LAST_TEST.end = end
   if (context.signal.aborted) return end()
   // The signal comes when the time is over, and after a hook that failed and kept the later ones from running. The test has failed then.
   context.signal.addEventListener('abort', () => end().catch(error => context.diagnostic(`Kafka was not cleaned up: ${error}`)))
   try {
     await body({ kafka: running.kafka, topic: await running.kafka.createTopic() }, context)
   } finally {
+    // Inside `describe`, Deno runs no hooks of the body.
+    if (otherRuntime() === 'Deno' && context.fullName !== context.name) await end()
     // The hooks of the body come first: they stop the application, which still commits to the topics then.
-    if (!context.signal.aborted) context.after(end)
+    else if (!context.signal.aborted) context.after(end)
   }
 }

@@ -97,7 +97,6 @@ function netOf({ net, clock }: NetworkEnv, { ssl, socketFactory }: KafkaConfig, 
       ? net
       : netWithSockets(net, clock, (address, onConnect): Socket => factory({ ...address, ssl: options!, onConnect }))
   return {
-    maxFiles: base.maxFiles,
     listen: o => base.listen(o),
     certificateOf: keys => base.certificateOf(keys),
     connect: o => base.connect({ ...o, timeoutMs: Math.min(o.timeoutMs, connectionTimeout) }),

@@ -1,11 +1,13 @@
 // Measures this process for the page of metrics. Only a node that serves metrics loads this file.
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import type { Performance } from 'node:perf_hooks'
 import type { Clock } from '../../env.ts'
 import { LastKnown } from '../../last-known.ts'
-import { openFileLimit } from '../net.ts'
+import { openFileLimit } from '../file-limit.ts'
 import { processUsage } from '../process.ts'
 
+const OPEN_FILES = '/proc/self/fd'
 const LOOP_SAMPLE_MS = 20
 /** Shortest time over which the idle share is taken. Over a shorter one, a second monitor would see only the work for the first. */
 const IDLE_WINDOW_MS = 10_000
@@ -20,7 +22,7 @@ export function processReadings(clock: Clock) {
   // Node counts the time between two samples.
   const delayMs = (nanoseconds: number) => Math.max(0, nanoseconds / 1e6 - LOOP_SAMPLE_MS)
   const idleShare = idleShares(performance)
-  const maxFiles = openFileLimit()
+  const maxFiles = existsSync(OPEN_FILES) ? openFileLimit() : undefined
   const openFiles = new LastKnown(clock, Number.NaN, openFileCount)
   return {
     async take() {
@@ -47,5 +49,5 @@ function idleShares(performance: Performance): () => number {
 
 /** Linux only. The descriptor by which the list is read does not count. */
 async function openFileCount(): Promise<number> {
-  return (await readdir('/proc/self/fd')).length - 1
+  return (await readdir(OPEN_FILES)).length - 1
 }
