@@ -243,3 +243,16 @@ test('a leader is demoted if it alone misses heartbeat intervals again and again
     await pauseUnderLoad(scene, [scene.ids[0]], 700, 15)
     expect(linesWith(scene, /demoted|slow disk/)).toEqual(Array(3).fill(expect.stringContaining(`nodeId=${scene.ids[0]} reason=network`)))
   }))
+
+test('a cluster that was frozen for two minutes during a write resumes within 5 s, and demotes nobody', () =>
+  withScene({ partitions: 6 }, async scene => {
+    const { cluster, ids, write, pass } = scene
+    const sent = cluster.kafka.producer({ deliveryTimeoutMs: 300_000 }).send({ topic: 'orders', partition: 0, value: 'a' })
+    await pass(2)
+    for (const id of ids) cluster.world.host(hostOf(id)).pausedUntil = cluster.world.now + 120_000
+    await pass(120_000)
+    expect(await write()).toBeLessThan(5000)
+    expect([1, 2]).toContain((await sent).offset)
+    await pass(30_000)
+    expect(linesWith(scene, /demoted|slow disk/)).toEqual([])
+  }))
