@@ -223,7 +223,7 @@ export function parseEndpoints(key: string, entries: readonly string[]): Endpoin
   return endpoints
 }
 
-function parseProtocolMap(text: string): Map<string, string> {
+export function parseProtocolMap(text: string): Map<string, string> {
   const protocols = new Map<string, string>()
   for (const entry of text.split(',').map(each => each.trim())) {
     const [name, protocol, ...rest] = entry.split(':')

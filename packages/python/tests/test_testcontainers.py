@@ -1,7 +1,8 @@
 import socket
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import KafkaException, Producer
+from testcontainers.community.kafka import KafkaContainer as RealContainer
 
 import ottla
 from ottla.testcontainers import KafkaContainer
@@ -73,3 +74,47 @@ def test_the_option_replaces_only_the_kafka_container(run_pytest, pytester):
                 assert kafka.get_bootstrap_server().startswith("127.0.0.1:")
     """
     run_pytest(source, "--ottla-testcontainers", "-Wignore::DeprecationWarning").assert_outcomes(passed=1)
+
+
+def test_it_has_each_public_method_of_the_real_class():
+    methods = [name for name in dir(RealContainer) if not name.startswith("_") and not name.isupper()]
+    assert "with_kraft" in methods
+    assert [name for name in methods if not hasattr(KafkaContainer, name)] == []
+
+
+def test_a_paused_container_responds_only_after_unpause():
+    with KafkaContainer().with_env("KAFKA_NODE_ID", 7) as container:
+        wrapped = container.get_wrapped_container()
+        wrapped.pause()
+        assert wrapped.status == "paused"
+        producer = Producer({"bootstrap.servers": container.get_bootstrap_server()})
+        with pytest.raises(KafkaException):
+            producer.list_topics(timeout=0.3)
+        wrapped.unpause()
+        assert list(producer.list_topics(timeout=30).brokers) == [7]
+        with pytest.raises(NotImplementedError, match=r"kill needs a real container.*cluster\.pause"):
+            wrapped.kill()
+        wrapped.pause()
+
+
+def test_attributes_and_hooks_are_obeyed_or_named():
+    class Own(KafkaContainer):
+        def configure(self):
+            super().configure()
+            login = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="a";'
+            self.with_env("KAFKA_SASL_JAAS_CONFIG", login)
+
+        def tc_start(self):
+            self.create_file(b"", "/start.sh")
+
+    container = Own()
+    container.cluster_id = "4L6g3nShT-eMCtK--X86sw"
+    container.listeners = "OUTER://0.0.0.0:9093"
+    container.security_protocol_map = "OUTER:SASL_PLAINTEXT"
+    login = {"sasl.mechanism": "PLAIN", "sasl.username": "alice", "sasl.password": "a"}
+    with pytest.warns(UserWarning, match="tc_start has no effect"):
+        container.start()
+    with container:
+        address = container.get_bootstrap_server()
+        producer = Producer({"bootstrap.servers": address, "security.protocol": "SASL_PLAINTEXT", **login})
+        assert producer.list_topics(timeout=30).cluster_id == container.cluster_id

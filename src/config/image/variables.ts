@@ -74,7 +74,8 @@ export function kafkaVariables(
     const fixed = fixedValue(key)
     if (fixed !== undefined && fixed !== value) remarks.push(`${name} has no effect: ${key} is always ${fixed || 'empty'}`)
     else {
-      config[key] = value
+      // Kafka's images write the variables into a properties file, where \n is a line end and \ continues a line.
+      config[key] = value.includes('-----BEGIN ') ? value.replace(/(\\r)?\\n|\\\r?\n/g, '\n') : value
       names.set(key, name)
     }
   }

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
+import { ownCertificates } from '../../../src/env/real/tls/own-certificates.ts'
 import { Kafka } from '../../../src/index/kafka.ts'
 import { KafkaContainer, type StartedKafkaContainer, startCluster } from '../../../src/index/testing.ts'
 import { containerPlan } from '../../../src/products/testing/container/plan.ts'
@@ -62,4 +63,38 @@ test('OTTLA_TEST_KAFKA takes the place of the container, and outlives it', async
   expect(() => container.cluster).toThrow('OTTLA_TEST_KAFKA names an external Kafka')
   await container.stop()
   expect(real.leaderOf('orders')).toBe(1)
+})
+
+const JAAS_FILE = { KAFKA_OPTS: '-Xmx1g -Djava.security.auth.login.config=/etc/jaas.conf' }
+const SASL = { KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_PLAINTEXT' }
+const ALICE = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="a";'
+
+test.each([SASL, { ...SASL, KAFKA_LISTENER_NAME_BROKER_PLAIN_SASL_JAAS_CONFIG: ALICE }])(
+  'a JAAS file with the only users is refused (%#)',
+  variables => expect(() => planOf({ ...JAAS_FILE, ...variables })).toThrow('KAFKA_OPTS names a JAAS file'),
+)
+
+test.each([{}, { ...SASL, KAFKA_SASL_JAAS_CONFIG: ALICE }, { ...SASL, KAFKA_LISTENER_NAME_PLAINTEXT_PLAIN_SASL_JAAS_CONFIG: ALICE }])(
+  'a JAAS file that logins do not need gets a remark (%#)',
+  variables => expect(planOf({ ...JAAS_FILE, ...variables }).remarks).toEqual([expect.stringContaining('KAFKA_OPTS has no effect')]),
+)
+
+test('a hook turns TLS on with PEM in one line, and the brokers are at localhost, also after a restart', async () => {
+  const { ca, node } = ownCertificates({ directory: undefined, names: [], secret: undefined })
+  class WithTls extends KafkaContainer {
+    protected override async beforeContainerCreated(): Promise<void> {
+      await super.beforeContainerCreated()
+      this.withEnvironment({
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SSL',
+        KAFKA_SSL_KEYSTORE_TYPE: 'PEM',
+        KAFKA_SSL_KEYSTORE_KEY: node.key.replaceAll('\n', '\\n'),
+        KAFKA_SSL_KEYSTORE_CERTIFICATE_CHAIN: node.cert.replaceAll('\n', '\\n'),
+      })
+    }
+  }
+  await using container = await new WithTls().withNodes(2).start()
+  await container.restart()
+  expect(container.cluster.bootstrapServers).toMatch(/^localhost:\d+,localhost:\d+$/)
+  await using kafka = new Kafka({ bootstrapServers: addressOf(container), tls: { ca } })
+  expect(await kafka.producer().send({ topic: 'orders', value: 'a' })).toMatchObject({ offset: 0 })
 })

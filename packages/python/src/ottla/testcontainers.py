@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import warnings
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -17,18 +18,25 @@ __all__ = ["KafkaContainer"]
 __tracebackhide__ = True
 
 _ARGUMENTS_FOR_DOCKER = ("command", "entrypoint", "mounts", "network", "network_mode", "transferables", "volumes")
+_OUTAGE = " For an outage, use cluster.pause(1) and cluster.resume(1), or cluster.kill(1) and cluster.restart(1)."
+# The attributes of Testcontainers' class that become variables at the start.
+_VARIABLES = {
+    "listeners": "KAFKA_LISTENERS",
+    "security_protocol_map": "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
+    "cluster_id": "CLUSTER_ID",
+}
 
 
-def _needs_container(feature: str) -> NotImplementedError:
+def _needs_container(feature: str, advice: str = "") -> NotImplementedError:
     return NotImplementedError(
         f"{feature} needs a real container, and Ottla runs without one here. "
-        "Use Testcontainers' own class with Ottla's image for this test."
+        f"Use Testcontainers' own class with Ottla's image for this test.{advice}"
     )
 
 
-def _refused(name: str) -> Callable[..., NoReturn]:
+def _refused(name: str, advice: str = "") -> Callable[..., NoReturn]:
     def refuse(*_: object, **__: object) -> NoReturn:
-        raise _needs_container(name)
+        raise _needs_container(name, advice)
 
     return refuse
 
@@ -36,6 +44,37 @@ def _refused(name: str) -> Callable[..., NoReturn]:
 class _ContainerCluster(Cluster):
     def __init__(self, arguments: list[str], variables: Mapping[str, str]) -> None:
         self._attach(Process(arguments, {"OTTLA_TEST_CONTAINER": json.dumps(variables)}))
+
+    def node_ids(self, state: str) -> list[int]:
+        return [node["id"] for node in self._control.call("GET", "/status")["nodes"] if node["state"] == state]
+
+
+class _WrappedContainer:
+    """The part of Docker's own container object that outage tests use."""
+
+    def __init__(self, cluster: _ContainerCluster) -> None:
+        self._cluster = cluster
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        raise _needs_container(f"get_wrapped_container().{name}", _OUTAGE)
+
+    @property
+    def status(self) -> str:
+        return "paused" if self._cluster.node_ids("paused") else "running"
+
+    def pause(self) -> None:
+        # An external Kafka has no nodes here, and the fault then skips the test.
+        for node in self._cluster.node_ids("running") or [1]:
+            self._cluster.pause(node)
+
+    def unpause(self) -> None:
+        for node in self._cluster.node_ids("paused"):
+            self._cluster.resume(node)
+
+    def reload(self) -> None:
+        """Do nothing, because `status` is always current."""
 
 
 class KafkaContainer:
@@ -59,14 +98,19 @@ class KafkaContainer:
         self.listener_name = listener_name
         self.security_protocol = security_protocol
         self.kraft_enabled = False
+        self.boot_command = ""
+        self.cluster_id = "MkU3OEVBNTcwNTJENDM2Qk"
+        self.listeners = f"{listener_name}://0.0.0.0:{self.port}"
+        self.security_protocol_map = f"{listener_name}:{security_protocol}"
+        self._defaults = {name: getattr(self, name) for name in _VARIABLES}
         self.env: dict[str, object] = {
             **(kwargs.get("env") or {}),
-            "KAFKA_LISTENERS": f"{listener_name}://:{self.port}",
-            "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": f"{listener_name}:{security_protocol}",
+            "KAFKA_LISTENERS": self.listeners,
+            "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": self.security_protocol_map,
         }
         self._host_port: int | str = 0
         self._nodes = 1
-        self._cluster: Cluster | None = None
+        self._cluster: _ContainerCluster | None = None
         self.with_kwargs(**kwargs)
 
     def __enter__(self) -> Self:
@@ -78,6 +122,9 @@ class KafkaContainer:
     @property
     def cluster(self) -> Cluster:
         """The brokers, for faults such as `container.cluster.kill(1)`."""
+        return self._running()
+
+    def _running(self) -> _ContainerCluster:
         if self._cluster is None:
             raise RuntimeError("The container is not running. Call start() first.")
         return self._cluster
@@ -109,6 +156,7 @@ class KafkaContainer:
 
     def with_cluster_id(self, cluster_id: str) -> Self:
         """Set the id of the cluster."""
+        self.cluster_id = cluster_id
         return self.with_env("CLUSTER_ID", cluster_id)
 
     def with_bind_ports(self, container: int | str, host: int | str | None = None) -> Self:
@@ -124,9 +172,29 @@ class KafkaContainer:
                 raise _needs_container(f"The argument {name}")
         return self
 
+    def configure(self) -> None:
+        """Turn the attributes that were changed into variables. `start` calls it, and a subclass may set more here."""
+        for name, variable in _VARIABLES.items():
+            if getattr(self, name) != self._defaults[name]:
+                self.with_env(variable, getattr(self, name))
+
+    def _configure(self) -> None:
+        """Do nothing. This hook of all containers is for subclasses."""
+
+    def _run_hooks(self) -> None:
+        for hook in ("configure", "_configure"):
+            try:
+                getattr(self, hook)()
+            except (NotImplementedError, AttributeError) as error:
+                warnings.warn(f"The rest of {hook} has no effect: {error}", stacklevel=3)
+        for name in ("boot_command", "tc_start", "_configure_kraft", "_configure_zookeeper"):
+            if getattr(self, name, None) and getattr(type(self), name, True) is not getattr(KafkaContainer, name, None):
+                warnings.warn(f"{name} has no effect: Ottla runs without a container here.", stacklevel=3)
+
     def start(self, timeout: float = 30) -> Self:
         """Start the brokers. With OTTLA_TEST_KAFKA, use that Kafka instead."""
         if self._cluster is None:
+            self._run_hooks()
             arguments = [f"--container={self.port}", f"--nodes={self._nodes}", f"--port={self._host_port}"]
             self._cluster = _ContainerCluster(arguments, {name: setting(value) for name, value in self.env.items()})
         return self
@@ -151,6 +219,10 @@ class KafkaContainer:
             raise _needs_container(f"Only the port {self.port} is mapped. get_exposed_port({port})")
         return int(self.get_bootstrap_server().rpartition(":")[2])
 
+    def get_wrapped_container(self) -> _WrappedContainer:
+        """Return an object whose `pause` and `unpause` act on all brokers."""
+        return _WrappedContainer(self._running())
+
     def _is_client_port(self, port: int | str) -> bool:
         return str(port).removesuffix("/tcp") == str(self.port)
 
@@ -167,10 +239,11 @@ class KafkaContainer:
     with_copy_into_container = _refused("with_copy_into_container")
     copy_into_container = _refused("copy_into_container")
     copy_from_container = _refused("copy_from_container")
-    exec = _refused("exec")
+    exec = _refused("exec", _OUTAGE)
     wait = _refused("wait")
     get_logs = _refused("get_logs")
-    get_container_id = _refused("get_container_id")
+    get_container_id = _refused("get_container_id", _OUTAGE)
     get_container_info = _refused("get_container_info")
-    get_docker_client = _refused("get_docker_client")
-    get_wrapped_container = _refused("get_wrapped_container")
+    get_docker_client = _refused("get_docker_client", _OUTAGE)
+    create_file = _refused("create_file")
+    tc_start = _refused("tc_start")

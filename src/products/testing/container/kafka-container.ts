@@ -15,13 +15,26 @@ const KAFKA_PORT = 9093
 export type ExposedPort = number | string | { readonly container: number; readonly host: number }
 
 const refused =
-  (name: string) =>
+  (name: string, advice = '') =>
   (..._: unknown[]): never => {
-    throw new Error(needsContainer(name))
+    throw new Error(needsContainer(name) + advice)
   }
 
 function withoutEffect<This>(this: This, ..._: unknown[]): This {
   return this
+}
+
+/** Calls the hook in which a subclass sets variables. The others work inside the container. @returns a remark for each one without effect */
+async function runHooks(container: object): Promise<string[]> {
+  const remarks = ['containerCreated', 'containerStarting', 'containerStarted']
+    .filter(name => name in container)
+    .map(name => `The hook ${name} has no effect: Ottla runs without a container here`)
+  try {
+    await Reflect.get(container, 'beforeContainerCreated').call(container)
+  } catch (error) {
+    remarks.push(`The rest of the hook beforeContainerCreated has no effect: ${error}`)
+  }
+  return remarks
 }
 
 /**
@@ -62,8 +75,9 @@ export class KafkaContainer {
 
   /** Starts the brokers. With `OTTLA_TEST_KAFKA`, it connects to that Kafka instead. */
   async start(): Promise<StartedKafkaContainer> {
+    const skipped = await runHooks(this)
     const plan = containerPlan({ variables: this.#variables, port: KAFKA_PORT, hostPort: this.#hostPort, nodes: this.#nodes })
-    for (const remark of plan.remarks) realLogger({ level: 'warn' }).log('warn', remark, {})
+    for (const remark of [...skipped, ...plan.remarks]) realLogger({ level: 'warn' }).log('warn', remark, {})
     const external = externalAddress({ nodes: this.#nodes })
     const bed = await (external === undefined ? WorkerCluster.open(plan) : openExternal(external))
     try {
@@ -74,6 +88,9 @@ export class KafkaContainer {
     }
     return new StartedKafkaContainer(bed)
   }
+
+  /** A subclass may set more variables here, as in Testcontainers. */
+  protected async beforeContainerCreated(): Promise<void> {}
 
   readonly withKraft = withoutEffect
   readonly withZooKeeper = withoutEffect
@@ -98,6 +115,12 @@ export class KafkaContainer {
   readonly withUlimits = withoutEffect
   readonly withResourcesQuota = withoutEffect
   readonly withSharedMemorySize = withoutEffect
+  readonly withSecurityOpt = withoutEffect
+  readonly withAddedCapabilities = withoutEffect
+  readonly withDroppedCapabilities = withoutEffect
+  readonly withIpcMode = withoutEffect
+  readonly withCopyToContainerOptions = withoutEffect
+  readonly withWorkingDir = withoutEffect
 
   readonly withNetwork: (...given: unknown[]) => KafkaContainer = refused('withNetwork')
   readonly withNetworkMode: (...given: unknown[]) => KafkaContainer = refused('withNetworkMode')
@@ -171,7 +194,7 @@ export class StartedKafkaContainer implements AsyncDisposable {
     await this.stop()
   }
 
-  readonly exec = refused('exec')
+  readonly exec = refused('exec', ' For an outage, use cluster.pause(1) and cluster.resume(1).')
   readonly logs = refused('logs')
   readonly commit = refused('commit')
   readonly getLabels = refused('getLabels')

@@ -3,8 +3,8 @@
 // security protocol, and it listens on the loopback.
 import { ConfigError } from '../../../config/config.ts'
 import { kafkaVariables } from '../../../config/image/variables.ts'
-import { parseEndpoints } from '../../../config/listeners.ts'
-import { configForTests, listenersFrom, type WorkerPlan } from '../fixtures/worker-cluster.ts'
+import { parseEndpoints, parseProtocolMap } from '../../../config/listeners.ts'
+import { configForTests, fixedPorts, listenersFrom, type WorkerPlan } from '../fixtures/worker-cluster.ts'
 
 export interface ContainerRequest {
   /** The environment variables that the test has set for the container. */
@@ -52,13 +52,38 @@ export function containerPlan({ variables, port, hostPort, nodes }: ContainerReq
   if (!/^\d{1,6}$/.test(id)) throw new ConfigError('node.id', `The container's node id is '${id}': expected a number from 0 to 999999`)
   const firstId = Number(id)
   const defaults = { ...configForTests(nodes), 'listener.security.protocol.map': `${name}:PLAINTEXT` }
+  const all = { ...defaults, ...settings }
+  const protocol = parseProtocolMap(all['listener.security.protocol.map']).get(name) ?? ''
+  // The certificates of suites are for localhost. Without TLS, 127.0.0.1 spares clients a failed attempt at ::1.
+  const advertised = protocol.endsWith('SSL') && { 'advertised.listeners': `${name}://localhost:0` }
+  const lacksUsers = protocol.startsWith('SASL_') && !hasLogins(settings, name)
   return {
-    cluster: { nodes, config: { ...defaults, ...settings }, nodeConfig: listenersFrom(hostPort, { nodes, firstId, name }) },
+    cluster: { nodes, config: { ...all, ...advertised }, nodeConfig: listenersFrom(hostPort, { nodes, firstId, name }) },
     firstId,
+    ports: fixedPorts(hostPort, nodes),
     connection: ({ bootstrapServers }) => ({ bootstrapServers }),
     topics: createTopics === undefined ? [] : [createTopics],
-    remarks,
+    remarks: [...remarks, ...aboutJaasFiles(variables, lacksUsers)],
   }
+}
+
+/** True if the settings say who may log in at this listener. */
+function hasLogins(settings: Readonly<Record<string, string>>, listener: string): boolean {
+  const own = Object.entries(settings).filter(
+    ([key]) => !key.startsWith('listener.name.') || key.startsWith(`listener.name.${listener.toLowerCase()}.`),
+  )
+  return own.some(
+    ([key, value]) => key === 'users' || key.includes('oauthbearer') || (key.endsWith('jaas.config') && /\buser_/.test(value)),
+  )
+}
+
+/** @throws ConfigError if the users are only in such a file */
+function aboutJaasFiles(variables: ContainerRequest['variables'], lacksUsers: boolean): string[] {
+  const names = Object.keys(variables).filter(name => variables[name]!.includes('-Djava.security.auth.login.config'))
+  const instead = 'Or name the users in KAFKA_SASL_JAAS_CONFIG.'
+  if (lacksUsers && names[0] !== undefined)
+    throw new ConfigError(names[0], `${needsContainer(`${names[0]} names a JAAS file, which`)} ${instead}`)
+  return names.map(name => `The JAAS file of ${name} has no effect: there is no container to read it from`)
 }
 
 export function needsContainer(feature: string): string {

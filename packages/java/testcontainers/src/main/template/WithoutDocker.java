@@ -22,6 +22,7 @@ import org.testcontainers.lifecycle.Startable;
 import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 import ottla.Cluster;
+import ottla.testcontainers.internal.PausingClient;
 import ottla.testcontainers.internal.StandIn;
 
 /**
@@ -39,7 +40,7 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
     protected WithoutDocker(DockerImageName image) {
         super(image.asCompatibleSubstituteFor("$tcImage$"));
         imageName = image.asCanonicalNameString();
-        standIn = new StandIn($tcPort$, getEnvMap());
+        standIn = new StandIn($tcPort$, getEnvMap(), getCommandParts());
     }
 
     /** Sets the number of nodes, from 1 to 9. Testcontainers has no such method. */
@@ -364,7 +365,10 @@ public abstract class WithoutDocker<S extends WithoutDocker<S>> extends $tcParen
 
     @Override
     public DockerClient getDockerClient() {
-        throw StandIn.refusal();
+        if (StandIn.isCalledByParent()) {
+            throw StandIn.refusal();
+        }
+        return PausingClient.of(standIn, this::getContainerId);
     }
 
     private S refuseUnlessFromParent() {

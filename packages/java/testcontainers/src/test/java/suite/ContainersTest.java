@@ -1,11 +1,15 @@
 package suite;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.net.ServerSocket;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -74,6 +78,36 @@ class ContainersTest {
     }
 
     @Test
+    void aPausedContainerRespondsOnlyAfterUnpause() throws Exception {
+        try (KafkaContainer own = new KafkaContainer("apache/kafka")) {
+            own.start();
+            own.getDockerClient().pauseContainerCmd(own.getContainerId()).exec();
+            Map<String, Object> impatient = Map.of("max.block.ms", 500, "enable.idempotence", false);
+            assertThrows(ExecutionException.class, () -> send(own.getBootstrapServers(), 0, impatient));
+            own.getDockerClient().unpauseContainerCmd(own.getContainerId()).exec();
+            assertEquals(0, send(own.getBootstrapServers(), 0, Map.of()));
+            assertThrows(UnsupportedOperationException.class, () -> own.getDockerClient().pauseContainerCmd("database"));
+            Executable kill = () -> own.getDockerClient().killContainerCmd(own.getContainerId());
+            assertTrue(assertThrows(UnsupportedOperationException.class, kill).getMessage().contains("cluster().pause(1)"));
+        }
+    }
+
+    @Test
+    void hooksAndSettersWithoutEffectAreNamed() {
+        PrintStream before = System.err;
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(output, true, UTF_8));
+        try (KafkaContainer own = new WithHook()) {
+            own.setCommand("start.sh");
+            own.start();
+        } finally {
+            System.setErr(before);
+        }
+        assertEquals(List.of("containerIsStarting", "setCommand"),
+                output.toString(UTF_8).lines().filter(line -> line.contains("has no effect")).map(line -> line.split(" ")[1]).toList());
+    }
+
+    @Test
     void callsThatNeedAContainerAreRefusedByName() {
         Map<String, Executable> calls = Map.of("withNetworkMode", () -> kafka.withNetworkMode("host"), "getLogs", () -> kafka.getLogs(),
                 "execInContainer", () -> kafka.execInContainer("ls"), "withFileSystemBind", () -> kafka.withFileSystemBind("a", "b"),
@@ -114,6 +148,17 @@ class ContainersTest {
         config.put("bootstrap.servers", servers);
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             return producer.send(new ProducerRecord<>("orders", partition, "key", "apples")).get().offset();
+        }
+    }
+
+    private static final class WithHook extends KafkaContainer {
+        WithHook() {
+            super("apache/kafka");
+        }
+
+        @Override
+        protected void containerIsStarting(InspectContainerResponse info) {
+            copyFileFromContainer("a", "b");
         }
     }
 }

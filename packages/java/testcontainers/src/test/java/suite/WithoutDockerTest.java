@@ -35,6 +35,7 @@ class WithoutDockerTest {
         assertFalse(asksDocker(Ours.class));
         String output = Files.readString(folder.resolve("output"), UTF_8);
         assertEquals(3, output.lines().filter(line -> line.startsWith("Ottla in the place of ")).count(), output);
+        assertFalse(output.contains("has no effect"), output);
         assertTrue(output.contains("OnlyKafka was SKIPPED") && !output.contains("WithDatabase"), output);
     }
 

@@ -1,7 +1,11 @@
 package ottla.testcontainers.internal;
 
+import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.lifecycle.Startables;
 import ottla.Cluster;
@@ -9,19 +13,25 @@ import ottla.ClusterOptions;
 
 /** The cluster behind one container. This package and those inside it are no public API. */
 public final class StandIn {
+    /** The methods in which a subclass prepares the inside of its container. */
+    private static final Set<String> HOOKS =
+            Set.of("containerIsCreated", "containerIsStarting", "doStart", "commandKraft", "commandZookeeper", "configureKraft");
+
     /** The port for clients inside a real container. */
     private final int port;
     /** The variables that Testcontainers sets by itself. They describe a single node inside a container. */
     private final Map<String, String> defaults;
+    private final String[] defaultCommand;
     private int nodes = 1;
     private Cluster cluster;
     private boolean hasNetwork;
     private boolean hasAlias;
 
-    /** Takes the port for clients, and the variables of a container that the test has not changed yet. */
-    public StandIn(int port, Map<String, String> defaults) {
+    /** Takes the port for clients, and the variables and the command of a container that the test has not changed yet. */
+    public StandIn(int port, Map<String, String> defaults, String[] defaultCommand) {
         this.port = port;
         this.defaults = Map.copyOf(defaults);
+        this.defaultCommand = defaultCommand.clone();
     }
 
     /** Returns the error for the method of a container that the test has called, which need not be the one that refuses. */
@@ -61,6 +71,9 @@ public final class StandIn {
         }
         Startables.deepStart(container.getDependencies()).join();
         configure.run();
+        for (String name : withoutEffect(container)) {
+            System.err.println("ottla: " + name + " has no effect: Ottla runs without a container here.");
+        }
         Map<String, String> variables = new HashMap<>(container.getEnvMap());
         variables.values().removeIf(value -> value == null);
         variables.entrySet().removeIf(each -> each.getKey().startsWith("KAFKA_") && each.getValue().equals(defaults.get(each.getKey())));
@@ -105,6 +118,25 @@ public final class StandIn {
         return Integer.parseInt(firstAddress().replaceFirst(".*:", ""));
     }
 
+    /** Returns the hooks and setters by which the test would have changed a real broker. */
+    @SuppressWarnings("deprecation")
+    private Set<String> withoutEffect(GenericContainer<?> container) {
+        Set<String> names = new TreeSet<>();
+        for (Class<?> type = container.getClass(); !type.getName().startsWith("ottla.testcontainers."); type = type.getSuperclass()) {
+            Arrays.stream(type.getDeclaredMethods()).map(Method::getName).filter(HOOKS::contains).forEach(names::add);
+        }
+        if (!Arrays.equals(defaultCommand, container.getCommandParts())) {
+            names.add("setCommand");
+        }
+        if (!container.getBinds().isEmpty()) {
+            names.add("setBinds");
+        }
+        if (!container.getCopyToFileContainerPathMap().isEmpty()) {
+            names.add("setCopyToFileContainerPathMap");
+        }
+        return names;
+    }
+
     /** Many suites have a network with nothing else in it. Another container can reach the broker only by its alias. */
     private void refuseSharedNetwork() {
         if (hasNetwork && hasAlias) {
@@ -116,8 +148,10 @@ public final class StandIn {
         return cluster().bootstrapServers().split(",")[0].strip();
     }
 
-    private static UnsupportedOperationException needsContainer(String feature) {
+    static UnsupportedOperationException needsContainer(String feature) {
+        String outage = feature.matches("(getDockerClient|execInContainer).*")
+                ? " For an outage, use cluster().pause(1) and cluster().resume(1)." : "";
         return new UnsupportedOperationException(feature + " needs a real container, and Ottla runs without one here. "
-                + "Use Testcontainers' own class with Ottla's image for this test.");
+                + "Use Testcontainers' own class with Ottla's image for this test." + outage);
     }
 }
