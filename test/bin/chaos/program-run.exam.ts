@@ -173,6 +173,17 @@ test('a program that does not work has exit code 4, and its output is shown with
   expect({ code, out }).toEqual({ code: 4, out: expect.stringContaining(String.raw`no database\u0008`) })
 })
 
+test('the password of --proxy is in no output and no report, though the program and a command print it', SLOW, async () => {
+  const options = ['--proxy', 'DB=redis://:hunter%402@localhost:6399', '--junit', 'run.xml', '--report', 'run.html']
+  const printing = 'echo "$DB" hunter@2 >&2; exit 3'
+  const [first, second] = await Promise.all([
+    run([...TOPICS, ...options, '--', 'sh', '-c', printing]),
+    run([...TOPICS, ...options, '--reset', printing, '--', 'true']),
+  ])
+  for (const text of [first.out, second.err, ...['run.xml', 'run.html'].map(name => readFileSync(join(first.cwd, name), 'utf8'))])
+    expect([text.includes(':***@'), text.includes('hunter')]).toEqual([true, false])
+})
+
 test('--show-input prints three inputs, and needs no program', async () => {
   const { code, out } = await run(['--show-input', '--id', 'order.id', '--id', 'headers.event'])
   const recordOf = (id: number) => ({ key: `${id}`, value: { order: { id } }, headers: [['event', `${id}`]] })

@@ -5,6 +5,7 @@ import { type Difference, differencesOf } from './differences.ts'
 import { numberOf, valueIn } from './fields.ts'
 import { totalOf, type Views, viewed } from './noise.ts'
 import { isIgnored, kindOfPlace, type Statements } from './places.ts'
+import { requestMiscountsOf } from './request-counts.ts'
 import type { FinalState, ReferencePair, StateRow, StateWrite } from './state.ts'
 import { droppedWrites, type Miscount, placesChangedBy, type WriteCounts, writeCountsOf } from './write-counts.ts'
 
@@ -60,7 +61,8 @@ function findingOf(difference: Difference, rows: Rows, counts: WriteCounts, comp
   const { ids, actual, expected } = difference
   const changed = difference.changed.filter(name => !isTraceOfRetry(name, difference, rows))
   const older = changed.filter(name => wasWrittenBefore(name, difference, comparison.expected.writes))
-  const miscounts = counts.miscounts.filter(({ id }) => id === undefined || ids.length === 0 || ids.includes(id))
+  const ofRequests = kindOfPlace(difference.place) === 'check' ? ids.flatMap(id => requestMiscountsOf(id, comparison)) : []
+  const miscounts = [...counts.miscounts, ...ofRequests].filter(({ id }) => id === undefined || ids.length === 0 || ids.includes(id))
   const found = (evidence: Finding['evidence']): Finding => ({
     ...difference,
     changed: [...new Set([...changed, ...difference.changed])],

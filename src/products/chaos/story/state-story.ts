@@ -5,10 +5,11 @@ import type { Finding } from '../state/evidence.ts'
 import { aliasesOf, kindOfPlace, placeName } from '../state/places.ts'
 import type { StateWrite } from '../state/state.ts'
 import { adviceOf, REMEDIES } from './advice.ts'
+import { CAUSES } from './causes.ts'
 import { type Clause, effectText, happeningText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import type { LogEvent } from './events.ts'
-import { Facts, hasFailed } from './life.ts'
+import { Facts, hasFailed, lifeOf } from './life.ts'
 import { STATE_CAUSES } from './state-causes.ts'
 import { namingOf, type RecordStory } from './story.ts'
 
@@ -33,6 +34,9 @@ export function stateStoryOf(events: readonly LogEvent[], { findings, writes }: 
   const { cause: _, advice: __, ...plain } = story
   if (name === undefined) return { ...plain, harm: 'differs', advice: { text: `if that is meant, add --ignore ${ignoring(first)}` } }
   if (story.cause !== undefined && (evidence === 'missing' || expected === null)) return story
+  const retry = 'request-repeated'
+  if (name === 'sum-repeated' && kindOfPlace(place) === 'check' && CAUSES[retry].holds(lifeOf(facts, story.record ?? { id: '' }, [])))
+    return { ...plain, cause: { name: retry, text: CAUSES[retry].text }, advice: adviceOf(REMEDIES[retry], undefined) }
   const client = facts.of('write').at(-1)?.client
   const inTopic = { 'sum-repeated': REMEDIES['work-repeated'], 'write-missing': REMEDIES['failed-write-ignored'] }[name as string]
   const advice = adviceOf((kindOfPlace(place) === 'topic' && inTopic) || STATE_CAUSES[name].remedy, client && clientNameOf(client, facts))

@@ -10,6 +10,7 @@ import { idNumbers } from '../../../../src/products/chaos/program-run/traffic/id
 import { defaultSample, parseSample } from '../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { KafkaTraffic } from '../../../../src/products/chaos/program-run/traffic/traffic.ts'
 import { type Connection, virtualDatabase } from './virtual-database.ts'
+import { type Send, virtualServer } from './virtual-server.ts'
 
 export interface Process {
   readonly kafka: Kafka
@@ -21,6 +22,8 @@ export interface Process {
   readonly table: string[]
   /** For a run whose `dependencies` have Postgres. */
   connect(): Connection
+  /** For a run whose `dependencies` have a proxy. */
+  dial(): Send
   sleep(ms: number): Promise<void>
   now(): number
   print(line: string): void
@@ -63,10 +66,11 @@ export function runVirtually(
     let count = 0
     let server: ((json: string) => Promise<boolean>) | undefined
     const database = virtualDatabase({ watch: site.watch, idsIn: values => traffic.idsAmong(values) })
+    const proxied = virtualServer({ watch: site.watch, idsIn: values => traffic.idsAmong(values) })
     const traffic: KafkaTraffic = await KafkaTraffic.open(env, site.bootstrapServers, plan, {
       feed: async ({ json }) => server?.(json) ?? false,
       check: async () => table,
-      dependencies: settings.dependencies && [database.dependency],
+      dependencies: settings.dependencies && [database.dependency, proxied.dependency],
     })
     return {
       traffic,
@@ -95,6 +99,7 @@ export function runVirtually(
           table,
           print,
           connect: () => database.connect(own.clock, copy),
+          dial: () => proxied.connect(own.clock, copy),
           sleep: ms => sleep(own.clock, ms),
           now: () => own.clock.now(),
           onStop: handler => (onStop = handler),

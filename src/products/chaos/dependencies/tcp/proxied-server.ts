@@ -2,12 +2,10 @@
 // The proxy cannot see results, nor tell a read from a write. The results come from `--check`, or from the program's other places.
 import type { Socket } from 'node:net'
 import { dial, type LoopbackServer, serveSockets } from '../../../../env/real/loopback.ts'
-import { some } from '../../../../util/words.ts'
 import type { StateWrite } from '../../state/state.ts'
-import { NO_ANSWER } from '../../story/events.ts'
-import type { Dependency, DependencySetting, Operation, Watcher } from '../dependency.ts'
+import type { Dependency, DependencySetting, Watcher } from '../dependency.ts'
 import type { ServerAddress } from './address.ts'
-import { type ProxiedRequest, Requests, type RequestsOptions, requestSubject } from './requests.ts'
+import { operationOf, type ProxiedRequest, type RequestEnd, Requests, type RequestsOptions, tracesOf } from './requests.ts'
 
 export interface ProxyPlan extends Pick<RequestsOptions, 'checksumOf'> {
   /** The variable that gets the address. */
@@ -123,7 +121,7 @@ export class ProxiedServer implements Dependency {
 
   #passRequest(link: Link, request: ProxiedRequest, bytes: Buffer): void {
     const { client, server, watcher, waiting } = link
-    const fault = watcher.faultAt(this.#operationOf('write', request))
+    const fault = watcher.faultAt(operationOf(this.#plan.name, 'write', request))
     client.pause()
     if (fault?.type === 'hang') void fault.until.then(() => this.#passRequest(link, request, bytes))
     else if (fault !== undefined || client.destroyed) {
@@ -137,7 +135,7 @@ export class ProxiedServer implements Dependency {
 
   #passResponse(link: Link, bytes: Buffer): void {
     const { client, server, watcher, requests, waiting } = link
-    if (!client.destroyed && waiting.some(request => watcher.faultAt(this.#operationOf('after commit', request)))) cut(link)
+    if (!client.destroyed && waiting.some(request => watcher.faultAt(operationOf(this.#plan.name, 'after commit', request)))) cut(link)
     if (client.destroyed) return
     for (const request of waiting.splice(0)) {
       requests.complete(request)
@@ -147,21 +145,11 @@ export class ProxiedServer implements Dependency {
     client.write(bytes, () => server.resume())
   }
 
-  #operationOf(step: Operation['step'], request: ProxiedRequest): Operation {
-    const { name } = this.#plan
-    return { step, subjects: [requestSubject(name, request.position)], server: name, request }
-  }
-
-  #note({ watcher, isCut }: Link, { ids, inputs, position, checksum }: ProxiedRequest, end: 'done' | 'response lost' | 'dropped'): void {
-    const { name } = this.#plan
-    const outcome = { error: end === 'dropped' ? NO_ANSWER : undefined, isAnswerLost: end === 'response lost' }
-    watcher.note({ type: 'exchange', server: name, subject: requestSubject(name, position), ids, inputs, ...outcome })
-    if (ids.length === 0 && !isCut) return
-    // The position changes when an input comes again, so it cannot name a line of the program.
-    const subject = requestSubject(name)
-    const text = `${subject}${ids.length === 0 ? '' : ` for ${some(ids, 3)}`} (checksum ${checksum})`
+  #note({ watcher, isCut }: Link, request: ProxiedRequest, end: RequestEnd): void {
+    const { event, write } = tracesOf(this.#plan.name, request, { end, isHit: isCut })
+    watcher.note(event)
     if (this.#writes.length === MOST_WRITES) this.#failure ??= `there are more than ${MOST_WRITES} requests`
-    else this.#writes.push({ subject, text, ids: inputs, changes: {}, isCommitted: end !== 'dropped', isHit: isCut })
+    else if (write !== undefined) this.#writes.push(write)
   }
 }
 

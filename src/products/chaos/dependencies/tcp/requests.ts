@@ -3,7 +3,10 @@
 // A request has a position among those of its input. One without an id continues the input before it on its connection:
 //   SELECT … 482910014 (1) · INSERT … 482910014 (2) · COMMIT (3) · SELECT … 482910015 (1)
 // Only a response moves the position on, so the attempts of a request that fails share one.
-import type { DependencySetting } from '../dependency.ts'
+import { some } from '../../../../util/words.ts'
+import type { StateWrite } from '../../state/state.ts'
+import { NO_ANSWER } from '../../story/events.ts'
+import type { DependencySetting, Operation, Watcher } from '../dependency.ts'
 
 export interface ProxiedRequest {
   readonly ids: readonly string[]
@@ -22,6 +25,9 @@ export interface RequestsOptions extends Pick<DependencySetting, 'idsIn'> {
   checksumOf(bytes: Buffer | string): string
 }
 
+/** `dropped`: it has not reached the server. */
+export type RequestEnd = 'done' | 'response lost' | 'dropped'
+
 export const POSITIONS = 6
 /** No form of an id is longer. */
 const ID_BYTES = 32
@@ -31,6 +37,9 @@ const TAB = 0x09
 export function requestSubject(server: string, position?: number): string {
   return position === undefined ? `a request to $${server}` : `an input's request ${position} to $${server}`
 }
+
+/** @param subject  of a `StateWrite` */
+export const isRequestSubject = (subject: string): boolean => subject.startsWith(requestSubject(''))
 
 export class Requests {
   readonly #o: RequestsOptions
@@ -58,6 +67,26 @@ export class Requests {
   complete({ inputs, position = POSITIONS }: ProxiedRequest): void {
     this.#tail = undefined
     for (const id of inputs) this.#o.positions.set(id, position)
+  }
+}
+
+export function operationOf(server: string, step: Operation['step'], request: ProxiedRequest): Operation {
+  return { step, subjects: [requestSubject(server, request.position)], server, request }
+}
+
+/** A request that has ended, for the story and for the verdict. It is a write only if it holds an id, or if a fault has hit it. */
+export function tracesOf(
+  server: string,
+  { ids, inputs, position, checksum }: ProxiedRequest,
+  { end, isHit }: { readonly end: RequestEnd; readonly isHit: boolean },
+): { readonly event: Parameters<Watcher['note']>[0]; readonly write: StateWrite | undefined } {
+  const outcome = { error: end === 'dropped' ? NO_ANSWER : undefined, isAnswerLost: end === 'response lost' }
+  // The position changes when an input comes again, so it cannot name a line of the program.
+  const subject = requestSubject(server)
+  const text = `${subject}${ids.length === 0 ? '' : ` for ${some(ids, 3)}`} (checksum ${checksum})`
+  return {
+    event: { type: 'exchange', server, subject: requestSubject(server, position), ids, inputs, ...outcome },
+    write: ids.length > 0 || isHit ? { subject, text, ids: inputs, changes: {}, isCommitted: end !== 'dropped', isHit } : undefined,
   }
 }
 
