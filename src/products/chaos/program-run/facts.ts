@@ -10,7 +10,6 @@ import { type Expectations, type Sent, steadyPlacesOf } from './tally.ts'
 import { type Testbed, withLimit } from './testbed.ts'
 import { type Decision, type Facts, judge, type Pace, QUIET_MS } from './verdict.ts'
 
-const JUDGE_EVERY_MS = 100
 /** A process that has run for this long after its usual start does not crash at its start. */
 const STEADY_MS = 5000
 
@@ -29,7 +28,7 @@ export async function decide(testbed: Testbed, question: Question): Promise<Deci
     const answer = judge({ ...factsOf(testbed, question), queued }, testbed.settings)
     if (!('waitsFor' in answer)) return answer
     flow.pace = answer.isIdle && answer.waitedMs > QUIET_MS.gone ? 'trickle' : 'steady'
-    await testbed.wait(withLimit(answer.waitsFor, answer), JUDGE_EVERY_MS)
+    await testbed.nextReading(withLimit(answer.waitsFor, answer))
   }
 }
 

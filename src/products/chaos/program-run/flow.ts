@@ -11,9 +11,12 @@ import type { Course } from './profile.ts'
 import { firstLineAt, type Lane, lanesOf, lineAt } from './script.ts'
 import { shrunkStores } from './stores.ts'
 import { hasDependencies, type Output, type RunSettings, type Traffic } from './subject.ts'
-import { isDeadLetter, kindOf, partitionOf, placeNameOf, type Sent, type Slot, type Tally, tallyOf } from './tally.ts'
+import { isDeadLetter, isHandled, kindOf, partitionOf, placeNameOf, type Sent, type Slot, type Tally, tallyOf } from './tally.ts'
 
 const INPUT_EVERY_MS = 40
+/** See `Profile.slowsDown`: it begins after this many inputs, and ends at this factor. */
+const STEADY_INPUTS = 120
+const MOST_SLOWING = 5
 /** Time between two inputs of a partition in which the program is behind. */
 const TRICKLE_MS = 3000
 const EVENT_POLL_MS = 200
@@ -211,7 +214,7 @@ export class Flow {
   }
 
   async #send(): Promise<void> {
-    const { clock, nowMs, settings } = this.#o
+    const { clock, nowMs, settings, course } = this.#o
     for (let turn = 0; !this.#isClosed && this.pace !== 'stopped'; turn++) {
       const lane = this.#lanes[turn % this.#lanes.length]!
       if (
@@ -221,7 +224,8 @@ export class Flow {
         if (lane.place === undefined) await this.#write(lane)
         else for (let left = this.highLoad && !this.#isBehind(lane) ? HIGH_LOAD_BURST : 1; left > 0; left--) this.#watch(this.#write(lane))
       }
-      await sleep(clock, settings.inputEveryMs ?? INPUT_EVERY_MS)
+      const slowing = course?.slowsDown && !this.highLoad ? Math.min(Math.max(1, (this.count / STEADY_INPUTS) ** 2), MOST_SLOWING) : 1
+      await sleep(clock, settings.inputEveryMs ?? slowing * INPUT_EVERY_MS)
     }
   }
 
@@ -236,8 +240,10 @@ export class Flow {
   }
 
   #isBehind({ sent, pending }: OpenLane, beyond = 0): boolean {
-    const waiting = sent.slice(sent.findLastIndex(({ id }) => this.seen.has(id)) + 1)
-    const expected = waiting.filter(input => this.isCountedByOffsets || this.#o.course?.expectations.get(kindOf(input))?.total !== 0)
+    const { course } = this.#o
+    const isOut = (input: Sent) => this.seen.has(input.id) && (!course?.slowsDown || isHandled(input, this.tally, course.expectations))
+    const waiting = sent.slice(sent.findLastIndex(isOut) + 1)
+    const expected = waiting.filter(input => this.isCountedByOffsets || course?.expectations.get(kindOf(input))?.total !== 0)
     return pending.length + expected.length >= (this.window ?? Number.POSITIVE_INFINITY) + beyond
   }
 

@@ -24,6 +24,8 @@ export class Offsets {
   readonly #o: OffsetsOptions
   /** The highest offset that a group of the program has committed, by `partitionOf`. */
   readonly #committed = new Map<string, number>()
+  /** The lowest among the groups that have members now. */
+  readonly #slowest = new Map<string, number>()
 
   constructor(o: OffsetsOptions) {
     this.#o = o
@@ -32,13 +34,17 @@ export class Offsets {
   /** Reads the committed offsets from the coordinators. */
   poll(): void {
     const { view, topics } = this.#o
-    for (const { groupId, isShared } of view.groups()) {
+    this.#slowest.clear()
+    for (const { groupId, isShared, members } of view.groups()) {
       const inputs = topics.flatMap(topic => view.topic(topic)?.partitions.map((_, partition) => ({ topic, partition })) ?? [])
       const offsets = isShared
         ? inputs.map(place => ({ ...place, offset: view.shareStart(groupId, place) ?? -1 }))
         : view.committed(groupId)
-      for (const place of offsets)
-        if (place.offset > (this.#committed.get(partitionOf({ place })) ?? -1)) this.#committed.set(partitionOf({ place }), place.offset)
+      for (const place of offsets.filter(({ offset }) => offset >= 0)) {
+        const [partition, { offset }] = [partitionOf({ place }), place]
+        this.#committed.set(partition, Math.max(offset, this.#committed.get(partition) ?? 0))
+        if (members.length > 0) this.#slowest.set(partition, Math.min(offset, this.#slowest.get(partition) ?? offset))
+      }
     }
   }
 
@@ -53,7 +59,10 @@ export class Offsets {
   /** True if the program is done with the record, as far as a broker can tell. An input of `--feed` is done when it is accepted. */
   readonly isPassed = (place: Position | undefined): boolean => {
     const { view, nowMs, commits = this.#committed.size > 0 || (view.groups().length > 0 && nowMs() < FIRST_COMMIT_MS) } = this.#o
-    return place === undefined || (commits ? this.isCommitted(place) : this.isWorkedOn(place))
+    if (place === undefined) return true
+    return commits
+      ? this.isCommitted(place) && place.offset < (this.#slowest.get(partitionOf({ place })) ?? Infinity)
+      : this.isWorkedOn(place)
   }
 
   /** True if the program has had the record for a moment. */

@@ -27,6 +27,8 @@ export interface Profile extends Pace {
   readonly isCountedByOffsets: boolean
   /** True if all experiments have the same ids. That needs a fresh state in each. */
   readonly sharesIds: boolean
+  /** True if the input of a long experiment may slow down, because no batch waits for it. Each input must be played again. */
+  readonly slowsDown: boolean
   /** Its usual writes to each dependency, such as `INSERT INTO orders`. Those with ids come first, in the order in which it sends them. */
   readonly targets: Readonly<Record<DependencyKind, readonly string[]>>
   /** The topics that it writes, the one with most records first. */
@@ -51,7 +53,7 @@ export interface Profile extends Pace {
 /** The part of a profile that guides the input, and the reading of the outputs. */
 export type Course = Pick<
   Profile,
-  'expectations' | 'window' | 'places' | 'overwritten' | 'polled' | 'lanes' | 'isCountedByOffsets' | 'sharesIds'
+  'expectations' | 'window' | 'places' | 'overwritten' | 'polled' | 'lanes' | 'isCountedByOffsets' | 'sharesIds' | 'slowsDown'
 >
 
 /** Commits that are closer to each other belong to one round. */

@@ -11,9 +11,9 @@ import { BROKERS_MS, patienceMs } from './aiming.ts'
 import { begin } from './beginning.ts'
 import { PARTITIONS } from './cluster.ts'
 import type { Profile } from './profile.ts'
-import { type Habits, type Settled, settle, settlingOf } from './settling.ts'
+import { finishingHabitsOf, type Habits, type Settled, settle } from './settling.ts'
 import type { RunSettings } from './subject.ts'
-import type { Slot } from './tally.ts'
+import { kindOf, type Slot } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
 
 /** Runs the work on a new testbed, and closes that. */
@@ -32,7 +32,7 @@ const LEAST_SIZE = 12
 const UNUSED_PRODUCER_ID = 2 ** 40
 
 export class References {
-  /** With `sharesIds` and `polled`. */
+  /** With all that the first pair has shown. */
   readonly profile: Profile
   readonly pair: ReferencePair
   readonly viewing: Viewing
@@ -49,14 +49,21 @@ export class References {
     if (!settings.hasReset && (settings.hasCheck || settings.dependencies?.includes('proxy')))
       return 'that needs a fresh state: add --reset'
     const profile = { ...given, sharesIds: true }
-    // Each line comes twice, and a batch can fill.
-    const forLines = profile.lanes.map(({ lines, stride }) => (4 * lines.length) / stride)
-    const size = Math.ceil(Math.max(LEAST_SIZE, 0.6 * (profile.window ?? 0), ...forLines))
-    const slots = slotsUpTo(size, profile)
+    // Each line comes twice. One input more shows a batch whose size divides the rest.
+    let size = Math.ceil(Math.max(LEAST_SIZE, ...profile.lanes.map(({ lines, stride }) => (4 * lines.length) / stride)))
+    const play = (o: { order: Order; lagMs?: number }) =>
+      onTestbed(profile, testbed => replay(testbed, profile, { ...o, slots: [...slotsUpTo(size, profile), { lane: 0, position: size }] }))
+    const skippedIn = ({ unfinished, deadCount }: Settled) => unfinished.length + deadCount
     try {
-      const first = await onTestbed(profile, testbed => replay(testbed, profile, { slots, order: 'mixed' }))
-      const second = await onTestbed(profile, testbed => replay(testbed, profile, { slots, order: 'reversed', lagMs: first.lagMs }))
-      const remembers = second.unfinished.length > (slots.length + first.unfinished.length) / 2
+      let first = await play({ order: 'mixed' })
+      if (first.unfinished.length > 0 && first.rows.length === 0) {
+        // Its batch needs more input to fill.
+        size += profile.window ?? 0
+        first = await play({ order: 'mixed' })
+      }
+      const second = await play({ order: 'reversed', lagMs: first.lagMs })
+      const giving = first.inputs.filter(input => profile.isCountedByOffsets || profile.expectations.get(kindOf(input))?.total)
+      const remembers = skippedIn(second) > (giving.length + skippedIn(first)) / 2
       if (remembers) return 'it skips inputs that an earlier run has had. Empty its store with --reset'
       return new References(profile, settings, size, [first, second])
     } catch (error) {
@@ -66,11 +73,11 @@ export class References {
   }
 
   private constructor(profile: Profile, viewing: Viewing, size: number, runs: readonly [Settled, Settled]) {
-    this.profile = { ...profile, polled: runs[0].polled }
     this.viewing = viewing
     this.pair = pairOf(...runs)
     this.views = viewsOf([this.pair], viewing)
-    this.habits = settlingOf(runs, this.views, viewing)
+    this.habits = finishingHabitsOf(runs, this.views, viewing)
+    this.profile = { ...profile, polled: runs[0].polled, slowsDown: !this.habits.keepsTail }
     this.#sizes = [size]
     this.#startInputs = (size * profile.startMs) / Math.max(1, Math.min(...runs.map(({ workMs }) => workMs)))
   }

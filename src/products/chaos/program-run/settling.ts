@@ -11,7 +11,7 @@ import { droppedWrites } from '../state/write-counts.ts'
 import { commitWaitMs, patienceMs } from './aiming.ts'
 import type { Profile } from './profile.ts'
 import { hasDependencies } from './subject.ts'
-import { deadLetterPlaceOf, isHandled, kindOf, type Sent } from './tally.ts'
+import { deadLetterPlaceOf, isDeadLetter, isHandled, kindOf, type Sent } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
 import { QUEUE_PATIENCE, QUIET_MS } from './verdict.ts'
 
@@ -19,9 +19,13 @@ export interface Settled extends FinalState {
   readonly inputs: readonly Sent[]
   /** The ids of inputs that have not come out, as in a batch that only more input would fill. */
   readonly unfinished: readonly string[]
+  /** Number of inputs that have only a dead letter. */
+  readonly deadCount: number
+  /** See `Offsets.isPassed`. */
+  readonly hasPassedAll: boolean
   /** From the first input until all had come out. */
   readonly workMs: number
-  /** From then until the last change of the state. */
+  /** The longest time between two changes of the state after that. */
   readonly lagMs: number
   /** The tables in which the program has looked for work meanwhile. */
   readonly polled: readonly string[]
@@ -31,6 +35,8 @@ export interface Settled extends FinalState {
 export interface Habits extends Pick<Settled, 'lagMs'> {
   /** True if some inputs stay unfinished. */
   readonly keepsTail: boolean
+  /** True if it has committed all its input in the end. */
+  readonly passesAll: boolean
   /** The rows without noise. */
   steady(rows: readonly StateRow[]): StateRow[]
   /** The facts that all inputs of a line have in their rows, by `kindOf`. See `factsOf`. */
@@ -46,46 +52,45 @@ export interface Settling {
   lacksWork?(state: FinalState): boolean | undefined
 }
 
-const POLL_MS = 100
 /** Time without a change after which the state is final, if nothing is outstanding. The first reference waits for workers with timers. */
-const FINAL_MS = { usual: 400, first: 2500, polling: 6000 }
+const FINAL_MS = { usual: 400, first: 2500, firstWithTables: 5500 }
 
 /** @throws Undecided if the program does not finish */
 export async function settle(testbed: Testbed, profile: Profile, o: Settling): Promise<Settled> {
   const { flow, traffic, offsets, nowMs } = testbed
   const beganMs = nowMs()
-  let [progress, text, progressMs, changeMs] = ['', '', beganMs, beganMs]
-  let through: { readonly atMs: number; readonly polls: ReadonlyMap<string, number> } | undefined
-  for (; ; await testbed.wait('its final state', POLL_MS)) {
-    const { tally, readMs } = flow
-    const state = flow.state()
+  let [counts, text, progressMs, changeMs, gapMs] = ['', '', beganMs, beganMs, 0]
+  /** The polls until all inputs had come out. */
+  let earlierPolls: ReadonlyMap<string, number> | undefined
+  for (; ; await testbed.nextReading('its final state')) {
+    const [{ tally, readMs }, state] = [flow, flow.state()]
     const inputs = tally.inputs.filter(({ isAborted }) => !isAborted)
     const isDone = (input: Sent) => (flow.isCountedByOffsets ? flow.seen.has(input.id) : isHandled(input, tally, profile.expectations))
     const open = inputs.filter(input => flow.isUnderWay(input) || !isDone(input))
     const rows = o.habits?.steady(state.rows) ?? state.rows
     const retries = offsets.waitingIn(flow.queueTopics.filter(topic => !profile.writes.includes(topic)))
-    const [newProgress, newText] = [
-      `${inputs.length} ${open.length} ${tally.outputs.length} ${retries.length}`,
-      rows.map(rowText).sort().join(),
-    ]
-    if (newProgress !== progress) [progress, progressMs] = [newProgress, nowMs()]
-    // Before the noise is known, a heartbeat in a table would never end.
-    const isRestless = o.habits === undefined && through !== undefined && nowMs() - through.atMs > QUIET_MS.held
+    const hasPassedAll = inputs.every(input => offsets.isPassed(input.lastPlace ?? input.place))
+    const newCounts = String([inputs, open, tally.outputs, retries].map(({ length }) => length))
+    if (newCounts !== counts) [counts, progressMs] = [newCounts, nowMs()]
+    // A heartbeat in a table never ends. Once the noise is known, that is rare, and a backlog is more likely.
+    const isRestless = nowMs() - progressMs > (o.habits === undefined ? QUIET_MS.held : 2 * patienceMs(profile))
+    const newText = rows.map(rowText).sort().join()
+    if (newText !== text && earlierPolls !== undefined) gapMs = isRestless ? 0 : Math.max(gapMs, nowMs() - changeMs)
     if (newText !== text && !isRestless) [text, changeMs] = [newText, nowMs()]
-    if (open.length === 0 && !flow.isWriting) through ??= { atMs: progressMs, polls: traffic.polls() }
-    const polled = [...traffic.polls()].flatMap(([table, count]) => (through && count > (through.polls.get(table) ?? 0) ? table : []))
-    const wait = waitOf(testbed, profile, { ...o, state, rows, inputs, open, polled })
-    const sinceMs = o.habits === undefined && through === undefined ? progressMs : Math.max(progressMs, changeMs)
-    const isOver = readMs - sinceMs >= wait.ms
+    if (open.length === 0 && !flow.isWriting) earlierPolls ??= traffic.polls()
+    const polled = [...traffic.polls()].flatMap(([table, count]) => (earlierPolls && count > (earlierPolls.get(table) ?? 0) ? table : []))
+    const wait = waitOf(testbed, profile, { ...o, state, rows, inputs, open, polled, hasPassedAll })
+    const isOver = readMs - Math.max(progressMs, changeMs) >= wait.ms
     if ((isOver && wait.what !== undefined) || nowMs() - beganMs > QUEUE_PATIENCE * patienceMs(profile))
-      throw new Undecided(`after ${duration(nowMs() - beganMs)} Ottla still waits for ${wait.what ?? 'its final state'}`)
+      throw new Undecided(`after ${duration(nowMs() - beganMs)} Ottla still waits for ${wait.what ?? 'the end of its outputs'}`)
     if (!isOver) continue
-    const lagMs = through === undefined || isRestless ? 0 : Math.max(0, changeMs - through.atMs)
-    return { ...state, inputs, unfinished: open.map(({ id }) => id), workMs: progressMs - flow.begun[0]!, lagMs, polled }
+    const unfinished = open.map(({ id }) => id)
+    const deadCount = inputs.filter(input => isDeadLetter(input, tally, profile.expectations)).length
+    return { ...state, inputs, unfinished, deadCount, hasPassedAll, workMs: progressMs - flow.begun[0]!, lagMs: gapMs, polled }
   }
 }
 
-interface Progress extends Settling, Pick<Settled, 'inputs' | 'polled'> {
+interface Progress extends Settling, Pick<Settled, 'inputs' | 'polled' | 'hasPassedAll'> {
   readonly state: FinalState
   /** Without noise, if that is known. */
   readonly rows: readonly StateRow[]
@@ -95,32 +100,46 @@ interface Progress extends Settling, Pick<Settled, 'inputs' | 'polled'> {
 
 /** The time without a change after which the wait ends. With `what`, it ends without a verdict. */
 function waitOf(testbed: Testbed, profile: Profile, now: Progress): { readonly ms: number; readonly what?: string } {
-  const { flow, offsets, settings } = testbed
-  const { habits, lagMs = habits?.lagMs, inputs, open } = now
-  if (flow.isWriting) return { ms: patienceMs(profile), what: 'the end of its input' }
+  const { flow, offsets } = testbed
+  const { habits, lagMs = habits?.lagMs, open, hasPassedAll, state } = now
+  const [heldMs, stuckMs, queueMs] = [QUIET_MS.held + profile.latencyMs, patienceMs(profile), QUEUE_PATIENCE * profile.stuckMs]
+  const finalMs = lagMs === undefined ? firstWaitMs(testbed, profile, state) : FINAL_MS.usual + 2 * lagMs
+  if (flow.isWriting) return { ms: stuckMs, what: 'the end of its input' }
+  const lacksWork = open.length > 0 ? undefined : now.lacksWork?.(state)
+  if (lacksWork === false) return { ms: finalMs }
+
+  // Work that Kafka would deliver again is not lost, however long the program takes.
   const waiting = offsets.waitingIn(flow.queueTopics)
   const retry = waiting.find(({ topic }) => !profile.writes.includes(topic))
-  const lacksWork = open.length > 0 ? undefined : now.lacksWork?.(now.state)
-  if (retry !== undefined && lacksWork !== false) return { ms: QUEUE_PATIENCE * profile.stuckMs, what: `its records in ${retry.topic}` }
-  const heldMs = QUIET_MS.held + profile.latencyMs
-  const isPassed = (input: Sent) => !flow.isUnderWay(input) && offsets.isPassed(input.lastPlace ?? input.place)
-  if (open.length > 0) {
-    if (habits?.keepsTail) return { ms: Math.max(FINAL_MS.first, profile.latencyMs) }
-    const mayCome = habits !== undefined && (open.some(flow.isQueued) || !open.every(isPassed))
-    return { ms: mayCome ? patienceMs(profile) : Math.max(heldMs, commitWaitMs(profile)) }
-  }
-  const firstMs =
-    now.polled.length > 0 ? FINAL_MS.polling : hasDependencies(settings) || settings.hasCheck ? FINAL_MS.first : FINAL_MS.usual
-  const finalMs = lagMs === undefined ? firstMs : FINAL_MS.usual + 2 * lagMs
-  if (lacksWork === false) return { ms: finalMs }
+  if (retry !== undefined) return { ms: queueMs, what: `its records in ${retry.topic}` }
+  const dropped = new Set(droppedWrites(state.writes).flatMap(({ ids }) => ids))
+  const failed = now.inputs.filter(({ id }) => dropped.has(id) && !isDead(testbed, profile, id))
+  if (failed.some(({ place }) => !offsets.isPassed(place)) && !habits?.keepsTail) return { ms: queueMs, what: 'its commit' }
+
+  // Inputs without outputs are in a batch that will never fill, or still on their way.
+  if (open.length > 0 && habits?.keepsTail) return { ms: Math.max(FINAL_MS.first, profile.latencyMs) }
+  if (open.length > 0)
+    return { ms: habits && (open.some(flow.isQueued) || !hasPassedAll) ? stuckMs : Math.max(heldMs, commitWaitMs(profile)) }
+
+  // All inputs have come out, but a worker or a retry may still change their rows.
   const behind = placesBehind(testbed, profile, now)
   const isWorkedOff = (place: string) => flow.placeOf(place).role === 'queue' || [...now.polled, ...profile.polled].includes(place)
-  if (behind.some(isWorkedOff)) return { ms: patienceMs(profile) }
-  const hasDropped = droppedWrites(now.state.writes).some(({ ids }) => ids.some(id => !isDead(testbed, profile, id)))
-  if (lacksWork || behind.length > 0 || hasDropped) return { ms: Math.max(finalMs, heldMs) }
-  // A sum shows no input, and may be written only at a commit.
-  const hasSums = now.rows.some(({ ids }) => ids.length === 0)
-  return { ms: hasSums && (waiting.length > 0 || !inputs.every(isPassed)) ? Math.max(finalMs, commitWaitMs(profile)) : finalMs }
+  if (behind.some(isWorkedOff)) return { ms: stuckMs }
+  const owesCommit = habits?.passesAll && !hasPassedAll
+  if (lacksWork || behind.length + failed.length > 0) return { ms: owesCommit ? stuckMs : Math.max(finalMs, heldMs) }
+
+  // A sum shows no input, so only the commits tell that it is whole.
+  const isWhole = now.rows.every(({ ids }) => ids.length > 0) || (hasPassedAll && waiting.length === 0)
+  return { ms: isWhole ? finalMs : owesCommit ? stuckMs : Math.max(finalMs, commitWaitMs(profile)) }
+}
+
+function firstWaitMs({ settings }: Testbed, { targets }: Profile, { writes }: FinalState): number {
+  if (targets.postgres.some(target => !writes.some(({ subject }) => subject === target))) return QUIET_MS.held
+  return targets.postgres.length > 0
+    ? FINAL_MS.firstWithTables
+    : hasDependencies(settings) || settings.hasCheck
+      ? FINAL_MS.first
+      : FINAL_MS.usual
 }
 
 function isDead({ flow: { tally } }: Testbed, { expectations }: Profile, id: string): boolean {
@@ -146,7 +165,7 @@ function factsOf(rows: readonly StateRow[]): string[] {
   return rows.flatMap(({ place, fields }) => [place, ...Object.entries(fields).map(field => `${place}\n${field}`)])
 }
 
-export function settlingOf(runs: readonly [Settled, Settled], views: Views, statements: Statements): Habits {
+export function finishingHabitsOf(runs: readonly [Settled, Settled], views: Views, statements: Statements): Habits {
   const steady = (rows: readonly StateRow[]) => viewed(rows, views, statements)
   const shapes = new Map<string, readonly string[]>()
   for (const { rows, inputs, unfinished } of runs) {
@@ -157,5 +176,5 @@ export function settlingOf(runs: readonly [Settled, Settled], views: Views, stat
     }
   }
   const [lagMs, keepsTail] = [Math.max(...runs.map(run => run.lagMs)), runs.some(({ unfinished }) => unfinished.length > 0)]
-  return { steady, shapes, lagMs, keepsTail }
+  return { steady, shapes, lagMs, keepsTail, passesAll: runs.every(({ hasPassedAll }) => hasPassedAll) }
 }

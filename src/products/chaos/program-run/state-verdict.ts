@@ -1,8 +1,8 @@
 // The second half of a verdict. If the ids show no loss (verdict.ts), the final state must be that of a reference with the same input.
 import { grouped } from '../../../util/grouped.ts'
 import { plainText } from '../../../util/quote.ts'
-import { differenceText } from '../state/difference-text.ts'
-import { type Comparison, type Finding, findingsIn, unaccountedIn } from '../state/evidence.ts'
+import { differenceText, fieldName } from '../state/difference-text.ts'
+import { type Comparison, type Finding, findingsIn, unaccountedIn, uncheckedSumIn } from '../state/evidence.ts'
 import { viewsOf } from '../state/noise.ts'
 import { aliasesOf, kindOfPlace, placeName } from '../state/places.ts'
 import { type FinalState, type ReferencePair, restrictedTo, type StateWrite } from '../state/state.ts'
@@ -35,13 +35,13 @@ export async function endExperiment(testbed: Testbed, references: References, de
       return reference && compare(ending, reference).findings.some(({ evidence }) => evidence !== 'repeated')
     },
   })
-  const isOpen = (input: Sent) => settled.unfinished.includes(input.id) && (habits.keepsTail || !testbed.isCommitted(input))
-  const ending = endingOf(testbed, references, settled, settled.inputs.filter(isOpen))
+  const isInBatch = (input: Sent) => settled.unfinished.includes(input.id) && (habits.keepsTail || !testbed.isCommitted(input))
+  const ending = endingOf(testbed, references, settled, settled.inputs.filter(isInBatch))
   return async onTestbed => decisionOf(ending, await comparedWithReferences(ending, onTestbed), decision)
 }
 
 /** An experiment at its end. */
-interface Ending extends Pick<Comparison, 'hasRedelivery' | 'failedTopics'>, Pick<Decision, 'findings'> {
+interface Ending extends Pick<Comparison, 'hasRedelivery' | 'mayHaveLostMemory' | 'failedTopics'>, Pick<Decision, 'findings'> {
   readonly testbed: Testbed
   readonly references: References
   readonly state: FinalState
@@ -72,6 +72,7 @@ function endingOf(testbed: Testbed, references: References, state: FinalState, o
     unfinished: open.map(({ id }) => id),
     findings: findingsOf(judged, tally, { expectations, ordered: testbed.settings.ordered }),
     hasRedelivery: hasAborted(testbed) || deliveries.some(all => all.some((each, i) => each.firstOffset <= (all[i - 1]?.lastOffset ?? -1))),
+    mayHaveLostMemory: testbed.flow.isCountedByOffsets && testbed.since(0, 'end').length > 0,
     failedTopics: testbed.since(0, 'write').flatMap(({ topic, answer }) => (answer === OK ? [] : topic)),
   }
 }
@@ -80,12 +81,12 @@ const hasAborted = ({ flow }: Testbed): boolean => flow.tally.inputs.some(({ isA
 
 const slotsOf = (inputs: readonly Sent[]): Slot[] => inputs.map(({ slot }) => slot!)
 
-/** The shared reference has all inputs. One without the dead letters is only needed if they are missing from a sum. */
+/** The shared reference has all inputs. One without the dead letters is only needed if other rows differ, such as a sum. */
 async function comparedWithReferences(ending: Ending, onTestbed: OnTestbed): Promise<Compared> {
   const { references, inputs, dead, testbed } = ending
   let slots = slotsOf(inputs)
   let reference = await references.run(onTestbed, slots, 'mixed')
-  if (dead.size > 0 && compare(ending, reference).findings.some(({ ids, evidence }) => ids.length === 0 && evidence !== 'repeated')) {
+  if (dead.size > 0 && compare(ending, reference).findings.some(({ evidence }) => evidence !== 'repeated')) {
     slots = slotsOf(inputs.filter(({ id }) => !dead.has(id)))
     reference = await references.run(onTestbed, slots, 'mixed')
   }
@@ -126,7 +127,15 @@ function unaccountedOf({ dead }: Ending, { comparison }: Compared): ReturnType<t
 function decisionOf(ending: Ending, compared: Compared, before: Decision): Decision {
   const { testbed, findings, state } = ending
   const { settings, flow } = testbed
-  const byIds: Decision = { ...before, outcome: worstOf(findings, settings), findings: { ...findings, missing: [] }, judged: ending.inputs }
+  const unchecked = uncheckedSumIn(compared.comparison)
+  const remark = unchecked && `a write was repeated, and ${fieldName(...unchecked)} is noise, so it may hold an input twice`
+  const byIds: Decision = {
+    ...before,
+    detail: [before.detail, remark].filter(Boolean).join('; '),
+    outcome: worstOf(findings, settings),
+    findings: { ...findings, missing: [] },
+    judged: ending.inputs,
+  }
   const explained = (evidence: Finding['evidence'], outcome: Outcome): Decision[] => {
     const own = compared.findings.filter(each => each.evidence === evidence)
     if (own.length === 0) return []
@@ -157,7 +166,7 @@ export function checkWritesCameAgain({ flow, settings }: Testbed, { expectations
     !settings.hasCheck && write.ids.length === 0 && placesOf(write).some(place => !flow.placeOf(place).showsIds)
   const failed = writes.filter(({ isHit, isCommitted }) => isHit && !isCommitted)
   const open = [...droppedWrites(writes).filter(({ ids }) => ids.length > 0), ...failed.filter(isUnseen)].find(each => placesOf(each)[0])
-  if (open !== undefined) throw notRepeated(open, placesOf(open)[0]!, 'the state is not compared. Add --reset')
+  if (open !== undefined) throw notRepeated(open, placesOf(open)[0]!, 'the final state is not compared')
 }
 
 function notRepeated({ subject }: StateWrite, place: string, reason: string): Undecided {

@@ -19,6 +19,7 @@ import { partitionOf, type Sent } from './tally.ts'
 import { Triggers } from './triggers.ts'
 
 const POLL_MS = 25
+const READING_MS = { least: 100, most: 1000 }
 
 /** After this time, the progress line says how much longer a wait can take. */
 const LONG_MS = 10_000
@@ -149,6 +150,12 @@ export class Testbed {
 
   async wait(what: string, ms: number): Promise<void> {
     await this.until(what, ms, () => false)
+  }
+
+  /** Waits until the outputs have been read anew, and for a moment at least. */
+  async nextReading(what: string): Promise<void> {
+    const [{ readMs }, sinceMs] = [this.flow, this.nowMs()]
+    await this.until(what, READING_MS.most, () => this.flow.readMs > readMs && this.nowMs() - sinceMs >= READING_MS.least)
   }
 
   /** Waits for work of Ottla's own, such as the start of a broker. @throws Mishap if it fails */

@@ -108,7 +108,17 @@ function courseOf({ flow, traffic, offsets, settings }: Testbed, { judged, expec
   // A table adds up over all partitions, so it is not worth leaving one without input.
   const isKeyed = sums.some(place => keyed.length === spread.length || kindOfPlace(place) === 'topic')
   const { window, isCountedByOffsets } = flow
-  return { expectations, places, overwritten, lanes: isKeyed ? keyed : spread, window, isCountedByOffsets, polled: [], sharesIds: false }
+  return {
+    expectations,
+    places,
+    overwritten,
+    lanes: isKeyed ? keyed : spread,
+    window,
+    isCountedByOffsets,
+    polled: [],
+    sharesIds: false,
+    slowsDown: false,
+  }
 }
 
 /** The stores that the program has written to. */
@@ -199,9 +209,9 @@ export async function tryExperiment(
   flow.highLoad = undefined
   const decided = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
   const decision = { ...decided, detail: [decided.detail || remark, roleAdvice(testbed, decided)].filter(Boolean).join('; ') }
-  const isOpen = ['ok', 'twice', 'out-of-order'].includes(decision.outcome)
-  if (isOpen && references !== undefined) return endExperiment(testbed, references, decision)
-  if (isOpen && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
+  const isWhole = ['ok', 'twice', 'out-of-order'].includes(decision.outcome)
+  if (isWhole && references !== undefined) return endExperiment(testbed, references, decision)
+  if (isWhole && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
   return async () => decision
 }
 

@@ -19,11 +19,12 @@ export function differenceText(differences: readonly Difference[]): string {
   const { place, actual, expected, changed } = first
   const [field = ''] = changed
   const formOf = (each: Difference) => JSON.stringify([each.place, [each.actual, each.expected].map(row => row && [valueIn(row, field)])])
-  const { length } = differences.filter(each => formOf(each) === formOf(first))
+  const isSum = first.ids.length === 0 && changed.length > 0
+  const length = isSum ? 1 : differences.filter(each => formOf(each) === formOf(first)).length
   const rows = `${counted(length, NOUNS[kindOfPlace(place)])} of ${shortName(place)}`
   const rest = differences.length === length ? '' : ` (${counted(differences.length - length, 'more difference')})`
   if (actual === null) return `${rows} ${verb(length, 'is', 'are')} missing${rest}`
-  if (expected === null) return `${rows} ${verb(length, 'does', 'do')} not exist without faults${rest}`
+  if (expected === null) return `${shortName(place)} has ${counted(length, NOUNS[kindOfPlace(place)])} more than without faults${rest}`
   const values = `${valueText(valueIn(actual, field))}, and ${valueText(valueIn(expected, field))} without faults${rest}`
   const name = /^\d+$/.test(field) ? '' : plainText(field)
   if (length > 1) return `${rows} have ${`${name} ${values}`.trim()}`

@@ -5,6 +5,7 @@ import type { Fields } from './state.ts'
 
 /** A value with more fields counts as one. */
 const MOST_FIELDS = 500
+const TIME = /\d{4}-\d\d-\d\d([T ]\d\d:[\d:.]+(Z|[+-]\d\d(:?\d\d)?)?)?/
 
 /**
  * Objects and lists have a field for each member, also if they are JSON within a text.
@@ -27,10 +28,16 @@ function entriesOf(path: string, value: unknown): [string, string | null][] {
   if (typeof value === 'string') {
     const json = jsonIn(value)
     const inner = json === undefined ? [] : entriesOf(path, json)
-    return inner.length > 0 && inner.length <= MOST_FIELDS ? inner : [[path, value]]
+    return inner.length > 0 && inner.length <= MOST_FIELDS ? inner : withTimeApart(path, value)
   }
   if (typeof value !== 'object' || isLosslessNumber(value)) return [[path, String(value)]]
   return Object.entries(value).flatMap(([name, inner]) => entriesOf(Array.isArray(value) ? `${path}[${name}]` : `${path}.${name}`, inner))
+}
+
+/** A time within a text, as in CSV, must not make the whole text noise. */
+function withTimeApart(path: string, text: string): [string, string][] {
+  const [time = text] = TIME.exec(text) ?? []
+  return Object.entries(time === text ? { [path]: text } : { [path]: text.replace(time, '…'), [`${path}.time`]: time })
 }
 
 /** Undefined unless the text is an object or a list of JSON. */

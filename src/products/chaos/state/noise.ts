@@ -51,18 +51,19 @@ function viewOf(given: Runs, viewing: Viewing): View | null {
   const runs = isLastOfKey ? given.map(lastOfKeys) : given
   const names = namesOf(runs)
   const times = names.filter(name => runs.flat().some(({ fields }) => isRecent(valueIn(fields, name), viewing.wallMs)))
-  if (isSteady(runs, () => '')) {
-    const view = { ...steadyPartOf(runs, times), isLastOfKey }
-    const hasWindows = isShared && key.some(name => (isLastOfKey ? view.noise.has(name) : times.includes(name)))
-    if (!hasWindows) return view
-  }
+  const plain = isSteady(runs, () => '') ? { ...steadyPartOf(runs, times), isLastOfKey } : null
   const isLabel = (name: string) => key.includes(name) || runs.flat().every(({ fields }) => numberOf(valueIn(fields, name)) === undefined)
   const hasSameValues = (name: string) => areEqualInPairs(runs.map(rows => [...new Set(rows.map(row => `${valueIn(row.fields, name)}`))]))
   const totalsBy = names.filter(name => !times.includes(name) && isLabel(name) && hasSameValues(name))
   const totals = runs.map(rows => totalsOf(rows, totalsBy))
-  if (!isShared || !isSteady(totals, () => '')) return null
-  const view = { ...steadyPartOf(totals, times), isLastOfKey, totalsBy }
-  return namesOf(totals).some(name => !totalsBy.includes(name) && !view.noise.has(name)) ? view : null
+  const inKey = key.filter(name => (isLastOfKey ? plain?.noise.has(name) : times.includes(name)))
+  // Without a key, a window shows as a time in a place that has few rows for many inputs.
+  const hasWindows = inKey.length > 0 || (key.length === 0 && times.length > 0 && runs[0]!.length <= 2 * totals[0]!.length)
+  if (!isShared || (plain !== null && !hasWindows) || !isSteady(totals, () => '')) return plain
+  const [steady, added] = [steadyPartOf(totals, times), namesOf(totals)]
+  if (added.every(name => totalsBy.includes(name) || steady.noise.has(name))) return inKey.length > 0 ? null : plain
+  const dropped = names.filter(name => !added.includes(name)).map(name => [name, 'time'] as const)
+  return { ...steady, noise: new Map([...dropped, ...steady.noise]), isLastOfKey, totalsBy }
 }
 
 /** Events without ids repeat as the lines of the sample do, and each of them counts. A sum has a new value each time. */
@@ -119,7 +120,8 @@ function isRecent(value: string | null, wallMs: number): boolean {
 /** The rows as they are compared: without noise, without the fields of `--ignore`, and without fields that are not set. */
 export function viewed(rows: readonly StateRow[], views: Views, statements: Statements): StateRow[] {
   return [...grouped(rows, ({ place }) => place)].flatMap(([place, all]) => {
-    const view = views.has(place) ? views.get(place) : PLAIN
+    // In a place that the references left empty, a row without an input may come from a slow timer.
+    const view = views.has(place) ? views.get(place) : all.every(({ ids }) => ids.length > 0) && PLAIN
     if (!view) return []
     const last = view.isLastOfKey ? lastOfKeys(all) : all
     const names = [...new Set(last.flatMap(({ fields, before }) => Object.keys({ ...fields, ...before })))]

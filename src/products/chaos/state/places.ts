@@ -92,9 +92,10 @@ export function statedRoleOf(name: string, { roles = [], ignore = [] }: Statemen
   return ignore.some(given => aliases.includes(given)) ? 'ignored' : roles.findLast(([given]) => aliases.includes(given))?.[1]
 }
 
-/** A field is named with or without its place, and stands for the fields within it. `value.` and `body.` may be left out. */
+/** A name, with or without its place, covers the fields within it. `value.` and `body.` may be left out, and `[]` is any index. */
 export function isIgnored(place: string, field: string, { ignore = [] }: Statements): boolean {
-  const paths = [field, field.replace(/^(value|body)\./, '')].flatMap(path => [path, ...aliasesOf(place).map(alias => `${alias}.${path}`)])
+  const forms = [field, field.replace(/\[\d+\]/g, '[]')].flatMap(path => [path, path.replace(/^(value|body)\./, '')])
+  const paths = forms.flatMap(path => [path, ...aliasesOf(place).map(alias => `${alias}.${path}`)])
   return ignore.some(given => paths.some(path => path.startsWith(given) && /^([.[]|$)/.test(path.slice(given.length))))
 }
 

@@ -1,6 +1,7 @@
 // Counts the writes that have changed a place, beside those of the reference. Pure.
 // A count is evidence only if runs without faults agree on it: batches change the number of writes, and a limit changes who gets one.
 import { grouped } from '../../../util/grouped.ts'
+import type { Views } from './noise.ts'
 import type { FinalState, ReferencePair, StateWrite } from './state.ts'
 
 /** A usual write that was committed less often or more often than without faults. */
@@ -17,28 +18,32 @@ export interface WriteCounts {
   readonly miscounts: readonly Miscount[]
   /** The subjects whose counts are evidence. */
   readonly counted: readonly string[]
-  /** True if the counts cannot tell: the wire shows no writes to the place, or their number varies for the same inputs. */
-  readonly isOpen: boolean
-  /** The inputs for which the program has changed the place in a way that it has not without faults, such as by marking a failure. */
-  readonly handledOtherwise: ReadonlySet<string>
+  /** False if the wire shows no writes to the place, or if their number varies for the same inputs. */
+  readonly isComplete: boolean
 }
 
 type Writes = readonly StateWrite[]
 
 export function writeCountsOf(
   place: string,
-  o: { readonly actual: FinalState; readonly expected: FinalState; readonly pairs: readonly ReferencePair[] },
+  o: { readonly actual: FinalState; readonly expected: FinalState; readonly pairs: readonly ReferencePair[]; readonly views: Views },
 ): WriteCounts {
   const changing = ({ writes }: FinalState) => writes.filter(({ isCommitted, changes }) => isCommitted && changes[place])
   const [actual, expected, pairs] = [changing(o.actual), changing(o.expected), o.pairs.map(pair => pair.map(changing))]
   const among = (subjects: readonly string[], writes: Writes) => writes.filter(({ subject }) => subjects.includes(subject))
   const agree = (subjects: readonly string[], measure: (writes: Writes) => unknown) =>
     pairs.every(pair => new Set(pair.map(run => String(measure(among(subjects, run))))).size === 1)
-  const hasSameInputs = (subjects: readonly string[]) => agree(subjects, writes => [...new Set(idsOf(writes))])
+  const hasSameInputs = (subjects: readonly string[]) => {
+    const wanted = new Set(idsOf(among(subjects, expected)))
+    const hasOthers = wanted.size > 0 && among(subjects, actual).some(({ ids }) => ids.length === 1 && !wanted.has(ids[0]!))
+    return !hasOthers && agree(subjects, writes => [...new Set(idsOf(writes))])
+  }
   const total = (writes: Writes) => writes.reduce((sum, { changes }) => sum + changes[place]!, 0)
   const usual = [...new Set(expected.map(({ subject }) => subject))]
-  // The first input of an account inserts its row, and the others update it. Only together do such writes reach the same inputs.
-  const groups = [...grouped(usual, subject => (hasSameInputs([subject]) ? subject : '')).values()].filter(hasSameInputs)
+  // The first input of an account or a time window inserts its row, and the others update it. Such writes are counted together.
+  const groups = [...grouped(usual, subject => (hasSameInputs([subject]) && !o.views.get(place)?.totalsBy ? subject : '')).values()].filter(
+    hasSameInputs,
+  )
   const [miscounts, uncounted]: [Miscount[], string[]] = [[], []]
   for (const subjects of groups) {
     const [own, wanted] = [among(subjects, actual), among(subjects, expected)]
@@ -49,10 +54,9 @@ export function writeCountsOf(
     else if (agree(subjects, total)) miscounts.push({ subjects, id: undefined, excess: total(own) - total(wanted) })
     else uncounted.push(...subjects)
   }
-  const handledOtherwise = new Set(idsOf(actual.filter(({ subject }) => !usual.includes(subject))))
   const counted = groups.flat().filter(subject => !uncounted.includes(subject))
-  const isOpen = usual.length === 0 || uncounted.length > 0
-  return { miscounts: miscounts.filter(({ excess }) => excess !== 0), counted, isOpen, handledOtherwise }
+  const isComplete = usual.length > 0 && uncounted.length === 0
+  return { miscounts: miscounts.filter(({ excess }) => excess !== 0), counted, isComplete }
 }
 
 const idsOf = (writes: readonly StateWrite[]): string[] => writes.flatMap(({ ids }) => ids).sort()

@@ -8,7 +8,7 @@ export const STATE_CAUSES = {
     remedy: { any: 'do all writes of an input in one transaction, await it, and try again after an error. Commit the offset only then' },
   },
   'sum-repeated': {
-    text: 'So an input that comes again is added again.',
+    text: 'So it has added the same input twice.',
     remedy: { any: 'store the id of each input under a unique key, in one transaction with the sum, and add only if the id is new' },
   },
   'stale-overwrite': {

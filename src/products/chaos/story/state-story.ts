@@ -26,7 +26,16 @@ export interface Differing {
 const MOST_CLAUSES = 8
 
 /** @param told  the story of the harmed inputs, if their ids are known. A cause of a loss in it is more exact than those here */
-export function stateStoryOf(events: readonly LogEvent[], { findings, writes }: Differing, told: RecordStory | undefined): RecordStory {
+export function stateStoryOf(events: readonly LogEvent[], differing: Differing, told: RecordStory | undefined): RecordStory {
+  const [story, first] = [explained(events, differing, told), differing.findings[0]!]
+  if (first.evidence !== 'missing' || story.advice === undefined) return story
+  return {
+    ...story,
+    advice: { ...story.advice, text: `${story.advice.text}. If that write does not matter, add --ignore ${aliasesOf(first.place)[0]}` },
+  }
+}
+
+function explained(events: readonly LogEvent[], { findings, writes }: Differing, told: RecordStory | undefined): RecordStory {
   const [facts, first] = [new Facts(events), findings[0]!]
   const { place, evidence, isStale, expected } = first
   const story = { ...(told ?? faultStoryOf(facts, first, writes)), rows: comparedRows(findings) }

@@ -1,59 +1,24 @@
 // Verdicts on the final state, on virtual time. Each bug stands beside the version that follows its advice.
 import { describe, expect, test, vi } from 'vitest'
 import type { ExperimentName } from '../../../../src/products/chaos/program-run/result.ts'
-import { subscribed } from './programs.ts'
-import type { Change, Connection } from './virtual-database.ts'
-import { type Options, type Process, type Program, runVirtually, SPARSE } from './virtual-run.ts'
+import {
+  batches,
+  book,
+  create,
+  isKnown,
+  KEYS,
+  type Order,
+  pay,
+  resultOf,
+  STORED,
+  service,
+  swallow,
+  type Tools,
+  upsert,
+} from './stateful-programs.ts'
+import { type Options, type Program, runVirtually } from './virtual-run.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
-
-const STORED = { ...SPARSE, out: [], dependencies: ['postgres'], stuckMs: 20_000, exactlyOnce: true } as const
-
-type Order = { id: number; status: string; version: number; key: string; offset: number; topic: string }
-type Tools = Connection & Process & { send(topic: string, value: unknown, key?: string): Promise<unknown> }
-
-/** Commits after its work, and exits at an error. Each list of topics has a group of its own. */
-const service =
-  (work: (order: Order, tools: Tools) => unknown, groups = [['orders']]): Program =>
-  process => {
-    const producer = process.kafka.producer()
-    const send: Tools['send'] = (topic, value, key = 'all') => producer.send({ topic, key, value: JSON.stringify(value) })
-    const tools = { ...process, ...process.connect(), send }
-    const read = async (topics: string[]) => {
-      const consumer = subscribed(process, { groupId: topics[0]! }, topics)
-      for (;;) {
-        const records = await consumer.poll({ maxWaitMs: 500 })
-        for (const { value, key, offset, topic } of records)
-          await work({ ...JSON.parse(String(value)), key: String(key), offset, topic }, tools)
-        if (records.length > 0) await consumer.commit()
-      }
-    }
-    return Promise.all(groups.map(read))
-  }
-
-/** Changes the row with this id, or adds it. `next` gets undefined for a new row, and returns nothing to leave it. */
-// biome-ignore lint/suspicious/noExplicitAny: rows have any fields
-const upsert = (subject: string, id: unknown, next: (old: any) => unknown, values = id): Change => ({
-  subject,
-  values,
-  apply(rows) {
-    const index = rows.findIndex(row => JSON.parse(row).id === id)
-    const fields = next(rows[index] && JSON.parse(rows[index]))
-    if (fields) rows[index === -1 ? rows.length : index] = JSON.stringify({ id, ...fields })
-    return Boolean(fields)
-  },
-})
-const create = (id: number, fields: object = { status: 'new' }) => upsert('INSERT orders', id, old => !old && fields)
-const pay = (id: number) => upsert('UPDATE orders', id, () => ({ status: 'paid' }))
-const book = (amount = 10) => upsert('UPDATE accounts', 'alice', old => ({ balance: (old?.balance ?? 0) + amount }))
-const isKnown = (id: number, { rowsOf }: Tools) => rowsOf('orders').some(row => row.includes(String(id)))
-const swallow = () => {}
-
-async function resultOf(program: Program, name: ExperimentName, options: Options = {}) {
-  const { experiments, ...run } = await runVirtually(program, { ...STORED, only: [name], ...options })
-  expect(experiments[0]).toMatchObject({ outcome: 'ok' })
-  return { ...experiments[1]!, cause: experiments[1]!.story?.cause?.name, survey: experiments[0]!.survey!, ...run }
-}
 
 describe('a bug that the ids do not show', () => {
   const swallowsStatus = service(({ id }, { write }) => write(create(id)).then(() => write(pay(id)).catch(swallow)))
@@ -63,6 +28,16 @@ describe('a bug that the ids do not show', () => {
     expect(result).toMatchObject({ outcome: 'half', verdict: 'broken', cause: 'failed-statement-skipped' })
     expect(result.difference).toBe(`orders.status of ${result.missing} is 'new', and 'paid' without faults`)
     expect(result.story!.rows).toEqual([{ row: `orders ${result.missing}`, actual: "status 'new'", expected: "status 'paid'" }])
+  })
+
+  test.each([
+    [{ due: 100 }, { due: 0 }],
+    [{ hold: 'unpaid' }, { hold: null }],
+  ])('a swallowed update from %j to %j', async (from, to) => {
+    const program = service(({ id }, { write }) =>
+      write(create(id, from)).then(() => write(upsert('UPDATE orders', id, () => to)).catch(swallow)),
+    )
+    expect(await resultOf(program, 'db-deadlock')).toMatchObject({ outcome: 'half' })
   })
 
   test('--ignore takes its field out of the verdict', async () => {
@@ -150,6 +125,21 @@ describe('a program that has only a sum', () => {
         name,
       ),
     ).toMatchObject({ outcome })
+  })
+
+  test('the error of a sum for each batch is swallowed', async () => {
+    const program = batches('g', (orders, { write }) => write({ ...book(10 * orders.length), values: orders.length }).catch(swallow))
+    expect(await resultOf(program, 'db-refuses-writes')).toMatchObject({ outcome: 'lost' })
+  })
+
+  test('a count in memory begins at 0 after a kill', async () => {
+    const program: Program = process => {
+      const counts: Record<string, number> = {}
+      return service(({ key }, { send }) => send('counts', (counts[key] = (counts[key] ?? 0) + 1), key))(process)
+    }
+    expect(await resultOf(program, 'kill-before-commit', { dependencies: undefined, out: ['counts'], sample: KEYS })).toMatchObject({
+      outcome: 'lost',
+    })
   })
 
   const IN_TOPIC = { dependencies: undefined, out: ['counts'], sample: '{"key":"alice","value":{"id":1}}\n{"key":"bob","value":{"id":1}}' }

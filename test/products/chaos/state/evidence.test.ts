@@ -39,7 +39,7 @@ function judged(program: Program, worked: string, more: Partial<Comparison> = {}
     [stateOf('abcdef'), stateOf('fedcba')],
   ]
   const views = viewsOf(pairs, { wallMs: WALL_MS })
-  const usual = { statements: {}, twice: [], hasRedelivery: true, hasPartialInputs: false, failedTopics: [] }
+  const usual = { statements: {}, twice: [], hasRedelivery: true, hasPartialInputs: false, mayHaveLostMemory: false, failedTopics: [] }
   const findings = findingsIn({ actual: stateOf(worked), expected: pairs[1]![0], pairs, views, ...usual, ...more })
   return { text: findings.length === 0 ? 'same' : `${findings[0]!.evidence}: ${differenceText(findings)}`, noise: noiseNames(views) }
 }
@@ -81,6 +81,13 @@ const PROGRAMS = {
     rows: (run < 4 ? [ids.length] : [2, ids.length - 2]).map((n, i) => row({ minute: WALL_MS + 60_000 * i, n }, { key: ['minute'] })),
     writes: ids.map(() => write('UPDATE', [])),
   }),
+  'time windows without a key, with an average': (ids, run) => ({
+    rows: (run < 4 ? [ids.length] : [2, ids.length - 2]).map((n, i) => row({ minute: WALL_MS + 60_000 * i, n, mean: 20 })),
+    writes: ids.map((_, i) => write(i === 0 || (run === 4 && i === 2) ? 'INSERT' : 'UPDATE', [])),
+  }),
+  'two events, of which a repeat forgets the second': ids => ({
+    rows: ids.flatMap(id => (times(ids, id) > 1 ? ['created'] : ['created', 'paid']).map(type => row({ type }, { ids: [id] }))),
+  }),
   'row for each start': (_, run) => ({ rows: (run < 4 ? [1] : [1, 2]).map(() => row({ host: 'me' })) }),
   'count in a topic, with a cache': (ids, run) => ({
     rows: ids.map((_, i) => row({ key: 'k', value: i + 1 }, { place: 'counts', key: ['key'] })).slice(run),
@@ -106,9 +113,11 @@ test.each<[keyof typeof PROGRAMS, string, string, Partial<Comparison>?]>([
   ['time of payment', 'abdef', 'missing: t.paid of c is not set, and set without faults'],
   ['time of payment', 'abccdef', 'same'],
   ['child rows', 'abdef', 'missing: 1 row of t is missing'],
-  ['child rows', 'abccdef', 'repeated: 1 row of t does not exist without faults'],
+  ['child rows', 'abccdef', 'repeated: t has 1 row more than without faults'],
   ['credit limit', 'cabdef', 'none:'],
   ['time windows', 'abccdef', 'repeated: t.n is 7, and 6 without faults'],
+  ['time windows without a key, with an average', 'abccdef', 'repeated: t.n is 7'],
+  ['two events, of which a repeat forgets the second', 'abccdef', 'missing:'],
   ['row for each start', 'abccdef', 'none:'],
   ['count in a topic, with a cache', 'abccdef', "repeated: counts.value of 'k' is 7, and 6 without faults"],
   ['count in a topic, with a cache', 'abdef', 'missing:', { failedTopics: ['counts'] }],

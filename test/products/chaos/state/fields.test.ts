@@ -9,6 +9,7 @@ test.each<[string, unknown, object]>([
   ],
   ['JSON within a text', { payload: '{"total":1.50}' }, { 'v.payload.total': '1.50' }],
   ['a text that only begins as JSON', '[warn] late', { v: '[warn] late' }],
+  ['a time within a text', '7,20,2030-05-01T12:00:00Z', { v: '7,20,…', 'v.time': '2030-05-01T12:00:00Z' }],
   ['a Long', Buffer.from('000000000000012c', 'hex'), { v: '300' }],
   ['a Double', Buffer.from('4029000000000000', 'hex'), { v: '12.5' }],
   ['other bytes', Buffer.from([0, 255]), { v: '0x00ff' }],

@@ -24,7 +24,7 @@ test.each<[string, string, Role, Statements?]>([
 test.each([
   ['invoices.value.lines[0].at', true],
   ['invoices.lines', true],
-  ['lines', true],
+  ['lines[].at', true],
   ['invoices.line', false],
   ['orders.lines', false],
 ])('--ignore %s covers a time in the lines of an invoice: %s', (given, covers) => {
