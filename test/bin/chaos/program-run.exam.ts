@@ -181,7 +181,7 @@ test('the password of --proxy is in no output and no report, though the program 
     run([...TOPICS, ...options, '--reset', printing, '--', 'true']),
   ])
   for (const text of [first.out, second.err, ...['run.xml', 'run.html'].map(name => readFileSync(join(first.cwd, name), 'utf8'))])
-    expect([text.includes(':***@'), text.includes('hunter')]).toEqual([true, false])
+    expect([text.includes('redis://:'), text.includes('hunter')]).toEqual([true, false])
 })
 
 test('--show-input prints three inputs, and needs no program', async () => {

@@ -87,6 +87,17 @@ test.each<[string, ExperimentName, Outcome, cause: string | undefined, Work]>([
   ['adds to an order again', 'proxy-response-lost', 'twice', 'request-repeated', (id, tools) => retried(() => add(id, tools))],
   ['adds to a sum again', 'proxy-response-lost', 'twice', 'request-repeated', (_, tools) => retried(() => add('sum', tools))],
   ['ignores a failed addition', 'proxy-request-cut', 'lost', 'write-missing', (_, tools) => add('sum', tools).catch(ignore)],
+  [
+    'does not add after a failed read',
+    'proxy-response-lost',
+    'lost',
+    'write-missing',
+    (id, tools) =>
+      tools
+        .send(`GET ${id}`)
+        .then(() => add('sum', tools))
+        .catch(ignore),
+  ],
   ['connects, and writes around the proxy', 'proxy-outage', 'undecided', undefined, (id, { set }) => set(id, () => 'paid')()],
 ])('if a program %s, %s says %s', async (_, name, outcome, cause, work) => {
   const result = (await runVirtually(working(work), { ...CHECKED, only: [name] })).experiments.at(-1)!
