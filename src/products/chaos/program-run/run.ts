@@ -32,8 +32,9 @@ import {
 import type { Conclusion } from './state-verdict.ts'
 import type { OpenSubject, RunSettings } from './subject.ts'
 import { Mishap, Testbed, type TestbedOptions, Undecided } from './testbed.ts'
-import { DoesNotWork, tryExperiment, tryWithoutFaults } from './trial.ts'
+import { tryExperiment } from './trial.ts'
 import { breaksPromise, type Decision, verdictOf } from './verdict.ts'
+import { DoesNotWork, tryWithoutFaults } from './without-faults.ts'
 
 const OUTPUT_LINES = 20
 /** How often an experiment begins anew after a `Mishap`. No verdict on the program is ever tried again. */
