@@ -52,6 +52,7 @@ function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Ques
     isUnderWay: flow.isUnderWay,
     mayBeHeld: input => mayBeHeld(testbed, input),
     absence: absenceOf(testbed, pace, liftedMs),
+    isStarved: testbed.isStarved,
     trouble: troubleOf(testbed),
   }
 }

@@ -19,6 +19,7 @@ import { partitionOf, type Sent } from './tally.ts'
 import { Triggers } from './triggers.ts'
 
 const POLL_MS = 25
+const RECENT_POLLS = 100
 const READING_MS = { least: 100, most: 1000 }
 
 /** After this time, the progress line says how much longer a wait can take. */
@@ -74,6 +75,8 @@ export class Testbed {
   readonly nowMs: () => number
   readonly #o: TestbedOptions
   readonly #subject: Subject
+  /** The average time that a recent poll has really waited. */
+  #pollMs = POLL_MS
 
   /** No process of the program runs yet. */
   static async open(o: TestbedOptions): Promise<Testbed> {
@@ -137,7 +140,9 @@ export class Testbed {
       if (found !== undefined && found !== false) return found
       if (this.nowMs() >= untilMs) return undefined
       this.#o.onWait(this, withLimit(what, { waitedMs: this.nowMs() + limitMs - untilMs, leftMs: untilMs - this.nowMs() }))
+      const sleptMs = this.nowMs()
       await sleep(this.clock, POLL_MS)
+      this.#pollMs += (this.nowMs() - sleptMs - this.#pollMs) / RECENT_POLLS
     }
   }
 
@@ -187,6 +192,11 @@ export class Testbed {
 
   get registry(): Subject['registry'] {
     return this.#subject.registry
+  }
+
+  /** True if timers come so late that the brokers, which share this thread, hold the program up. */
+  get isStarved(): boolean {
+    return this.#pollMs > 8 * POLL_MS
   }
 
   get traffic(): Subject['traffic'] {

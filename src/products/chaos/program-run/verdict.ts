@@ -52,6 +52,8 @@ export const QUEUE_PATIENCE = 10
 /** `Pace.latencyMs` is the time for a backlog of at least this many inputs, if the program is slower than its input. */
 const MEASURED_BACKLOG = 25
 
+const STARVED = 'it makes no progress, but the machine is so busy that the brokers hardly run'
+
 /** The pace of the program, as measured without faults. */
 export interface Pace {
   /** From its start until it reads. */
@@ -89,6 +91,8 @@ export interface Facts {
   isUnderWay(input: Sent): boolean
   /** Says why a copy is not back at work, as a clause, and when it has last worked. Undefined if all are back. */
   readonly absence: { readonly text: string; readonly sinceMs: number } | undefined
+  /** See `Testbed.isStarved`. */
+  readonly isStarved: boolean
   /** Says why harm may not be the program's fault, as a clause; undefined if it is. */
   readonly trouble: string | undefined
 }
@@ -126,7 +130,7 @@ export function judge(facts: Facts, promised: Promised): Decision | Waiting {
   const stuckMs = (promised.stuckMs ?? STUCK_MS) + pace.startMs + pace.latencyMs * (2 + backlog / MEASURED_BACKLOG) + (pace.commitMs ?? 0)
   /** Waits until the program has made no progress for `stuckMs`. Then `outcome` holds. */
   const waiting = (waitsFor: string, progressMs: number, outcome: Outcome, detail = '') => {
-    if (nowMs - progressMs >= stuckMs) return broken(outcome, detail)
+    if (nowMs - progressMs >= stuckMs) return facts.isStarved ? decided('undecided', STARVED) : broken(outcome, detail)
     if (nowMs - liftedMs < LONGEST_MS + stuckMs) return { waitsFor, waitedMs: nowMs - progressMs, leftMs: progressMs + stuckMs - nowMs }
     return decided('undecided', `after ${duration(nowMs - liftedMs)} it is still at work, and Ottla still waits for ${waitsFor}`)
   }

@@ -1,6 +1,6 @@
 // The conversations in verdicts/. The input has the partitions a and b, and the first letter of an id names its partition.
 //   given WORD…             begins an experiment: exactly-once, ordered, no-commits, without-faults, fan-out, slow (10 s for an output)
-//                           postgres, impatient (stuck after 10 s)
+//                           postgres, impatient (stuck after 10 s), starved
 //   refused ID…, queued ID… the program has refused these inputs; they are in its outbox
 //   retry ID…, retried      these wait in a topic that the program reads; it has committed past all of them there
 //   in ID…                  inputs are written; `aborted ID…`; `filtered ID…` are of a line that gives no output
@@ -67,6 +67,7 @@ function begin(given: string): Conversation {
         mayBeHeld,
         refused,
         queued: new Map([...retried].map(([id, untilMs]) => [id, { topic: 'retry', lastMs: untilMs ?? state.nowMs }])),
+        isStarved: has('starved'),
         isUnderWay: () => false,
         isQueued: ({ id }) => queued.has(id),
       },
