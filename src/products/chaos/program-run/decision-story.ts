@@ -1,7 +1,7 @@
 // Chooses the story that explains a verdict.
 import type { LogEvent } from '../story/events.ts'
 import type { HarmKind } from '../story/life.ts'
-import { stateStoryOf } from '../story/state-story.ts'
+import { stateStoryOf, withIdsOfTransactions } from '../story/state-story.ts'
 import { type RecordStory, storyOf } from '../story/story.ts'
 import type { Outcome } from './result.ts'
 import { hasDependencies } from './subject.ts'
@@ -34,6 +34,11 @@ export function storyFor({ flow, settings }: Testbed, decision: Decision, events
   const outputs = settings.out.filter(
     topic => !hasDependencies(settings) || [...expectations.values()].some(({ byTopic }) => byTopic.has(topic)),
   )
-  const story = storyOf(events, { kind, outputs, records, hasHiddenStore: settings.hasReset === true || settings.hasCheck })
+  const story = storyOf(differing === undefined ? events : withIdsOfTransactions(events), {
+    kind,
+    outputs,
+    records,
+    hasHiddenStore: settings.hasReset === true || settings.hasCheck,
+  })
   return differing === undefined ? story : stateStoryOf(events, differing, records.length > 0 ? story : undefined)
 }

@@ -1,6 +1,6 @@
 // One experiment, from the start of the program to its verdict.
 import { isLookup } from '../dependencies/dependency.ts'
-import { aliasesOf } from '../state/places.ts'
+import { aliasesOf, statedRoleOf } from '../state/places.ts'
 import { commitWaitMs, patienceMs } from './aiming.ts'
 import { begin } from './beginning.ts'
 import type { Experiment } from './experiments.ts'
@@ -35,7 +35,7 @@ export async function tryExperiment(
   const remark = await run(testbed, profile)
   flow.highLoad = undefined
   const decided = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
-  const decision = { ...decided, detail: [decided.detail || remark, roleAdvice(testbed, decided)].filter(Boolean).join('; ') }
+  const decision = { ...decided, detail: [decided.detail || remark, roleAdvice(testbed, profile, decided)].filter(Boolean).join('; ') }
   const isWhole = ['ok', 'twice', 'out-of-order'].includes(decision.outcome)
   if (isWhole && references !== undefined) return endExperiment(testbed, references, decision)
   if (isWhole && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
@@ -43,9 +43,12 @@ export async function tryExperiment(
 }
 
 /** For a lost input that a call or a queue has named. The user may count that as handling it. */
-function roleAdvice({ flow }: Testbed, { outcome, findings, judged }: Decision): string | undefined {
+function roleAdvice({ flow, settings }: Testbed, profile: Profile, { outcome, findings, judged }: Decision): string | undefined {
   const lost = outcome === 'lost' || outcome === 'half' ? judged.find(({ id }) => id === findings.missing[0]) : undefined
-  const places = lost === undefined ? [] : flow.placesOf(lost)
+  const places =
+    lost === undefined
+      ? []
+      : flow.placesOf(lost).filter(({ name }) => statedRoleOf(name, settings) === undefined && !profile.writes.includes(name))
   const { name } =
     places.find(({ name, kind, role }) =>
       kind === 'call' ? role === 'ignored' && !isLookup(name) : kind === 'topic' && role === 'queue',

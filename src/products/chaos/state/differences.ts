@@ -1,6 +1,7 @@
 // Finds the rows in which two states differ, and pairs those that are two forms of one row. Pure.
 import { grouped } from '../../../util/grouped.ts'
 import { numberOf, valueIn } from './fields.ts'
+import { ANY_VALUE } from './noise.ts'
 import type { Fields, StateRow } from './state.ts'
 
 /** Plain JSON. */
@@ -29,7 +30,8 @@ export const rowText = ({ place, ids, fields }: StateRow): string => JSON.string
 
 /** A row without a key and without an input, such as the line `alice 1240`, is known by its fields that are no numbers. */
 function keyOf({ key, ids, fields }: StateRow): readonly string[] {
-  return key.length + ids.length > 0 ? key : Object.keys(fields).filter(name => numberOf(fields[name]!) === undefined)
+  if (key.length + ids.length > 0) return key
+  return Object.keys(fields).filter(name => fields[name] !== ANY_VALUE && numberOf(fields[name]!) === undefined)
 }
 
 function identityOf(row: StateRow): string {

@@ -43,6 +43,10 @@ export function clausesOf(life: Life, { harm, name, hasCause }: { harm: HarmKind
     return clause.text === all[index - 1]?.text ? [] : [times === 1 ? clause : { ...clause, text: `${clause.text} (${times} times)` }]
   })
   if (clauses.length <= MAX_CLAUSES) return clauses
+  // Reads tell the least, so they go first.
+  const isRead = (each: Effect) => each.type === 'statement' && !each.subject && !hasFailed(each) && /^\s*select\b/i.test(each.sql)
+  const effects = life.effects.filter(each => !isRead(each) || each === life.effects.at(-1))
+  if (effects.length < life.effects.length) return clausesOf({ ...life, effects }, { harm, name, hasCause })
   const [head, left, tail] = [MAX_CLAUSES - 5, clauses.length - MAX_CLAUSES + 1, -4]
   return [
     ...clauses.slice(0, head),

@@ -17,7 +17,7 @@ export interface HarmedRecord {
 }
 
 const CHANGES_ROWS = /^\s*(with\b.*)?\b(insert|update|delete|merge)\b/is
-const BORDER = /^\s*(begin|start transaction|commit|end|abort|rollback(?!\s+to))\b/i
+export const BORDER = /^\s*(begin|start transaction|commit|end|abort|rollback(?!\s+to))\b/i
 const BEGINS = /^\s*(begin|start)/i
 const COMMITS = /^\s*(commit|end)/i
 

@@ -1,4 +1,6 @@
 // The story of a state that differs from its reference: the faults, and the writes that led to the difference.
+
+import { grouped } from '../../../util/grouped.ts'
 import { counted } from '../../../util/words.ts'
 import { comparedRows } from '../state/difference-text.ts'
 import type { Finding } from '../state/evidence.ts'
@@ -8,8 +10,8 @@ import { adviceOf, REMEDIES } from './advice.ts'
 import { CAUSES } from './causes.ts'
 import { type Clause, effectText, happeningText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
-import type { LogEvent } from './events.ts'
-import { Facts, hasFailed, lifeOf } from './life.ts'
+import { eventsOf, type LogEvent } from './events.ts'
+import { BORDER, Facts, hasFailed, lifeOf } from './life.ts'
 import { STATE_CAUSES } from './state-causes.ts'
 import { namingOf, type RecordStory } from './story.ts'
 
@@ -31,7 +33,7 @@ export function stateStoryOf(events: readonly LogEvent[], differing: Differing, 
   if (first.evidence !== 'missing' || story.advice === undefined) return story
   return {
     ...story,
-    advice: { ...story.advice, text: `${story.advice.text}. If that write does not matter, add --ignore ${aliasesOf(first.place)[0]}` },
+    advice: { ...story.advice, text: `${story.advice.text}. If that write does not matter, add --ignore ${ignoring(first)}` },
   }
 }
 
@@ -42,7 +44,9 @@ function explained(events: readonly LogEvent[], { findings, writes }: Differing,
   const name = isStale ? 'stale-overwrite' : evidence === 'missing' ? 'write-missing' : evidence === 'repeated' ? 'sum-repeated' : undefined
   const { cause: _, advice: __, ...plain } = story
   if (name === undefined) return { ...plain, harm: 'differs', advice: { text: `if that is meant, add --ignore ${ignoring(first)}` } }
-  if (story.cause !== undefined && (evidence === 'missing' || expected === null)) return story
+  // A second attempt may have taken a part of the work for the whole. Then a retry alone would not help.
+  const isExact = story.cause !== undefined && story.cause.name !== 'failed-statement-skipped'
+  if (isExact && (evidence === 'missing' || expected === null)) return story
   const retry = 'request-repeated'
   if (name === 'sum-repeated' && kindOfPlace(place) === 'check' && CAUSES[retry].holds(lifeOf(facts, story.record ?? { id: '' }, [])))
     return { ...plain, cause: { name: retry, text: CAUSES[retry].text }, advice: adviceOf(REMEDIES[retry], undefined) }
@@ -50,6 +54,22 @@ function explained(events: readonly LogEvent[], { findings, writes }: Differing,
   const inTopic = { 'sum-repeated': REMEDIES['work-repeated'], 'write-missing': REMEDIES['failed-write-ignored'] }[name as string]
   const advice = adviceOf((kindOfPlace(place) === 'topic' && inTopic) || STATE_CAUSES[name].remedy, client && clientNameOf(client, facts))
   return { ...plain, ...(evidence === 'none' && { harm: 'differs' }), cause: { name, text: STATE_CAUSES[name].text }, advice }
+}
+
+/** Gives a write without an id, such as that of a sum, the ids of its transaction. Then the story of its input tells of it. */
+export function withIdsOfTransactions(events: readonly LogEvent[]): LogEvent[] {
+  const current = new Map<unknown, string>()
+  const transactions = grouped(eventsOf(events, 'statement'), ({ connection, sql, atMs }) => {
+    if (BORDER.test(sql)) current.set(connection, /^\s*(begin|start)/i.test(sql) ? `${connection} ${atMs}` : '')
+    return current.get(connection) ?? ''
+  })
+  transactions.delete('')
+  const named = new Map<LogEvent, LogEvent>()
+  for (const statements of transactions.values()) {
+    const ids = [...new Set(statements.flatMap(each => each.ids ?? []))]
+    for (const each of statements) if (each.subject !== undefined && each.ids?.length === 0) named.set(each, { ...each, ids })
+  }
+  return events.map(event => named.get(event) ?? event)
 }
 
 const ignoring = ({ place, changed }: Finding): string => [aliasesOf(place)[0], ...changed.slice(0, 1)].join('.')

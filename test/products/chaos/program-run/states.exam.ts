@@ -25,7 +25,7 @@ describe('a bug that the ids do not show', () => {
 
   test('a swallowed update is half done', async () => {
     const result = await resultOf(swallowsStatus, 'db-deadlock')
-    expect(result).toMatchObject({ outcome: 'half', verdict: 'broken', cause: 'failed-statement-skipped' })
+    expect(result).toMatchObject({ outcome: 'half', verdict: 'broken', cause: 'write-missing' })
     expect(result.difference).toBe(`orders.status of ${result.missing} is 'new', and 'paid' without faults`)
     expect(result.story!.rows).toEqual([{ row: `orders ${result.missing}`, actual: "status 'new'", expected: "status 'paid'" }])
   })
