@@ -37,6 +37,11 @@ function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
   if (files.length === 0) throw new UsageError(`--sql ${folder}: the folder has no migration that ends in .sql. Use --migrate COMMAND`)
   if (skipped.length > 0) warn(visible(`--sql ${folder}: not run, because they are not among its SQL migrations: ${some(skipped)}`))
   if (doubtful.length > 0) warn(visible(`--sql ${folder}: these files run, although your tool may ignore them: ${some(doubtful)}`))
+  const early = files.find(({ path, tool }, i) => tool === UNKNOWN && /^\d[^/]*$/.test(path) && path > (files[i + 1]?.path ?? path))
+  if (early !== undefined) {
+    const order = `${early.path} runs before ${files[files.indexOf(early) + 1]!.path}`
+    warn(visible(`--sql ${folder}: ${order}. If your tool sorts names as text, as Docker's image does, use --migrate COMMAND`))
+  }
   const parsed = files.map(({ path, tool, series }, i): SqlFile => {
     const isFirst = i === 0 || series !== files[i - 1]!.series
     return { ...fileAt(join(folder, path), tool), series, session: isFirst ? 'new' : (tool.session ?? 'shared') }

@@ -30,6 +30,7 @@ test.each([
   ['CREATE SCHEMA a AUTHORIZATION shop; CREATE SCHEMA IF NOT EXISTS AUTHORIZATION b', 'CREATE SCHEMA a', 'CREATE SCHEMA IF NOT EXISTS b'],
   ['--changeset a:1\nSELECT 1\n--changeset a:2\nSELECT 2', 'SELECT 1', 'SELECT 2'],
   ['-- !Ups\nDO $$ BEGIN NULL;; END $$;', 'DO $$ BEGIN NULL; END $$'],
+  [`CREATE TABLE \${changelog} ();\n-- //@UNDO`, 'CREATE TABLE changelog ()'],
   ['SELECT 1;\n-- Cool down\nSELECT 2', 'SELECT 1', 'SELECT 2'],
   ['CREATE SCHEMA a;\n-- Tear down\nDROP TABLE IF EXISTS t', 'CREATE SCHEMA a', 'DROP TABLE IF EXISTS t'],
   ['ALTER TABLE t RENAME owner TO holder', 'ALTER TABLE t RENAME owner TO holder'],
@@ -51,6 +52,8 @@ test.each([
   ['schema/V1__a.sql data/V2__b.sql schema/V3__c.sql', ''],
   ['2_a.up.sql 10_b.up.sql', '2_a.down.sql ._2_a.up.sql schema.sql embed.go'],
   ['20240101_a/migration.sql 20240202_b/up.sql', '20240202_b/down.sql migration_lock.toml'],
+  ['20240101120000_a/migration.sql 20240202_b/migration.sql', ''],
+  ['20170101120000_a/up.sql 2018-01-01-120000_b/up.sql', ''],
   ['sqls/1-a-up.sql', 'sqls/1-a-down.sql 1-a.js'],
   ['001.do.a.sql', '001.undo.a.sql'],
   ['1.a.sql', '1.a.rollback.sql'],
@@ -84,12 +87,17 @@ test("a migration of Flyway among the project's classes is named, and refused if
   expect(() => beside('run("ALTER TABLE t ADD n int")')).toThrow('V2__B.java is not plain SQL')
 })
 
+test('dbmate sorts names as text', () =>
+  expect(orderOf({ '2.sql': '-- migrate:up', '10.sql': `-- migrate:up\n${TABLE}` })).toBe('10.sql 2.sql'))
+
 test('a binary dump is refused', () => expect(() => parseSqlFile('PGDMP\0')).toThrow('it is no text'))
 
 test.each([
   [named('V1__a.sql V2_b.sql U1__a.sql'), /not run.*: V2_b.sql$/],
   [{ 'a.sql': `\\c a\n${TABLE};\n\\c b\nCREATE TABLE u ()` }, /gets the tables of a, b$/],
   [{ '1.sql': 'SET search_path = a', '2.sql': TABLE }, /1.sql: its search_path ends with the file/],
+  [named('2_a.sql 10_b.sql'), /2_a.sql runs before 10_b.sql/],
+  [named('02_a.sql 10_b.sql'), /^$/],
   [named('1_a.up.sql 2_b.sql'), /may ignore them: 2_b.sql$/],
   [named('1_a.up.sql 1_a.down.sql README.md'), /^$/],
 ])('the warnings for %j are %s', (texts, warning) => expect(readFolder(texts).warnings.join()).toMatch(warning))

@@ -27,6 +27,8 @@ export interface MigrationTool {
   readonly names?: RegExp
   /** Returns the migrations in the order of the tool's own list, or undefined if the folder has no such list. */
   readonly list?: (folder: SqlFolder) => string[] | undefined
+  /** For a tool that sorts names as text, so that `20240101120000_a` comes before `20240202_b`. By default, versions are numbers. */
+  readonly sortKeyOf?: (name: string) => string
   /** The line that begins the migration. */
   readonly up?: RegExp
   /** The line that begins the down migration in the same file. */
@@ -37,7 +39,7 @@ export interface MigrationTool {
   readonly noTransaction?: RegExp
   /** By default, all files share a session. With `reset`, each also starts with the first `search_path`. */
   readonly session?: 'reset' | 'new'
-  /** Undoes the tool's escapes. */
+  /** Undoes the tool's escapes, and fills in its own placeholders. */
   readonly unescape?: (text: string) => string
 }
 
@@ -63,7 +65,13 @@ export const TOOLS: readonly MigrationTool[] = [
     separator: /^--\s*\+migrate\s+StatementEnd.*/i,
     noTransaction: /^--\s*\+migrate\s+up\s+notransaction/im,
   },
-  { name: 'dbmate', up: /^--\s*migrate:up\b/i, down: /^--\s*migrate:down\b/i, noTransaction: /^--\s*migrate:up.*transaction:false/m },
+  {
+    name: 'dbmate',
+    up: /^--\s*migrate:up\b/i,
+    down: /^--\s*migrate:down\b/i,
+    noTransaction: /^--\s*migrate:up.*transaction:false/m,
+    sortKeyOf: name => name,
+  },
   { name: 'tern', down: /^\s*---- create above \/ drop below ----/, noTransaction: /^---- tern: disable-tx ----/m, session: 'reset' },
   {
     name: 'Play',
@@ -72,12 +80,13 @@ export const TOOLS: readonly MigrationTool[] = [
     noTransaction: ALWAYS,
     unescape: text => text.replace(/^.*?(?=^(#|--)[^\n]*!Ups)/ms, head => head.replace(/.+/g, '')).replaceAll(';;', ';'),
   },
-  { name: 'MyBatis', down: /^\s*--\s*\/\/\s*@UNDO\b/ },
+  { name: 'MyBatis', down: /^\s*--\s*\/\/\s*@UNDO\b/, unescape: text => text.replace(/\$\{changelog\}/g, 'changelog') },
   { name: 'Liquibase', list: liquibaseList, separator: /^--\s*changeset\s+\S.*:.*/i, noTransaction: /runInTransaction:false/ },
   { name: 'Drizzle', list: drizzleList, separator: /(?<=^|;)--> statement-breakpoint/ },
   { name: 'Sqitch', list: sqitchList, noTransaction: ALWAYS, session: 'new' },
-  { name: 'golang-migrate, sqlx or Diesel', names: /[./]up\.sql$/, noTransaction: /^--\s*no-transaction/ },
-  { name: 'Prisma', names: /\/migration\.sql$/ },
+  { name: 'Diesel', names: /\/up\.sql$/, sortKeyOf: name => name.split('_')[0]!.replaceAll('-', '') },
+  { name: 'golang-migrate or sqlx', names: /\.up\.sql$/, noTransaction: /^--\s*no-transaction/ },
+  { name: 'Prisma', names: /\/migration\.sql$/, sortKeyOf: name => name.split('/')[0]! },
   { name: 'Postgrator', names: /\d\.do\.([^/]*\.)?sql$/ },
   { name: 'node-pg-migrate', up: /^\s*--[\s-]*up\s+migration/i, down: /^\s*--[\s-]*down\s+migration/i },
 ]

@@ -50,7 +50,7 @@ export function migrationsIn({ paths: all, classes = [], read }: SqlFolder): Mig
   const unmarked = ups.filter(file => file.tool === UNKNOWN && tool !== UNKNOWN)
   const others = unmarked.filter(file => !isMigration(file)).map(({ path }) => path)
   return {
-    files: ordered(fromBaseline(files)),
+    files: ordered(fromBaseline(files), tool),
     skipped: [...others, ...sql.filter(path => DOWN.test(path) && FLYWAY.names!.test(path)), ...scripts],
     doubtful: tool !== FLYWAY && (tool.names ?? tool.up) ? unmarked.filter(isMigration).map(({ path }) => path) : [],
   }
@@ -73,7 +73,7 @@ function fromBaseline(files: Migrations['files']): Migrations['files'] {
 }
 
 /** Versions count across subfolders, unless two subfolders have the same version. */
-function ordered(files: Migrations['files']): Migrations['files'] {
+function ordered(files: Migrations['files'], { sortKeyOf = padded }: MigrationTool): Migrations['files'] {
   const versioned = files.filter(({ path }) => versionOf(path) !== '')
   const folders = new Map(versioned.map(({ path }) => [versionOf(path), folderOf(path)]))
   const isOneSeries = versioned.every(({ path }) => folders.get(versionOf(path)) === folderOf(path))
@@ -81,7 +81,7 @@ function ordered(files: Migrations['files']): Migrations['files'] {
   const hasNumberedFolders = files.some(({ path }) => /(^|\/)v?\d/i.test(folderOf(path)))
   const byName = (path: string) => {
     const name = nameOf(path)
-    if (!isFlyway) return padded(name)
+    if (!isFlyway) return sortKeyOf(name)
     const rank = name.startsWith('before') ? 0 : name.startsWith('R') ? 2 : name.startsWith('after') ? 3 : 1
     return `${rank}${versionOf(path)} ${name.replace(SQL, '').replaceAll('_', ' ')}`
   }
