@@ -104,6 +104,16 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     expect(state).toEqual([{ place: 'table tags', ids: [], fields: {}, key: [], before: { name: 'a' } }])
   })
 
+  test.each([
+    ['DROP OWNED BY CURRENT_USER; CREATE SCHEMA IF NOT EXISTS public; CREATE TABLE tags (name text)', ''],
+    ['ALTER TABLE tags DISABLE TRIGGER USER', ''],
+    ['ALTER TABLE tags DISABLE TRIGGER USER', 'ALTER TABLE tags ENABLE TRIGGER USER'],
+  ])('a row is seen at once between "%s" and "%s"', async (before, after) => {
+    const { stateAfter } = await open()
+    await stateAfter(before)
+    expect(await stateAfter(`INSERT INTO tags VALUES ('${ID}'); ${after}`)).toMatchObject([{ place: 'table tags', ids }])
+  })
+
   test('each write tells the rows that it has changed, however it is spelled', async () => {
     const { session, writes } = await open()
     const cases: readonly (readonly [sql: string, ...writes: string[]])[] = [

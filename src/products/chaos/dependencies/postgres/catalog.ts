@@ -48,10 +48,11 @@ const FIRST_OID = 16_384
 export const OF_PROGRAM = `c.oid >= ${FIRST_OID} AND c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
   AND c.relnamespace::regnamespace::text <> '${OWN_SCHEMA}' AND pg_has_role(c.relowner, 'usage')`
 
-/** A value that changes with each definition of a table, a column or a key, and with TRUNCATE. */
+/** A value that changes with each definition of a table, a column, a key or a trigger, and with TRUNCATE. */
 export const CATALOG_VERSION = `(SELECT sum(hashtext(xmin::text)) FROM (
   SELECT xmin FROM pg_class WHERE oid >= ${FIRST_OID} AND relpersistence <> 't'
   UNION ALL SELECT xmin FROM pg_constraint WHERE oid >= ${FIRST_OID} AND contype = 'f'
+  UNION ALL SELECT xmin FROM pg_trigger
   UNION ALL SELECT a.xmin FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid AND attnum > 0 WHERE ${OF_PROGRAM}) definitions)`
 
 const namesOf = (table: string, numbers: string) => `to_json(ARRAY(SELECT attname FROM unnest(${numbers}) WITH ORDINALITY k (number, i)
@@ -91,7 +92,7 @@ export async function readCatalog(session: Session): Promise<Table[]> {
 /** Gives the triggers of reports.ts to the tables that lack them. An empty database stays empty, or some tools would create no tables. */
 export async function addTriggers(session: Session): Promise<void> {
   const lacking = await session.query(
-    `SELECT c.oid::regclass, to_regclass('${MARKS}') FROM pg_class c WHERE ${OF_PROGRAM} AND NOT ${REPORTS}`,
+    `SELECT c.oid::regclass, to_regclass('${MARKS}') FROM pg_class c WHERE ${OF_PROGRAM} AND ${REPORTS} IS NULL`,
   )
   if (lacking[0]?.[1] === '') await session.query(CREATE_REPORTER)
   for (const [name] of lacking)

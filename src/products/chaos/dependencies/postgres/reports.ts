@@ -15,14 +15,18 @@ export interface Report {
 
 export const OWN_SCHEMA = 'ottla_chaos'
 export const MARKS = `${OWN_SCHEMA}.marks`
-/** A condition on `pg_class c`. */
-export const REPORTS = `EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${OWN_SCHEMA}_insert')`
+/** A condition on `pg_class c`. It is null if the table has no triggers, and false if the program has disabled them. */
+export const REPORTS = `(SELECT tgenabled <> 'D' FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${OWN_SCHEMA}_insert')`
 /** No error of Postgres has this SQLSTATE. */
 const CODE = 'OT001'
 
-/** The program owns the schema, so that it can drop all schemas. The level INFO reaches the client, whatever `client_min_messages` is. */
-export const CREATE_REPORTER = `DO $$ BEGIN EXECUTE 'CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA} AUTHORIZATION '
-    || datdba::regrole FROM pg_database WHERE datname = current_database(); END $$;
+/**
+ * The program owns all of this, so that it can drop or alter everything in its database. The level INFO reaches the client, whatever
+ * `client_min_messages` is.
+ */
+export const CREATE_REPORTER = `
+  SELECT set_config('role', datdba::regrole::text, true) FROM pg_database WHERE datname = current_database();
+  CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA};
   CREATE UNLOGGED TABLE ${MARKS} (relation oid);
   GRANT USAGE ON SCHEMA ${OWN_SCHEMA} TO PUBLIC;
   GRANT ALL ON ${MARKS} TO PUBLIC;
