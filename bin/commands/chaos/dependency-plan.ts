@@ -5,6 +5,7 @@ import {
   findPostgres,
   type HttpPlan,
   hiding,
+  hidingInData,
   isLoopback,
   linesOf,
   type PostgresPlan,
@@ -147,6 +148,11 @@ function proxyOf(text: string): Pick<ProxyPlan, 'name' | 'address'> {
 }
 
 /** Returns a function that hides the passwords of `--proxy` in a text. Programs print their address, and commands repeat its password. */
-export function passwordHider({ proxy = [] }: DependencyOptions): (text: string) => string {
-  return hiding(proxy.flatMap(text => proxyOf(text).address.passwords))
+export function passwordHider(options: DependencyOptions): (text: string) => string {
+  return hiding(passwordsOf(options))
 }
+
+/** Results quote rows and records, in which a program may have stored an error with its address. */
+export const withoutPasswords = <T>(data: T, options: DependencyOptions): T => hidingInData(passwordsOf(options))(data)
+
+const passwordsOf = ({ proxy = [] }: DependencyOptions): string[] => proxy.flatMap(text => proxyOf(text).address.passwords)

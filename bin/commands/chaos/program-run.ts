@@ -16,7 +16,7 @@ import { USAGE, UsageError } from '../failure.ts'
 import { outliveOutput, print, printJson, readerHasGone, remarkInPlace, visible, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
-import { passwordHider } from './dependency-plan.ts'
+import { passwordHider, withoutPasswords } from './dependency-plan.ts'
 import { discoveryLines, inputLines } from './first-steps.ts'
 import { junitOf } from './junit.ts'
 import { watchLoad } from './load.ts'
@@ -34,7 +34,9 @@ export async function run(command: readonly string[], options: ProgramOptions): 
         .map(visible)
         .join('\n')}\n`,
     )
-  const plan = await planOf(command, options)
+  const plan = await planOf(command, options).catch((error: Error) => {
+    throw error instanceof UsageError ? Object.assign(error, { message: withoutPasswords(error.message, options) }) : error
+  })
   const interrupted = interruption()
   const over = new AbortController()
   const subject = new RealSubject(plan)
@@ -55,7 +57,7 @@ export async function run(command: readonly string[], options: ProgramOptions): 
   if (outcome instanceof UsageError) throw outcome
   if (!(outcome instanceof Error)) return 'verdict' in outcome ? report(outcome, plan) : reportTopics(outcome, plan)
   // The usual exit code of a failure would say that the guarantee is violated.
-  warn(`ottla: undecided: ${outcome.message}`)
+  warn(`ottla: undecided: ${withoutPasswords(outcome.message, options)}`)
   process.exitCode = EXIT_CODES.undecided
 }
 
@@ -78,7 +80,7 @@ async function experiments(
     onProgress: now => signal.aborted || progress.show(now),
     onAbort: result => onAbort(whole(result)),
     onResult(found) {
-      const result = withFailures(found, [...subject.sideFailures(), ...repeatedFields(found, sample)])
+      const result = withFailures(withoutPasswords(found, options), [...subject.sideFailures(), ...repeatedFields(found, sample)])
       explained.set(found, result)
       if (options.json || isUneventful(result)) return
       progress.clear()

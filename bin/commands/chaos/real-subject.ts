@@ -23,7 +23,7 @@ import { UsageError } from '../failure.ts'
 import { warn } from '../output.ts'
 import { cannotRun } from '../run/given-command.ts'
 import { programOf } from '../run/program.ts'
-import { passwordHider } from './dependency-plan.ts'
+import { passwordHider, withoutPasswords } from './dependency-plan.ts'
 import { EncodeCommand } from './encode-command.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { SideCommands } from './side-commands.ts'
@@ -56,7 +56,7 @@ export class RealSubject {
     } = this.#plan
     this.#databases = postgres && new Databases(this.#env, postgres, traces => this.#launcher.leaveToGuard(traces))
     const runMigrate = (variables: NodeJS.ProcessEnv) =>
-      new SideCommands(this.#launcher, { ...process.env, ...variables }).prepare('migrate', migrate!)
+      new SideCommands(this.#launcher, { ...process.env, ...variables }, this.#hide).prepare('migrate', migrate!)
     const tell = (text: string) => warn(`ottla: ${text}`)
     await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate, tell).catch(cause => {
       throw cause instanceof SqlFileError ? new UsageError(`--sql ${cause.message}`, { cause }) : cause
@@ -91,6 +91,7 @@ export class RealSubject {
     const dependencies: Dependency[] = []
     /** The processes that run, and are not paused. */
     const awake = new Set<ProgramProcess>()
+    const isUp = () => awake.size >= settings.copies
     let traffic: KafkaTraffic | undefined
     const close = async () => void (await Promise.all([traffic, ...dependencies].map(each => each?.close())))
     const idsIn: DependencySetting['idsIn'] = values => traffic?.idsAmong(values) ?? []
@@ -112,7 +113,7 @@ export class RealSubject {
       }
       traffic = await KafkaTraffic.open(this.#env, site.bootstrapServers, plan, {
         feed: feed === undefined ? undefined : record => side.feed(feed, record),
-        check: check === undefined ? undefined : () => side.check(check, () => awake.size >= settings.copies),
+        check: check === undefined ? undefined : async () => withoutPasswords(await side.check(check, isUp), this.#plan.options),
         dependencies,
       })
       return {

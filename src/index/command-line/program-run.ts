@@ -19,7 +19,7 @@ export {
 export { migrationsIn } from '../../products/chaos/dependencies/postgres/sql-folder.ts'
 export { ADDRESS_PARTS } from '../../products/chaos/dependencies/postgres/variables.ts'
 export type { RunRegistry } from '../../products/chaos/dependencies/schema-registry.ts'
-export { hiding, parseServerAddress } from '../../products/chaos/dependencies/tcp/address.ts'
+export { hiding, hidingInData, parseServerAddress } from '../../products/chaos/dependencies/tcp/address.ts'
 export { ProxiedServer, type ProxyPlan } from '../../products/chaos/dependencies/tcp/proxied-server.ts'
 export { type Discovery, discoverTopics } from '../../products/chaos/program-run/discovery.ts'
 export { EXPERIMENTS } from '../../products/chaos/program-run/experiments.ts'

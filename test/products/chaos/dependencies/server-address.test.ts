@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hiding, parseServerAddress, type ServerAddress } from '../../../../src/products/chaos/dependencies/tcp/address.ts'
+import { hiding, hidingInData, parseServerAddress, type ServerAddress } from '../../../../src/products/chaos/dependencies/tcp/address.ts'
 
 const parsed = (text: string) => parseServerAddress(text) as ServerAddress
 
@@ -42,4 +42,9 @@ test.each([
   ['h:1,password=abc,ssl=true', 'AUTH abc', 'AUTH ***'],
 ])('the password of %s is hidden in: %s', (address, text, shown) => {
   expect(hiding(parsed(address).passwords)(text)).toBe(shown)
+})
+
+test('in results, a password is hidden within an address, and a sum that equals it stays', () => {
+  const resultWith = (password: string) => ({ rows: [`u:${password}@tcp(h:1)`, `h:1,Password=${password}`, '{"n":1234}'], story: null })
+  expect(hidingInData(['1234'])(resultWith('1234'))).toEqual(resultWith('***'))
 })

@@ -14,7 +14,8 @@ export interface ServerAddress {
 
 /** A scheme, a login, the `tcp(` of Go's driver for MySQL, host and port, and the rest. */
 const FORM = /^((?:jdbc:|r2dbc:)?[\w+.-]+:\/\/)?(?:([^?]*)@)?(tcp\()?((?:[\w.-]+|\[[\da-f:.]+\]):\d+)([/?;,)].*)?$/is
-const SECRET_PARAMETER = /[?&;,][\w.-]*(?:pass|pwd|secret|token|api_?key)\w*=(?=([^&]+))([^&;,]+)/gi
+const SECRET_NAME = String.raw`(?:pass|pwd|secret|token|api_?key)\w*`
+const SECRET_PARAMETER = new RegExp(String.raw`[?&;,][\w.-]*${SECRET_NAME}=(?=([^&]+))([^&;,]+)`, 'gi')
 const ASKS_FOR_TLS = /^(rediss|valkeys|https|amqps|tls):|[?&;,]\w*(ssl|tls)[\w-]*(?<!disabled)=(?!false|disable)/i
 /** A shorter password is hidden only where it stands alone, because it may be a part of any word or id. */
 const LONG_PASSWORD = 8
@@ -44,9 +45,30 @@ export function hiding(passwords: readonly string[]): (text: string) => string {
   const patterns = passwords
     .toSorted((a, b) => b.length - a.length)
     .map(password => {
-      const literal = password.replace(/[^\w\s]/g, '\\$&')
+      const literal = literalOf(password)
       return password.length >= LONG_PASSWORD ? literal : `(?<=^|\\W|-[ap])${literal}(?![\\w-]|://)`
     })
   const pattern = new RegExp(patterns.join('|'), 'g')
   return text => text.replace(pattern, '***')
 }
+
+/**
+ * Returns a function that hides these passwords in all texts of a JSON value, where they stand as in an address. Elsewhere, a password such
+ * as `orders` or `1234` may be a name or a sum.
+ */
+export function hidingInData(passwords: readonly string[]): <T>(data: T) => T {
+  if (passwords.length === 0) return data => data
+  const any = passwords
+    .toSorted((a, b) => b.length - a.length)
+    .map(literalOf)
+    .join('|')
+  const pattern = new RegExp(`(?<=[:/])(${any})(?=@)|(?<=${SECRET_NAME}=)(${any})`, 'gi')
+  const hide = (data: unknown): unknown => {
+    if (typeof data === 'string') return data.replace(pattern, '***')
+    if (typeof data !== 'object' || data === null) return data
+    return Array.isArray(data) ? data.map(hide) : Object.fromEntries(Object.entries(data).map(([name, value]) => [name, hide(value)]))
+  }
+  return data => hide(data) as typeof data
+}
+
+const literalOf = (text: string): string => text.replace(/[^\w\s]/g, '\\$&')
