@@ -1,5 +1,6 @@
 // The evidence for the rows of causes.ts that concern a server of `--proxy`. The log shows which requests arrived, and not what they did.
-import { eventsOf } from './events.ts'
+import { grouped } from '../../../util/grouped.ts'
+import { type EventOf, eventsOf } from './events.ts'
 import { hasFailed, isAcknowledged, type Life } from './life.ts'
 
 /** True if a request has reached the server before a fault, and the attempt after that fault has stopped short without an error. */
@@ -16,9 +17,12 @@ export function marksBeforeWork({ facts, effects, deliveries, writes, outputs }:
 }
 
 /** True if a process has lost a response, and has sent more without getting a record again. A sum or TLS hides which record it was. */
-export function repeatsRequest({ facts, effects, record, deliveries }: Life): boolean {
-  const exchanges = facts.of('exchange')
-  const isKnown = eventsOf(effects, 'exchange').length > 0
+export function repeatsRequest(life: Life): boolean {
+  return [...grouped(life.facts.of('exchange'), ({ server }) => server).values()].some(exchanges => repeatsAmong(exchanges, life))
+}
+
+function repeatsAmong(exchanges: readonly EventOf<'exchange'>[], { facts, record, deliveries }: Life): boolean {
+  const isKnown = exchanges.some(({ ids }) => ids.includes(record.id))
   const candidates = isKnown ? exchanges.filter(({ inputs }) => inputs.includes(record.id)) : exchanges
   return candidates.some((lost, index) => {
     const again = lost.isAnswerLost && candidates.slice(index + 1).find(each => !hasFailed(each) && facts.isSameProcess(lost, each))

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { proxyPlansOf } from '../../../../bin/commands/chaos/dependency-plan.ts'
 import { dial, LOOPBACK, serveSockets } from '../../../../src/env/real/loopback.ts'
 import { ProxiedServer } from '../../../../src/products/chaos/dependencies/tcp/proxied-server.ts'
@@ -77,6 +77,13 @@ test("a server that is down is not the program's fault", async () => {
   await server.close()
   expect(await send('PING')).toBe('cut')
   await expect(proxy.outputs()).rejects.toThrow('--proxy DB: its server cannot be reached (ECONNREFUSED)')
+})
+
+test('only the plan for an address outside the loopback has a warning, without its password', () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => write.mockRestore())
+  proxyPlansOf({ proxy: ['A=localhost:1', 'B=[::1]:1', 'C=redis://:hunter2@db.invalid:1'] })
+  expect(write.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^ottla: --proxy C: db.invalid is outside the loopback/)])
 })
 
 test('an id is found once wherever the reads divide it', () => {

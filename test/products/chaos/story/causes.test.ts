@@ -75,6 +75,7 @@ const FOUND: readonly (readonly [cause: CauseName, kind: HarmKind, script: strin
   ['failed-request-skipped', 'lost', '1 gets; 2 sends; 3 fault proxy; 3 sends dropped id=0; 4 commits', HIDDEN],
   ['marked-before-work', 'lost', `${TWO_EACH}; 2 sends lost; 2 killed; 3 start; 4 gets; 5 sends; 6 commits`, HIDDEN],
   ['marked-before-work', 'lost', '1 gets; 2 sends lost; 3 sends; 4 commits'],
+  ['request-repeated', 'twice', '1 gets; 1 sends server=CACHE; 2 sends lost id=0; 3 sends id=0', HIDDEN],
   ['request-repeated', 'twice', '1 gets; 2 sends lost; 3 sends', HIDDEN],
   ['request-repeated', 'twice', '1 gets; 2 sends lost id=0; 3 sends id=0', HIDDEN],
   ['work-repeated', 'twice', '1 gets; 2 sends lost; 2 killed; 3 start; 4 gets; 5 sends; 6 commits', HIDDEN],
