@@ -67,6 +67,16 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
     expect(await stateAfter('UPDATE orders SET code = code')).toBe(state)
   })
 
+  test('beside the function of TimescaleDB, triggers have no transition tables, and still count the rows', async () => {
+    const { stateAfter, session, writes } = await open()
+    await stateAfter(`CREATE FUNCTION create_hypertable() RETURNS int LANGUAGE sql AS 'SELECT 1'; CREATE TABLE ticks (n int)`)
+    expect(await session.query(`SELECT count(*), count(tgnewtable) FROM pg_trigger WHERE tgrelid = 'ticks'::regclass`)).toEqual([
+      ['3', '0'],
+    ])
+    expect(await stateAfter('INSERT INTO ticks VALUES (1), (2)')).toHaveLength(2)
+    expect((await writes()).at(-1)).toMatchObject({ changes: { 'table ticks': 2 }, isCommitted: true })
+  })
+
   test('a generated key that holds an id stays', async () => {
     const { stateAfter } = await open()
     const [order, line] = await stateAfter(`INSERT INTO orders (id) VALUES (${ID}); ${CHILDREN}`)

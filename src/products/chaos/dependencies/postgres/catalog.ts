@@ -1,5 +1,5 @@
 // The program's tables with their keys, as the server's catalog describes them.
-import { CREATE_REPORTER, createTriggers, MARKS, OWN_SCHEMA, REPORTS } from './reports.ts'
+import { CREATE_REPORTER, createTriggers, MARKS, OWN_SCHEMA, REPORTS, REPORTS_BY_ROW } from './reports.ts'
 import { PostgresError, type Session } from './session.ts'
 
 /** Partitions and other children are read through their parent. */
@@ -92,11 +92,11 @@ export async function readCatalog(session: Session): Promise<Table[]> {
 /** Gives the triggers of reports.ts to the tables that lack them. An empty database stays empty, or some tools would create no tables. */
 export async function addTriggers(session: Session): Promise<void> {
   const lacking = await session.query(
-    `SELECT c.oid::regclass, to_regclass('${MARKS}') FROM pg_class c WHERE ${OF_PROGRAM} AND ${REPORTS} IS NULL`,
+    `SELECT c.oid::regclass, to_regclass('${MARKS}'), ${REPORTS_BY_ROW} FROM pg_class c WHERE ${OF_PROGRAM} AND ${REPORTS} IS NULL`,
   )
   if (lacking[0]?.[1] === '') await session.query(CREATE_REPORTER)
-  for (const [name] of lacking)
-    await session.query(createTriggers(name!)).catch(error => {
+  for (const [name, , byRow] of lacking)
+    await session.query(createTriggers(name!, { byRow: byRow === 't' })).catch(error => {
       // The table is locked, or has just been dropped. Each scan reads a table without triggers, and tries again.
       if (!(error instanceof PostgresError)) throw error
     })

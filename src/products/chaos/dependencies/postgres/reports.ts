@@ -32,10 +32,10 @@ export const CREATE_REPORTER = `
   GRANT ALL ON ${MARKS} TO PUBLIC;
   CREATE OR REPLACE FUNCTION ${OWN_SCHEMA}.report() RETURNS trigger LANGUAGE plpgsql AS $$
   DECLARE
-    total bigint;
+    total bigint := 1;
     own bigint;
   BEGIN
-    SELECT count(*) INTO total FROM changed;
+    IF TG_LEVEL = 'STATEMENT' THEN SELECT count(*) INTO total FROM changed; END IF;
     IF total > 0 THEN
       INSERT INTO ${MARKS} VALUES (TG_RELID) RETURNING txid_current() + ((xmin::text::bigint - txid_current()) & 4294967295) INTO own;
     END IF;
@@ -43,10 +43,13 @@ export const CREATE_REPORTER = `
     RETURN NULL;
   END $$`
 
+/** A condition on `pg_class c`. TimescaleDB may refuse a table whose triggers have transition tables, so there each row reports itself. */
+export const REPORTS_BY_ROW = `c.relkind = 'r' AND NOT c.relispartition AND EXISTS (SELECT FROM pg_proc WHERE proname = 'create_hypertable')`
+
 /** @param table  as the server quotes it */
-export function createTriggers(table: string): string {
+export function createTriggers(table: string, { byRow }: { readonly byRow: boolean }): string {
   const on = (event: string, rows: string) => `CREATE TRIGGER ${OWN_SCHEMA}_${event} AFTER ${event} ON ${table}
-    REFERENCING ${rows} TABLE AS changed EXECUTE FUNCTION ${OWN_SCHEMA}.report()`
+    ${byRow ? 'FOR EACH ROW' : `REFERENCING ${rows} TABLE AS changed`} EXECUTE FUNCTION ${OWN_SCHEMA}.report()`
   return [on('insert', 'NEW'), on('update', 'NEW'), on('delete', 'OLD')].join(';')
 }
 
