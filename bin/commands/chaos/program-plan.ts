@@ -195,6 +195,7 @@ function settingsOf(options: ProgramOptions, lineCount: number): RunSettings {
     hasCheck: options.check !== undefined,
     hasReset: options.reset !== undefined,
     lineCount,
+    hasEntities: options.entity !== undefined,
     copies: whole('--copies', options.copies ?? '1', 1, MOST_COPIES),
     port: options.port === undefined ? undefined : whole('--port', options.port, 1, 65_535),
     exactlyOnce: options.exactlyOnce === true,

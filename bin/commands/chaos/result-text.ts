@@ -88,7 +88,8 @@ export function titleOf({ name, title, round }: ExperimentResult, { repeat }: Ru
 /** Such as "36 of 49 orders have no invoice". */
 export function findingOf(result: ExperimentResult, settings: RunSettings): string {
   const { outcome, detail, inputs, outputs, missing, twice, aborted, outOfOrder, difference } = result
-  const input = settings.in.length === 1 ? nounOf(settings.in[0]!) : { one: 'input', many: 'inputs' }
+  const record = settings.in.length === 1 ? nounOf(settings.in[0]!) : { one: 'input', many: 'inputs' }
+  const input = settings.hasEntities ? { one: 'entity', many: 'entities' } : record
   const main = settings.hasCheck ? CHECKED : mainPlaceOf(settings)
   const [output, ofMain] = [outputNounOf(main, settings), nounOf(main === CHECKED ? 'results' : main)]
   // Other topics have dead letters, most often.

@@ -29,7 +29,13 @@ export function storyFor({ flow, settings }: Testbed, decision: Decision, events
   const overtakers = kind === 'reordered' ? overtaken(judged, flow.tally) : undefined
   const records = [...flow.tally.inputs, ...flow.refused]
     .filter(({ id }) => ids.has(id))
-    .map(({ id, place, sentMs }) => ({ id, place, writtenAtMs: sentMs, overtakenBy: overtakers?.get(id) }))
+    .map(({ id, place, sentMs, lastPlace }) => ({
+      id,
+      place,
+      ...(lastPlace && { isEntity: true as const }),
+      writtenAtMs: sentMs,
+      overtakenBy: overtakers?.get(id),
+    }))
   // Beside tables and calls, the topics may be only for dead letters, which no story should miss.
   const outputs = settings.out.filter(
     topic => !hasDependencies(settings) || [...expectations.values()].some(({ byTopic }) => byTopic.has(topic)),

@@ -23,6 +23,8 @@ export interface RunSettings extends Statements {
   readonly proxies?: readonly string[] | undefined
   /** Number of lines of the sample; 1 without a sample. */
   readonly lineCount: number
+  /** True if an input is an entity with several events. */
+  readonly hasEntities?: boolean | undefined
   /** Number of processes that run at the same time. */
   readonly copies: number
   /** A fixed port of the first broker. Only with one copy. */

@@ -40,8 +40,8 @@ export function ignoredCallOf(effects: readonly Effect[], id: string): EventOf<'
 }
 
 /** True if the last attempt has found a row of an earlier one, and has done nothing more. */
-export function takesPartForWhole({ facts, effects, deliveries, writes }: Life): boolean {
-  const last = effects.at(-1)
+export function takesPartForWhole({ facts, effects, deliveries, writes, record }: Life): boolean {
+  const last = record.isEntity ? undefined : effects.at(-1)
   if (last?.type !== 'statement' || writes.some(write => write.atMs >= last.atMs || isAcknowledged(write))) return false
   const findsRow = last.code === UNIQUE_VIOLATION || (/^\s*select\b/i.test(last.sql) ? (last.rowCount ?? 0) > 0 : last.rowCount === 0)
   const stored = findsRow ? eventsOf(effects, 'statement').find(each => facts.isLasting(each)) : undefined

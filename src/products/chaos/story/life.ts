@@ -12,6 +12,8 @@ export interface HarmedRecord {
   /** The topic of a record that is no input: the program has made it itself. */
   readonly ownTopic?: string | undefined
   readonly writtenAtMs?: number | undefined
+  /** True if it is the first of several events with one id. Their statements look like further attempts. */
+  readonly isEntity?: true
   /** The id of a later input whose output came first. */
   readonly overtakenBy?: string | undefined
 }

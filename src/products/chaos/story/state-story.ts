@@ -84,7 +84,7 @@ function faultStoryOf(facts: Facts, { place, miscounts }: Finding, writes: reado
     ...hits.slice(0, 2).map(effect => ({ atMs: effect.atMs, type: effect.type, process: effect.process, text: effectText(effect, name) })),
   ]
   const counts = miscounts.map(({ subjects, excess }): Clause => {
-    const text = `${subjects.join(' and ')} had changed ${counted(Math.abs(excess), 'row')} ${excess < 0 ? 'fewer' : 'more'} than without faults`
+    const text = `the experiment ended, and ${subjects.join(' and ')} had changed ${counted(Math.abs(excess), 'row')} ${excess < 0 ? 'fewer' : 'more'} than without faults`
     return { atMs: facts.all.at(-1)!.atMs, type: 'statement', text }
   })
   const clauses = [...happened.sort((a, b) => a.atMs - b.atMs).slice(0, MOST_CLAUSES), ...counts]
