@@ -23,6 +23,7 @@ const INPUTS = 50
 /** Time after which the run without faults tries no more lines of a long sample. */
 const SAMPLE_MS = 20_000
 
+const STEADY_SUMS = 'If a sum depends on the order of its inputs, give them one key in the sample'
 const SHOW_RESULTS = 'Name a field that it stores with --id, or print the results with --check'
 
 /** The program does not work without faults. The message is a clause that says why. */
@@ -88,7 +89,9 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
     checkSums(references) {
       if (sums.length === 0 || (typeof references !== 'string' && sums.some(place => followsInput(place, rows, references)))) return
       const reason =
-        typeof references === 'string' ? `it cannot be compared: ${references}` : `nothing steady there follows the input. ${SHOW_RESULTS}`
+        typeof references === 'string'
+          ? `it cannot be compared: ${references}`
+          : `nothing steady there follows the input. ${STEADY_SUMS}. ${SHOW_RESULTS}`
       const text = `it writes to ${some(sums.map(placeName))}, but the ids of the inputs do not stay there, and ${reason}`
       throw sums.some(isStore) || typeof references === 'string' ? new Undecided(text) : new DoesNotWork(text)
     },

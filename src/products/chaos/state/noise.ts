@@ -36,6 +36,8 @@ const PLAIN: View = { isLastOfKey: false, totalsBy: undefined, hasOwners: true, 
 export const ANY_VALUE = '(any)'
 /** Two runs may fall into the same minute or day. So a time this near to them is noise in any case. */
 const NEAR_MS = 2 * 86_400_000
+/** Fewer numbers in a row may be those of the sample's accounts. */
+const LEAST_SEQUENCE = 12
 
 export function viewsOf(pairs: readonly ReferencePair[], viewing: Viewing): Views {
   const runs = pairs.flat().map(({ rows }) => grouped(rows, ({ place }) => place))
@@ -87,7 +89,9 @@ function steadyPartOf(runs: Runs, times: readonly string[]): View {
   const noise = new Map<string, 'time' | 'value' | 'all'>()
   for (const name of namesOf(runs)) {
     const isTime = times.includes(name)
-    if (!isTime && joins(({ fields }) => comparable(valueIn(fields, name)))) continue
+    // A sequence has gaps only after a fault. Without inputs to tie its numbers to, no order of the references would show it.
+    const isSequence = runs.every(rows => rows.length >= LEAST_SEQUENCE && rows[0]!.ids.length === 0 && isSerial(name, rows))
+    if (!isTime && !isSequence && joins(({ fields }) => comparable(valueIn(fields, name)))) continue
     noise.set(name, !joins(({ fields }) => valueIn(fields, name) === null) ? 'all' : isTime ? 'time' : 'value')
   }
   return { ...PLAIN, hasOwners, noise }
@@ -96,11 +100,13 @@ function steadyPartOf(runs: Runs, times: readonly string[]): View {
 /** Fields that count the rows come last. They have the same bag in any order, and would push out the fields that matter. */
 function namesOf(runs: Runs): string[] {
   const names = [...new Set(runs.flat().flatMap(({ fields }) => Object.keys(fields)))]
-  const isSerial = (name: string) => {
-    const numbers = runs[0]!.map(({ fields }) => Number(valueIn(fields, name))).sort((a, b) => a - b)
-    return numbers.every((number, i) => number === numbers[0]! + i)
-  }
-  return [...new Set([...names.filter(name => !isSerial(name)), ...names])]
+  return [...new Set([...names.filter(name => !isSerial(name, runs[0]!)), ...names])]
+}
+
+/** True if the last number in the field counts the new rows. */
+function isSerial(name: string, rows: readonly StateRow[]): boolean {
+  const numbers = rows.map(({ fields }) => Number(valueIn(fields, name)?.match(/\d+/g)?.at(-1))).sort((a, b) => a - b)
+  return rows.every(({ before }) => before === undefined) && numbers.every((number, i) => number === numbers[0]! + i)
 }
 
 const isSteady = (runs: Runs, textOf: (row: StateRow) => string): boolean => areEqualInPairs(runs.map(rows => rows.map(textOf)))

@@ -30,7 +30,9 @@ const MOST_CLAUSES = 8
 /** @param told  the story of the harmed inputs, if their ids are known. A cause of a loss in it is more exact than those here */
 export function stateStoryOf(events: readonly LogEvent[], differing: Differing, told: RecordStory | undefined): RecordStory {
   const [story, first] = [explained(events, differing, told), differing.findings[0]!]
-  if (first.evidence !== 'missing' || story.advice === undefined) return story
+  const isOnlyResult =
+    first.ids.length === 0 && differing.writes.every(({ changes }) => Object.keys(changes).every(place => place === first.place))
+  if (first.evidence !== 'missing' || isOnlyResult || story.advice === undefined) return story
   return {
     ...story,
     advice: { ...story.advice, text: `${story.advice.text}. If that write does not matter, add --ignore ${ignoring(first)}` },

@@ -137,3 +137,11 @@ test('serial numbers, random values and the time of day are noise, and a date of
   })
   expect(judged(program, 'bdfeca')).toEqual({ text: 'same', noise: ['t.token', 't.day', 't.serial'] })
 })
+
+test.each([
+  ['a sequence in rows of no input is noise', TABLE, ['t.n']],
+  ['a running count in a topic is not', 'counts', []],
+])('%s', (_, place, noise) => {
+  const program: Program = ids => ({ rows: Array.from({ length: 3 * ids.length }, (_, i) => row({ n: `no. ${i}` }, { place })) })
+  expect(judged(program, 'abcdef').noise).toEqual(noise)
+})
