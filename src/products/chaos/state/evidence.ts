@@ -102,7 +102,9 @@ function findingOf(difference: Difference, scene: Scene): Finding {
   const isMarked = ids.some(id => marked.has(id))
   const lacking = miscounts.filter(({ excess }) => excess < 0)
   const isExcused = isMarked || (lacking.length > 0 && lacking.every(({ id }) => (id === undefined ? marked.size > 0 : marked.has(id))))
-  if (lacking.length > 0 || lacksRow(difference, rows)) return found(isExcused ? 'none' : 'missing')
+  // A missing DELETE leaves a row too many. In a place that has too few rows, the missing write is another input's.
+  const isOfOthers = expected === null && rows.actual.length <= rows.expected.length
+  if ((lacking.length > 0 && !isOfOthers) || lacksRow(difference, rows)) return found(isExcused ? 'none' : 'missing')
   // A write that only sets a value is safe to repeat, unless it brings an older value of the same input back.
   const isSum = (name: string) => mayBeSum(name, difference) && (!older.includes(name) || excessOf(rows, all => totalOf(all, name)) > 0)
   const isRepeated = miscounts.some(({ excess, id }) => excess > 0 && (id !== undefined || !comparison.hasPartialInputs))

@@ -41,7 +41,11 @@ function judged(program: Program, worked: string, more: Partial<Comparison> = {}
   const views = viewsOf(pairs, { wallMs: WALL_MS })
   const usual = { statements: {}, twice: [], hasRedelivery: true, hasPartialInputs: false, mayHaveLostMemory: false, failedTopics: [] }
   const findings = findingsIn({ actual: stateOf(worked), expected: pairs[1]![0], pairs, views, ...usual, ...more })
-  return { text: findings.length === 0 ? 'same' : `${findings[0]!.evidence}: ${differenceText(findings)}`, noise: noiseNames(views) }
+  return {
+    text: findings.length === 0 ? 'same' : `${findings[0]!.evidence}: ${differenceText(findings)}`,
+    noise: noiseNames(views),
+    findings,
+  }
 }
 
 const PROGRAMS = {
@@ -73,6 +77,10 @@ const PROGRAMS = {
     writes: ids.map(id => write('UPDATE', [id])),
   }),
   'child rows': ids => ({ rows: ids.map(id => row({ sku: 'x' }, { ids: [id] })), writes: ids.map(id => write('INSERT', [id])) }),
+  'child rows, written without ids': ids => ({
+    rows: ids.map(id => row({ sku: 'x' }, { ids: [id] })),
+    writes: ids.map(() => write('INSERT', [])),
+  }),
   'credit limit': ids => ({
     rows: [row({ used: ids[0] === 'c' ? 20 : 30 })],
     writes: ids.slice(0, ids[0] === 'c' ? 2 : 3).map(id => write('UPDATE', [id])),
@@ -135,7 +143,7 @@ test('serial numbers, random values and the time of day are noise, and a date of
   const program: Program = (ids, run) => ({
     rows: ids.map((id, serial) => row({ serial, sku: id, token: `${id}${run}`, day: '2030-05-01', due: '2020-01-01' })),
   })
-  expect(judged(program, 'bdfeca')).toEqual({ text: 'same', noise: ['t.token', 't.day', 't.serial'] })
+  expect(judged(program, 'bdfeca')).toMatchObject({ text: 'same', noise: ['t.token', 't.day', 't.serial'] })
 })
 
 test.each([
@@ -144,4 +152,9 @@ test.each([
 ])('%s', (_, place, noise) => {
   const program: Program = ids => ({ rows: Array.from({ length: 3 * ids.length }, (_, i) => row({ n: `no. ${i}` }, { place })) })
   expect(judged(program, 'abcdef').noise).toEqual(noise)
+})
+
+test('an input with a row too many is not blamed for the writes that others lack', () => {
+  const { findings } = judged(PROGRAMS['child rows, written without ids'], 'aabcd')
+  expect(findings.flatMap(({ evidence, ids }) => (evidence === 'missing' ? ids : []))).toEqual(['e', 'f'])
 })
