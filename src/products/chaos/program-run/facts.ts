@@ -17,6 +17,8 @@ export interface Question {
   readonly liftedMs: number
   /** Undefined without faults. */
   readonly expectations: Expectations | undefined
+  /** See `Profile.exhausted`. */
+  readonly exhausted?: readonly string[]
   pace(): Pace
 }
 
@@ -40,7 +42,7 @@ function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Ques
     nowMs,
     liftedMs,
     partitions,
-    resultPlaces: resultPlacesOf(settings, steadyPlacesOf(expectations)),
+    resultPlaces: resultPlacesOf(settings, steadyPlacesOf(expectations)).filter(place => !question.exhausted?.includes(place)),
     refused: expectations === undefined ? [] : flow.refused.filter(({ sentMs }) => sentMs <= liftedMs),
     tally,
     expectations,

@@ -287,7 +287,7 @@ export class Flow {
 
   #lineAt(lane: OpenLane, position = lane.position): number {
     const { settings, course } = this.#o
-    if (course !== undefined) return lineAt(lane, position, settings, course.expectations)
+    if (course !== undefined) return lineAt(lane, position, settings, course.firstExpectations)
     // A feed that is refused has not used its line.
     return firstLineAt(lane, lane.place === undefined ? this.count : position, settings, this.isProbing ? this.tally : undefined)
   }

@@ -22,6 +22,10 @@ export interface Profile extends Pace {
   readonly overwritten: readonly string[]
   /** The tables in which it looks for work. */
   readonly polled: readonly string[]
+  /** The places that later inputs need not reach (limits.ts). */
+  readonly exhausted: readonly string[]
+  /** Those of the first run. They choose the lines of the input, which must stay the same. */
+  readonly firstExpectations: Expectations
   readonly lanes: readonly Lane[]
   /** See `Flow.isCountedByOffsets`. */
   readonly isCountedByOffsets: boolean
@@ -53,7 +57,17 @@ export interface Profile extends Pace {
 /** The part of a profile that guides the input, and the reading of the outputs. */
 export type Course = Pick<
   Profile,
-  'expectations' | 'window' | 'places' | 'overwritten' | 'polled' | 'lanes' | 'isCountedByOffsets' | 'sharesIds' | 'slowsDown'
+  | 'expectations'
+  | 'window'
+  | 'places'
+  | 'overwritten'
+  | 'polled'
+  | 'lanes'
+  | 'isCountedByOffsets'
+  | 'exhausted'
+  | 'firstExpectations'
+  | 'sharesIds'
+  | 'slowsDown'
 >
 
 /** Commits that are closer to each other belong to one round. */

@@ -10,11 +10,12 @@ import { type ReferencePair, restrictedTo } from '../state/state.ts'
 import { BROKERS_MS, patienceMs } from './aiming.ts'
 import { begin } from './beginning.ts'
 import { PARTITIONS } from './cluster.ts'
+import { widenedProfile } from './limits.ts'
 import type { Profile } from './profile.ts'
 import { finishingHabitsOf, type Habits, type Settled, settle } from './settling.ts'
 import type { RunSettings } from './subject.ts'
 import { kindOf, type Slot } from './tally.ts'
-import { type Testbed, Undecided } from './testbed.ts'
+import { Mishap, type Testbed, Undecided } from './testbed.ts'
 
 /** Runs the work on a new testbed, and closes that. */
 export type OnTestbed = (profile: Profile, work: (testbed: Testbed) => Promise<Settled>) => Promise<Settled>
@@ -32,8 +33,8 @@ const LEAST_SIZE = 12
 const UNUSED_PRODUCER_ID = 2 ** 40
 
 export class References {
-  /** With all that the first pair has shown. */
-  readonly profile: Profile
+  /** With all that the references have shown so far. */
+  profile: Profile
   readonly pair: ReferencePair
   readonly viewing: Viewing
   readonly views: Views
@@ -103,6 +104,22 @@ export class References {
       () => this.#runs.delete(key),
     )
     return run.done
+  }
+
+  /**
+   * The `mixed` reference for an experiment.
+   * @param used  the profile by which its ids were judged
+   * @throws Mishap if that has turned out to be too narrow. Undecided
+   */
+  async fitting(onTestbed: OnTestbed, slots: readonly Slot[], used: Profile): Promise<Settled> {
+    const reference = used === this.profile ? await this.run(onTestbed, slots, 'mixed') : undefined
+    if (reference !== undefined && used === this.profile) {
+      const widened = this.habits.keepsTail ? undefined : widenedProfile(used, reference, this.viewing)
+      if (widened === undefined) return reference
+      this.profile = widened
+      this.#runs.clear()
+    }
+    throw new Mishap('its outputs keep changing as the input goes on, also without faults')
   }
 
   /** The `mixed` reference for this input, if it has run already. */

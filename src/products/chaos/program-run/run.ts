@@ -81,6 +81,7 @@ interface Tried {
   readonly events: readonly LogEvent[]
   /** The tables and routes whose writes its fault has hit. */
   readonly reached?: readonly string[]
+  readonly isMishap?: boolean | undefined
 }
 
 /** The things that experiments learn from the runs without faults. */
@@ -190,12 +191,10 @@ class Run {
       const settings = { ...this.#common.settings, ...(isForHint && { stuckMs: HINT_STUCK_MS }) }
       const obstacle = obstacleOf(experiment, profile, settings)
       const compared = isForHint || typeof references === 'string' ? undefined : references
-      const tried =
-        obstacle === undefined
-          ? await this.#one(heading, { number: index + 2, job, profile, settings }, testbed =>
-              tryExperiment(testbed, experiment, profile, compared),
-            )
-          : this.#tried(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
+      const attempt = (now = typeof references === 'string' ? profile : references.profile) =>
+        this.#one(heading, { number: index + 2, job, profile: now, settings }, testbed => tryExperiment(testbed, experiment, now, compared))
+      let tried = obstacle === undefined ? await attempt() : this.#tried(heading, { outcome: 'cannot-aim', detail: obstacle }, [], 0)
+      for (let left = RETRIES; tried.isMishap && left > 0; left--) tried = await attempt()
       freeJobs.push(job)
       if (isForHint) hints.push(...hintFrom(heading.name, tried.result.story))
       else finished[index] = tried
@@ -208,7 +207,6 @@ class Run {
     heading: Heading,
     o: Pick<TestbedOptions, 'job' | 'profile' | 'settings'> & { readonly number: number },
     attempt: (testbed: Testbed) => Promise<Conclusion>,
-    retries = RETRIES,
   ): Promise<Tried> {
     const { clock } = this.#common
     const beganAt = clock.now()
@@ -241,9 +239,12 @@ class Run {
     } finally {
       this.#running.delete(o.number)
     }
-    if (ending.isMishap && retries > 0) return this.#one(heading, o, attempt, retries - 1)
     const hit = new Set(writes.flatMap(({ isHit, subject }) => (isHit ? subject : [])))
-    return { ...this.#tried(heading, ending, events, clock.now() - beganAt), reached: placesChangedBy([...hit], writes) }
+    return {
+      ...this.#tried(heading, ending, events, clock.now() - beganAt),
+      isMishap: ending.isMishap,
+      reached: placesChangedBy([...hit], writes),
+    }
   }
 
   /** @throws Undecided if a testbed after the first cannot be opened */

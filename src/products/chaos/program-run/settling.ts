@@ -11,12 +11,13 @@ import { droppedWrites } from '../state/write-counts.ts'
 import { commitWaitMs, patienceMs } from './aiming.ts'
 import type { Profile } from './profile.ts'
 import { hasDependencies } from './subject.ts'
-import { deadLetterPlaceOf, isDeadLetter, isHandled, kindOf, type Sent } from './tally.ts'
+import { deadLetterPlaceOf, isDeadLetter, isHandled, kindOf, type Sent, type Tally } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
 import { QUEUE_PATIENCE, QUIET_MS } from './verdict.ts'
 
 export interface Settled extends FinalState {
   readonly inputs: readonly Sent[]
+  readonly tally: Tally
   /** The ids of inputs that have not come out, as in a batch that only more input would fill. */
   readonly unfinished: readonly string[]
   /** Number of inputs that have only a dead letter. */
@@ -86,7 +87,7 @@ export async function settle(testbed: Testbed, profile: Profile, o: Settling): P
     if (!isOver) continue
     const unfinished = open.map(({ id }) => id)
     const deadCount = inputs.filter(input => isDeadLetter(input, tally, profile.expectations)).length
-    return { ...state, inputs, unfinished, deadCount, hasPassedAll, workMs: progressMs - flow.begun[0]!, lagMs: gapMs, polled }
+    return { ...state, inputs, tally, unfinished, deadCount, hasPassedAll, workMs: progressMs - flow.begun[0]!, lagMs: gapMs, polled }
   }
 }
 

@@ -1,7 +1,8 @@
 // The second half of a verdict. If the ids show no loss (verdict.ts), the final state must be that of a reference with the same input.
 import { grouped } from '../../../util/grouped.ts'
 import { plainText } from '../../../util/quote.ts'
-import { differenceText, fieldName } from '../state/difference-text.ts'
+import { some } from '../../../util/words.ts'
+import { differenceText, fieldName, noiseNames } from '../state/difference-text.ts'
 import { type Comparison, type Finding, findingsIn, unaccountedIn, uncheckedSumIn } from '../state/evidence.ts'
 import { viewsOf } from '../state/noise.ts'
 import { aliasesOf, kindOfPlace, placeName } from '../state/places.ts'
@@ -21,9 +22,9 @@ import { breaksPromise, type Decision, worstOf } from './verdict.ts'
 export type Conclusion = (onTestbed: OnTestbed) => Promise<Decision>
 
 /** Ends the input, and takes the final state. @throws Undecided */
-export async function endExperiment(testbed: Testbed, references: References, decision: Decision): Promise<Conclusion> {
+export async function endExperiment(testbed: Testbed, profile: Profile, references: References, decision: Decision): Promise<Conclusion> {
   const { flow, settings } = testbed
-  const { profile, habits } = references
+  const { habits } = references
   flow.pace = 'stopped'
   // Refusals make the input of `--feed` differ from one experiment to the next.
   if (settings.in.length > 0) flow.play(references.slotsFrom(flow.longestLane))
@@ -37,7 +38,7 @@ export async function endExperiment(testbed: Testbed, references: References, de
   })
   const isInBatch = (input: Sent) => settled.unfinished.includes(input.id) && (habits.keepsTail || !testbed.isCommitted(input))
   const ending = endingOf(testbed, references, settled, settled.inputs.filter(isInBatch))
-  return async onTestbed => decisionOf(ending, await comparedWithReferences(ending, onTestbed), decision)
+  return async onTestbed => decisionOf(ending, await comparedWithReferences(ending, profile, onTestbed), decision)
 }
 
 /** An experiment at its end. */
@@ -82,10 +83,10 @@ const hasAborted = ({ flow }: Testbed): boolean => flow.tally.inputs.some(({ isA
 const slotsOf = (inputs: readonly Sent[]): Slot[] => inputs.map(({ slot }) => slot!)
 
 /** The shared reference has all inputs. One without the dead letters is only needed if other rows differ, such as a sum. */
-async function comparedWithReferences(ending: Ending, onTestbed: OnTestbed): Promise<Compared> {
+async function comparedWithReferences(ending: Ending, profile: Profile, onTestbed: OnTestbed): Promise<Compared> {
   const { references, inputs, dead, testbed } = ending
   let slots = slotsOf(inputs)
-  let reference = await references.run(onTestbed, slots, 'mixed')
+  let reference = await references.fitting(onTestbed, slots, profile)
   if (dead.size > 0 && compare(ending, reference).findings.some(({ evidence }) => evidence !== 'repeated')) {
     slots = slotsOf(inputs.filter(({ id }) => !dead.has(id)))
     reference = await references.run(onTestbed, slots, 'mixed')
@@ -127,11 +128,9 @@ function unaccountedOf({ dead }: Ending, { comparison }: Compared): ReturnType<t
 function decisionOf(ending: Ending, compared: Compared, before: Decision): Decision {
   const { testbed, findings, state } = ending
   const { settings, flow } = testbed
-  const unchecked = uncheckedSumIn(compared.comparison)
-  const remark = unchecked && `a write was repeated, and ${fieldName(...unchecked)} is noise, so it may hold an input twice`
   const byIds: Decision = {
     ...before,
-    detail: [before.detail, remark].filter(Boolean).join('; '),
+    detail: [before.detail, ...blindSpotsOf(ending, compared)].filter(Boolean).join('; '),
     outcome: worstOf(findings, settings),
     findings: { ...findings, missing: [] },
     judged: ending.inputs,
@@ -154,6 +153,16 @@ function decisionOf(ending: Ending, compared: Compared, before: Decision): Decis
   const unaccounted = unaccountedOf(ending, compared)
   if (violation !== undefined || unaccounted === undefined) return violation ?? candidates[0]!
   throw notRepeated(...unaccounted, 'it also differs between runs without faults')
+}
+
+/** The things that this comparison could not see, beyond the noise that the first result names. As clauses. */
+function blindSpotsOf({ references }: Ending, { comparison }: Compared): string[] {
+  const [known, sum] = [noiseNames(references.views), uncheckedSumIn(comparison)]
+  const further = noiseNames(comparison.views).filter(name => !known.includes(name))
+  return [
+    ...(further.length === 0 ? [] : [`further noise is left out: ${some(further, 4)}`]),
+    ...(sum === undefined ? [] : [`a write was repeated, and ${fieldName(...sum)} is noise, so it may hold an input twice`]),
+  ]
 }
 
 /** For a run without references. @throws Undecided if a write has failed, and only the state could show that it does not matter */

@@ -121,7 +121,7 @@ export function deadLetterPlaceOf(input: Sent, tally: Tally, expectations: Expec
   })
 }
 
-function hasUsualOutputs(input: Sent, { byId }: Tally, expectations: Expectations): boolean {
+export function hasUsualOutputs(input: Sent, { byId }: Tally, expectations: Expectations): boolean {
   const expected = expectations.get(kindOf(input))
   if (expected === undefined) return true
   const counts = countsByTopic(byId.get(input.id) ?? [])

@@ -32,7 +32,7 @@ export function withLimit(what: string, { waitedMs, leftMs }: { readonly waitedM
 /** The experiment cannot come to a verdict. The message is a clause that says why. */
 export class Undecided extends Error {}
 
-/** Work of Ottla's own has failed. Most often, another process has taken the port of a broker that was down. */
+/** The experiment must begin anew. Most often, another process has taken the port of a broker that was down. */
 export class Mishap extends Undecided {}
 
 export interface TestbedOptions {

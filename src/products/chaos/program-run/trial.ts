@@ -8,9 +8,9 @@ import { decide } from './facts.ts'
 import type { Profile } from './profile.ts'
 import type { References } from './references.ts'
 import { type Conclusion, checkWritesCameAgain, endExperiment } from './state-verdict.ts'
-import { partitionOf } from './tally.ts'
+import { hasUsualOutputs, partitionOf } from './tally.ts'
 import { type Testbed, Undecided } from './testbed.ts'
-import { breaksPromise, type Decision } from './verdict.ts'
+import { breaksPromise, type Decision, QUIET_MS } from './verdict.ts'
 
 /** @throws Undecided */
 export async function tryExperiment(
@@ -19,7 +19,7 @@ export async function tryExperiment(
   profile: Profile,
   references: References | undefined,
 ): Promise<Conclusion> {
-  const { flow, settings } = testbed
+  const { flow, offsets, settings } = testbed
   const copies = begins === 'one copy short' ? Math.max(1, settings.copies - 1) : settings.copies
   const failure = await begin(testbed, { copies, limitMs: patienceMs(profile) })
 
@@ -34,12 +34,25 @@ export async function tryExperiment(
   }
   const remark = await run(testbed, profile)
   flow.highLoad = undefined
-  const decided = await decide(testbed, { liftedMs: testbed.nowMs(), expectations: profile.expectations, pace: () => profile })
+  const [liftedMs, { expectations, exhausted }] = [testbed.nowMs(), profile]
+  const decided = await decide(testbed, { liftedMs, expectations, exhausted, pace: () => profile })
   const decision = { ...decided, detail: [decided.detail || remark, roleAdvice(testbed, profile, decided)].filter(Boolean).join('; ') }
   const isWhole = ['ok', 'twice', 'out-of-order'].includes(decision.outcome)
-  if (isWhole && references !== undefined) return endExperiment(testbed, references, decision)
+  if (isWhole && references !== undefined) return endExperiment(testbed, profile, references, decision)
   if (isWhole && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
-  return async () => decision
+  // Harm that goes on after the fault may be a limit that any run would reach.
+  const inputs = flow.tally.inputs.filter(({ isAborted }) => !isAborted)
+  const later = inputs.filter(({ sentMs, place }) => sentMs > liftedMs && sentMs < flow.readMs - QUIET_MS.whole && offsets.isPassed(place))
+  const goesOn = later.some(input => !hasUsualOutputs(input, flow.tally, expectations))
+  return async onTestbed => {
+    if (goesOn)
+      await references?.fitting(
+        onTestbed,
+        inputs.map(({ slot }) => slot!),
+        profile,
+      )
+    return decision
+  }
 }
 
 /** For a lost input that a call or a queue has named. The user may count that as handling it. */

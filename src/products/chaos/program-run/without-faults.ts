@@ -115,6 +115,8 @@ function courseOf({ flow, traffic, offsets, settings }: Testbed, { judged, expec
     lanes: isKeyed ? keyed : spread,
     window,
     isCountedByOffsets,
+    firstExpectations: expectations,
+    exhausted: [],
     polled: [],
     sharesIds: false,
     slowsDown: false,

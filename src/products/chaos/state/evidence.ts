@@ -169,7 +169,7 @@ function excessOf({ actual, expected, smaller }: Rows, measure: (rows: Rows['act
 export function unaccountedIn(comparison: Comparison): [StateWrite, place: string] | undefined {
   const { actual, expected, views, statements } = comparison
   const failed = actual.writes.filter(({ isHit, isCommitted }) => isHit && !isCommitted)
-  const dropped = droppedWrites(actual.writes)
+  const dropped = droppedWrites(actual.writes).filter(write => !tookOtherPath(write, comparison))
   for (const [place, view] of views) {
     const noise = [...(view?.noise ?? [])].filter(([name, kind]) => kind !== 'time' && !isIgnored(place, name, statements))
     if (view !== null && noise.length === 0) continue
@@ -183,6 +183,14 @@ export function unaccountedIn(comparison: Comparison): [StateWrite, place: strin
     if (open !== undefined) return [open, place]
   }
   return undefined
+}
+
+/** True if the work of the input began anew after this write, and went as that of some input without faults, such as a declined one. */
+function tookOtherPath(failed: StateWrite, { actual, expected }: Comparison): boolean {
+  const pathOf = (id: string | undefined, writes: readonly StateWrite[]) =>
+    String([...new Set(writes.flatMap(({ subject, ids, isCommitted }) => (isCommitted && ids.includes(id!) ? subject : [])))].sort())
+  const own = pathOf(failed.ids[0], actual.writes.slice(actual.writes.indexOf(failed)))
+  return own !== '' && [...new Set(expected.writes.flatMap(({ ids }) => ids))].some(id => pathOf(id, expected.writes) === own)
 }
 
 /** A field that inputs share and that is noise, though it may be a sum to which a write was repeated. */

@@ -128,3 +128,18 @@ test('a limit by key beside dead letters', async () => {
   })
   expect(await resultOf(program, 'db-deadlock', { out: ['dlt'], sample: KEYS })).toMatchObject({ outcome: 'ok' })
 })
+
+test.each<[string, string[], string[], string]>([
+  ['have only a part of the usual rows', ['orders', 'loans'], ['orders'], 'kept'],
+  ['go to another table', ['orders'], ['declined'], 'kept'],
+  ['have no row, which leaves a loss open', ['orders'], [], 'undecided'],
+])('once a limit has run out, later inputs %s', async (_, granted, declined, verdict) => {
+  const program = service(({ id }, tools) => {
+    const limit = tools.experiment === 'without-faults' ? Infinity : 38
+    const tables = tools.rowsOf('orders').length < limit ? granted : declined
+    return (
+      isKnown(id, tools) || tables.length === 0 || tools.write(...tables.map(table => upsert(`INSERT ${table}`, id, old => !old && {})))
+    )
+  })
+  for (const name of ['db-deadlock', 'db-long-outage'] as const) expect(await resultOf(program, name)).toMatchObject({ verdict })
+})
