@@ -4,7 +4,7 @@ import { grouped } from '../../../util/grouped.ts'
 import { type Difference, differencesOf, rowText } from './differences.ts'
 import { numberOf, valueIn } from './fields.ts'
 import { totalOf, type Views, viewed } from './noise.ts'
-import { isIgnored, kindOfPlace, type Statements } from './places.ts'
+import { isIgnored, kindOfPlace, type Statements, suggestsErrors } from './places.ts'
 import { requestMiscountsOf } from './request-counts.ts'
 import type { FinalState, ReferencePair, StateRow, StateWrite } from './state.ts'
 import { droppedWrites, type Miscount, placesChangedBy, type WriteCounts, writeCountsOf } from './write-counts.ts'
@@ -45,7 +45,7 @@ interface Scene {
   readonly comparison: Comparison
   readonly rows: Rows
   readonly counts: WriteCounts
-  /** The inputs whose rows the program has changed in a way that it has not without faults, such as by marking a failure. */
+  /** The inputs that the program has handled in another way than without faults. See `marksFailure`. */
   readonly marked: ReadonlySet<string>
 }
 
@@ -62,11 +62,7 @@ export function findingsIn(comparison: Comparison): Finding[] {
   const rowsOf = ({ rows }: FinalState) => viewed(rows, views, statements)
   const [actual, expected, smaller] = [rowsOf(comparison.actual), rowsOf(comparison.expected), rowsOf(pairs[0]![0])]
   const differences = differencesOf({ actual, expected }).filter(each => each.expected !== null || !each.ids.some(id => twice.includes(id)))
-  const usual = new Set(comparison.expected.writes.map(({ subject }) => subject))
-  const unusual = comparison.actual.writes.filter(({ subject, isCommitted }) => isCommitted && !usual.has(subject))
-  const marked = new Set(
-    differences.flatMap(({ place, ids }) => ids.filter(id => unusual.some(each => each.changes[place] && each.ids.includes(id)))),
-  )
+  const marked = new Set(differences.flatMap(each => (marksFailure(each, comparison) ? each.ids : [])))
   const findings = [...grouped(differences, ({ place }) => place)].flatMap(([place, own]) => {
     const here = (all: readonly StateRow[]) => all.filter(row => row.place === place)
     const rows = { actual: here(actual), expected: here(expected), smaller: here(smaller) }
@@ -74,6 +70,14 @@ export function findingsIn(comparison: Comparison): Finding[] {
     return (views.get(place)?.totalsBy ? own.flatMap(each => inSums(each, rows)) : own).map(each => findingOf(each, scene))
   })
   return WORST_FIRST.flatMap(kind => findings.filter(({ evidence }) => evidence === kind))
+}
+
+/** True if an unusual write has changed the row, if it now tells of an error, or if it is another kind of event. */
+function marksFailure({ place, ids, actual, expected, changed }: Difference, comparison: Comparison): boolean {
+  const isUsual = ({ subject }: StateWrite) => comparison.expected.writes.some(each => each.subject === subject)
+  const own = comparison.actual.writes.filter(write => write.isCommitted && write.changes[place] && write.ids.includes(ids[0]!))
+  const isOtherEvent = kindOfPlace(place) === 'topic' && changed.some(name => [actual, expected].some(row => valueIn(row!, name) === null))
+  return !own.every(isUsual) || isOtherEvent || changed.some(name => suggestsErrors(valueIn(actual!, name) ?? ''))
 }
 
 /** Only sums can be added up over time windows. */
@@ -110,7 +114,8 @@ function findingOf(difference: Difference, scene: Scene): Finding {
   const isRepeated = miscounts.some(({ excess, id }) => excess > 0 && (id !== undefined || !comparison.hasPartialInputs))
   if (isRepeated && (expected === null || (ids.length > 0 && older.length > 0))) return found('repeated')
   // An ORM inserts at the first delivery, and updates at the second.
-  if ((isRepeated || isMarked) && untraced.some(isSum)) return found('repeated')
+  const isUpdatedAgain = isMarked && counts.counted.length > 0 && untraced.every(isSum)
+  if ((isRepeated || isUpdatedAgain) && untraced.some(isSum)) return found('repeated')
   return found(counts.isComplete || ids.length > 0 ? 'none' : evidenceOfTotals({ ...difference, changed: untraced }, scene))
 }
 

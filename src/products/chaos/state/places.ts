@@ -78,12 +78,14 @@ const FOR_ERRORS =
   /^(err(ors?|ored)?|exceptions?|fail(s|ed|ures?)?|invalid|bad|malformed|reject(s|ed)?|retry|retries|poison|quarantined?|parked|parking(lot)?|trash|dead|dlt|dlq)$/i
 const FOR_QUEUES = /(out|in)_?box|queue|jobs|event_publication/i
 
+export const suggestsErrors = (text: string): boolean => text.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some(word => FOR_ERRORS.test(word))
+
 /** The role of a place before its use is known. `errors`: a word of the name suggests an error path, and does not prove it. */
 export function suggestionOf(name: string, statements: Statements): Role | 'errors' {
   const stated = statedRoleOf(name, statements)
   if (stated !== undefined) return stated
   if (FOR_DEAD_LETTERS.test(name)) return 'dead-letters'
-  if (name.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some(word => FOR_ERRORS.test(word))) return 'errors'
+  if (suggestsErrors(name)) return 'errors'
   return kindOfPlace(name) === 'table' && FOR_QUEUES.test(name) ? 'queue' : 'result'
 }
 

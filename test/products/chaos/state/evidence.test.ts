@@ -158,3 +158,16 @@ test('an input with a row too many is not blamed for the writes that others lack
   const { findings } = judged(PROGRAMS['child rows, written without ids'], 'aabcd')
   expect(findings.flatMap(({ evidence, ids }) => (evidence === 'missing' ? ids : []))).toEqual(['e', 'f'])
 })
+
+test.each([
+  [{ type: 'ReservationFailed', price: 5 }, 'none'],
+  [{ type: 'Reserved' }, 'none'],
+  [{ type: 'Reserved', price: 0 }, 'missing'],
+])('for an input that is not in the sum and has the event %j, the evidence is %s', (event, evidence) => {
+  const program: Program = (ids, run) => {
+    const { rows, writes } = PROGRAMS.balance(ids)
+    const eventOf = (id: string) => row(ids.includes(id) ? { type: 'Reserved', price: 5 } : event, { place: 'events', ids: [id] })
+    return { rows: [...rows, ...[...(run < 2 ? 'abcd' : 'abcdef')].map(eventOf)], writes }
+  }
+  expect(judged(program, 'abdef').findings[0]!.evidence).toBe(evidence)
+})
