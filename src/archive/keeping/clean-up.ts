@@ -43,6 +43,8 @@ export interface Deleted {
 }
 
 const PARALLEL_DELETIONS = 8
+/** A manifest that the listing still lacks after this time is lost, or an interrupted clean-up has deleted it. */
+const LISTED_WITHIN_MS = 60_000
 const NOTHING: Deleted = { objectCount: 0, sizeBytes: 0 }
 
 /**
@@ -55,7 +57,8 @@ export async function deleteExpired(store: ObjectStore, newest: RestorePoint, ke
   // The listing may lack the manifest that took these over from an expired one.
   const named = new Set(objectsOf({ metadata: newest.manifest.metadata, changed: [...partitionsIn(newest.catalogue)] }))
   const manifests = await manifestNamesOf(store)
-  const oldest = await oldestKept(store, expiredOf(manifests, newest.manifest, keptFromMs))
+  const expired = expiredOf(manifests, newest.manifest, keptFromMs)
+  const oldest = await oldestKept(store, await beforeGaps(store, expired, newest.manifest.timeMs))
   if (oldest === undefined) return NOTHING
   for (const name of objectsOf(oldest)) named.add(name)
   // The first manifest of a later writer may build on a manifest before `oldest`, and may name segments that were found by their names.
@@ -102,6 +105,22 @@ export function expiredOf(manifests: readonly ManifestName[], newest: ManifestHe
     if (timeMs > keptFromMs || compareStamps(manifest, lastWhole) > 0) keptCount = i + 1
   }
   return manifests.slice(keptCount)
+}
+
+/**
+ * Returns the manifests that are older than each recent gap in the listing. If it has 24 and 26 but not yet 25, the deletion of 24 would
+ * leave 25 without its chain or its objects. A gap at the end of a writer's manifests shows only if a consistent one is missing.
+ * @param expired  the newest first
+ */
+async function beforeGaps(store: ObjectStore, expired: readonly ManifestName[], nowMs: number): Promise<readonly ManifestName[]> {
+  for (let i = expired.length - 1; i > 0; i--) {
+    const [older, newer] = [expired[i]!, expired[i - 1]!]
+    if (Math.abs(nowMs - newer.timeMs) > LISTED_WITHIN_MS) continue
+    const before =
+      newer.sequence > 0 ? { ...newer, sequence: newer.sequence - 1 } : (await unlessLost(readManifest(store, newer)))?.lastConsistent
+    if (before != null && compareStamps(before, older) > 0) return expired.slice(i)
+  }
+  return expired
 }
 
 /**

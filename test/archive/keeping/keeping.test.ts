@@ -104,6 +104,24 @@ describe('how long things are kept', () => {
     }, ONE_NODE)
   })
 
+  test.each([
+    { next: 'the same writer', ageMs: 0, stays: true },
+    { next: 'another writer', ageMs: 0, stays: true },
+    { next: 'the same writer', ageMs: 61_000, stays: false },
+  ])('the chain of an unlisted manifest stays for a minute: $next follows, $ageMs ms', ({ next, ageMs, stays }) =>
+    withArchive(async archived => {
+      const { store } = archived
+      const { manifest, catalogue } = await archived.whole()
+      await archived.cluster.stop(1)
+      const base = { ...manifest, epoch: 2, sequence: 0, chain: [], changed: [], dropped: [] }
+      const unlisted = { ...base, sequence: 1 }
+      const full = { ...base, ...(next === 'the same writer' ? { sequence: 2 } : { epoch: 3 }), lastConsistent: unlisted }
+      for (const each of [base, full]) await store.put(manifestName(each), encodeManifest(each))
+      await deleteExpired(store, { manifest: { ...full, epoch: 4, timeMs: full.timeMs + ageMs }, catalogue }, full.timeMs + 1)
+      expect(await archived.names('notes/')).toEqual((stays ? [full, base] : [full]).map(manifestName))
+    }, ONE_NODE),
+  )
+
   const manifests = (...times: number[]) => times.map((timeMs, i) => ({ epoch: 1, sequence: times.length - i, timeMs, writerId: '' }))
   const expiredTimes = (all: ReturnType<typeof manifests>, newest: Partial<ManifestHeader>) =>
     expiredOf(all, { ...all[0], isConsistent: true, ...newest } as ManifestHeader, 50).map(({ timeMs }) => timeMs)
