@@ -43,7 +43,7 @@ export class Conversation {
   #now = 0
   /** The difference between the wall clock of the controller and `#now`. */
   #clockOffsetMs = 0
-  #evidence = newEvidence(0, new Map())
+  #evidence = newEvidence(0, new Map(), parseConfig({}))
   readonly #directories = new Map<number, string>()
 
   constructor() {
@@ -99,7 +99,7 @@ export class Conversation {
         noteOutage(this.#evidence.outages, Number(this.#at(words)[0]), this.#now)
         return []
       case 'elected':
-        this.#evidence = newEvidence(this.#now, this.#evidence.outages)
+        this.#evidence = newEvidence(this.#now, this.#evidence.outages, this.#context.config)
         this.#clockOffsetMs = Number(optionsOf(words)('clock') ?? 0) * 1000
         return []
       case 'ruin': {

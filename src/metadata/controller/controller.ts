@@ -322,6 +322,7 @@ export class Controller {
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
     this.#context.leaders = new LeadershipWatch(this.#env, this.#outages, {
+      config,
       isOftenCutOff: () => quorum.isOftenCutOff === true,
       hasLargeChange: () => quorum.hasLargeChange === true,
       flushMs: () => this.#options.flushes?.recentMs ?? 0,

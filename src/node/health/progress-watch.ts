@@ -22,7 +22,7 @@ import { Settling } from './settling.ts'
 import type { Stalls } from './stalls.ts'
 import { forgetOld, noteWait, summaryOf, type WaitSeries } from './wait-series.ts'
 
-/** Round trips are measured for this long after a partition has waited. */
+/** Round trips are measured for this long after a partition has waited, and at least for two heartbeats. */
 const MEASURED_MS = 10_000
 /** The interval at which the event loop is checked meanwhile. */
 const PULSE_MS = 40
@@ -183,7 +183,8 @@ export class ProgressWatch {
   #choosePhase(): void {
     const { image } = this.#o.publisher
     const { here, elsewhere } = this.#waitedMs
-    const hasCause = this.#env.clock.now() < Math.max(here, elsewhere) + MEASURED_MS || this.#demoted.size > 0
+    const measuredMs = Math.max(MEASURED_MS, 2 * this.#o.config['broker.heartbeat.interval.ms'])
+    const hasCause = this.#env.clock.now() < Math.max(here, elsewhere) + measuredMs || this.#demoted.size > 0
     this.#phase = !demotesBrokers(image, this.#o) ? 'off' : hasCause ? 'measuring' : 'calm'
     // Two brokers have only one link, which cannot be compared.
     const hasLinks = this.#phase === 'measuring' && image.brokers.size > 2

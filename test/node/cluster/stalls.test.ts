@@ -78,6 +78,14 @@ describe.each(['the controller', 'another node'] as const)('if %s leads', leads 
   )
 })
 
+test.each([6000, 12_000])('a leader whose disk hangs is also replaced with a heartbeat interval of %d ms', intervalMs => {
+  const slowBeats = { 'broker.heartbeat.interval.ms': `${intervalMs}`, 'broker.session.timeout.ms': `${3 * intervalMs}` }
+  return withScene({ ...SEPARATE, properties: slowBeats }, async ({ cluster, ids, write }) => {
+    cluster.hangDisk(ids[0])
+    expect(await write()).toBeLessThan(7 * intervalMs)
+  })
+})
+
 test('a commit of a group takes less than 5 s if the disk of its coordinator hangs', () =>
   withScene({}, async ({ cluster, leaderOf }) => {
     const admin = cluster.kafka.admin()

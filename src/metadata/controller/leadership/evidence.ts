@@ -1,11 +1,12 @@
 // The observations that brokers send with their heartbeats (src/node/health/progress-watch.ts), and the controller's memory of them.
 // Waits and stalls leave out the time in which the observer itself did not run.
+import type { Config } from '../../../config/config.ts'
 import type { Outages } from './outages.ts'
 
 /** A shorter wait troubles no application. */
 export const LONG_WAIT_MS = 100
-/** An older report is ignored. Heartbeats to a slow controller can take seconds. */
-export const REPORT_MS = 4000
+/** Heartbeats to a slow controller can take seconds. */
+const LEAST_REPORT_MS = 4000
 /** A broker counts as healthy again after this time without a fault. */
 export const HEALED_MS = 30_000
 /** The `provenAgoMs` of a disk or link that has not been seen to work. */
@@ -51,6 +52,8 @@ export interface Report {
 /** The knowledge of one active controller. All times are monotonic. */
 export interface Evidence {
   readonly activeMs: number
+  /** An older report is ignored. It is at least a session, in which each broker sends two heartbeats. */
+  readonly reportMs: number
   /** Outlives the active controller. */
   readonly outages: Outages
   /** The brokers that have sent this controller a heartbeat. */
@@ -69,9 +72,10 @@ export interface Evidence {
   readonly demotedMs: Map<number, number>
 }
 
-export function newEvidence(now: number, outages: Outages): Evidence {
+export function newEvidence(now: number, outages: Outages, config: Config): Evidence {
   return {
     activeMs: now,
+    reportMs: Math.max(LEAST_REPORT_MS, config['broker.session.timeout.ms']),
     outages,
     heardIds: new Set(),
     reports: new Map(),
@@ -87,13 +91,13 @@ export function pathKey(from: number, to: number): string {
   return `${from}>${to}`
 }
 
-export function noteReport({ reports, heardIds, peaks }: Evidence, brokerId: number, report: Partial<Report>, now: number): void {
+export function noteReport({ reports, reportMs, heardIds, peaks }: Evidence, brokerId: number, report: Partial<Report>, now: number): void {
   const { waits = [], progress = [] } = report
   heardIds.add(brokerId)
   if (waits.length + progress.length === 0) reports.delete(brokerId)
   else reports.set(brokerId, { atMs: now, waits, progress })
-  for (const [id, { atMs }] of reports) if (now - atMs > REPORT_MS) reports.delete(id)
-  for (const [key, { atMs }] of peaks) if (now - atMs > REPORT_MS) peaks.delete(key)
+  for (const [id, { atMs }] of reports) if (now - atMs > reportMs) reports.delete(id)
+  for (const [key, { atMs }] of peaks) if (now - atMs > reportMs) peaks.delete(key)
   for (const { nodeId, stalledMs } of progress[0]?.paths ?? []) {
     const key = pathKey(brokerId, nodeId)
     if (stalledMs > (peaks.get(key)?.stalledMs ?? 0)) peaks.set(key, { atMs: now, stalledMs })

@@ -1,4 +1,5 @@
 // Passes heartbeats to the decision in review.ts, and carries out the part of a remedy that is no metadata record.
+import type { Config } from '../../../config/config.ts'
 import type { Env } from '../../../env/env.ts'
 import type { DecisionContext } from '../../decide/decision.ts'
 import type { MetadataImage } from '../../image/image.ts'
@@ -8,7 +9,7 @@ import { noteOutage, type Outages } from './outages.ts'
 import { type ControllerNode, isAvoided, type Remedy, review, stallLimitMs, steadyForMs } from './review.ts'
 import { disksStalledBeside, isAnySuspect, stalledIds, stalledLinks } from './stalls.ts'
 
-type Controller = ControllerNode & { readonly resign: () => void }
+type Controller = ControllerNode & { readonly config: Config; readonly resign: () => void }
 
 /** Lives as long as the controller is active. */
 export class LeadershipWatch {
@@ -19,7 +20,7 @@ export class LeadershipWatch {
   constructor(env: Env, outages: Outages, controller: Controller) {
     this.#env = env
     this.#controller = controller
-    this.#evidence = newEvidence(env.clock.now(), outages)
+    this.#evidence = newEvidence(env.clock.now(), outages, controller.config)
   }
 
   /** True while brokers are to try out their disks and links. */

@@ -23,7 +23,7 @@ import { isPreferable } from '../../decide/partitions.ts'
 import { type ReplicaSet, replaceLeader } from '../../decide/successors.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../../image/image.ts'
 import type { MetadataRecord } from '../../image/records.ts'
-import { type Evidence, HEALED_MS, REPORT_MS } from './evidence.ts'
+import { type Evidence, HEALED_MS } from './evidence.ts'
 import { failedIds, flappingIds } from './outages.ts'
 import { findSlow, hasSlowestDisk, isInterrupted, reportsSlowness, wasSlow } from './slowness.ts'
 import {
@@ -171,7 +171,7 @@ function whyResign(evidence: Evidence, image: MetadataImage, { found, controller
 function hasHealed(evidence: Evidence, { brokerId, demotion }: BrokerImage, { now, wallTimeMs }: Occasion): boolean {
   const servedMs = Math.max(wallTimeMs - demotion!.atMs, now - (evidence.demotedMs.get(brokerId) ?? evidence.activeMs))
   // Controllers may change too often for any to watch for HEALED_MS. So after the longest term, one round of reports is enough.
-  const watchMs = servedMs >= termMsOf({ ...demotion!, count: Number.POSITIVE_INFINITY }) ? REPORT_MS : HEALED_MS
+  const watchMs = servedMs >= termMsOf({ ...demotion!, count: Number.POSITIVE_INFINITY }) ? evidence.reportMs : HEALED_MS
   return servedMs >= termMsOf(demotion!) && now - evidence.activeMs >= watchMs && !wasSlow(evidence, brokerId, now)
 }
 

@@ -7,7 +7,7 @@
 // If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { ReplicaSet } from '../../decide/successors.ts'
-import { type Evidence, HEALED_MS, LONG_WAIT_MS, NEVER_MS, type Path, type Progress, pathKey, REPORT_MS } from './evidence.ts'
+import { type Evidence, HEALED_MS, LONG_WAIT_MS, NEVER_MS, type Path, type Progress, pathKey } from './evidence.ts'
 
 /** From a stall of this length on, all brokers try out their disks and links. */
 export const SUSPECT_MS = 700
@@ -102,8 +102,8 @@ export function stalledLinks({ evidence, limitMs }: StallContext): [number, numb
   )
 }
 
-function isStalled({ stalls }: Evidence, brokerId: number, now: number): boolean {
-  return now - (stalls.get(brokerId)?.atMs ?? Number.NEGATIVE_INFINITY) < REPORT_MS
+function isStalled({ stalls, reportMs }: Evidence, brokerId: number, now: number): boolean {
+  return now - (stalls.get(brokerId)?.atMs ?? Number.NEGATIVE_INFINITY) < reportMs
 }
 
 /** True for 30 s after a broker's first stall, and twice as long after each further one, up to 8 minutes. */
