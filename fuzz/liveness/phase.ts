@@ -226,11 +226,15 @@ function areLeadersApart({ needs }: Probe, image: MetadataImage, victims: readon
   return isLinkBroken(victims, leaders) && partitions.every(commits)
 }
 
-/** The brokers that an active controller cannot reach while it reaches a majority of the voters. They count as down, as in Kafka. */
+/**
+ * The brokers that an active controller cannot reach while it reaches a majority of the voters. They count as down, as in Kafka, unless
+ * the controller must resign for them (src/metadata/controller/leadership/reach.ts).
+ */
 function lostByController(nodes: readonly ClusterNode[], victims: readonly Victim[]): ClusterNode[] {
   const own = victims.filter(({ node, outage }) => outage.from !== undefined && node.node?.quorum.isLeader === true)
   const lost = own.flatMap(({ peers }) => peers)
   const voters = nodes.filter(({ isFirstVoter }) => isFirstVoter)
+  if (new Set(lost).size > 1 && voters.length > 1 && victims.every(({ node }) => node === own[0]!.node)) return []
   return 2 * voters.filter(voter => lost.includes(voter)).length < voters.length ? lost : []
 }
 

@@ -72,7 +72,7 @@ export interface Broker {
   /** The facts about this node that only Ottla reports. */
   report(): Promise<NodeReport>
   /** The work of this broker that has stalled. It needs no disk. */
-  progress(): ProgressReport
+  progress(): Promise<ProgressReport>
   /**
    * Sends a message of the table in between-brokers/messages.ts. One to this broker itself is answered without the network.
    * @returns undefined when another broker gave no answer. It may have carried out the request all the same

@@ -136,6 +136,8 @@ export interface ProgressReport {
   readonly runningMs: number
   /** One entry, or none if nothing stalls. */
   readonly stalls: readonly StallReport[]
+  /** The separate controllers whose disks hang, as they have just told this broker. */
+  readonly controllerDisks: readonly { readonly nodeId: number; readonly stalledMs: number }[]
 }
 
 export interface NodeRelease {

@@ -68,6 +68,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [26, 'a follower whose disk hangs beside slow ones, and that goes on fetching'],
     [8, 'a leader that is cut off from its followers, which must not rejoin without a fetch'],
     [86, 'a leader whose links drop large packets'],
+    [125, 'a controller that keeps its quorum, and is cut off from the brokers'],
     [810225, 'a demoted broker beside two whose link stalls'],
     [810794, 'a follower that gets no large packets, beside slow disks'],
   ])('liveness seed %d, with %s', async seed => {

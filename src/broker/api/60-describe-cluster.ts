@@ -18,7 +18,7 @@ const FIRST_LEVEL_WITH_CONTROLLERS = 15
 export type FindControllers = () => Promise<{ readonly activeId: number; readonly endpoints: readonly BrokerEndpoint[] }>
 
 export const describeCluster = handler(DescribeCluster, {
-  answer(broker, request, context) {
+  async answer(broker, request, context) {
     const { listenerName } = context.connection
     if (request.endpointType !== BROKERS) return wrongEndpoint(request.endpointType, 'BROKER')
     const brokers = broker
@@ -38,7 +38,7 @@ export const describeCluster = handler(DescribeCluster, {
       brokers,
       clusterAuthorizedOperations: authorizedClusterOperations(context, request.includeClusterAuthorizedOperations),
       demotions: request.wantsDemotions ? demotionsIn(broker.image) : [],
-      progress: request.wantsProgress ? [permitted(broker.progress(), topic => context.maySilently('DESCRIBE', 'TOPIC', topic))] : [],
+      progress: request.wantsProgress ? [permitted(await broker.progress(), topic => context.maySilently('DESCRIBE', 'TOPIC', topic))] : [],
     }
   },
   failed: (_request, { errorCode, errorMessage }) => refused(errorCode, errorMessage),

@@ -5,6 +5,7 @@
 // A new leader decides nothing until the first entry of its own epoch is applied.
 import { type Config, isQuick } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
+import { stretched } from '../../env/lateness.ts'
 import { type DiskSpace, SPACE_TO_CHANGE_BYTES, SPACE_TO_DELETE_BYTES } from '../../limits/disk-space.ts'
 import { KafkaError, NOT_CONTROLLER, POLICY_VIOLATION } from '../../protocol/errors.ts'
 import { LARGE_CHANGE_ENTRIES } from '../../raft/core/large-changes.ts'
@@ -26,6 +27,7 @@ import type { HeartbeatAnswer, HeartbeatRequest } from './heartbeats.ts'
 import { LeaderBalance } from './leader-balance.ts'
 import { LeadershipWatch } from './leadership/leadership-watch.ts'
 import { noteOutages, type Outages } from './leadership/outages.ts'
+import { type CountReached, ReachComparison } from './leadership/reach.ts'
 import {
   type Answer,
   type ControllerOperations,
@@ -75,6 +77,8 @@ export interface ControllerOptions {
   readonly corrections?: (image: MetadataImage) => readonly MetadataRecord[]
   /** Checks whether the process of a broker still runs, when this controller becomes active and when a connection ends. */
   readonly prober?: Prober
+  /** Missing on a single node. */
+  readonly countReached?: CountReached
   /** Incarnation id of this process, as its broker registers with it. Missing on a single node. */
   readonly incarnationId?: Uuid
   /** The disk of this node, which must have space for a change. Missing: no operation is refused for a full disk. */
@@ -126,7 +130,7 @@ export class Controller {
   #parked: { readonly run: () => void; readonly reject: (error: Error) => void }[] = []
   /** Ordered by offset. */
   #waiting: Waiting[] = []
-  /** The time at which this node last resigned because it was slow. */
+  /** The time at which this node last resigned for a better controller. */
   #madeWayMs = Number.NEGATIVE_INFINITY
   #closed = false
 
@@ -329,6 +333,7 @@ export class Controller {
       mayResign: unfitIds => this.#mayMakeWay(unfitIds),
       resign: () => this.#makeWay(),
     })
+    const reach = this.#compareReach(image)
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],
@@ -338,6 +343,7 @@ export class Controller {
       incarnationId,
       image,
       fence: request => this.operations.fenceBroker(request),
+      fencedForSilence: brokerId => void reach.fencedForSilence(brokerId).catch(fail),
       deposed:
         deposedId === -1 || !isQuick(config) ? undefined : { nodeId: deposedId, silentMs: config['controller.quorum.fetch.timeout.ms'] },
       fail,
@@ -350,6 +356,19 @@ export class Controller {
       )
     const intervalMs = config['leader.imbalance.check.interval.seconds'] * 1000
     this.#balance = new LeaderBalance(this.#env, { intervalMs, isOnlyPeriodic: !isQuick(config), balance }, image)
+  }
+
+  #compareReach(image: MetadataImage): ReachComparison {
+    const { config, quorum, countReached = async () => 0 } = this.#options
+    return new ReachComparison(this.#env, {
+      nodeId: quorum.nodeId,
+      image,
+      voterIds: () => quorum.describe().voters.map(({ nodeId }) => nodeId),
+      timeoutMs: () => stretched(config['broker.session.timeout.ms'], { delayMs: quorum.delayMs ?? 0 }),
+      countReached,
+      mayResign: () => this.#pending === image && demotesBrokers(image, this.#context) && !this.#hasJustMadeWay,
+      resign: () => this.#makeWay(),
+    })
   }
 
   /** @returns true if it is to be repeated soon, which it is as long as a broker is avoided or late */
@@ -367,7 +386,11 @@ export class Controller {
     const { voters } = quorum.describe()
     const present = voters.filter(({ lastFetchMs }) => lastFetchMs > clock.wallTime() - PRESENT_MS)
     const others = present.filter(({ nodeId }) => nodeId !== quorum.nodeId && !unfitIds.includes(nodeId))
-    return others.length > voters.length / 2 && clock.now() >= this.#madeWayMs + MAKES_WAY_EVERY_MS
+    return others.length > voters.length / 2 && !this.#hasJustMadeWay
+  }
+
+  get #hasJustMadeWay(): boolean {
+    return this.#env.clock.now() < this.#madeWayMs + MAKES_WAY_EVERY_MS
   }
 
   #makeWay(): void {

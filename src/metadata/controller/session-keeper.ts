@@ -38,6 +38,8 @@ export interface SessionKeeperOptions {
   /** The image with the pending decisions. It is the same object as long as the controller is active. */
   readonly image: MetadataImage
   readonly fence: (request: BrokerIncarnation & { readonly fenced: true }) => Promise<unknown>
+  /** Called after `fence`, if the cause was silence. */
+  readonly fencedForSilence: (brokerId: number) => void
   /** The former leader of the quorum, and how long it may have been silent before the election. */
   readonly deposed: { readonly nodeId: number; readonly silentMs: number } | undefined
   readonly fail: (error: Error) => void
@@ -157,5 +159,6 @@ export class SessionKeeper {
       // This node is not the controller any more. The next one checks the brokers itself.
       if (!(error instanceof KafkaError)) this.#o.fail(error)
     })
+    if (cause === 'silent') this.#o.fencedForSilence(brokerId)
   }
 }

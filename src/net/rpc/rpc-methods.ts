@@ -17,3 +17,5 @@ export const RPC_GOSSIP = 8
 export const RPC_ROUND_TRIP = 19
 /** Request: the address of a controller's admin listener, as HOST:PORT (src/node/admin-listener.ts). */
 export const RPC_ADMIN_ADDRESS = 23
+/** Request: whether a voter's disk hangs, and how many brokers it reaches (src/node/health/voter-health.ts). */
+export const RPC_VOTER_HEALTH = 24

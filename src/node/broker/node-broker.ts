@@ -64,7 +64,7 @@ export class NodeBroker implements Broker {
   readonly directory: string
   readonly topicCreation: TopicCreation
   readonly report: () => Promise<NodeReport>
-  readonly progress: () => ProgressReport
+  readonly progress: () => Promise<ProgressReport>
   readonly #transactions: TransactionCoordinator
   readonly #shares: ShareSessions
   readonly #messenger: Messenger
@@ -96,7 +96,7 @@ export class NodeBroker implements Broker {
       lifetime: Lifetime
       epoch: () => number
       report: () => Promise<NodeReport>
-      progress: () => ProgressReport
+      progress: () => Promise<ProgressReport>
       /** Returns the bytes of responses that clients have not read. */
       unsentBytes: () => number
     },

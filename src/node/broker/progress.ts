@@ -80,9 +80,12 @@ export class BrokerProgress implements HeartbeatListener {
   }
 
   /** For `ottla cluster status` and the console. */
-  describe(): ProgressReport {
+  async describe(): Promise<ProgressReport> {
+    const { quorum, publisher, met, voterHealth } = this.#o.member
+    const controllerIds = quorum.voters.map(({ nodeId }) => nodeId).filter(id => met.get(id)?.isBroker === false)
     return {
-      metadataOffset: this.#o.member.publisher.image.offset,
+      controllerDisks: (await voterHealth?.hungDisks(controllerIds)) ?? [],
+      metadataOffset: publisher.image.offset,
       runningMs: Math.round(this.#watch?.runningMs ?? 0),
       stalls: this.#stalls.report(id => this.#watch?.linkStalledMs(id) ?? 0),
     }

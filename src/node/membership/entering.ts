@@ -27,7 +27,7 @@ export interface MemberOptions {
   readonly meta: Kv
   readonly lifetime: Lifetime
   readonly diskSpace: DiskSpace
-  readonly flushes: { readonly recentMs: number }
+  readonly flushes: { readonly recentMs: number; readonly hungMs: number }
   /** Called with the address of this node's internal listener. Returns those of the other nodes, which override the configuration. */
   readonly addresses: ((own: KnownAddress) => Promise<readonly KnownAddress[]>) | undefined
   readonly release: Release

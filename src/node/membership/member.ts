@@ -22,6 +22,7 @@ import { untilAnswered } from '../broker/registration.ts'
 import { type Identity, isVoter, type Voter } from '../directory/identity.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
 import { followDemotions } from '../health/demoted.ts'
+import { VoterHealth } from '../health/voter-health.ts'
 import { VoterWatch } from '../health/voter-watch.ts'
 import { loggingWait } from '../logging-wait.ts'
 import { HistoryKeeper } from '../recovery/other-history.ts'
@@ -50,6 +51,8 @@ export interface Member extends Readonly<Self> {
   readonly met: ReadonlyMap<number, RpcIdentity>
   /** Undefined on a node alone. */
   readonly voterWatch: VoterWatch | undefined
+  /** Undefined on a node alone. */
+  readonly voterHealth: VoterHealth | undefined
   /** The brokers whose present or last process was demoted. The set changes. */
   readonly demoted: ReadonlySet<number>
   /** True if half of the voters or more are known to have ended, so that nothing can be agreed on. */
@@ -60,6 +63,7 @@ export interface Member extends Readonly<Self> {
 interface Controllers {
   readonly local: Controller
   readonly router: ControllerRouter
+  readonly voterHealth: VoterHealth | undefined
   /** As in Member. `connect` fills it. */
   readonly met: Map<number, RpcIdentity>
 }
@@ -85,6 +89,7 @@ export async function openMember(env: Env, o: MemberOptions): Promise<Member> {
     ...self,
     met: controllers.met,
     voterWatch: others && watchVoters(env, o, { ...self, others, quorum, met: controllers.met }),
+    voterHealth: controllers.voterHealth,
     demoted: followDemotions(self.publisher),
     others,
     internalListener: others === undefined ? null : { host: others.own.host, port: others.own.port },
@@ -203,6 +208,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
   const { identity, incarnationId, publisher, release } = self
   const met = new Map<number, RpcIdentity>()
   const isBroker = (id: number) => (id === identity.nodeId ? hasRole(config, 'broker') : met.get(id)?.isBroker)
+  const voterHealth = others && new VoterHealth(identity.nodeId, others.network, o.flushes)
   const local = new Controller(env, {
     quorum,
     publisher,
@@ -214,6 +220,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     formatsOf: id => met.get(id)?.formats,
     addressOf: id => others?.book.all().find(({ nodeId }) => nodeId === id),
     ...(others === undefined ? {} : { prober: others.network.peers, incarnationId }),
+    ...(voterHealth && { countReached: voterHealth.countReached }),
     diskSpace,
     flushes: o.flushes,
     fail: lifetime.fail,
@@ -239,7 +246,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     publisher.close()
     await quorum.close()
   })
-  return { local, router, met }
+  return { local, router, voterHealth, met }
 }
 
 /**

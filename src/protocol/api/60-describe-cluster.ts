@@ -39,6 +39,7 @@ export const DescribeCluster = api('DescribeCluster', 60, '0-2', {
         partitions: arr({ topic: str, partition: i32, stalledMs: i64, awaitedIds: arr(i32) }),
         partitionCount: i32,
       }),
+      controllerDisks: arr({ nodeId: i32, stalledMs: i64 }),
     }).tag(FIRST_OWN_TAG + 1, '2+', []),
   },
 })

@@ -120,6 +120,42 @@ test.each([
   }),
 )
 
+test.each([
+  { when: 'it alone is cut off from all replicas', lost: [[4, 5, 6], [], []], stays: false },
+  { when: 'it alone is cut off from two replicas', lost: [[4, 5], [], []], stays: false },
+  { when: 'it is cut off from two replicas and a voter', lost: [[4, 5], [], []], losesVoter: true, stays: false },
+  { when: 'it is cut off from one replica', lost: [[4], [], []], stays: true },
+  {
+    when: 'each voter is cut off from two replicas',
+    lost: [
+      [4, 5],
+      [5, 6],
+      [4, 6],
+    ],
+    stays: true,
+  },
+])('a controller with a quorum resigns only for voters that reach more brokers: $when', ({ lost, losesVoter, stays }) =>
+  withCluster(
+    async cluster => {
+      const { kafka, world, controllerId } = cluster
+      await Promise.all([4, 5, 6].map(id => cluster.start(id)))
+      await kafka.admin().createTopics([{ name: 'orders', assignments: [[4, 5, 6]] }])
+      const { quorum } = cluster.node(controllerId!)
+      const { epoch } = quorum
+      for (const [nth, ids] of lost.entries()) cluster.isolate(((controllerId! + nth - 1) % 3) + 1, ids)
+      if (losesVoter) cluster.isolate(controllerId!, [(controllerId! % 3) + 1])
+      await sleep(cluster.clientEnv.clock, 2500)
+      const sentMs = world.now
+      if (!stays) await kafka.producer().send({ topic: 'orders', value: 'x' })
+      expect(world.now - sentMs).toBeLessThan(5000)
+      await sleep(cluster.clientEnv.clock, 15_000)
+      expect(quorum.epoch - epoch).toBe(stays ? 0 : 1)
+      cluster.heal()
+    },
+    { properties },
+  ),
+)
+
 test('a leader that gets no metadata serves only the partitions that it commits alone, until they arrive', () =>
   withScene({ partitions: 100 }, async ({ cluster, ids, write }) => {
     const { replicas } = cluster.node(ids[0]).broker

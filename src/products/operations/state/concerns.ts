@@ -63,11 +63,14 @@ const STALLS: readonly Row<unknown>[] = [
     name: 'disk-hung',
     kind: 'disk',
     severity: 'critical',
-    when: ({ stalls }) => stalls.disks,
+    when: ({ stalls }) => [
+      ...stalls.disks.map(disk => ({ ...disk, role: 'broker' })),
+      ...stalls.controllerDisks.map(disk => ({ ...disk, role: 'controller' })),
+    ],
     says: node =>
       aboutNode(
         node,
-        `The disk of broker ${node.nodeId} hangs: an operation has not returned for ${duration(node.stalledMs)}.`,
+        `The disk of ${node.role} ${node.nodeId} hangs: an operation has not returned for ${duration(node.stalledMs)}.`,
         STALL_ADVICE.disk,
       ),
   }),

@@ -38,12 +38,13 @@ export function linkName({ nodeId, peerIds }: LinkStall): string {
 }
 
 /** For the summary of a cluster. */
-export function stallClauses({ writes, disks, links, metadata }: Stalls): string[] {
+export function stallClauses({ writes, disks, controllerDisks, links, metadata }: Stalls): string[] {
   const stuckCount = writes.reduce((sum, { partitionCount }) => sum + partitionCount, 0)
   const [hung, behind] = [disks, metadata].map(all => brokerNames(all.map(({ nodeId }) => nodeId)))
   return [
     ...(stuckCount === 0 ? [] : [`writes to ${counted(stuckCount, 'partition')} are stuck`]),
     ...(disks.length === 0 ? [] : [verb(disks.length, `the disk of ${hung} hangs`, `the disks of ${hung} hang`)]),
+    ...controllerDisks.map(({ nodeId }) => `the disk of controller ${nodeId} hangs`),
     ...links.map(link => `${linkName(link)} ${verb(link.peerIds.length, 'stalls', 'stall')}`),
     ...(metadata.length === 0 ? [] : [`${behind} ${verb(metadata.length, 'has', 'have')} old metadata`]),
   ]

@@ -78,7 +78,7 @@ export function report(nodeId: number, own: Partial<NodeReport>): Edit {
 
 export function stall(nodeId: number, own: Partial<StallReport>): Edit {
   const none = { diskMs: 0, metadataMs: 0, links: [], partitions: [], partitionCount: 0 }
-  return broker(nodeId, { progress: { metadataOffset: 200, runningMs: 60_000, stalls: [{ ...none, ...own }] } })
+  return broker(nodeId, { progress: { metadataOffset: 200, controllerDisks: [], runningMs: 60_000, stalls: [{ ...none, ...own }] } })
 }
 
 export const stuck = (awaitedIds: readonly number[], stalledMs = 6000) => ({
@@ -226,7 +226,7 @@ export const WELL: Readonly<Record<string, readonly Edit[]>> = {
   'records that wait on a former leader': [stall(2, stuck([1]))],
   'a link to a broker that was paused until now': [
     stall(1, linksTo(2)),
-    broker(2, { progress: { metadataOffset: 200, runningMs: 0, stalls: [] } }),
+    broker(2, { progress: { metadataOffset: 200, controllerDisks: [], runningMs: 0, stalls: [] } }),
   ],
   'a valid certificate': [certificate('valid')],
   'clocks that differ by seconds': [quorum({ voters: ALL.map(id => member(id, { agoMs: 20_000 })) })],

@@ -131,6 +131,25 @@ test.each([
   }),
 )
 
+test.each([
+  ['the active one', [7, 8, 9], true],
+  ['a standby', [7, 8, 9], false],
+  ['the only one', [9], true],
+])('the hung disk of a separate controller is named within 10 s: %s', (_, voters, isActive) =>
+  withWrites({ ...APART, voters }, async (cluster, { after }) => {
+    const hungId = voters.find(id => (id === cluster.controllerId) === isActive)!
+    cluster.hangDisk(hungId)
+    const created = cluster.kafka.admin().createTopics([{ name: 'more', assignments: [[2]] }])
+    const { status, state } = await after(10_000)
+    for (const { concerns, nodes } of [status, state]) {
+      expect(concerns.filter(isStall)).toMatchObject([{ sentence: expect.stringContaining(`The disk of controller ${hungId} hangs`) }])
+      expect(nodes.filter(({ stall }) => stall === 'disk')).toHaveLength(1)
+    }
+    cluster.healDisk(hungId)
+    await created
+  }),
+)
+
 test('a user learns of a hung disk, but not the names of stuck topics that it may not describe', () => {
   const properties = {
     ...STAYS,

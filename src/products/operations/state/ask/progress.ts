@@ -1,4 +1,4 @@
-// Asks each broker which of its work stalls, and how new its metadata are. Ottla responds from memory, so each poll asks.
+// Asks each broker which of its work stalls, and how new its metadata are. Ottla needs no disk for that, so each poll asks.
 // A broker that cannot store or receive the metadata log goes on serving its old metadata, and may not know that they are old.
 import { asFailure } from '../../../../client/engine.ts'
 import { askForTroubledBrokers } from '../../../../client/internal.ts'

@@ -29,8 +29,9 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
       const { leaderCount = 0, replicaCount = 0, logBytes } = loads.get(nodeId) ?? {}
       const isBroker = broker !== undefined || replicaCount > 0
       const serves = broker !== undefined && !broker.isFenced && !broker.isSilent && parts.nodes.problem?.kind !== 'unreachable'
-      // Without a leader of the quorum nothing new is known about its voters.
-      const isUp = isBroker ? serves : leaderId == null ? known?.status !== 'down' : isFetching(nodeId)
+      const stall = stallOfNode(stalls, nodeId)
+      // A controller whose disk hangs may not fetch. Without a leader of the quorum nothing new is known about its voters.
+      const isUp = isBroker ? serves : stall === 'disk' || (leaderId == null ? known?.status !== 'down' : isFetching(nodeId))
       const status = isUp ? 'up' : 'down'
       const isObserver = quorum?.observers.some(observer => observer.nodeId === nodeId) === true
       return {
@@ -40,7 +41,7 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
         changedAt: known === undefined ? null : known.status === status ? known.changedAt : now,
         isBroker,
         demotion: demotionRow(broker),
-        stall: isUp ? stallOfNode(stalls, nodeId) : null,
+        stall: isUp ? stall : null,
         quorumRole: nodeId === leaderId ? 'leader' : voters.has(nodeId) ? 'voter' : isObserver ? 'observer' : null,
         address: broker === undefined ? null : formatAddress(broker),
         rack: broker?.rack ?? null,

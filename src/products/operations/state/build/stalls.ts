@@ -6,6 +6,8 @@ import { type Facts, partitionOf } from '../facts.ts'
 
 export interface Stalls {
   readonly disks: readonly NodeStall[]
+  /** The hung disks of nodes that are only controllers. */
+  readonly controllerDisks: readonly NodeStall[]
   /** Each link stands once, under the broker that has most stalled links. */
   readonly links: readonly LinkStall[]
   readonly metadata: readonly NodeStall[]
@@ -43,8 +45,10 @@ export function stallsOf(facts: Facts): Stalls {
   const links = reports.flatMap(report =>
     report.links.map(({ nodeId, stalledMs }) => ({ ends: [report.nodeId, nodeId], stalledMs: Math.min(stalledMs, runningMs(nodeId)) })),
   )
+  const controllerDisks = up.flatMap(({ progress }) => progress?.controllerDisks ?? [])
   return {
     disks,
+    controllerDisks: [...new Map(controllerDisks.map(disk => [disk.nodeId, disk])).values()],
     links: byCommonEnd(links.filter(link => lasts(link) && link.ends.every(works))),
     metadata: reports
       .map(({ nodeId, metadataMs }) => ({ nodeId, stalledMs: metadataMs }))
@@ -58,8 +62,8 @@ export function stallsOf(facts: Facts): Stalls {
   }
 }
 
-export function stallOfNode({ disks, links, metadata }: Stalls, id: number): NodeState['stall'] {
-  if (disks.some(({ nodeId }) => nodeId === id)) return 'disk'
+export function stallOfNode({ disks, controllerDisks, links, metadata }: Stalls, id: number): NodeState['stall'] {
+  if ([...disks, ...controllerDisks].some(({ nodeId }) => nodeId === id)) return 'disk'
   // A single link does not tell which of its ends is at fault.
   if (links.some(({ nodeId, peerIds }) => nodeId === id || (peerIds.length === 1 && peerIds[0] === id))) return 'link'
   return metadata.some(({ nodeId }) => nodeId === id) ? 'metadata' : null

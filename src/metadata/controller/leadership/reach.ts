@@ -1,0 +1,58 @@
+// Silent brokers may be healthy, and only cut off from the active controller, which still has its quorum. They cannot report that.
+// So a controller that has fenced several brokers for silence compares how many brokers each voter reaches. It resigns if the voters that
+// reach more are a majority together with its own vote. Kafka's controller stays.
+//
+// Example: controller 1 fences brokers 4 and 5, and reaches only broker 6. Voters 2 and 3 reach all three, so one of them takes over and
+// unfences both. If brokers 4 and 5 are down, each voter reaches one broker, and controller 1 stays.
+import type { Env } from '../../../env/env.ts'
+import type { MetadataImage } from '../../image/image.ts'
+
+/** Partitions tolerate the loss of one broker, so that is worth no election. */
+const LEAST_SILENT = 2
+
+/** Returns how many of the brokers respond to that node in time; 0 if the node does not say, or its disk hangs. */
+export type CountReached = (nodeId: number, brokerIds: readonly number[], timeoutMs: number) => Promise<number>
+
+interface ReachOptions {
+  readonly nodeId: number
+  /** With the pending decisions. */
+  readonly image: MetadataImage
+  readonly voterIds: () => readonly number[]
+  readonly timeoutMs: () => number
+  readonly countReached: CountReached
+  /** True if this controller is still active, demotion is on, and it has not just resigned. */
+  readonly mayResign: () => boolean
+  readonly resign: () => void
+}
+
+/** Lives as long as the controller is active. */
+export class ReachComparison {
+  readonly #env: Env
+  readonly #o: ReachOptions
+  /** The brokers that this controller has fenced for silence, at any time. */
+  readonly #fencedIds = new Set<number>()
+
+  constructor(env: Env, options: ReachOptions) {
+    this.#env = env
+    this.#o = options
+  }
+
+  /** Call it when the image has that broker as fenced. */
+  async fencedForSilence(brokerId: number): Promise<void> {
+    const { nodeId, image, voterIds, timeoutMs, countReached, mayResign, resign } = this.#o
+    this.#fencedIds.add(brokerId)
+    const silentIds = () => [...this.#fencedIds].filter(id => image.brokers.get(id)?.fenced)
+    const hasCause = (betterCount: number) =>
+      silentIds().length >= LEAST_SILENT && betterCount > 0 && 2 * (betterCount + 1) > voterIds().length && mayResign()
+    const brokerIds = [...image.brokers.keys()]
+    const otherIds = voterIds().filter(id => id !== nodeId && !silentIds().includes(id))
+    if (!hasCause(otherIds.length)) return
+    const counts = await Promise.all(otherIds.map(id => countReached(id, brokerIds, timeoutMs())))
+    if (!hasCause(counts.filter(count => count > 0).length)) return
+    // This node counts last, so that brokers which return meanwhile are no evidence against it.
+    const ownCount = await countReached(nodeId, brokerIds, timeoutMs())
+    if (!hasCause(counts.filter(count => count > ownCount).length)) return
+    this.#env.logger.log('warn', 'resigned as active controller: other voters reach more brokers', { nodeId, silent: silentIds() })
+    resign()
+  }
+}
