@@ -1,6 +1,6 @@
 // The programs of examples/chaos: how each is built and run, which experiment finds its mistake, and which cause the story names.
 // Others have no mistake: they follow the advice for a commit that comes too early.
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { ExperimentResult } from '../../../../src/products/chaos/program-run/result.ts'
 import type { ClientName } from '../../../../src/products/chaos/story/clients.ts'
 import { cacheDirectory, goPrograms, pythonPackages } from '../../../system/compat/install.ts'
@@ -23,6 +23,7 @@ export interface Program {
 
 export const TOPICS = ['--in', 'orders', '--out', 'invoices']
 const ONCE = [...TOPICS, '--exactly-once']
+const COUNTS = ['--in', 'orders', '--out', 'order-counts', '--sample', join(ROOT, 'examples/chaos/customers.jsonl'), '--exactly-once']
 const CHECKOUT = ['--feed', 'curl --fail --data @- "127.0.0.1:$CHECKOUT_PORT"', '--out', 'orders']
 const FEED = [...CHECKOUT, '--exactly-once']
 const POSTGRES = ['--postgres', '--sql', join(ROOT, 'examples/chaos/stock.sql')]
@@ -45,6 +46,7 @@ const ROWS: readonly (readonly [Language, name: string, options: readonly string
   ['go', 'reads-aborted', ONCE, 'aborted-input', 'reads-aborted'],
   ['go', 'consumes-once', TOPICS, 'brokers-restart', 'stops-consuming'],
   ['java', 'AtLeastOnceStreams', ONCE, 'kill-before-commit', 'work-repeated'],
+  ['java', 'CountsTwice', COUNTS, 'kill-before-commit', 'sum-repeated'],
   ['go', 'stops-at-commit', TOPICS, 'coordinator-dies', 'stops-consuming'],
   ['node', 'parses-blindly.mjs', [...TOPICS, '--bad-records'], 'bad-record', 'stuck-on-bad-record'],
   [
@@ -112,7 +114,7 @@ const LIGHT_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 const BUILDS: Readonly<Record<Language, (sources: string, cache: string) => Promise<CommandOf>>> = {
   async python(sources, cache) {
     const python = await pythonPackages(sources, cache, true)
-    return name => [python, '-B', join(sources, name)]
+    return name => [python, '-B', resolve(sources, name)]
   },
   node: async sources => name => [process.execPath, join(sources, name)],
   async go(sources, cache) {

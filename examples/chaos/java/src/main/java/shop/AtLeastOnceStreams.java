@@ -14,15 +14,17 @@ public final class AtLeastOnceStreams {
     }
 
     public static void main(String[] args) {
-        var config = new Properties();
-        config.put(StreamsConfig.APPLICATION_ID_CONFIG, "billing");
-        config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, Shop.BROKERS);
-        config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, Shop.REPAIRED ? StreamsConfig.EXACTLY_ONCE_V2 : StreamsConfig.AT_LEAST_ONCE);
-
         var builder = new StreamsBuilder();
         builder.stream("orders", Consumed.with(Serdes.String(), Serdes.String()))
             .mapValues(Shop::invoiceFor)
             .to("invoices", Produced.with(Serdes.String(), Serdes.String()));
+        start(builder, new Properties());
+    }
+
+    static void start(StreamsBuilder builder, Properties config) {
+        config.put(StreamsConfig.APPLICATION_ID_CONFIG, "billing");
+        config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, Shop.BROKERS);
+        config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, Shop.REPAIRED ? StreamsConfig.EXACTLY_ONCE_V2 : StreamsConfig.AT_LEAST_ONCE);
 
         var streams = new KafkaStreams(builder.build(), config);
         // After an error Kafka Streams stops its threads. The program must end too, so that its supervisor starts it again.
