@@ -80,7 +80,10 @@ async function experiments(
     onProgress: now => signal.aborted || progress.show(now),
     onAbort: result => onAbort(whole(result)),
     onResult(found) {
-      const result = withFailures(withoutPasswords(found, options), [...subject.sideFailures(), ...repeatedFields(found, sample)])
+      const result = withFailures(withoutPasswords(found, options), [
+        ...subject.sideFailures(),
+        ...repeatedFields(found, { sample, options }),
+      ])
       explained.set(found, result)
       if (options.json || isUneventful(result)) return
       progress.clear()
@@ -97,7 +100,11 @@ function withFailures(result: ExperimentResult, failures: readonly string[]): Ex
 }
 
 /** A program that skips known ids, or a table with a unique key, takes each line of the sample only once. */
-function repeatedFields({ name, outcome }: ExperimentResult, sample: ProgramPlan['sample']): string[] {
+function repeatedFields(
+  { name, outcome, timeline }: ExperimentResult,
+  { sample, options }: Pick<ProgramPlan, 'sample' | 'options'>,
+): string[] {
+  if (options.in && !timeline.marks.some(({ kind }) => kind === 'delivery')) return []
   const fields = [...new Set(sample.flatMap(linesOf).flatMap(({ otherIds }) => Object.keys(otherIds)))].slice(0, 6)
   if (name !== WITHOUT_FAULTS || outcome === 'ok' || fields.length === 0) return []
   return [`the inputs repeat the values of ${fields.join(', ')}. Add --id for each field that must be unique`]

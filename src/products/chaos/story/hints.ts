@@ -17,10 +17,11 @@ import {
 import { clientNameOf } from './clients.ts'
 import { type Client, type EventOf, eventsOf, type LogEvent } from './events.ts'
 import { Facts } from './life.ts'
+import { refusalsIn } from './seen.ts'
 import type { RecordStory } from './story.ts'
 
 export interface Hint {
-  readonly name: keyof typeof HINTS | (typeof HINT_EXPERIMENTS)[number]
+  readonly name: keyof typeof HINTS | 'unreadable-requests' | (typeof HINT_EXPERIMENTS)[number]
   /** The risk and its remedy, safe for a terminal. */
   readonly text: string
 }
@@ -79,7 +80,7 @@ const HINTS = {
 /** @param logs  the logs of all runs of one program */
 export function hintsOf(logs: readonly (readonly LogEvent[])[]): Hint[] {
   const runs = logs.map(events => ({ events, facts: new Facts(events) }))
-  return (Object.entries(HINTS) as [Hint['name'], HintRow][]).flatMap(([name, { find, risk, remedy }]) => {
+  const risks = (Object.entries(HINTS) as [Hint['name'], HintRow][]).flatMap(([name, { find, risk, remedy }]) => {
     const found = runs.map(({ facts, events }) => ({ facts, findings: find(facts, events) })).filter(({ findings }) => findings.length > 0)
     if (found.length === 0) return []
     const subjects = new Set(found.flatMap(({ findings }) => findings.map(({ subject }) => plainText(subject))))
@@ -88,6 +89,9 @@ export function hintsOf(logs: readonly (readonly LogEvent[])[]): Hint[] {
     const advices = [...clients.values()].map(client => adviceOf(remedy, clientNameOf(client, facts)))
     return [{ name, text: `${risk(some([...subjects], 3))} ${adviceSentence(advices.find(({ client }) => client) ?? advices[0]!)}` }]
   })
+  // A program can seem to work while all its commits are refused for their old version.
+  const refusals = refusalsIn(runs.flatMap(({ facts }) => (facts.of('delivery', 'write').length > 0 ? facts.of('unreadable') : [])))
+  return [...refusals.map(text => ({ name: 'unreadable-requests' as const, text })), ...risks]
 }
 
 /** A whole run has these experiments only for a hint, unless the user asks for their verdict. */

@@ -5,7 +5,7 @@ import { counted, some } from '../../../util/words.ts'
 import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
 import { effectText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
-import { type LogEvent, NO_ANSWER, OK } from './events.ts'
+import { eventsOf, type LogEvent, NO_ANSWER, OK } from './events.ts'
 import { Facts, hasFailed } from './life.ts'
 import { capitalized } from './story.ts'
 
@@ -36,12 +36,17 @@ function dependencySentences(facts: Facts, kind: DependencyKind): string[] {
   ].map(plainMessage)
 }
 
+/** A sentence for each kind of request that the brokers cannot read, with its remedy. The brokers of a chaos run take no options. */
+export function refusalsIn(events: readonly LogEvent[]): string[] {
+  const refusals = eventsOf(events, 'unreadable').map(
+    ({ reason, advice }) => `A broker has closed its connection: ${reason}. ${capitalized(advice.replace(/, or start the node .*/, ''))}.`,
+  )
+  return [...new Set(refusals)].slice(0, 3).map(plainMessage)
+}
+
 function brokerSentences(facts: Facts): string[] {
   const requests = facts.of('requests')
-  const refusals = facts
-    .of('unreadable')
-    .map(({ reason, advice }) => `A broker has closed its connection: ${reason}. ${capitalized(advice)}.`)
-  const closed = [...new Set(refusals)].slice(0, 3).map(plainMessage)
+  const closed = refusalsIn(facts.all)
   if (requests.length === 0) return closed.length > 0 ? closed : ['No request of it has reached a broker.']
   const list = (names: readonly string[]) => some([...new Set(names)].map(plainText), 5)
   const clients = requests.map(({ client }) => clientNameOf(client, facts) ?? client.software ?? '').filter(name => name !== '')

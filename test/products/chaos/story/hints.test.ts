@@ -9,6 +9,8 @@ const namesIn = (script: string) => hintsOf([logOf(script)]).map(({ name }) => n
 test.each([
   ['1 writes dropped acks=0', ['acks-0']],
   ['1 writes acks=1', ['acks-1', 'no-idempotence']],
+  ['1 gets; 2 unreadable reason=old advice=upgrade; 3 unreadable reason=old advice=upgrade', ['unreadable-requests']],
+  ['2 unreadable reason=old advice=upgrade', []],
   ['1 writes', ['no-idempotence']],
   ['1 gets readsUncommitted=true', ['reads-aborted']],
   [`${AT_WORK}; 3 stop; 4 exits`, ['no-leave-group']],
