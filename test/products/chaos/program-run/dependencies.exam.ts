@@ -61,6 +61,13 @@ test.each<[string, ExperimentName, Outcome, (write: Promise<void>) => unknown]>(
   expect(outcomesOf(await runVirtually(program, { ...STORED, only: [name] }))).toEqual({ 'without-faults': 'ok', [name]: outcome })
 })
 
+test('a whole run gives only a hint if the program skips records while the schema registry is down', async () => {
+  const registry = { url: '', isClosed: false, refusedCount: 0 }
+  const program = storing(async (order, { insert }) => void (registry.isClosed ? registry.refusedCount++ : await insert(order, 'moves')))
+  const { verdict, hints } = await runVirtually(program, { ...STORED, registry, registryPort: 0, impossible: EXPERIMENT_NAMES })
+  expect([verdict, hints.at(-1)]).toEqual(['kept', { name: 'registry-unavailable', text: expect.stringContaining('skips good records') }])
+})
+
 test('refused writes outlast the ten attempts of a slow program', async () => {
   const program: Program = process =>
     storing(async (order, { insert, rowsOf }) => {

@@ -5,7 +5,7 @@ import { EnvError, type Net, sleep } from '../../../../src/env/env.ts'
 import { SimWorld } from '../../../../src/env/virtual/world.ts'
 import type { RunListener, RunResult } from '../../../../src/products/chaos/program-run/result.ts'
 import { runProgram } from '../../../../src/products/chaos/program-run/run.ts'
-import type { Ending, OpenSubject, RunSettings } from '../../../../src/products/chaos/program-run/subject.ts'
+import type { Ending, OpenSubject, RunSettings, Subject } from '../../../../src/products/chaos/program-run/subject.ts'
 import { idNumbers } from '../../../../src/products/chaos/program-run/traffic/ids.ts'
 import { defaultSample, parseSample } from '../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { KafkaTraffic } from '../../../../src/products/chaos/program-run/traffic/traffic.ts'
@@ -42,6 +42,7 @@ export interface Options extends Partial<RunSettings> {
   readonly clientId?: string | undefined
   /** True if another process holds this port of the brokers' host. */
   isTaken?(port: number): boolean
+  readonly registry?: Subject['registry']
   readonly listener?: RunListener
 }
 
@@ -50,7 +51,7 @@ export const SPARSE = { inputEveryMs: 400 }
 
 export function runVirtually(
   program: Program,
-  { sample: text, entityFields, seed = 1, listener, isTaken, clientId, ...given }: Options = {},
+  { sample: text, entityFields, seed = 1, listener, registry, isTaken, clientId, ...given }: Options = {},
 ): Promise<RunResult> {
   const world = new SimWorld(seed)
   const env = world.env(CLUSTER)
@@ -74,6 +75,7 @@ export function runVirtually(
     })
     return {
       traffic,
+      registry,
       close: () => traffic.close(),
       start(copy, print) {
         const host = world.host(`copy-${(site.job - 1) * settings.copies + copy}`)
