@@ -17,7 +17,9 @@ export function RecordStory({ story, onChoose }: { readonly story: DrawnStory; r
   return (
     <section class="stack">
       <h2>{story.title}</h2>
-      {story.rows !== undefined && <Table label="Rows that differ" columns={COMPARED} rows={story.rows} keyOf={row => story.rows!.indexOf(row)} />}
+      {story.rows !== undefined && (
+        <Table label="Rows that differ" columns={COMPARED} rows={story.rows} keyOf={row => story.rows!.indexOf(row)} />
+      )}
       <ol class="clauses">
         {story.clauses.map((clause, index) => (
           <li key={clause}>
