@@ -1,5 +1,6 @@
 // The I/O interfaces of an embedded node pass the tests that all implementations pass, as long as there is no fault.
 // With faults, they behave as described.
+import { access } from 'node:fs/promises'
 import { expect, test, vi } from 'vitest'
 import { type Env, type NetListener, type Socket, sleep } from '../../../../src/env/env.ts'
 import { memoryEnv } from '../../../../src/env/memory/env.ts'
@@ -52,6 +53,8 @@ const embedded: Subject = {
   async run(body) {
     const machine = new Machine()
     await machine.env.disk.makeDirectory('/data')
+    // The disk in memory responds in a turn, and the clock's contract needs an event of I/O before it.
+    await access('.')
     await body(machine.env, '/data')
   },
 }
