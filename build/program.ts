@@ -49,6 +49,7 @@ const LATE = [
   'https',
   'readline',
   'readline/promises',
+  'stream',
   'timers/promises',
   'tls',
   'url',
