@@ -53,7 +53,9 @@ export class References {
     // Each line comes twice. One input more shows a batch whose size divides the rest.
     let size = Math.ceil(Math.max(LEAST_SIZE, ...profile.lanes.map(({ lines, stride }) => (4 * lines.length) / stride)))
     const play = (o: { order: Order; lagMs?: number }) =>
-      onTestbed(profile, testbed => replay(testbed, profile, { ...o, slots: [...slotsUpTo(size, profile), { lane: 0, position: size }] }))
+      onTestbed(profile, testbed =>
+        replay(testbed, profile, { ...o, slots: [...slotsUpTo(size, profile), { lane: profile.lanes.length - 1, position: size }] }),
+      )
     const skippedIn = ({ unfinished, deadCount }: Settled) => unfinished.length + deadCount
     try {
       let first = await play({ order: 'mixed' })
