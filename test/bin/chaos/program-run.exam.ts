@@ -98,7 +98,7 @@ describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, w
     const files = ['--junit', 'run.xml', '--report', 'run.html']
     const { code, out, cwd } = await run([...args, ...files, '--', 'python3', EXAMPLE])
     expect(out).toMatch(
-      /^ {2}ok {5}without faults: (\d+) orders, \1 invoices\n {2}LOST {3}killed while its writes are in flight: \d+ of \d+ orders/,
+      /^ {2}ok {5}without faults: (\d+) orders, \1 invoices\n {9}results: invoices\n {2}LOST {3}killed while its writes are in flight: \d+ of \d+ orders/,
     )
     expect(out).toContain('enable.auto.offset.store=false')
     expect(out).toContain('\nAgain: ottla chaos run --in orders --out invoices --only kill-while-writing -- python3 ')
@@ -162,10 +162,19 @@ test.for([
 
 test.skipIf(!has('curl', '--version'))('a service is fed by curl, where that is installed, and checked by its file', SLOW, async () => {
   const feed = 'curl --fail --silent --noproxy "*" --data-binary @- "127.0.0.1:$(tail -1 ports || echo 0)"'
-  const args = ['--feed', feed, '--check', 'cat ids', '--reset', 'rm -f ids ports; echo >> resets', '--only', 'kill-while-writing']
+  const args = [
+    '--feed',
+    feed,
+    '--check',
+    'cat ids',
+    '--reset',
+    'rm -f ids ports; echo $OTTLA_EXPERIMENT >> resets',
+    '--only',
+    'kill-while-writing',
+  ]
   const { code, out, cwd } = await run([...args, '--', ...PROGRAM, 'http', '.'])
   expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/without faults: (\d+) inputs, \1 results/) })
-  expect(readFileSync(join(cwd, 'resets'), 'utf8')).toBe('\n\n')
+  expect(readFileSync(join(cwd, 'resets'), 'utf8')).toMatch(/^without-faults\n(reference\n){2}kill-while-writing\n(reference\n)+$/)
 })
 
 test('a program that does not work has exit code 4, and its output is shown without its control characters', SLOW, async () => {

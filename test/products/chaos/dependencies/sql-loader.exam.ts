@@ -80,7 +80,7 @@ describe.skipIf(findPostgres() === undefined)('where Postgres is installed', () 
   test('the program owns the tables of the files, and has their policies and their search path', async () => {
     const ask = await asProgram()
     const tables = await ask("SELECT schemaname || '.' || tablename FROM pg_tables WHERE tableowner = user ORDER BY 1")
-    expect(tables).toEqual(['ext.inside', 'public.later', 'public.lines', 'public.orders'])
+    expect(tables).toEqual(['ext.inside', 'ottla_chaos.marks', 'public.later', 'public.lines', 'public.orders'])
     expect(await ask('TABLE orders; TABLE later; TABLE inside; SELECT tablename FROM pg_publication_tables')).toEqual(['1', 'ok', 'orders'])
     expect(told.at(-1)).toBe('6 SQL files and --migrate ran, and the database has 4 tables')
   })
