@@ -9,7 +9,6 @@ import { unless } from '../../operations/failure.ts'
 import { SCHEMA_PREFIX_BYTES, schemaIdOf } from '../../operations/records/parts.ts'
 import { Schemas } from '../../operations/records/schemas.ts'
 import { unlessUnfit } from '../../registry/formats/format.ts'
-import { Registry } from '../../registry/registry.ts'
 import { startCluster } from '../../testing/cluster.ts'
 import type { RegistryGate } from './dependency.ts'
 
@@ -32,6 +31,8 @@ const UNAVAILABLE = {
 
 export async function startRegistry(env: NetworkEnv, { host, port }: Address, jobs: number): Promise<RunRegistry> {
   const cluster = await startCluster({ nodes: 1 })
+  // A static import would load the registry's script with each tool.
+  const { Registry } = await import('../../registry/registry.ts')
   const registry = await Registry.open(env, new Kafka(env, { bootstrapServers: cluster.bootstrapServers }), { hosts: hostsOf(host, []) })
   const servers: HttpServer[] = []
   const openGate = async (at: number) => {
