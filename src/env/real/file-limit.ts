@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 
 const LIMITS_BYTES = 4096
-/** Whatever the limit says, macOS allows only kern.maxfilesperproc, which is at least this by default. */
+/** macOS caps any limit at kern.maxfilesperproc, which is at least this by default. */
 const MOST_WITHOUT_PROC = 10_240
 
 let limit: number | undefined
