@@ -6,7 +6,7 @@ import { existsSync, readFileSync, renameSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, parse } from 'node:path'
 import { promisify } from 'node:util'
-import { ROOT } from '../test/system/compat/root.ts'
+import { ROOT } from '../build/root.ts'
 import { localKafka } from './peers.ts'
 
 const exec = promisify(execFile)

@@ -1,7 +1,7 @@
 // Figures of repeated runs: medians with their range.
 import { execFileSync } from 'node:child_process'
 import { cpus, totalmem } from 'node:os'
-import { ROOT } from '../test/system/compat/root.ts'
+import { ROOT } from '../build/root.ts'
 import { ROWS, type Row, rowOf } from './rows.ts'
 
 /** `kfake` and `floor` are described in fastest/. `other` is another build of Ottla, and `mixed` a cluster with nodes of both builds. */

@@ -1,7 +1,7 @@
 // All rows of the table of figures, in order, with their goals.
 // A goal is a ratio of the medians, Ottla / Apache Kafka, or a value for Ottla alone, or both.
 
-import { NEWEST_NODE } from '../test/system/compat/install.ts'
+import { NEWEST_NODE } from '../test/harness/install.ts'
 
 export interface Row {
   readonly id: string

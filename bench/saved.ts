@@ -1,7 +1,7 @@
 // The figures that the pages are made from. A file in results/ has the newest values of each row, by the run that measured them.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../test/system/compat/root.ts'
+import { ROOT } from '../build/root.ts'
 import { type Figure, figuresOf, type Origin, type Values } from './results.ts'
 
 /** `manual` has the rows of the manual. `all` has the rows of cells that ran in full. */

@@ -1,7 +1,7 @@
 // Blocks of Markdown pages that a command writes, such as tables of results. Text outside their markers stays.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../test/system/compat/root.ts'
+import { ROOT } from './root.ts'
 
 /** Replaces the text between the markers of each block. @param path  from the root */
 export function filled(path: string, command: string, blocks: Readonly<Record<string, string>>): [path: string, text: string] {

@@ -1,8 +1,8 @@
 // The clients that are compared, each used as its documentation shows. The packages have no types here.
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { built } from '../../build/root.ts'
 import type { Kafka } from '../../src/index.ts'
-import { built } from '../../test/system/compat/root.ts'
 
 export const CLIENTS = ['ottla', 'ottla/kafkajs', 'kafkajs', 'platformatic', 'librdkafka'] as const
 export type ClientName = (typeof CLIENTS)[number]

@@ -1,7 +1,7 @@
 // The figures of clients beside each other: saved in one file, and written into bench/README.md as a table.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../../test/system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
 import { median, type Origin, show, spread } from '../results.ts'
 import { CLIENTS, type ClientName } from './adapters.ts'
 

@@ -3,8 +3,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { run } from '../../test/system/compat/process.ts'
-import { ROOT } from '../../test/system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
+import { run } from '../../test/harness/process.ts'
 import type { Bench } from '../bench.ts'
 
 const POM = `<project><modelVersion>4.0.0</modelVersion><groupId>local</groupId><artifactId>bench</artifactId><version>1</version>

@@ -2,8 +2,8 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { run } from '../../test/system/compat/process.ts'
-import { built, ROOT } from '../../test/system/compat/root.ts'
+import { built, ROOT } from '../../build/root.ts'
+import { run } from '../../test/harness/process.ts'
 import { type Bench, COMPILING_STARTS } from '../bench.ts'
 
 const TESTS = join(ROOT, 'bench', 'first-test', 'timed_tests.py')

@@ -4,7 +4,7 @@
 // librdkafka's mock cluster is used with librdkafka's client, in one process.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { built, ROOT } from '../../test/system/compat/root.ts'
+import { built, ROOT } from '../../build/root.ts'
 import type { Bench } from '../bench.ts'
 import { startKafka } from '../peers.ts'
 import { median, type PeerName } from '../results.ts'

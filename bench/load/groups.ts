@@ -3,7 +3,7 @@
 // Neither broker delays the first rebalance (group.initial.rebalance.delay.ms=0). Members learn of a rebalance from their heartbeats,
 // so the heartbeat interval matters: it is once very short, which shows the time of the broker, and once the default.
 import { join } from 'node:path'
-import { ROOT } from '../../test/system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
 import { type Bench, withAdmin } from '../bench.ts'
 import { cpuSeconds, type Peer, runJava } from '../peers.ts'
 

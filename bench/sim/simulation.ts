@@ -1,7 +1,7 @@
 // Speed of the simulation: virtual seconds that one CPU-second plays. Each round is a new process (simulation-child.ts).
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { built } from '../../test/system/compat/root.ts'
+import { built } from '../../build/root.ts'
 import type { Bench } from '../bench.ts'
 
 const exec = promisify(execFile)

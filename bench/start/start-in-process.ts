@@ -3,8 +3,8 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { install, isMissing } from '../../test/system/compat/install.ts'
-import { built, ROOT } from '../../test/system/compat/root.ts'
+import { built, ROOT } from '../../build/root.ts'
+import { install, isMissing } from '../../test/harness/install.ts'
 import { type Bench, COMPILING_STARTS } from '../bench.ts'
 
 const exec = promisify(execFile)

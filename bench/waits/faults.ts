@@ -1,5 +1,5 @@
 // Faults under which a cluster must go on taking writes, one cell each. fault-round.ts says how they are measured.
-import { run } from '../../test/system/compat/process.ts'
+import { run } from '../../test/harness/process.ts'
 import type { Bench } from '../bench.ts'
 import { pause } from '../peers.ts'
 import { benchFault, type FaultCell, type Struck, TOPIC } from './fault-round.ts'

@@ -3,7 +3,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { run } from '../../test/system/compat/process.ts'
+import { run } from '../../test/harness/process.ts'
 import { compiled } from '../native.ts'
 
 export const CLIENTS = 0

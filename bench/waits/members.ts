@@ -2,12 +2,12 @@
 // - the time until partitions are with their new readers when a member leaves or joins (bench/native/Members.java)
 // - in full also the price of that: the CPU time of a broker whose members only send heartbeats, as often as it tells them to
 import { join } from 'node:path'
+import { ROOT } from '../../build/root.ts'
 import { realEnv } from '../../src/env/real/env.ts'
 import { realLogger } from '../../src/env/real/logger.ts'
 import { Connection } from '../../src/net/kafka/connection.ts'
 import { ConsumerGroupHeartbeat } from '../../src/protocol/api/68-consumer-group-heartbeat.ts'
 import { errorName, NONE } from '../../src/protocol/errors.ts'
-import { ROOT } from '../../test/system/compat/root.ts'
 import { type Bench, withAdmin } from '../bench.ts'
 import { cpuSeconds, type Peer, pause, runJava } from '../peers.ts'
 

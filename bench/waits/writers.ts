@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { PartitionName } from '../../src/products/chaos/judge/history.ts'
-import { lastLines } from '../../test/system/compat/process.ts'
+import { lastLines } from '../../test/harness/process.ts'
 import { compiled, javaCommand } from '../native.ts'
 import { pause } from '../peers.ts'
 import { BOOTSTRAP, type HostedCluster } from './hosted-cluster.ts'

@@ -6,7 +6,7 @@ import { aheadOf, amount, MANUAL_IDS, MANUAL_ROWS, manualFigures } from '../../b
 import { report } from '../../bench/report.ts'
 import { Results, tableOfBuilds } from '../../bench/results.ts'
 import { rowOf } from '../../bench/rows.ts'
-import { ROOT } from '../system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
 
 function figuresOf(rows: Record<string, Partial<Record<'ottla' | 'kafka' | 'other', number[]>>>) {
   const results = new Results()

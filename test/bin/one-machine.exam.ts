@@ -7,8 +7,8 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { run } from '../system/compat/process.ts'
-import { ROOT } from '../system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
+import { run } from '../harness/process.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/operate/one-machine.md'), 'utf8')
 const [UNIT, ADDITION] = [...PAGE.matchAll(/```ini\n(# (\S+)\n.*?)```/gs)] as [RegExpExecArray, RegExpExecArray]

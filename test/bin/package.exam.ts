@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ROOT } from '../../build/root.ts'
 import { ListTransactions } from '../../src/protocol/api/66-list-transactions.ts'
 import { INVALID_REGULAR_EXPRESSION, NONE } from '../../src/protocol/errors.ts'
 import { encodeRequest } from '../../src/protocol/message.ts'
-import { ROOT } from '../system/compat/root.ts'
 
 const INSTALL_MS = 600_000
 const RUN_MS = 120_000

@@ -4,7 +4,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, r
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { built } from '../system/compat/root.ts'
+import { built } from '../../build/root.ts'
 
 const LIBRARY = `
 class Connection {

@@ -5,8 +5,8 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ENTRY_POINTS, type EntryPoint, entryFileOf, OTHER_PEERS, packageFields } from '../../build/entry-points.ts'
+import { built, ROOT } from '../../build/root.ts'
 import type { Kafka, RunningNode } from '../../src/index.ts'
-import { built, ROOT } from '../system/compat/root.ts'
 
 const FILE = join(ROOT, 'package.json')
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { roundTrip } from '../../bench/load/round-trip.ts'
+import { built } from '../../build/root.ts'
 import { Kafka } from '../../src/index.ts'
 import { startBroker } from '../system/compat/broker.ts'
-import { built } from '../system/compat/root.ts'
 
 let folder: string
 beforeEach(() => {

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { built } from '../system/compat/root.ts'
+import { built } from '../../build/root.ts'
 
 describe.runIf(process.platform === 'linux')('the archive for Linux (needs Linux, and the npm registry for Node)', () => {
   let folder: string

@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { run } from '../system/compat/process.ts'
-import { built, ROOT } from '../system/compat/root.ts'
+import { built, ROOT } from '../../build/root.ts'
+import { run } from '../harness/process.ts'
 
 const project = mkdtempSync(join(tmpdir(), 'ottla runtimes '))
 const installed = join(project, 'node_modules/ottla')

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../system/compat/root.ts'
+import { ROOT } from '../../build/root.ts'
 import { compile } from '../system/promises/comparison.ts'
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')

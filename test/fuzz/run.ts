@@ -1,8 +1,8 @@
 // npm run sim: runs seeds of the simulation (fuzz/main.ts) in as many processes as --jobs says.
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
+import { built } from '../../build/root.ts'
 import { add, type Sum, summary } from '../../fuzz/summary.ts'
-import { built } from '../system/compat/root.ts'
 
 interface Share {
   readonly sum: Sum

@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { ROOT } from '../../build/root.ts'
 import { ConfigError, EnvError, Kafka, startNode } from '../../src/index.ts'
-import { run } from '../system/compat/process.ts'
-import { ROOT } from '../system/compat/root.ts'
+import { run } from '../harness/process.ts'
 
 const logger = { log: () => undefined }
 let directory: string

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import type { Missing } from '../system/compat/install.ts'
+import type { Missing } from '../harness/install.ts'
 import { fetchJars, type Jar, KAFKA_JARS } from './kafka-jars.ts'
 import type { Subject } from './random-value.ts'
 

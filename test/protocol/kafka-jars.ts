@@ -5,8 +5,8 @@ import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cacheDirectory, type Missing } from '../system/compat/install.ts'
-import { run } from '../system/compat/process.ts'
+import { cacheDirectory, type Missing } from '../harness/install.ts'
+import { run } from '../harness/process.ts'
 
 export const KAFKA_VERSION = '4.4.0'
 

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ROOT } from '../../../build/root.ts'
+import { run } from '../../harness/process.ts'
 import { CLI } from '../../system/compat/broker.ts'
-import { run } from '../../system/compat/process.ts'
-import { ROOT } from '../../system/compat/root.ts'
 import { ottla, whileServing } from '../processes.ts'
 
 const NODE = process.execPath

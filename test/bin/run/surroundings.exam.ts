@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
+import { built } from '../../../build/root.ts'
 import { freePort } from '../../free-ports.ts'
+import { run } from '../../harness/process.ts'
 import { CLI } from '../../system/compat/broker.ts'
-import { run } from '../../system/compat/process.ts'
-import { built } from '../../system/compat/root.ts'
 import { ottla } from '../processes.ts'
 
 const NODE = process.execPath

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { run } from '../../system/compat/process.ts'
-import { ROOT } from '../../system/compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
+import { run } from '../../harness/process.ts'
 import { ottla, whileServing } from '../processes.ts'
 
 interface Ready {

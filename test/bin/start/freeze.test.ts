@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 import { freeze, thaw } from '../../../bin/commands/local/freeze.ts'
-import { built } from '../../system/compat/root.ts'
+import { built } from '../../../build/root.ts'
 
 const MEMBER = `import { standStill } from '${pathToFileURL(built('bin/commands/local/freeze.js')).href}'
 process.on('message', message => message.while ? standStill(message.while) : process.send(message))

@@ -4,7 +4,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:c
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Finished, run } from '../../system/compat/process.ts'
+import { type Finished, run } from '../../harness/process.ts'
 
 export interface Machine {
   readonly address: string

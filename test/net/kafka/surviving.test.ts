@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
-import { built } from '../../system/compat/root.ts'
+import { built } from '../../../build/root.ts'
 
 const from = (path: string) => JSON.stringify(pathToFileURL(built(path)).href)
 

@@ -5,7 +5,7 @@ import { createRequire, isBuiltin } from 'node:module'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
-import { ROOT } from '../../system/compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 
 const FOLDER = join(ROOT, 'packages/kafkajs')
 const manifest = JSON.parse(readFileSync(join(FOLDER, 'package.json'), 'utf8'))

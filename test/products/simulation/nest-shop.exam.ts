@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { run } from '../../system/compat/process.ts'
-import { ROOT } from '../../system/compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
+import { run } from '../../harness/process.ts'
 
 const EXAMPLE = join(ROOT, 'examples/nest-shop')
 const TIMEOUT_MS = 600_000

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { cacheDirectory } from '../compat/install.ts'
+import { cacheDirectory } from '../../harness/install.ts'
 import { gapsTable } from './gaps.ts'
 import { runOperations, type StepReport } from './operations.ts'
 import { KINDS, type Kind, type RoundReport, runChaos } from './rounds.ts'

@@ -3,14 +3,14 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ROOT } from '../../../build/root.ts'
+import { type Installed, install } from '../../harness/install.ts'
 import { type Broker, startBroker } from '../compat/broker.ts'
 import type { GroupClient } from '../compat/group/client.ts'
 import { killMembers, Member } from '../compat/group/member.ts'
 import { RecordStream } from '../compat/group/stream.ts'
 import { groupClients } from '../compat/group/suites.ts'
 import { judgeGroup } from '../compat/group/verdict.ts'
-import { type Installed, install } from '../compat/install.ts'
-import { ROOT } from '../compat/root.ts'
 
 export interface GroupCrashOptions {
   readonly rounds: number

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { cacheDirectory } from '../compat/install.ts'
+import { cacheDirectory } from '../../harness/install.ts'
 import { AIMS, type AimName } from './aims.ts'
 import { runDiskBudget } from './disk-budget.ts'
 import { runGroupCrashRounds } from './groups.ts'

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { COPIERS, type Shop } from '../../../fuzz/archive/shop.ts'
+import { run } from '../../harness/process.ts'
 import { java } from '../chaos/nodes.ts'
-import { run } from '../compat/process.ts'
 import type { RealSite } from './real-site.ts'
 
 const TOPICS = ['orders', 'transfers']

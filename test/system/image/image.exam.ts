@@ -4,7 +4,7 @@ import { chownSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { Container, Image, missing } from './container.ts'
 
 /** As Testcontainers for Node and Java set them, for both kinds of metadata. */

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { cacheDirectory } from '../compat/install.ts'
-import { run } from '../compat/process.ts'
+import { cacheDirectory } from '../../harness/install.ts'
+import { run } from '../../harness/process.ts'
 import { FOLDER } from './lists.ts'
 
 export type Target = 'ottla' | 'kafka'

@@ -2,7 +2,7 @@
 // METHODS is a regular expression. A class may leave out `org.apache.kafka.`.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 
 export const FOLDER = join(ROOT, 'test/system/kafka-tests')
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
-import { cacheDirectory } from '../compat/install.ts'
+import { cacheDirectory } from '../../harness/install.ts'
 import { install } from './install.ts'
 import { type Entry, entryOf, fullName, readList } from './lists.ts'
 import { surpriseOf, type Test, tableOf, testsOf } from './verdict.ts'

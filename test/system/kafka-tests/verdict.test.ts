@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { parseList, REASONS, readList } from './lists.ts'
 import { type Run, surpriseOf, tableOf, testsOf } from './verdict.ts'
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { built } from '../compat/root.ts'
+import { built } from '../../../build/root.ts'
 import { CHEAP_JVM, type Target } from './install.ts'
 import type { Run } from './verdict.ts'
 

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { MUTANTS, type Mutant } from './mutants.ts'
 import { KAFKA_CLASS } from './planted/kafka-tests.ts'
 import { SIMULATIONS } from './simulations.ts'

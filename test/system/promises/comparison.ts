@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { GROWING, withoutAddedMembers } from './declarations.ts'
 
 /** Jest is not installed here. The source has the part of its types that `ottla/jest` needs. */

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { ENTRY_POINTS, nameOf } from '../../../build/entry-points.ts'
-import { built, ROOT } from '../compat/root.ts'
+import { built, ROOT } from '../../../build/root.ts'
 
 export const RELEASES_FOLDER: string = join(ROOT, 'test/golden/releases')
 

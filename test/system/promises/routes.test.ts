@@ -1,8 +1,8 @@
 // The first promise, for scripts that use the control API or the console's JSON interface.
 import { beforeAll, describe, expect, test } from 'vitest'
+import { ROOT } from '../../../build/root.ts'
 import { openApi } from '../../../src/products/http/openapi.ts'
 import { choice, fields, flag, list, number, orNull, text, type Value, whole } from '../../../src/util/input/schema.ts'
-import { ROOT } from '../compat/root.ts'
 import { releasedText, releasesWith } from './releases.ts'
 import { brokenFacts, type Description, readInterfaces, routeFacts } from './routes.ts'
 

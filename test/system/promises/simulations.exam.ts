@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { run } from '../compat/process.ts'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
+import { run } from '../../harness/process.ts'
 import { RELEASES_FOLDER, releasedText, releasesWith } from './releases.ts'
 
 const FILES = ['simulation.mjs', 'simulation.mjs.failures.json', 'simulated-program.mjs']

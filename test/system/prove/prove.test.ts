@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { CHECKS, type Check } from './checks.ts'
 import { execute, inLanes } from './execution.ts'
 import { pagesOf, summaryOf } from './pages.ts'

@@ -5,9 +5,9 @@
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { cacheDirectory } from '../compat/install.ts'
-import { killLeftovers, lastLines, ProcessError, run } from '../compat/process.ts'
-import { ROOT } from '../compat/root.ts'
+import { ROOT } from '../../../build/root.ts'
+import { cacheDirectory } from '../../harness/install.ts'
+import { killLeftovers, lastLines, ProcessError, run } from '../../harness/process.ts'
 import { type Runner, situationRuns, type TestRun } from './situations.ts'
 
 /** Arguments for Node, the test file for the clients, and the number of passed tests in the output. */

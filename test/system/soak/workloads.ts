@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { type Kafka, KafkaError } from '../../../src/index.ts'
+import { cacheDirectory } from '../../harness/install.ts'
 import { BASE_PORT, pause, type TrialOptions } from '../chaos/trial.ts'
-import { cacheDirectory } from '../compat/install.ts'
 
 export interface Load {
   readonly kafka: Kafka

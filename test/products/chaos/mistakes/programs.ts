@@ -1,11 +1,11 @@
 // The programs of examples/chaos: how each is built and run, which experiment finds its mistake, and which cause the story names.
 // Others have no mistake: they follow the advice for a commit that comes too early.
 import { join, resolve } from 'node:path'
+import { ROOT } from '../../../../build/root.ts'
 import type { ExperimentResult } from '../../../../src/products/chaos/program-run/result.ts'
 import type { ClientName } from '../../../../src/products/chaos/story/clients.ts'
-import { cacheDirectory, goPrograms, pythonPackages } from '../../../system/compat/install.ts'
-import { run } from '../../../system/compat/process.ts'
-import { ROOT } from '../../../system/compat/root.ts'
+import { cacheDirectory, goPrograms, pythonPackages } from '../../../harness/install.ts'
+import { run } from '../../../harness/process.ts'
 import { SERVERS, type Server } from './servers.ts'
 
 export type Language = 'python' | 'node' | 'go' | 'java'

@@ -1,11 +1,11 @@
 // npm run mistakes:chaos: `ottla chaos run` must find each mistake of examples/chaos with its cause, and pass its repaired twin.
 // With --advice, each program that follows the advice for a commit that comes too early must pass all experiments.
 import { parseArgs } from 'node:util'
+import { built } from '../../../../build/root.ts'
 import type { ExperimentResult, RunResult } from '../../../../src/products/chaos/program-run/result.ts'
 import { tell } from '../../../../src/products/chaos/story/story.ts'
 import { freePort } from '../../../free-ports.ts'
-import { run } from '../../../system/compat/process.ts'
-import { built } from '../../../system/compat/root.ts'
+import { run } from '../../../harness/process.ts'
 import { ADVISED, type AdvisedProgram, build, type CommandOf, type Language, PROGRAMS, type Program, TOPICS } from './programs.ts'
 import { withServer } from './servers.ts'
 

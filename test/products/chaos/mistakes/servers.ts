@@ -6,7 +6,7 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '../../../free-ports.ts'
-import { lastLines, run } from '../../../system/compat/process.ts'
+import { lastLines, run } from '../../../harness/process.ts'
 
 export interface Server {
   /** The port in the manual. A run replaces it in all these texts. */

@@ -4,10 +4,10 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
+import { ROOT } from '../../../../build/root.ts'
 import { startNode } from '../../../../src/index/start-node.ts'
 import { Kafka } from '../../../../src/products/kafkajs/index.ts'
 import type { KafkaConfig } from '../../../../src/products/kafkajs/types.ts'
-import { ROOT } from '../../../system/compat/root.ts'
 import { event, readUntil } from '../stage.ts'
 
 /** A node behind a relay that can keep its answers back. Clients with `config` make all connections through it. */

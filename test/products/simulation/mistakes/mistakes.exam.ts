@@ -1,7 +1,7 @@
 // Some of the programs: one for each client, and those with Postgres or HTTP. `npm run mistakes` runs all.
 import { expect, test } from 'vitest'
-import { run } from '../../../system/compat/process.ts'
-import { ROOT } from '../../../system/compat/root.ts'
+import { ROOT } from '../../../../build/root.ts'
+import { run } from '../../../harness/process.ts'
 import { attempt } from './programs.ts'
 
 const SEEDS = 30

@@ -1,8 +1,8 @@
 // The programs of examples/mistakes, each run by node:test as a user would run it.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../../system/compat/process.ts'
-import { ROOT } from '../../../system/compat/root.ts'
+import { ROOT } from '../../../../build/root.ts'
+import { run } from '../../../harness/process.ts'
 
 const FOLDER = 'examples/mistakes'
 const TIMEOUT_MS = 660_000

@@ -1,6 +1,6 @@
 // npm run mistakes: each mistake of examples/mistakes must be found, and its repaired twin must pass.
 import { parseArgs } from 'node:util'
-import { killLeftovers } from '../../../system/compat/process.ts'
+import { killLeftovers } from '../../../harness/process.ts'
 import { attempt, PROGRAMS } from './programs.ts'
 
 const HELP = `npm run mistakes [-- options]

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { built } from '../../compat/root.ts'
+import { built } from '../../../../build/root.ts'
 import { java } from '../nodes.ts'
 
 /**

@@ -3,13 +3,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ROOT } from '../../../../build/root.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { realEnv } from '../../../../src/env/real/env.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
 import { type Check, eventually, expectEqual } from '../client-contract.ts'
 import type { Nodes } from '../failover/nodes.ts'
 import { Member } from '../group/member.ts'
-import { ROOT } from '../root.ts'
 import { javaArguments } from './java.ts'
 
 const PARTITIONS = 3

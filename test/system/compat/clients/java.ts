@@ -1,6 +1,8 @@
 // Apache Kafka's own command line tools, run from their jars. Each call starts a JVM, as for users.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CONNECT_VERSION, JAVA_VERSIONS } from '../../../harness/install.ts'
+import { type Finished, type RunOptions, run } from '../../../harness/process.ts'
 import {
   type Check,
   type Client,
@@ -11,8 +13,6 @@ import {
   type TopicConfigs,
   type World,
 } from '../client-contract.ts'
-import { CONNECT_VERSION, JAVA_VERSIONS } from '../install.ts'
-import { type Finished, type RunOptions, run } from '../process.ts'
 import type { CompatRecord } from '../records.ts'
 import { adminChecks } from './java-admin.ts'
 import { javaConnectChecks } from './java-apps.ts'

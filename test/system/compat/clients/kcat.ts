@@ -1,6 +1,7 @@
 // kcat as in Debian (1.7.1 with librdkafka 2.0.2): the oldest client in the run, and the reader with which the others are compared.
+
+import { run } from '../../../harness/process.ts'
 import { type Check, type Client, eventually, expectEqual, expectTrue, type ProduceOptions, type World } from '../client-contract.ts'
-import { run } from '../process.ts'
 import type { CompatRecord } from '../records.ts'
 
 /**

@@ -1,8 +1,9 @@
 // A client library behind its agent process (agents/*.ts).
+
+import { built } from '../../../../build/root.ts'
+import { AgentProcess } from '../../../harness/process.ts'
 import type { Client, ProduceOptions, TopicAdmin, TopicConfigs } from '../client-contract.ts'
-import { AgentProcess } from '../process.ts'
 import type { CompatRecord, Speech } from '../records.ts'
-import { built } from '../root.ts'
 
 export interface LibraryOptions {
   readonly name: 'kafkajs' | 'platformatic' | 'librdkafka'

@@ -1,8 +1,8 @@
 // Ottla's own command line as one of the clients.
 
+import { run } from '../../../harness/process.ts'
 import { CLI } from '../broker.ts'
 import type { Client, ProduceOptions, TopicAdmin, TopicConfigs } from '../client-contract.ts'
-import { run } from '../process.ts'
 import { type CompatRecord, EVERYTHING } from '../records.ts'
 
 /** In the JSON of the command line, UTF-8 is a string, and other bytes are `{ "base64": … }`. */

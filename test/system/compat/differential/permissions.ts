@@ -3,13 +3,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { ROOT } from '../../../../build/root.ts'
 import { FrameReader } from '../../../../src/net/kafka/frames.ts'
 import { CreateAcls } from '../../../../src/protocol/api/30-create-acls.ts'
 import { decodeResponse, encodeRequest } from '../../../../src/protocol/message.ts'
 import type { Api, RequestIn, ResponseOut } from '../../../../src/protocol/schema.ts'
 import { allowOnly, answersTo } from '../../../broker/access/table/answers.ts'
 import { QUESTIONS } from '../../../broker/access/table/questions.ts'
-import { ROOT } from '../root.ts'
 
 const FILE = join(ROOT, 'test/broker/access/table/answers-of-kafka.txt')
 

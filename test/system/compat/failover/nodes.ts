@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { run } from '../../../harness/process.ts'
 import { CLI, startBroker } from '../broker.ts'
-import { run } from '../process.ts'
 
 export interface Nodes {
   readonly bootstrap: string

@@ -1,7 +1,7 @@
 // A tested producer: a client in its own process, and the acknowledgements that it reports.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { lastLines } from '../process.ts'
+import { lastLines } from '../../../harness/process.ts'
 import { type Ack, longestGap } from './verdict.ts'
 
 /** Number of keys that take turns. */

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { built, ROOT } from '../../../../build/root.ts'
 import { partitionForKey } from '../../../../src/client/engine/sender/partitioner.ts'
+import { run } from '../../../harness/process.ts'
 import { KEYS, PACE_MS, type ProducerLaunch, type ProducerSaying } from '../failover/producer.ts'
-import { run } from '../process.ts'
-import { built, ROOT } from '../root.ts'
 import { type Launch, parseProgramLine } from './member.ts'
 import type { GroupTool, Orders } from './programs/program.ts'
 

@@ -1,10 +1,10 @@
 // Selects the clients for the checks of consumer groups: those that were requested and are installed. The others are reported as not run.
 import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { ROOT } from '../../../../build/root.ts'
+import { cacheDirectory, type Installed, isMissing, JAVA_VERSIONS, type Missing } from '../../../harness/install.ts'
+import { run } from '../../../harness/process.ts'
 import { javaArguments } from '../clients/java.ts'
-import { cacheDirectory, type Installed, isMissing, JAVA_VERSIONS, type Missing } from '../install.ts'
-import { run } from '../process.ts'
-import { ROOT } from '../root.ts'
 import { type GroupClient, javaClient, kcatClient, nodeProgram, programClient, sourceProgram } from './client.ts'
 
 const KAFKAJS_PACKAGE = join(ROOT, 'packages/kafkajs')

@@ -3,10 +3,10 @@
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ROOT } from '../../../../build/root.ts'
+import { cacheDirectory } from '../../../harness/install.ts'
+import { killLeftovers, run } from '../../../harness/process.ts'
 import { startBroker } from '../broker.ts'
-import { cacheDirectory } from '../install.ts'
-import { killLeftovers, run } from '../process.ts'
-import { ROOT } from '../root.ts'
 
 const SOURCES = join(ROOT, 'test/system/compat/migration/project')
 const PROGRAMS = readdirSync(join(SOURCES, 'programs')).map(name => name.replace('.ts', ''))

@@ -3,14 +3,14 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { ROOT } from '../../../../build/root.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { realEnv } from '../../../../src/env/real/env.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
+import { cacheDirectory } from '../../../harness/install.ts'
+import { killLeftovers, run } from '../../../harness/process.ts'
 import { startBroker } from '../broker.ts'
 import { expectEqual, expectTrue } from '../client-contract.ts'
-import { cacheDirectory } from '../install.ts'
-import { killLeftovers, run } from '../process.ts'
-import { ROOT } from '../root.ts'
 import { openClients, type RegistryClient, type SchemaKind } from './clients.ts'
 
 const SOURCES = join(ROOT, 'test/system/compat/registry')
