@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { type Broker, CLI, startBroker } from '../test/system/compat/broker.ts'
-import { accepts, LocalKafka } from '../test/system/compat/kafka-local.ts'
+import { accepts, LocalKafka } from '../test/harness/apache-kafka.ts'
+import { type Broker, CLI, startBroker } from '../test/harness/broker.ts'
 import { KAFKA_VERSION, type PeerName } from './results.ts'
 
 const exec = promisify(execFile)

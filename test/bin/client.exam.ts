@@ -5,7 +5,7 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } fro
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { CLI } from '../system/compat/broker.ts'
+import { CLI } from '../harness/broker.ts'
 import { ottla, Running } from './processes.ts'
 import { jsonLines, refused, sharedBroker } from './shared-broker.ts'
 

@@ -1,7 +1,7 @@
 // Runs the built command line in processes, and reads their output and exit codes.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { type Broker, CLI, startBroker } from '../harness/broker.ts'
 import { type Finished, run } from '../harness/process.ts'
-import { type Broker, CLI, startBroker } from '../system/compat/broker.ts'
 
 export { type Broker, startBroker }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { built, ROOT } from '../../build/root.ts'
 import { hasOwnZstd } from '../../src/util/native/binaries.ts'
-import { startBroker } from '../system/compat/broker.ts'
+import { startBroker } from '../harness/broker.ts'
 
 const WARNING = 'native code did not load'
 const ALL = hasOwnZstd() ? 'snappy,lz4,crc32c' : 'snappy,lz4,zstd,crc32c'

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { roundTrip } from '../../bench/load/round-trip.ts'
 import { built } from '../../build/root.ts'
 import { Kafka } from '../../src/index.ts'
-import { startBroker } from '../system/compat/broker.ts'
+import { startBroker } from '../harness/broker.ts'
 
 let folder: string
 beforeEach(() => {

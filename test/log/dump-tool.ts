@@ -6,7 +6,7 @@ import { expect } from 'vitest'
 import { realEnv } from '../../src/env/real/env.ts'
 import { silentLogger } from '../../src/env/real/logger.ts'
 import { LogStore } from '../../src/log/log-store.ts'
-import { LocalKafka } from '../system/compat/kafka-local.ts'
+import { LocalKafka } from '../harness/apache-kafka.ts'
 
 const found = await LocalKafka.install({ fetch: false }).catch((error: Error) => error.message)
 

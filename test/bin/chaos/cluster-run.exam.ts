@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readClusterFile } from '../../../bin/commands/local/cluster-file.ts'
 import { chaosSchedule, FAULTS } from '../../../src/index/chaos.ts'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { ottla, Running, startBroker } from '../processes.ts'
 
 const left = () => readdirSync(tmpdir()).filter(name => name.startsWith('ottla-chaos-'))

@@ -7,7 +7,7 @@ import { SideCommands } from '../../../bin/commands/chaos/side-commands.ts'
 import { cannotRun } from '../../../bin/commands/run/given-command.ts'
 import { programOf } from '../../../bin/commands/run/program.ts'
 import { Launcher } from '../../../src/env/real/processes/launcher.ts'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { family, marked, sleepers } from './survivors.ts'
 
 function launched() {

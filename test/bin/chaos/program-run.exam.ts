@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { findPostgres } from '../../../src/env/real/processes/postgres-server.ts'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { family, marked, sleepers } from './survivors.ts'
 
 const PROGRAM = [process.execPath, fileURLToPath(new URL('program.mjs', import.meta.url))]

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { openSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { type Broker, ottla, Running, startBroker } from '../processes.ts'
 
 let broker: Broker

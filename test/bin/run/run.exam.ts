@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ROOT } from '../../../build/root.ts'
+import { CLI } from '../../harness/broker.ts'
 import { run } from '../../harness/process.ts'
-import { CLI } from '../../system/compat/broker.ts'
 import { ottla, whileServing } from '../processes.ts'
 
 const NODE = process.execPath

@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 import { built } from '../../../build/root.ts'
 import { freePort } from '../../free-ports.ts'
+import { CLI } from '../../harness/broker.ts'
 import { run } from '../../harness/process.ts'
-import { CLI } from '../../system/compat/broker.ts'
 import { ottla } from '../processes.ts'
 
 const NODE = process.execPath

@@ -1,7 +1,7 @@
 // Sets of variables as public projects give them to their Kafka container. Each starts a node on a machine of its own, where the advertised
 // names lead to it, and clients use every advertised address. Needs `npm run build`, which `npm run exams` runs first.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { type Machine, Machines, missing } from './machines.ts'
 
 const TOPIC = 'words'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../free-ports.ts'
-import { CLI } from '../../system/compat/broker.ts'
+import { CLI } from '../../harness/broker.ts'
 import { ottla } from '../processes.ts'
 
 let folder: string

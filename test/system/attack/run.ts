@@ -21,7 +21,7 @@ import { fileURLToPath } from 'node:url'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { Kafka } from '../../../src/index.ts'
 import { freePorts } from '../../free-ports.ts'
-import { type Broker, startBroker } from '../compat/broker.ts'
+import { type Broker, startBroker } from '../../harness/broker.ts'
 import { ATTACKS, type Got, sleep, TOPIC } from './kinds.ts'
 import { MAX_RSS_MIB, type Plan } from './plan.ts'
 

@@ -2,8 +2,8 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CLI } from '../../harness/broker.ts'
 import { lastLines } from '../../harness/process.ts'
-import { CLI } from '../compat/broker.ts'
 import type { Network } from './network.ts'
 
 const CLIENT_PORT = 44_000

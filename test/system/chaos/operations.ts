@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterStatus } from '../../../src/products/operations/state/status.ts'
+import { CLI } from '../../harness/broker.ts'
 import { run } from '../../harness/process.ts'
-import { CLI } from '../compat/broker.ts'
 import { type ChaosReport, type Part, pause, type Trial, type TrialOptions, underLoad } from './trial.ts'
 import type { WriterName } from './writers/start-writer.ts'
 

@@ -5,7 +5,7 @@ import { realEnv } from '../../../src/env/real/env.ts'
 import { Kafka } from '../../../src/index.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { DeleteRecords } from '../../../src/protocol/api/21-delete-records.ts'
-import { type Broker, CLI } from '../compat/broker.ts'
+import { type Broker, CLI } from '../../harness/broker.ts'
 
 export const AIMS = ['load', 'roll', 'retention', 'deleteRecords', 'topics', 'recovery', 'shutdown'] as const
 export type AimName = (typeof AIMS)[number]

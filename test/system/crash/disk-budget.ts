@@ -16,8 +16,8 @@ import { Kafka, KafkaError } from '../../../src/index.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import * as batch from '../../../src/protocol/batch.ts'
+import { type Broker, CLI, startBroker } from '../../harness/broker.ts'
 import { run } from '../../harness/process.ts'
-import { type Broker, CLI, startBroker } from '../compat/broker.ts'
 import { mountSmallDisk, until } from './small-disk.ts'
 
 export interface BudgetRun {

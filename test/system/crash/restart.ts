@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '../../../src/index.ts'
-import { type Broker, startBroker } from '../compat/broker.ts'
+import { type Broker, startBroker } from '../../harness/broker.ts'
 
 export interface RestartOptions {
   readonly dataBytes: number

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { built } from '../../../build/root.ts'
 import { Kafka } from '../../../src/index.ts'
-import { type Broker, startBroker } from '../compat/broker.ts'
+import { type Broker, startBroker } from '../../harness/broker.ts'
 import { type AimName, type Promised, strike } from './aims.ts'
 import { type AckedRecord, findViolations, type ReadRecord } from './verdict.ts'
 

@@ -23,7 +23,7 @@ import { join } from 'node:path'
 import { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { Kafka } from '../../../src/index.ts'
 import { freePorts } from '../../free-ports.ts'
-import { type Broker, startBroker } from '../compat/broker.ts'
+import { type Broker, startBroker } from '../../harness/broker.ts'
 
 export interface SmallDiskOptions {
   readonly rounds: number

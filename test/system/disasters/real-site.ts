@@ -10,8 +10,8 @@ import { silentLogger } from '../../../src/env/real/logger.ts'
 import { doorsOf } from '../../../src/products/testing/embedded/doors.ts'
 import { NodeProcess } from '../../../src/products/testing/embedded/node-process.ts'
 import { Links } from '../../../src/products/testing/faults/links.ts'
+import { type Broker, CLI, startBroker } from '../../harness/broker.ts'
 import { ProcessError, run } from '../../harness/process.ts'
-import { type Broker, CLI, startBroker } from '../compat/broker.ts'
 
 export interface RealSiteOptions {
   /** For data directories. */

@@ -6,8 +6,8 @@ import { appendFileSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, 
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { built, ROOT } from '../../../build/root.ts'
+import { CLI, startBroker } from '../../harness/broker.ts'
 import { cacheDirectory } from '../../harness/install.ts'
-import { CLI, startBroker } from '../compat/broker.ts'
 import { outcomesOf } from './outcomes.ts'
 import { SUITES } from './suites.ts'
 

@@ -5,10 +5,10 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../../../build/root.ts'
 import { Kafka } from '../../../src/index.ts'
+import { CLI } from '../../harness/broker.ts'
 import { cacheDirectory } from '../../harness/install.ts'
 import { run } from '../../harness/process.ts'
 import { BASE_PORT, pause, type Trial, underLoad } from '../chaos/trial.ts'
-import { CLI } from '../compat/broker.ts'
 import { CLUSTER, comeAndGo, transact } from './workloads.ts'
 
 /** The commit of 0.5.0. */

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import type { Changes, Reads } from '../../../../src/products/console/http/contract.ts'
 import { ottla, whileServing } from '../../../bin/processes.ts'
+import { CLI } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
-import { CLI } from '../../../system/compat/broker.ts'
 import { urlOf } from './console.ts'
 
 interface Ready {

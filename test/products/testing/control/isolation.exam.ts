@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
+import { CLI } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
-import { CLI } from '../../../system/compat/broker.ts'
 
 const PROGRAM = fileURLToPath(new URL('./isolation.py', import.meta.url))
 const hasClient = spawnSync('python3', ['-c', 'import confluent_kafka']).status === 0

@@ -2,8 +2,8 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type Launch, Member } from '../../../harness/member.ts'
 import { type Check, eventually, expectEqual, type World } from '../client-contract.ts'
-import { type Launch, Member } from '../group/member.ts'
 import { noise } from '../records.ts'
 import { type JavaTools, javaArguments } from './java.ts'
 

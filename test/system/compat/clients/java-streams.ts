@@ -1,8 +1,8 @@
 // Kafka Streams, unmodified: its WordCountDemo counts words with both protocols, and StreamsGroupCommand shows, resets and deletes a group.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Member } from '../../../harness/member.ts'
 import { type Check, expectEqual, expectTrue, type World } from '../client-contract.ts'
-import type { Member } from '../group/member.ts'
 import type { JavaTools } from './java.ts'
 import { ended, inFolder, startJava } from './java-apps.ts'
 

@@ -7,9 +7,9 @@ import { ROOT } from '../../../../build/root.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { realEnv } from '../../../../src/env/real/env.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
+import { Member } from '../../../harness/member.ts'
 import { type Check, eventually, expectEqual } from '../client-contract.ts'
 import type { Nodes } from '../failover/nodes.ts'
-import { Member } from '../group/member.ts'
 import { javaArguments } from './java.ts'
 
 const PARTITIONS = 3

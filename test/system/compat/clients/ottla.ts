@@ -1,7 +1,7 @@
 // Ottla's own command line as one of the clients.
 
+import { CLI } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
-import { CLI } from '../broker.ts'
 import type { Client, ProduceOptions, TopicAdmin, TopicConfigs } from '../client-contract.ts'
 import { type CompatRecord, EVERYTHING } from '../records.ts'
 

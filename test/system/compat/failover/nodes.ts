@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { CLI, startBroker } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
-import { CLI, startBroker } from '../broker.ts'
 
 export interface Nodes {
   readonly bootstrap: string

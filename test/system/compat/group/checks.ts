@@ -1,8 +1,9 @@
 // The checks of consumer groups for every client. Each check needs certain operations, so clients run those that they support.
 // Members are processes of the client; verdict.ts checks their output, and no check relies on what the client says about success.
+
+import { Member } from '../../../harness/member.ts'
 import { type Check, eventually, expectEqual, expectTrue, type World } from '../client-contract.ts'
 import type { GroupClient, MemberOrders } from './client.ts'
-import { Member } from './member.ts'
 import { committedOffsets } from './probe.ts'
 import { RecordStream } from './stream.ts'
 import { judgeGroup } from './verdict.ts'

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { built, ROOT } from '../../../../build/root.ts'
 import { partitionForKey } from '../../../../src/client/engine/sender/partitioner.ts'
+import { type Launch, parseProgramLine } from '../../../harness/member.ts'
 import { run } from '../../../harness/process.ts'
 import { KEYS, PACE_MS, type ProducerLaunch, type ProducerSaying } from '../failover/producer.ts'
-import { type Launch, parseProgramLine } from './member.ts'
 import type { GroupTool, Orders } from './programs/program.ts'
 
 export type MemberOrders = Pick<Orders, 'group' | 'topic' | 'instance' | 'assignor'> & Partial<Pick<Orders, 'sessionMs'>>

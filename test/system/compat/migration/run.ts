@@ -4,9 +4,9 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFile
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '../../../../build/root.ts'
+import { startBroker } from '../../../harness/broker.ts'
 import { cacheDirectory } from '../../../harness/install.ts'
 import { killLeftovers, run } from '../../../harness/process.ts'
-import { startBroker } from '../broker.ts'
 
 const SOURCES = join(ROOT, 'test/system/compat/migration/project')
 const PROGRAMS = readdirSync(join(SOURCES, 'programs')).map(name => name.replace('.ts', ''))

@@ -1,9 +1,9 @@
 // node dist/test/system/compat/why/run.js HOST:PORT: makes each cause of a standstill on a running cluster, such as Apache Kafka,
 // and checks that the first sentence of `ottla why` names it.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { CLI } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
 import { CASES, type Case, play } from '../../../products/operations/why/cases.ts'
-import { CLI } from '../broker.ts'
 
 /** Members take some seconds to join a group of Apache Kafka. */
 const TIMEOUT_MS = 60_000

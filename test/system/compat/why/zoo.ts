@@ -11,8 +11,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ROOT } from '../../../../build/root.ts'
 import { Kafka } from '../../../../src/index.ts'
 import type { ClusterStatus, GroupRow } from '../../../../src/products/console/http/answers.ts'
+import { CLI } from '../../../harness/broker.ts'
 import { run } from '../../../harness/process.ts'
-import { CLI } from '../broker.ts'
 
 interface Program {
   /** True: it is broken by SIGKILL. Otherwise see Zoo.java. */

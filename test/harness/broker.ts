@@ -1,8 +1,8 @@
 // The tested broker, started by its command line as users do.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { built } from '../../../build/root.ts'
-import { lastLines } from '../../harness/process.ts'
+import { built } from '../../build/root.ts'
+import { lastLines } from './process.ts'
 
 export const CLI: string = built('bin/ottla.js')
 

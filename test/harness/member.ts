@@ -1,8 +1,8 @@
 // A member of a consumer group: a client in its own process, and its output.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { lastLines } from '../../../harness/process.ts'
-import type { Event, Saying } from './verdict.ts'
+import type { Event, Saying } from '../system/compat/group/verdict.ts'
+import { lastLines } from './process.ts'
 
 /** How a client's member is started, and how its output is parsed. */
 export interface Launch {

@@ -9,10 +9,10 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { ROOT } from '../../../build/root.ts'
-import { freePorts } from '../../free-ports.ts'
-import { cacheDirectory, kafkaJars } from '../../harness/install.ts'
-import { type Finished, lastLines, type RunOptions, run } from '../../harness/process.ts'
+import { ROOT } from '../../build/root.ts'
+import { freePorts } from '../free-ports.ts'
+import { cacheDirectory, kafkaJars } from './install.ts'
+import { type Finished, lastLines, type RunOptions, run } from './process.ts'
 
 /** The release that benchmarks and tools use, unless the caller names another one. */
 export const KAFKA_VERSION = '4.3.1'
@@ -29,7 +29,7 @@ export class LocalKafka {
   readonly javaOptions: readonly string[]
 
   private constructor(libs: string) {
-    this.javaOptions = [`-Dlog4j2.configurationFile=${join(ROOT, 'test/system/compat/kafka-local.properties')}`, '-cp', join(libs, '*')]
+    this.javaOptions = [`-Dlog4j2.configurationFile=${join(ROOT, 'test/harness/log4j2.properties')}`, '-cp', join(libs, '*')]
   }
 
   /**
