@@ -7,7 +7,7 @@ import type { Socket } from '../../src/env/env.ts'
 import { RealClock } from '../../src/env/real/clock.ts'
 import { RealNet } from '../../src/env/real/net.ts'
 import { FrameReader } from '../../src/net/kafka/frames.ts'
-import { BufferPool, type Lease } from '../../src/util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../src/util/buffer-pool.ts'
 import { crc32c } from '../../src/util/crc32c.ts'
 
 const KEY = { produce: 0, fetch: 1, apiVersions: 18, deleteTopics: 20 }
@@ -127,8 +127,8 @@ function produce(request: Cursor): Buffer[] {
   return [...answer, int32(0)]
 }
 
-/** @param leases  gets the memory of the records; it stays empty if there are none */
-function fetch(request: Cursor, leases: Lease[]): Buffer[] {
+/** @param bufferRefs  gets the memory of the records; it stays empty if there are none */
+function fetch(request: Cursor, bufferRefs: BufferRef[]): Buffer[] {
   const answer = answerEach(request, ({ file, positions, numbers, endOffset }) => {
     request.skip(4)
     const first = numbers.get(request.int32())
@@ -139,9 +139,9 @@ function fetch(request: Cursor, leases: Lease[]): Buffer[] {
     let end = first + 1
     while (end + 1 < positions.length && positions[end + 1]! - from <= maxBytes) end++
     const sizeBytes = positions[end]! - from
-    const lease = pool.take(Math.max(sizeBytes, pool.smallestBytes))!
-    leases.push(lease)
-    const batches = lease.bytes.subarray(0, readSync(file, lease.bytes, 0, sizeBytes, from))
+    const bufferRef = pool.take(Math.max(sizeBytes, pool.smallestBytes))!
+    bufferRefs.push(bufferRef)
+    const batches = bufferRef.bytes.subarray(0, readSync(file, bufferRef.bytes, 0, sizeBytes, from))
     check(batches)
     return [head(sizeBytes), batches]
   })
@@ -160,12 +160,12 @@ function lowerVersions(answer: Buffer): void {
 /** Serves the requests of a client one after another. */
 async function serve(client: Socket): Promise<void> {
   const broker = await net.connect({ host: '127.0.0.1', port: Number(brokerPort), timeoutMs: 10_000 })
-  const waiting: { frame: Buffer; lease: Lease | undefined }[] = []
+  const waiting: { frame: Buffer; bufferRef: BufferRef | undefined }[] = []
   let isBusy = false
 
   const answer = (chunks: readonly Buffer[], sent?: () => void) => {
     client.write([int32(chunks.reduce((sum, { length }) => sum + length, 0)), ...chunks], sent)
-    waiting.shift()!.lease?.release()
+    waiting.shift()!.bufferRef?.release()
     isBusy = false
     if (waiting.length > 0) start()
   }
@@ -173,13 +173,13 @@ async function serve(client: Socket): Promise<void> {
     // The replica, the longest wait, the least and the most bytes, and the isolation level.
     const maxWaitMs = request.bytes.readInt32BE(request.skip(17) + 4)
     const poll = (mayWait = true) => {
-      const leases: Lease[] = []
-      const chunks = fetch(new Cursor(request.bytes, request.at), leases)
-      if (leases.length === 0 && mayWait) return
+      const bufferRefs: BufferRef[] = []
+      const chunks = fetch(new Cursor(request.bytes, request.at), bufferRefs)
+      if (bufferRefs.length === 0 && mayWait) return
       parked.delete(poll)
       clearTimeout(timer)
       answer([correlationId, ...chunks], () => {
-        for (const lease of leases) lease.release()
+        for (const bufferRef of bufferRefs) bufferRef.release()
       })
     }
     const timer = setTimeout(poll, maxWaitMs, false)
@@ -202,8 +202,8 @@ async function serve(client: Socket): Promise<void> {
   }
 
   const requests = new FrameReader(MAX_FRAME_BYTES, pool, () => true)
-  const requested = (frame: Buffer, lease: Lease | undefined) => {
-    waiting.push({ frame, lease })
+  const requested = (frame: Buffer, bufferRef: BufferRef | undefined) => {
+    waiting.push({ frame, bufferRef })
     if (!isBusy) start()
   }
   client.handle({ data: chunk => requests.push(chunk, requested), space: () => requests.space, close: () => broker.destroy() })

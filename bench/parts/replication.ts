@@ -86,7 +86,7 @@ async function open(
       image: () => image,
       leaseUntil: () => Number.POSITIVE_INFINITY,
       alterPartition: () => Promise.reject(new Error('nobody decides')),
-      fetchFrom: (leaderId, payload, timeoutMs) => peers.requestLeased(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
+      fetchFrom: (leaderId, payload, timeoutMs) => peers.requestPooled(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
       reportOldLeader: () => Promise.reject(new Error('no leader here is old')),
       sendPromise: (leaderId, payload) => peers.notice(leaderId, 'control', RPC_PROMISE, payload),
     },
@@ -163,12 +163,12 @@ async function produce(leaders: readonly LocalReplica[], template: Buffer, count
   for (let i = 0; i < count; i++) {
     const replica = leaders[i % leaders.length]!
     // The memory is reused after the write, as that of a request.
-    const lease = memory.take(template.length)!
-    const b = lease.bytes.subarray(0, template.length)
+    const bufferRef = memory.take(template.length)!
+    const b = bufferRef.bytes.subarray(0, template.length)
     template.copy(b)
     setBaseOffset(b, 0, 0)
-    const result = replica.append(b, undefined, lease)
-    lease.release()
+    const result = replica.append(b, undefined, bufferRef)
+    bufferRef.release()
     if (!result.ok) throw new Error(result.errorMessage)
     underWay += b.length
     const settle = () => {

@@ -7,7 +7,7 @@ import type { Env } from '../env/env.ts'
 import type { DiskSpace } from '../limits/disk-space.ts'
 import type { ReadMemory } from '../limits/read-memory.ts'
 import type { RemoteStorage } from '../log/remote/remote-storage.ts'
-import type { Answer, ControllerOperations } from '../metadata/controller/controller.ts'
+import type { ControllerOperations, OperationResult } from '../metadata/controller/controller.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
 import type { SupportedFeature } from '../metadata/image/records.ts'
 import type { NodeReport, ProgressReport } from '../metrics/node-report.ts'
@@ -79,7 +79,7 @@ export interface Broker {
    */
   ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined>
   /** Settles with the controller's response when this broker has applied the decision. */
-  agreed<T>(answer: Promise<Answer<T>>): Promise<T>
+  agreed<T>(answer: Promise<OperationResult<T>>): Promise<T>
   /** Includes fenced brokers. Undefined when the broker is not registered or has no such listener. */
   endpointOf(brokerId: number, listenerName: string): BrokerEndpoint | undefined
   /** Leaves out brokers without an endpoint on that listener. */

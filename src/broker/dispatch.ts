@@ -19,16 +19,16 @@ import { type AclOperation, type Authorizer, CLUSTER_NAME, type ResourceType } f
 import { RefusalLog } from '../security/refusal-log.ts'
 import { isLoggedIn, type Login, type LoginAnswer, readsRaw, step } from '../security/sasl/login.ts'
 import { AssertionError } from '../util/assert.ts'
-import type { Held, Lease } from '../util/buffer-pool.ts'
+import type { BufferRef, Releasable } from '../util/buffer-pool.ts'
 import { ADVERTISED, type AdvertisedApi, WITH_UNSTABLE } from './advertised.ts'
 import { unsupportedApiVersions } from './api/18-api-versions.ts'
 import { HANDLERS } from './api-table.ts'
 import type { AdminNode, Broker } from './broker.ts'
 import {
   type AdminHandler,
-  type Answer,
   CloseConnection,
   type Handler,
+  type HandlerResult,
   type Interceptor,
   NO_RESPONSE,
   type RequestContext,
@@ -223,15 +223,15 @@ export class Dispatcher {
       return
     }
     // Nothing refers to the frame, which may have 100 MB. Its memory is released now, not at the next garbage collection.
-    request.lease?.release()
+    request.bufferRef?.release()
     request.close(error.message, error.advice)
   }
 
   #serve(work: Work): void {
     const { request, header } = work
     if (header.apiKey !== PRODUCE) request.releaseFrame()
-    if (!this.#served[header.apiKey]!.holdsBytes) request.lease?.release()
-    let answer: Answer<Api> | Promise<Answer<Api>>
+    if (!this.#served[header.apiKey]!.holdsBytes) request.bufferRef?.release()
+    let answer: HandlerResult<Api> | Promise<HandlerResult<Api>>
     const { allowance } = work.context
     const startedAt = allowance === undefined ? 0 : this.#broker.env.clock.now()
     try {
@@ -260,7 +260,7 @@ export class Dispatcher {
     return allowance
   }
 
-  #send(work: Work, given: Answer<Api>): void {
+  #send(work: Work, given: HandlerResult<Api>): void {
     const answer = withThrottleTime(work, given)
     if (work.context.wasLong && answer !== NO_RESPONSE && !(answer instanceof CloseConnection)) {
       const { handler, header } = work
@@ -282,8 +282,8 @@ export class Dispatcher {
   }
 
   #settle(work: Work, outcome: Outcome): void {
-    if (work.handler.keepsNothing) work.request.lease?.release()
-    settle(work.request, outcome, work.context.answerLeases)
+    if (work.handler.keepsNothing) work.request.bufferRef?.release()
+    settle(work.request, outcome, work.context.responseBuffers)
     const throttleMs = throttleMsOf(work.context)
     if (throttleMs > 0) work.request.connection.throttle(throttleMs)
     if (work.context.endsBecause !== undefined) work.request.connection.drain(work.context.endsBecause)
@@ -339,8 +339,8 @@ class Context implements RequestContext {
   readonly clientId: string
   readonly connection: ServerConnection
   readonly session: ClientSession
-  readonly lease: Lease | undefined
-  answerLeases: readonly Held[] | undefined
+  readonly bufferRef: BufferRef | undefined
+  responseBuffers: readonly Releasable[] | undefined
   allowance: Allowance | undefined
   throttleMs = 0
   endsBecause: string | undefined
@@ -352,7 +352,7 @@ class Context implements RequestContext {
   constructor(
     clock: Clock,
     access: Access | undefined,
-    { connection, lease }: IncomingRequest,
+    { connection, bufferRef }: IncomingRequest,
     { apiKey, apiVersion, clientId }: RequestHeader,
   ) {
     this.version = apiVersion
@@ -360,7 +360,7 @@ class Context implements RequestContext {
     this.connection = connection
     this.session = sessionOf(connection)
     this.session.clientId = clientId
-    this.lease = lease
+    this.bufferRef = bufferRef
     this.#clock = clock
     this.#access = access
     this.#apiKey = apiKey
@@ -414,7 +414,7 @@ function readAddress(frame: Buffer, apis: ServedApis): Pick<Work, 'handler' | 'h
 }
 
 /** Tells the client how long its connection is going to rest. Records that it fetched count for its quota. */
-function withThrottleTime({ handler, context }: Work, answer: Answer<Api>): Answer<Api> {
+function withThrottleTime({ handler, context }: Work, answer: HandlerResult<Api>): HandlerResult<Api> {
   if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
   if (handler.api === Fetch) context.allowance?.charge('consumer_byte_rate', recordBytes(answer as ResponseOf<typeof Fetch>))
   const throttleMs = throttleMsOf(context)
@@ -435,15 +435,15 @@ function recordBytes({ responses }: ResponseOf<typeof Fetch>): number {
 
 type Outcome = Uint8Array[] | typeof NO_RESPONSE | CloseConnection
 
-function encodeAnswer({ handler, header }: Work, answer: Answer<Api>): Outcome {
+function encodeAnswer({ handler, header }: Work, answer: HandlerResult<Api>): Outcome {
   if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
   return encodeResponse(handler.api, header.apiVersion, header.correlationId, answer as never)
 }
 
-/** @param leases  on the memory that the answer refers to */
-function settle(request: IncomingRequest, outcome: Outcome, leases?: readonly Held[]): void {
+/** @param bufferRefs  on the memory that the answer refers to */
+function settle(request: IncomingRequest, outcome: Outcome, bufferRefs?: readonly Releasable[]): void {
   if (outcome === NO_RESPONSE) request.respondNothing()
   else if (outcome instanceof CloseConnection) request.close(outcome.reason)
-  else if (leases === undefined) request.respond(outcome)
-  else request.respond(outcome, () => releaseAll(leases))
+  else if (bufferRefs === undefined) request.respond(outcome)
+  else request.respond(outcome, () => releaseAll(bufferRefs))
 }

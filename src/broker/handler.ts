@@ -3,7 +3,7 @@
 import type { ServerConnection } from '../net/kafka/server.ts'
 import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { AclOperation, ResourceType } from '../security/authorizer.ts'
-import type { Held, Lease } from '../util/buffer-pool.ts'
+import type { BufferRef, Releasable } from '../util/buffer-pool.ts'
 import type { AdminNode, Broker } from './broker.ts'
 import type { Allowance } from './limits/allowance.ts'
 import type { ClientSession } from './session.ts'
@@ -20,7 +20,7 @@ export class CloseConnection {
   }
 }
 
-export type Answer<A extends Api> = ResponseOf<A> | typeof NO_RESPONSE | CloseConnection
+export type HandlerResult<A extends Api> = ResponseOf<A> | typeof NO_RESPONSE | CloseConnection
 
 /** One request, and the client that sent it. */
 export interface RequestContext {
@@ -32,14 +32,14 @@ export interface RequestContext {
   readonly session: ClientSession
   /** Works through long lists in slices, between which other requests are served. Work that must be done as one happens before or after. */
   readonly slices: Slices
-  /** Lease on the request buffer. Call `retain()` to keep bytes after the response (see `keepsNothing`). */
-  readonly lease: Lease | undefined
+  /** Reference to the request buffer. Call `retain()` to keep bytes after the response (see `keepsNothing`). */
+  readonly bufferRef: BufferRef | undefined
   /** Undefined while the cluster has no quotas. */
   readonly allowance?: Allowance | undefined
   /** Set by an interceptor: the client is throttled for at least this long after the answer, in milliseconds. */
   throttleMs?: number
-  /** Set by the handler: leases on the memory that its answer refers to. They are released once the socket has taken the answer. */
-  answerLeases?: readonly Held[] | undefined
+  /** Set by the handler: references to the memory that its answer refers to. They are released once the socket has taken the answer. */
+  responseBuffers?: readonly Releasable[] | undefined
   /** Set by the handler: the reason why the connection ends after this answer. */
   endsBecause?: string | undefined
   /**
@@ -56,11 +56,15 @@ export interface RequestContext {
 
 export interface Handler<A extends Api = Api, Parts = Broker> {
   readonly api: A
-  readonly answer: (broker: Parts, request: RequestOf<A>, context: RequestContext) => Answer<A> | Promise<Answer<A>>
-  /** After the answer, only holders of a retained lease refer to the request's bytes, so their memory can be used again. */
+  readonly answer: (broker: Parts, request: RequestOf<A>, context: RequestContext) => HandlerResult<A> | Promise<HandlerResult<A>>
+  /** After the answer, only holders of a retained buffer reference refer to the request's bytes, so their memory can be used again. */
   readonly keepsNothing?: true
   /** The answer when the request failed as a whole. */
-  failed(request: RequestOf<A>, error: { readonly errorCode: number; readonly errorMessage: string }, context: RequestContext): Answer<A>
+  failed(
+    request: RequestOf<A>,
+    error: { readonly errorCode: number; readonly errorMessage: string },
+    context: RequestContext,
+  ): HandlerResult<A>
 }
 
 /**
@@ -72,7 +76,7 @@ export type Interceptor = (
   broker: Broker,
   request: RequestOf<Api>,
   context: RequestContext,
-) => Answer<Api> | Promise<Answer<Api>>
+) => HandlerResult<Api> | Promise<HandlerResult<Api>>
 
 export function handler<A extends Api>(api: A, parts: Omit<Handler<A>, 'api'>): Handler {
   // One list holds the handlers of all APIs. The dispatcher gives each of them a request that its own codec decoded.

@@ -36,6 +36,6 @@ export type { BrokerEndpoint, MetadataAnswer, PartitionMetadata, TopicMetadata }
 export { lostMeanwhile } from './engine/group/commits.ts'
 export type { Group } from './engine/group/group.ts'
 export type { GroupOptions } from './engine/group/session.ts'
-export type { Answer, Position } from './engine/reading/fetch-state.ts'
+export type { PartitionFetchResult, Position } from './engine/reading/fetch-state.ts'
 export type { MakeRecord } from './engine/reading/fetched-records.ts'
 export type { Running } from './engine/reading/reading.ts'

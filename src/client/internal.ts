@@ -1,6 +1,6 @@
 // The names outside the public API and the engine that other parts of Ottla may use. Programs cannot import them.
 
-export { askForNodeReport, askForQuorum, askForTroubledBrokers, type TroubledBrokers } from './admin/cluster.ts'
+export { askForNodeReport, askForQuorum, askForUnhealthyBrokers, type UnhealthyBrokers } from './admin/cluster.ts'
 export { OPERATION_NUMBERS, RESOURCE_NUMBERS } from './admin/configs.ts'
 export { partitionsOfTasks } from './admin/groups/assigned-groups.ts'
 export type { GroupOffset } from './admin/groups/progress.ts'

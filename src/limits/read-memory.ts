@@ -3,7 +3,7 @@
 // these took two thirds of a broker's time in catch-up reads.
 
 import type { Env, Timer } from '../env/env.ts'
-import { BufferPool, type Held, type Lease } from '../util/buffer-pool.ts'
+import { BufferPool, type BufferRef, type Releasable } from '../util/buffer-pool.ts'
 import { memoryFor } from './budgets.ts'
 
 /** Smaller buffers are cheaper to allocate than to pool. */
@@ -26,10 +26,10 @@ export class ReadMemory {
   }
 
   /** @returns undefined if the size is too small for the pool */
-  take(bytes: number): Lease | undefined {
-    const lease = this.#pool.take(bytes)
-    if (lease !== undefined) this.#timer ??= this.#env.clock.setTimer(SHRINK_MS, this.#shrink)
-    return lease
+  take(bytes: number): BufferRef | undefined {
+    const bufferRef = this.#pool.take(bytes)
+    if (bufferRef !== undefined) this.#timer ??= this.#env.clock.setTimer(SHRINK_MS, this.#shrink)
+    return bufferRef
   }
 
   readonly #shrink = (): void => {
@@ -40,6 +40,6 @@ export class ReadMemory {
 }
 
 /** Returns the buffers to the pool. Called when their response was sent, or will not be sent. */
-export function releaseAll(leases: readonly Held[]): void {
-  for (const lease of leases) lease.release()
+export function releaseAll(bufferRefs: readonly Releasable[]): void {
+  for (const bufferRef of bufferRefs) bufferRef.release()
 }

@@ -23,7 +23,7 @@ import {
   UNKNOWN_LEADER_EPOCH,
 } from '../protocol/errors.ts'
 import { assert } from '../util/assert.ts'
-import type { Lease } from '../util/buffer-pool.ts'
+import type { BufferRef } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
 import { LogComparison } from './leader/comparison.ts'
@@ -402,9 +402,9 @@ export class LocalReplica implements FetchSource {
     return this.#leader !== undefined && this.#leader.isr.length >= this.#leader.effectiveMinIsr
   }
 
-  /** @param unpacking  decompression budget of the request that brought the batch @param lease  holds the memory of that request */
-  append(b: Buffer, unpacking?: UnpackBudget, lease?: Lease): AppendResult {
-    return this.#append(b, { origin: 'client', unpacking, lease })
+  /** @param unpacking  decompression budget of the request that brought the batch @param bufferRef  holds the memory of that request */
+  append(b: Buffer, unpacking?: UnpackBudget, bufferRef?: BufferRef): AppendResult {
+    return this.#append(b, { origin: 'client', unpacking, bufferRef })
   }
 
   /**
@@ -412,9 +412,9 @@ export class LocalReplica implements FetchSource {
    * producer might send it again under another producer epoch. The caller waits for the high watermark, which does not move without the
    * lease. When the lease is long over, only a batch below the high watermark counts, because another replica may lead by now.
    */
-  appendForAll(b: Buffer, unpacking?: UnpackBudget, lease?: Lease): AppendResult {
+  appendForAll(b: Buffer, unpacking?: UnpackBudget, bufferRef?: BufferRef): AppendResult {
     const refusal = this.acksAllRefusal
-    if (refusal === NONE) return this.append(b, unpacking, lease)
+    if (refusal === NONE) return this.append(b, unpacking, bufferRef)
     const stored = findStored(this.log, b)
     if (stored?.ok === true && (!this.isLeaseLongOver || stored.lastOffset < this.highWatermark)) return stored
     return rejected(refusal, errorMessage(refusal))
@@ -495,13 +495,13 @@ export class LocalReplica implements FetchSource {
   // ----------------------------------------------------------------------------------------------------------------------------- follower
 
   /** @throws KafkaError as PartitionLog.appendAsFollower; KAFKA_STORAGE_ERROR also when the disk or its budget is nearly full */
-  appendAsFollower(fetched: Buffer, leaderEpoch: number, lease?: Lease): void {
+  appendAsFollower(fetched: Buffer, leaderEpoch: number, bufferRef?: BufferRef): void {
     const { logEndOffset } = this.log
     const { diskSpace, budget } = this.#world
     if (diskSpace.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, diskSpace.refusal)
     const records = budget?.fitting(this, fetched) ?? fetched
     try {
-      this.log.appendAsFollower(records, { leaderEpoch, lease })
+      this.log.appendAsFollower(records, { leaderEpoch, bufferRef })
     } finally {
       if (this.log.logEndOffset > logEndOffset) {
         this.#unseen.push({ endOffset: this.log.logEndOffset, sizeBytes: records.length })

@@ -4,7 +4,7 @@
 import type { LocalStart } from '../log/tiers.ts'
 import type { OldLeader } from '../metadata/decide/brokers.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
-import type { Lease } from '../util/buffer-pool.ts'
+import type { BufferRef } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
 
 /** The version of Kafka's Fetch that our own nodes use among themselves. */
@@ -68,13 +68,13 @@ export interface ReplicationWorld {
   reportOldLeader(report: OldLeader): Promise<boolean>
   /**
    * Method 4 (fetch), data lane. Rejects with any error if there is no answer in time, or if the connection ends. The caller must release
-   * the lease of the answer.
+   * the buffer reference of the response.
    */
   fetchFrom(
     leaderId: number,
     payload: readonly Uint8Array[],
     timeoutMs: number,
-  ): Promise<{ readonly payload: Buffer; readonly lease: Lease | undefined }>
+  ): Promise<{ readonly payload: Buffer; readonly bufferRef: BufferRef | undefined }>
   /**
    * Asks the leader of that epoch where a follower begins that does not copy its remote records.
    * @returns undefined if the leader gives no answer, or cannot tell. Missing: it never does

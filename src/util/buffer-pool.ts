@@ -1,8 +1,8 @@
 // A pool of large Buffers, which are reused instead of allocated anew. V8 answers many short-lived Buffers with full garbage collections,
 // and fresh memory pages cost a page fault each.
 //
-// `take` returns a lease with a count of holders, at first one. Code that keeps the bytes after the current call must `retain()`
-// the lease and later `release()` it. After the last release the memory is reused at once, so a release too early corrupts data.
+// `take` returns a buffer reference with a count of holders, at first one. Code that keeps the bytes after the current call must `retain()`
+// the buffer reference and later `release()` it. After the last release the memory is reused at once, so a release too early corrupts data.
 // A missing release is harmless: the memory is not reused, and the garbage collector frees it.
 // `lend()` is for bytes whose last reader is unknown, such as bytes given to a socket: that memory is never reused.
 
@@ -17,11 +17,11 @@ for (let bytes = SMALLEST_CLASS_BYTES; bytes <= LARGEST_CLASS_BYTES; bytes *= 2)
 const POISON = 0xdb
 
 /** Memory that its holder must release when it no longer uses it. */
-export interface Held {
+export interface Releasable {
   release(): void
 }
 
-export class Lease implements Held {
+export class BufferRef implements Releasable {
   /** At least as many bytes as requested. */
   readonly bytes: Buffer
   readonly #pool: BufferPool
@@ -70,7 +70,7 @@ export class BufferPool {
    * @param o.maxIdleBytes  limit for the memory that waits here for reuse
    * @param o.poisons  overwrite memory when it is released, so that a late reader is noticed
    * @param o.free  frees discarded memory at once; without it the garbage collector does so later.
-   *   With it, `take` also leases sizes above the largest class
+   *   With it, `take` also serves sizes above the largest class
    * @param o.keepsLarge  true while another large Buffer is needed soon. One above the largest class is then kept for it, beyond the limit
    */
   constructor(o: {
@@ -93,14 +93,14 @@ export class BufferPool {
   }
 
   /** @returns undefined if the size is too small or too large for the pool */
-  take(bytes: number): Lease | undefined {
+  take(bytes: number): BufferRef | undefined {
     if (bytes < this.smallestBytes) return undefined
-    if (bytes > SIZES.at(-1)!) return this.#free === undefined ? undefined : new Lease(this, this.#takeLarge(bytes))
-    return this.takeIdle(bytes) ?? new Lease(this, Buffer.allocUnsafeSlow(SIZES[classOf(bytes)]!))
+    if (bytes > SIZES.at(-1)!) return this.#free === undefined ? undefined : new BufferRef(this, this.#takeLarge(bytes))
+    return this.takeIdle(bytes) ?? new BufferRef(this, Buffer.allocUnsafeSlow(SIZES[classOf(bytes)]!))
   }
 
   /** Like `take`, but only returns memory that is already in the pool, so it allocates nothing. */
-  takeIdle(bytes: number): Lease | undefined {
+  takeIdle(bytes: number): BufferRef | undefined {
     if (bytes < this.smallestBytes) return undefined
     const first = classOf(bytes)
     // A Buffer up to three times too large is still better than a fresh one.
@@ -109,7 +109,7 @@ export class BufferPool {
       if (found === undefined) continue
       this.#idleBytes -= found.length
       this.#spare[size] = Math.min(this.#spare[size]!, this.#idle[size]!.length)
-      return new Lease(this, found)
+      return new BufferRef(this, found)
     }
     return undefined
   }

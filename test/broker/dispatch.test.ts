@@ -11,7 +11,7 @@ import { ApiVersions } from '../../src/protocol/api/18-api-versions.ts'
 import { KafkaError, NOT_CONTROLLER } from '../../src/protocol/errors.ts'
 import { decodeResponse, encodeRequest } from '../../src/protocol/message.ts'
 import { AssertionError } from '../../src/util/assert.ts'
-import { BufferPool, type Lease } from '../../src/util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../src/util/buffer-pool.ts'
 import { RawClient, withNode } from '../node/test-node.ts'
 import { sampleOf } from '../protocol/sample-request.ts'
 
@@ -40,14 +40,18 @@ const connection = {
 /** At a listener without logins, they are answered without any part of the broker. */
 const LOGIN_APIS: readonly string[] = ['SaslHandshake', 'SaslAuthenticate']
 
-async function outcomeOf(frame: Buffer, broker: Broker, lease?: Lease): Promise<{ answer?: Buffer; closed?: string; failures: Error[] }> {
+async function outcomeOf(
+  frame: Buffer,
+  broker: Broker,
+  bufferRef?: BufferRef,
+): Promise<{ answer?: Buffer; closed?: string; failures: Error[] }> {
   const failures: Error[] = []
   const dispatcher = new Dispatcher(broker, { fail: error => failures.push(error) })
   const outcome = await new Promise<{ answer?: Buffer; closed?: string }>(resolve => {
     const request: IncomingRequest = {
       connection,
       frame,
-      lease,
+      bufferRef,
       releaseFrame: () => undefined,
       respond: chunks => resolve({ answer: Buffer.concat(chunks) }),
       respondNothing: () => resolve({}),
@@ -90,11 +94,11 @@ test('Produce with acks=0 gets its connection closed instead of an answer', asyn
 test('the memory of an unreadable request is released when its connection is closed', async () => {
   const freed: Buffer[] = []
   const pool = new BufferPool({ smallestBytes: 0, maxIdleBytes: 0, poisons: false, free: bytes => freed.push(bytes) })
-  const lease = pool.take(1024)!
-  lease.bytes.fill(0)
-  lease.bytes.writeInt16BE(9, 2)
-  expect((await outcomeOf(lease.bytes, brokenBroker(new Error('not asked')), lease)).closed).toBeDefined()
-  expect(freed.map(bytes => bytes === lease.bytes)).toEqual([true])
+  const bufferRef = pool.take(1024)!
+  bufferRef.bytes.fill(0)
+  bufferRef.bytes.writeInt16BE(9, 2)
+  expect((await outcomeOf(bufferRef.bytes, brokenBroker(new Error('not asked')), bufferRef)).closed).toBeDefined()
+  expect(freed.map(bytes => bytes === bufferRef.bytes)).toEqual([true])
 })
 
 test('a session knows the listener, the user and the software of its client', async () => {

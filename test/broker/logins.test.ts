@@ -193,7 +193,7 @@ describe('before the login', () => {
       const intercept: Interceptor = (handler, _, request, context) => handler.failed(request, { errorCode: 0, errorMessage: '' }, context)
       const dispatcher = new Dispatcher({ env, config } as unknown as Broker, { fail, logins, quotas, intercept })
       await new Promise<void>(resolve => {
-        const request = { connection, frame, lease: undefined, releaseFrame: () => {}, respond: () => resolve() }
+        const request = { connection, frame, bufferRef: undefined, releaseFrame: () => {}, respond: () => resolve() }
         dispatcher.receive(request as unknown as IncomingRequest)
       })
       return waits
@@ -223,7 +223,7 @@ describe('before the login', () => {
         const frame = anyFrame()
         isOpen = await new Promise<boolean>(resolve => {
           const answered = () => resolve(true)
-          const request = { connection, frame, lease: undefined, releaseFrame: () => {}, respond: answered, respondNothing: answered }
+          const request = { connection, frame, bufferRef: undefined, releaseFrame: () => {}, respond: answered, respondNothing: answered }
           dispatcher.receive({ ...request, close: () => resolve(false) } as IncomingRequest)
         })
       }

@@ -80,7 +80,7 @@ export class LabBroker {
         image: () => this.image,
         leaseUntil: () => this.leaseUntil,
         alterPartition: request => this.#lab.alterPartition(this.id, request),
-        fetchFrom: async (leaderId, payload) => this.#leased(await this.#lab.fetch(this, leaderId, payload)),
+        fetchFrom: async (leaderId, payload) => this.#pooled(await this.#lab.fetch(this, leaderId, payload)),
         sendPromise: (leaderId, payload) => this.#lab.promise(this, leaderId, payload),
         reportOldLeader: report => this.#lab.reported(report),
       },
@@ -92,11 +92,11 @@ export class LabBroker {
   }
 
   /** Returns the answer as the network does: in memory that is overwritten when it is released. */
-  #leased(answer: Buffer) {
-    const lease = this.#frames.take(answer.length)
-    const payload = lease?.bytes.subarray(0, answer.length) ?? answer
+  #pooled(answer: Buffer) {
+    const bufferRef = this.#frames.take(answer.length)
+    const payload = bufferRef?.bytes.subarray(0, answer.length) ?? answer
     answer.copy(payload)
-    return { payload, lease }
+    return { payload, bufferRef }
   }
 
   catchUp(): void {

@@ -8,28 +8,28 @@ const newPool = (o: Partial<{ smallestBytes: number; maxIdleBytes: number; poiso
 describe('pooled memory', () => {
   test('is reused after the last release', () => {
     const pool = newPool()
-    const lease = pool.take(100_000)!
-    lease.retain()
-    lease.release()
-    expect(pool.take(100_000)!.bytes).not.toBe(lease.bytes)
-    lease.release()
-    expect(pool.take(90_000)!.bytes).toBe(lease.bytes)
+    const bufferRef = pool.take(100_000)!
+    bufferRef.retain()
+    bufferRef.release()
+    expect(pool.take(100_000)!.bytes).not.toBe(bufferRef.bytes)
+    bufferRef.release()
+    expect(pool.take(90_000)!.bytes).toBe(bufferRef.bytes)
     expect(pool.idleBytes).toBe(0)
   })
 
   test('is never reused after lend()', () => {
     const pool = newPool()
-    const lease = pool.take(100_000)!
-    lease.lend()
-    lease.release()
+    const bufferRef = pool.take(100_000)!
+    bufferRef.lend()
+    bufferRef.release()
     expect(pool.idleBytes).toBe(0)
   })
 
   test('cannot be released or retained after the last release', () => {
-    const lease = newPool().take(100_000)!
-    lease.release()
-    expect(() => lease.release()).toThrow('nobody holds')
-    expect(() => lease.retain()).toThrow('nobody holds')
+    const bufferRef = newPool().take(100_000)!
+    bufferRef.release()
+    expect(() => bufferRef.release()).toThrow('nobody holds')
+    expect(() => bufferRef.retain()).toThrow('nobody holds')
   })
 
   test('is at most half larger than requested when it is newly allocated', () => {
@@ -43,9 +43,9 @@ describe('pooled memory', () => {
 
   test.each([0, 63, 64, 65, 96, 97, 128, 129, 192, 193, 4096, 4097, 6 * KIB * KIB])('of %i bytes is reused for the same size', bytes => {
     const pool = newPool({ smallestBytes: 0, maxIdleBytes: 100 * KIB * KIB })
-    const lease = pool.take(bytes)!
-    lease.release()
-    expect(pool.takeIdle(bytes)!.bytes).toBe(lease.bytes)
+    const bufferRef = pool.take(bytes)!
+    bufferRef.release()
+    expect(pool.takeIdle(bytes)!.bytes).toBe(bufferRef.bytes)
   })
 
   test('is not used for requests that are too small or too large', () => {
@@ -57,19 +57,19 @@ describe('pooled memory', () => {
 
   test('is kept for reuse up to a limit', () => {
     const pool = newPool({ maxIdleBytes: 300_000 })
-    const leases = [1, 2, 3, 4].map(() => pool.take(100_000)!)
-    for (const lease of leases) lease.release()
-    expect(pool.idleBytes).toBe(2 * leases[0]!.bytes.length)
+    const bufferRefs = [1, 2, 3, 4].map(() => pool.take(100_000)!)
+    for (const bufferRef of bufferRefs) bufferRef.release()
+    expect(pool.idleBytes).toBe(2 * bufferRefs[0]!.bytes.length)
   })
 
   test('is discarded when it was idle between two calls of shrink', () => {
     const pool = newPool()
-    const leases = [1, 2, 3].map(() => pool.take(100_000)!)
-    for (const lease of leases) lease.release()
+    const bufferRefs = [1, 2, 3].map(() => pool.take(100_000)!)
+    for (const bufferRef of bufferRefs) bufferRef.release()
     pool.shrink()
     pool.take(100_000)!.release()
     pool.shrink()
-    expect(pool.idleBytes).toBe(leases[0]!.bytes.length)
+    expect(pool.idleBytes).toBe(bufferRefs[0]!.bytes.length)
     pool.shrink()
     expect(pool.idleBytes).toBe(0)
   })
@@ -105,9 +105,9 @@ describe('pooled memory', () => {
   })
 
   test('is overwritten after the last release when poisoning is on', () => {
-    const lease = newPool({ poisons: true }).take(100_000)!
-    lease.bytes.fill(1)
-    lease.release()
-    expect(lease.bytes.every(byte => byte === 0xdb)).toBe(true)
+    const bufferRef = newPool({ poisons: true }).take(100_000)!
+    bufferRef.bytes.fill(1)
+    bufferRef.release()
+    expect(bufferRef.bytes.every(byte => byte === 0xdb)).toBe(true)
   })
 })

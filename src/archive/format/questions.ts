@@ -6,7 +6,7 @@ import { encodeEnvelope, readEnvelope, unlessLost } from './envelope.ts'
 import { loadPartitions, type StoredPartitions, storePartitions } from './manifests.ts'
 import { ANSWER, QUESTION } from './names.ts'
 
-export interface Question {
+export interface WriterRequest {
   /** Random digits, which the answer repeats. */
   readonly nonce: string
   /**
@@ -18,21 +18,21 @@ export interface Question {
   readonly damaged: readonly PartitionExtent[]
 }
 
-export interface Answer {
+export interface WriterResponse {
   readonly nonce: string
   /** False while the repair goes on. */
   readonly isDone: boolean
 }
 
-export async function putQuestion(store: ObjectStore, { nonce, about, damaged }: Question): Promise<void> {
+export async function putWriterRequest(store: ObjectStore, { nonce, about, damaged }: WriterRequest): Promise<void> {
   const unused = { logStartOffset: 0, endOffset: 0, epochs: [], behindSinceMs: null }
   const partitions = damaged.map(({ topicId, partition, extent }) => ({ topicId, partition, ...unused, extents: [extent] }))
   await store.put(QUESTION, encodeEnvelope('question', [nonce, about, storePartitions(partitions)]))
 }
 
 /** @returns undefined if there is none that can be read */
-export async function readQuestion(store: ObjectStore): Promise<Question | undefined> {
-  const stored = await unlessLost(readEnvelope<[string, Question['about'], StoredPartitions]>(store, 'question', QUESTION))
+export async function readWriterRequest(store: ObjectStore): Promise<WriterRequest | undefined> {
+  const stored = await unlessLost(readEnvelope<[string, WriterRequest['about'], StoredPartitions]>(store, 'question', QUESTION))
   if (stored === undefined) return undefined
   const damaged = loadPartitions(stored[2]).flatMap(({ topicId, partition, extents }) =>
     extents.map(extent => ({ topicId, partition, extent })),
@@ -40,12 +40,12 @@ export async function readQuestion(store: ObjectStore): Promise<Question | undef
   return { nonce: stored[0], about: stored[1], damaged }
 }
 
-export async function putAnswer(store: ObjectStore, { nonce, isDone }: Answer): Promise<void> {
+export async function putWriterResponse(store: ObjectStore, { nonce, isDone }: WriterResponse): Promise<void> {
   await store.put(ANSWER, encodeEnvelope('answer', [nonce, isDone]))
 }
 
 /** @returns undefined if there is none that can be read */
-export async function readAnswer(store: ObjectStore): Promise<Answer | undefined> {
+export async function readWriterResponse(store: ObjectStore): Promise<WriterResponse | undefined> {
   const stored = await unlessLost(readEnvelope<[string, boolean]>(store, 'answer', ANSWER))
   return stored && { nonce: stored[0], isDone: stored[1] }
 }

@@ -4,7 +4,7 @@ import { type Env, EnvError, sleep } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import type { PartitionExtent } from '../format/catalogue.ts'
 import { ANSWER, QUESTION, randomId } from '../format/names.ts'
-import { putAnswer, putQuestion, type Question, readAnswer, readQuestion } from '../format/questions.ts'
+import { putWriterRequest, putWriterResponse, readWriterRequest, readWriterResponse, type WriterRequest } from '../format/questions.ts'
 
 /** A busy machine may hold up a writer with a very short interval for this long. */
 const LEAST_WAIT_MS = 2000
@@ -22,10 +22,10 @@ function waitMsFor(intervalMs: number): number {
  */
 export async function isWriterAlive({ clock, random }: Asker, store: ObjectStore, intervalMs: number): Promise<boolean> {
   const nonces = [randomId(random)]
-  await putQuestion(store, { nonce: nonces[0]!, about: 'alive', damaged: [] })
+  await putWriterRequest(store, { nonce: nonces[0]!, about: 'alive', damaged: [] })
   for (let halves = 2; halves > 0; halves--) {
     await sleep(clock, waitMsFor(intervalMs) / 2)
-    const [answer, question] = await Promise.all([readAnswer(store), readQuestion(store)])
+    const [answer, question] = await Promise.all([readWriterResponse(store), readWriterRequest(store)])
     // Another question may have replaced this one. An answer to that one is as good.
     if (question !== undefined) nonces.push(question.nonce)
     if (answer !== undefined && nonces.includes(answer.nonce)) return removeBoth(store).then(() => true)
@@ -47,11 +47,11 @@ export async function askForRepair(
   o: { readonly intervalMs: number; readonly damaged: readonly PartitionExtent[] },
 ): Promise<boolean> {
   const nonce = randomId(random)
-  await putQuestion(store, { nonce, about: 'repair', damaged: o.damaged })
+  await putWriterRequest(store, { nonce, about: 'repair', damaged: o.damaged })
   let [hasAnswered, untilMs] = [false, clock.now() + waitMsFor(o.intervalMs)]
   while (clock.now() < untilMs) {
     await sleep(clock, POLL_MS)
-    const answer = await readAnswer(store)
+    const answer = await readWriterResponse(store)
     if (answer?.nonce !== nonce) continue
     hasAnswered = true
     if (answer.isDone) break
@@ -65,7 +65,7 @@ export async function askForRepair(
 
 /** Tells the writer to look at the archive again. @throws EnvError of the store */
 export function tellOfChange({ random }: Pick<Env, 'random'>, store: ObjectStore): Promise<void> {
-  return putQuestion(store, { nonce: randomId(random), about: 'changed', damaged: [] })
+  return putWriterRequest(store, { nonce: randomId(random), about: 'changed', damaged: [] })
 }
 
 /** A question that stays costs the next writer one answer. */
@@ -74,20 +74,20 @@ async function removeBoth(store: ObjectStore): Promise<void> {
 }
 
 /** The writer's side. */
-export class Answerer {
+export class RollCallResponder {
   readonly #store: ObjectStore
-  readonly #act: (question: Question) => Promise<void>
+  readonly #act: (question: WriterRequest) => Promise<void>
   #last: { readonly nonce: string; state: 'at work' | 'done' | 'answered' } | undefined
 
   /** @param act  does what a new question asks for. Never rejects */
-  constructor(store: ObjectStore, act: (question: Question) => Promise<void>) {
+  constructor(store: ObjectStore, act: (question: WriterRequest) => Promise<void>) {
     this.#store = store
     this.#act = act
   }
 
   /** Looks for a question, and answers it. @throws EnvError of the store */
   async poll(): Promise<void> {
-    const question = await readQuestion(this.#store)
+    const question = await readWriterRequest(this.#store)
     if (question === undefined) return
     const { nonce, about } = question
     if (nonce !== this.#last?.nonce) this.#begin(question)
@@ -95,11 +95,11 @@ export class Answerer {
     const last = this.#last!
     if (last.state === 'answered') return
     const isDone = last.state === 'done'
-    await putAnswer(this.#store, { nonce, isDone })
+    await putWriterResponse(this.#store, { nonce, isDone })
     if (isDone) last.state = 'answered'
   }
 
-  #begin(question: Question): void {
+  #begin(question: WriterRequest): void {
     const last = { nonce: question.nonce, state: question.about === 'alive' ? ('done' as const) : ('at work' as const) }
     this.#last = last
     if (question.about !== 'alive') void this.#act(question).then(() => (last.state = 'done'))

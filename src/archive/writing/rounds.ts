@@ -70,7 +70,7 @@ interface Cut {
   readonly lackingCount: number
 }
 
-export class Rounds {
+export class ArchiveRounds {
   readonly #parts: RoundParts
   readonly #writerEpoch: WriterEpoch
   readonly #check: DamageCheck

@@ -96,7 +96,7 @@ export async function* readBatches(
       if (slice.sizeBytes === 0) return
       yield* slice.chunks
     } finally {
-      releaseAll(slice.leases ?? [])
+      releaseAll(slice.bufferRefs ?? [])
     }
     offset = slice.nextOffset
   }

@@ -2,17 +2,17 @@
 import { EnvError, type Timer, within } from '../../env/env.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import { randomId } from '../format/names.ts'
-import type { Question } from '../format/questions.ts'
+import type { WriterRequest } from '../format/questions.ts'
 import type { WriterEpoch } from '../format/writer-epochs.ts'
 import { deleteExpired } from '../keeping/clean-up.ts'
 import { SelfCheck } from '../keeping/self-check.ts'
 import type { ArchiveMemory } from '../ownership/memory.ts'
-import { Answerer } from '../ownership/roll-call.ts'
+import { RollCallResponder } from '../ownership/roll-call.ts'
 import { checkTakeOver } from '../ownership/take-over.ts'
 import { takeWriterEpoch } from './fencing.ts'
 import type { BrokerStanding, HurryReason, Steps } from './messages.ts'
 import type { Problems } from './problems.ts'
-import { archivingBrokers, type RoundParts, Rounds, retentionMsOf } from './rounds.ts'
+import { ArchiveRounds, archivingBrokers, type RoundParts, retentionMsOf } from './rounds.ts'
 import { isFailing, newWriter, POLL_MS, step, type WriterEffect, type WriterEvent, type WriterState, writerIdOf } from './writer-core.ts'
 
 /** Records that are copied anew take one round to be stored, and one to enter a manifest. */
@@ -29,7 +29,7 @@ export class Writer {
   readonly #parts: WriterParts
   readonly #state: WriterState
   /** Those of the newest writer epoch of this broker. */
-  #rounds: Rounds | undefined
+  #rounds: ArchiveRounds | undefined
   readonly #check: SelfCheck
   #timer: Timer | undefined
   /** For the work beside the rounds, while this broker has a writer epoch. */
@@ -178,8 +178,8 @@ export class Writer {
     await newest.findFor(writerEpoch)
     env.logger.log('info', 'became the writer of the archive', { address: stores.plain.address, epoch: writerEpoch.epoch })
     if (address.isConfirmed) this.#check.inherit(brokers.flatMap(({ damaged }) => damaged))
-    this.#rounds = new Rounds(this.#parts, writerEpoch, this.#check)
-    this.#dutiesIn(0, { writerEpoch, answerer: new Answerer(stores.store, question => this.#act(question)) })
+    this.#rounds = new ArchiveRounds(this.#parts, writerEpoch, this.#check)
+    this.#dutiesIn(0, { writerEpoch, answerer: new RollCallResponder(stores.store, question => this.#act(question)) })
     return { type: 'epochTaken', writerEpoch }
   }
 
@@ -197,7 +197,7 @@ export class Writer {
   }
 
   /** Questions are answered beside the rounds, because a round may take a minute. */
-  #dutiesIn(delayMs: number, epochState: { readonly writerEpoch: WriterEpoch; readonly answerer: Answerer }): void {
+  #dutiesIn(delayMs: number, epochState: { readonly writerEpoch: WriterEpoch; readonly answerer: RollCallResponder }): void {
     const { host, problems } = this.#parts
     const { clock } = host.broker.env
     const isOver = () => this.#state.epochState?.writerEpoch !== epochState.writerEpoch
@@ -212,7 +212,7 @@ export class Writer {
     })
   }
 
-  async #act({ about, damaged }: Question): Promise<void> {
+  async #act({ about, damaged }: WriterRequest): Promise<void> {
     this.#rounds!.forgetRemovals()
     await this.#check.checkNow(damaged)
     for (let count = 0; count < (about === 'repair' ? ROUNDS_FOR_REPAIR : 1); count++) await this.hurry('segment')

@@ -49,7 +49,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { PendingProduce } from '../../replication/purgatory.ts'
 import { type AdmittedProduce, admitProduce, errorOfTopic, topicOf } from '../admitted-produce.ts'
 import type { Broker } from '../broker.ts'
-import { type Answer, CloseConnection, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
+import { CloseConnection, type HandlerResult, handler, NO_RESPONSE, type RequestContext } from '../handler.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 import {
   type BatchPlace,
@@ -104,7 +104,7 @@ export const produce = handler(Produce, {
 
 // ------------------------------------------------------------------------------------------------------------------------------- append
 
-type LaterAnswer = Answer<typeof Produce> | Promise<Answer<typeof Produce>>
+type LaterAnswer = HandlerResult<typeof Produce> | Promise<HandlerResult<typeof Produce>>
 
 function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Request, context: RequestContext): boolean {
   return transactions !== undefined && transactionalId !== null && context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId)
@@ -287,7 +287,8 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
     if (unverified !== NONE) return unverified
   }
 
-  const result = acks === -1 ? replica.appendForAll(b, one.unpacking, context.lease) : replica.append(b, one.unpacking, context.lease)
+  const result =
+    acks === -1 ? replica.appendForAll(b, one.unpacking, context.bufferRef) : replica.append(b, one.unpacking, context.bufferRef)
   if (!result.ok && result.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER) {
     const missing = refused ?? missingFromFormerLeader(broker, replica, one, place)
     if (missing !== undefined) return missing
@@ -392,7 +393,7 @@ function acknowledged(
   { connection, session }: RequestContext,
   appended: readonly Appended[],
   response: Response,
-): Promise<Answer<typeof Produce>> {
+): Promise<HandlerResult<typeof Produce>> {
   if (connection.closed) return Promise.resolve(response)
   const leadersElsewhere = new Set<number>()
   return new Promise(resolve => {
@@ -477,7 +478,7 @@ function refuseAll(
   errorCode: number,
   { session, version }: RequestContext,
   message = errorMessage(errorCode),
-): Answer<typeof Produce> {
+): HandlerResult<typeof Produce> {
   if (request.acks === 0) return new CloseConnection(`produce with acks=0 failed: ${message}`)
   for (const { name, topicId, partitionData } of request.topicData) {
     for (const { index, records: b } of partitionData) {

@@ -35,9 +35,9 @@ import type { FetchContext, FetchTarget, RequestedPartition } from '../fetch/fet
 import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts'
 import { limitsOf, readOrPark } from '../fetch/park.ts'
 import {
+  bufferRefsOf,
   costsPosition,
   isEnough,
-  leasesOf,
   needsOtherLeader,
   type PartitionRead,
   type Pass,
@@ -74,11 +74,11 @@ export const fetch = handler(Fetch, {
       const pass = await readPartitions(reader, budget)
       const awaitsRemote = readCount++ === 0 && pass.loads.length > 0 && !isEnough(pass, 1)
       if (awaitsRemote || (occasion === 'first read' && !isEnough(pass, minBytes))) {
-        releaseAll(leasesOf(pass))
+        releaseAll(bufferRefsOf(pass))
         const waitMs = awaitsRemote ? Math.max(maxWaitMs, broker.config['remote.fetch.max.wait.ms']) : maxWaitMs
         return { watches: watchesOf(pass), events: pass.loads, minBytes: Math.max(1, minBytes), maxWaitMs: waitMs }
       }
-      context.answerLeases = leasesOf(pass)
+      context.responseBuffers = bufferRefsOf(pass)
       if (pass.reads.some(costsPosition)) await protectPositions(pass)
       return { answer: await compose(broker, request, session, pass, context) }
     })

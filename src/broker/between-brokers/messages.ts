@@ -21,7 +21,7 @@ import { END_ORPHAN, endOrphan, FIND_TRANSACTION, findTransaction } from '../tra
 import { answerOffer, OFFERED_RECORDS } from './offered-records.ts'
 
 /** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
-export interface Answering {
+export interface MessageReceivers {
   readonly broker: Broker
   readonly transactions: TransactionCoordinator
   readonly shareStates: ShareCoordinator
@@ -35,7 +35,7 @@ export interface BrokerMessage<Request, Response> {
   /** `data` is for messages with records, so that they do not delay heartbeats. */
   readonly lane: Lane
   readonly codec: MessageCodec<Request, Response>
-  answer(parts: Answering, request: Request): Promise<Response>
+  answer(parts: MessageReceivers, request: Request): Promise<Response>
 }
 
 export const BROKER_MESSAGES = {

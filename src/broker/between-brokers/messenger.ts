@@ -1,6 +1,13 @@
 // Sends the messages of the table (messages.ts) to other brokers, and answers theirs.
 import type { Peers } from '../../net/rpc/peers.ts'
-import { type Answering, BROKER_MESSAGES, type BrokerMessage, type MessageName, type RequestTo, type ResponseTo } from './messages.ts'
+import {
+  BROKER_MESSAGES,
+  type BrokerMessage,
+  type MessageName,
+  type MessageReceivers,
+  type RequestTo,
+  type ResponseTo,
+} from './messages.ts'
 
 /** The connections to the other nodes. */
 export interface BrokerNetwork {
@@ -12,11 +19,11 @@ export interface BrokerNetwork {
 const TIMEOUT_MS = 10_000
 
 export class Messenger {
-  readonly #parts: Answering
+  readonly #parts: MessageReceivers
   readonly #network: BrokerNetwork | undefined
 
   /** @param network  undefined on a node alone */
-  constructor(parts: Answering, network: BrokerNetwork | undefined) {
+  constructor(parts: MessageReceivers, network: BrokerNetwork | undefined) {
     this.#parts = parts
     this.#network = network
     for (const { number, codec, answer } of Object.values<BrokerMessage<unknown, unknown>>(BROKER_MESSAGES))

@@ -27,11 +27,11 @@ export function localLags(
       // Remote records are not loaded for a count.
       if (!(await mayRead()) || offset < log.localStartOffset) return
       try {
-        const { chunks, leases = [] } = await log.read({ offset, endOffset, maxBytes, minOneBatch: true, withEmpty: true })
+        const { chunks, bufferRefs = [] } = await log.read({ offset, endOffset, maxBytes, minOneBatch: true, withEmpty: true })
         try {
           for (const chunk of chunks) take(chunk)
         } finally {
-          releaseAll(leases)
+          releaseAll(bufferRefs)
         }
       } catch (error) {
         // The log was closed meanwhile, or retention has deleted the records.

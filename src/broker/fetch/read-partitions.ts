@@ -20,7 +20,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { FetchSource, FetchWatch } from '../../replication/purgatory.ts'
-import type { Held } from '../../util/buffer-pool.ts'
+import type { Releasable } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
 import { LeadershipProof } from '../leadership-proof.ts'
@@ -48,7 +48,7 @@ export interface PartitionRead {
   awaitsRemote: boolean
   chunks: readonly Buffer[]
   /** Leases on the memory of `chunks`. */
-  leases: readonly Held[] | undefined
+  bufferRefs: readonly Releasable[] | undefined
   /** Only for read_committed: aborted transactions that may have records in `chunks`. */
   abortedTransactions: readonly AbortedTransaction[]
   divergingEpoch: { epoch: number; endOffset: number } | undefined
@@ -149,10 +149,10 @@ export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): Fetch
 }
 
 /** Leases on the memory that the answer refers to. */
-export function leasesOf({ reads }: Pass): Held[] {
-  const leases: Held[] = []
-  for (const found of reads) if (found.leases !== undefined) leases.push(...found.leases)
-  return leases
+export function bufferRefsOf({ reads }: Pass): Releasable[] {
+  const bufferRefs: Releasable[] = []
+  for (const found of reads) if (found.bufferRefs !== undefined) bufferRefs.push(...found.bufferRefs)
+  return bufferRefs
 }
 
 // -------------------------------------------------------------------------------------------------------------------------- one partition
@@ -218,7 +218,7 @@ function endRead({ reader, reads }: Pass, i: number, errorCode: number, isLate: 
   const target = reader.session.targets[i]!
   const cause = isLate || errorCode !== NONE ? causeOf(reader, target) : undefined
   if (cause !== undefined || errorCode !== NONE) {
-    releaseAll(reads[i]!.leases ?? [])
+    releaseAll(reads[i]!.bufferRefs ?? [])
     reads[i] = cause ?? refusal(reader, target, errorCode)
   }
   return reads[i]!.recordsBytes
@@ -239,9 +239,9 @@ function readLog(
   found: PartitionRead,
   { isCommitted, ...bounds }: { maxBytes: number; minOneBatch: boolean; memory: ReadMemory; endOffset: number; isCommitted: boolean },
 ): number | Promise<number> {
-  const take = ({ chunks, sizeBytes, nextOffset, leases }: LogSlice): number | Promise<number> => {
+  const take = ({ chunks, sizeBytes, nextOffset, bufferRefs }: LogSlice): number | Promise<number> => {
     found.chunks = chunks
-    found.leases = leases
+    found.bufferRefs = bufferRefs
     found.recordsBytes = sizeBytes
     found.availableBytes = nextOffset < bounds.endOffset ? Math.max(sizeBytes, partitionMaxBytes) : sizeBytes
     if (!isCommitted || sizeBytes === 0) return NONE
@@ -329,7 +329,7 @@ function nothing({ highWatermark, lastStableOffset, log: { logStartOffset } }: O
     diverges: false,
     awaitsRemote: false,
     chunks: [],
-    leases: undefined,
+    bufferRefs: undefined,
     abortedTransactions: [],
     divergingEpoch: undefined,
     currentLeader: undefined,

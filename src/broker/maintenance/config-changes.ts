@@ -1,6 +1,6 @@
 // The common part of AlterConfigs and IncrementalAlterConfigs. Each resource is refused or changed by itself.
 
-import type { Answer } from '../../metadata/controller/controller.ts'
+import type { OperationResult } from '../../metadata/controller/controller.ts'
 import { sortOutResources } from '../authorization.ts'
 import type { AdminNode } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
@@ -11,7 +11,7 @@ interface Changes<R, A> {
   /** True if settings that the request does not contain are removed. */
   readonly replacesAll: boolean
   /** Lets the controller decide. */
-  readonly alter: (resources: R[]) => Promise<Answer<{ readonly responses: readonly A[] }>>
+  readonly alter: (resources: R[]) => Promise<OperationResult<{ readonly responses: readonly A[] }>>
 }
 
 /** Settles when the controller has decided, and the listeners use their new certificates. */

@@ -153,7 +153,7 @@ export class DeadLetters {
         if (count === 1) return this.#drop(source, { ...failed, lastOffset }, { deadLetterTopic: topic.name, cause })
       }
     } finally {
-      releaseAll(log.leases ?? [])
+      releaseAll(log.bufferRefs ?? [])
     }
   }
 

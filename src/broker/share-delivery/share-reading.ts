@@ -20,7 +20,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { FetchWatch } from '../../replication/purgatory.ts'
-import type { Held } from '../../util/buffer-pool.ts'
+import type { Releasable } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { ReadBudget } from '../fetch/answer-memory.ts'
 import { type FetchLimits, type Parking, park, readOrPark } from '../fetch/park.ts'
@@ -200,7 +200,7 @@ async function readSlice(
     return log.sizeBytes
   } catch (error) {
     brought(0)
-    releaseAll(log?.leases ?? [])
+    releaseAll(log?.bufferRefs ?? [])
     partition.giveUp()
     if (!(error instanceof KafkaError)) throw error
     // Retention has deleted the records. The next try begins at the new start of the log.
@@ -243,28 +243,28 @@ function isAborted({ bytes, firstOffset }: StoredBatch, aborted: readonly Aborte
 
 function lock({ slices }: Pass, query: ShareQuery, context: RequestContext): ShareRead[] {
   const { memberId, isStrict, batchSize } = query
-  const leases: Held[] = []
+  const bufferRefs: Releasable[] = []
   const found: ShareRead[] = []
   let maxRecords = query.maxRecords
   for (const { target, partition, fetchOffset, log, batches, aborted } of slices) {
     const acquiredRecords = partition.lock({ memberId, fetchOffset, batches, aborted, maxRecords, isStrict, batchSize })
     const [first, last] = [acquiredRecords[0], acquiredRecords.at(-1)]
     if (first === undefined || last === undefined) {
-      releaseAll(log.leases ?? [])
+      releaseAll(log.bufferRefs ?? [])
       continue
     }
-    leases.push(...(log.leases ?? []))
+    bufferRefs.push(...(log.bufferRefs ?? []))
     const records = batches.filter(it => it.lastOffset >= first.firstOffset && it.firstOffset <= last.lastOffset).map(({ bytes }) => bytes)
     found.push({ ...target, errorCode: NONE, errorMessage: null, records, acquiredRecords })
     for (const { firstOffset, lastOffset } of acquiredRecords) maxRecords -= lastOffset - firstOffset + 1
   }
-  context.answerLeases = leases
+  context.responseBuffers = bufferRefs
   return found
 }
 
 function giveUp({ slices }: Pass): void {
   for (const { partition, log } of slices) {
     partition.giveUp()
-    releaseAll(log.leases ?? [])
+    releaseAll(log.bufferRefs ?? [])
   }
 }

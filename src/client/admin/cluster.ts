@@ -105,7 +105,7 @@ export interface DescribeClusterOptions extends AdminOptions, Given<typeof DESCR
 
 export async function describeCluster(call: AdminCall, { options }: Arguments<'describeCluster'>): Promise<ClusterDescription> {
   const { clusterId, controllerId, brokers } = await metadataOf(call, [])
-  const fenced = options.includeFencedBrokers ? (await askAny(call, askForTroubledBrokers))?.fenced : undefined
+  const fenced = options.includeFencedBrokers ? (await askAny(call, askForUnhealthyBrokers))?.fenced : undefined
   const live = brokers.map(({ nodeId, host, port, rack }) => ({ nodeId, host, port, rack, isFenced: false }))
   const gone = (fenced ?? []).filter(({ nodeId }) => !brokers.some(broker => broker.nodeId === nodeId))
   return { clusterId, controllerId, brokers: [...live, ...gone].sort((a, b) => a.nodeId - b.nodeId) }
@@ -207,7 +207,7 @@ function quorumReplica({ replicaId, replicaDirectoryId, logEndOffset, ...times }
 }
 
 /** The brokers that Metadata does not tell about. */
-export interface TroubledBrokers {
+export interface UnhealthyBrokers {
   readonly fenced: readonly BrokerDescription[]
   /** Always empty from Apache Kafka. */
   readonly demotions: readonly DemotionReport[]
@@ -216,7 +216,7 @@ export interface TroubledBrokers {
 }
 
 /** Returns undefined if the broker is too old to report them. */
-export async function askForTroubledBrokers(connection: Connection, options: AskOptions): Promise<TroubledBrokers | undefined> {
+export async function askForUnhealthyBrokers(connection: Connection, options: AskOptions): Promise<UnhealthyBrokers | undefined> {
   if ((connection.versionOf(DescribeCluster) ?? 0) < FIRST_VERSION_WITH_FENCED) return undefined
   const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true, wantsDemotions: true, wantsProgress: true }
   const answer = await connection.request(DescribeCluster, request, options)

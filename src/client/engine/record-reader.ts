@@ -1,7 +1,7 @@
 // Reads partitions that its user names, or that a group assigns. It owns two states and closes them: the partitions being read
 // (reading/reading.ts) and the membership in a group (group/session.ts). The rules of closing are in reading/closing.ts.
 //
-// Records are taken in one of two ways: with `poll`, or by a loop of the user that calls `setPolling`, `group.attend` and `takeAnswers`.
+// Records are taken in one of two ways: with `poll`, or by a user loop that calls `setPolling`, `group.attend` and `takeFetchResults`.
 import { within } from '../../env/env.ts'
 import { keyOf, type TopicPartition } from '../../protocol/assignment/topic-partition.ts'
 import type { WaitOptions } from '../signal.ts'
@@ -14,7 +14,15 @@ import type { OffsetToCommit } from './group/offsets.ts'
 import { attend, giveUpAll } from './group/rebalance.ts'
 import { type GroupOptions, type GroupSession, hasTask, openGroup } from './group/session.ts'
 import { type ClosingEffect, type ClosingEvent, type ClosingStep, type StepFailure, step, wakeAtMs } from './reading/closing.ts'
-import { type Answer, type FetchPartition, hasPolled, type Position, takeAnswers, takePolled, throwFailure } from './reading/fetch-state.ts'
+import {
+  type FetchPartition,
+  hasPolled,
+  type PartitionFetchResult,
+  type Position,
+  takeFetchResults,
+  takePolled,
+  throwFailure,
+} from './reading/fetch-state.ts'
 import type { ConsumedRecord, MakeRecord } from './reading/fetched-records.ts'
 import { lend } from './reading/lent-records.ts'
 import {
@@ -279,9 +287,9 @@ export class RecordReader {
    * Returns the records of one answer to a fetch for each of up to `maxCount` partitions; partitions take turns.
    * @throws KafkaError the failure of a partition, once
    */
-  takeAnswers<R>(maxCount: number, accepts: (key: string) => boolean, make: MakeRecord<R>): Answer<R>[] {
+  takeFetchResults<R>(maxCount: number, accepts: (key: string) => boolean, make: MakeRecord<R>): PartitionFetchResult<R>[] {
     throwFailure(this.#reading.fetcher)
-    return takeAnswers(this.#reading.fetcher, maxCount, accepts, make)
+    return takeFetchResults(this.#reading.fetcher, maxCount, accepts, make)
   }
 
   /** Settles when records have come, when the group has a task, at the next `wake`, or after `timeoutMs`. */

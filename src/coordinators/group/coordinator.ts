@@ -8,7 +8,7 @@ import { NONE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNSTA
 import type { TxnMarker } from '../../protocol/txn-marker.ts'
 import { fullHost } from '../../util/address.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { type Ask, CoordinatorRuntime, partitionOfKey, type Read } from '../runtime/coordinator-runtime.ts'
+import { CoordinatorRuntime, partitionOfKey, type Read, type ShardRequest } from '../runtime/coordinator-runtime.ts'
 import type { RequestToken } from '../runtime/shard.ts'
 import type { KindName } from './assigned/kinds.ts'
 import type { AssignedSettings, Topics } from './assigned/types.ts'
@@ -117,7 +117,7 @@ export class GroupCoordinator {
   }
 
   /** Lets the shard of a group decide about a request. */
-  ask<T>(groupId: string, o: Ask<Shard, T>): T | Promise<T> {
+  ask<T>(groupId: string, o: ShardRequest<Shard, T>): T | Promise<T> {
     return this.runtime.ask(this.partitionOf(groupId), o)
   }
 

@@ -20,7 +20,7 @@ export interface CoordinatorOptions<S extends Shard> extends PartitionOwner<S> {
 /** The decision about a request. The shard answers the token, now or later. */
 export type RequestDecision<S> = (shard: S, request: RequestToken, at: Instant) => readonly Effect[]
 
-export interface Ask<S, T> {
+export interface ShardRequest<S, T> {
   readonly decide: RequestDecision<S>
   /** The answer when this broker has no shard for the request: NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS. */
   readonly refused: (errorCode: number) => T
@@ -141,7 +141,7 @@ export class CoordinatorRuntime<S extends Shard> {
   // ----------------------------------------------------------------------------------------------------------------------------- decisions
 
   /** Lets a shard decide about a request. */
-  ask<T>(index: PartitionIndex, o: Ask<S, T>): T | Promise<T> {
+  ask<T>(index: PartitionIndex, o: ShardRequest<S, T>): T | Promise<T> {
     const partition = this.#leading(index)
     if (typeof partition === 'number') return o.refused(partition)
     const { isLeaseLongOver } = partition

@@ -4,7 +4,7 @@
 import type { Config } from '../../config/config.ts'
 import { type Clock, type Env, sleep } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
-import type { Asks } from '../../net/rpc/broker-message.ts'
+import type { MessageSender } from '../../net/rpc/broker-message.ts'
 import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NONE, NOT_COORDINATOR } from '../../protocol/errors.ts'
 import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import type { ShareQuestion } from './between-brokers.ts'
@@ -15,7 +15,7 @@ import type { ToolRequest } from './tool-requests.ts'
 /** The feature with which a cluster allows share groups. */
 export const SHARE_VERSION = 'share.version'
 
-type AsksForStates = Asks<'shareStates', readonly ShareQuestion[], readonly ShareAnswer[]>
+type AsksForStates = MessageSender<'shareStates', readonly ShareQuestion[], readonly ShareAnswer[]>
 
 const MAINTENANCE_MS = 600_000
 const RETRY_MS = 100

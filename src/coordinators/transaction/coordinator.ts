@@ -4,7 +4,7 @@
 import { type Config, isQuick } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
-import type { Asks } from '../../net/rpc/broker-message.ts'
+import type { MessageSender } from '../../net/rpc/broker-message.ts'
 import type { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import {
   CONCURRENT_TRANSACTIONS,
@@ -16,7 +16,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
-import { type Answer, refusal, type TransactionRequest } from './decide.ts'
+import { refusal, type TransactionRequest, type TransactionResponse } from './decide.ts'
 import { type MarkersRequest, type MarkersResponse, MarkerWriter } from './markers.ts'
 import { TRANSACTIONS_TOPIC } from './records.ts'
 import { type DescribedTransaction, type MarkerTask, NEED_PRODUCER_ID, TransactionShard } from './shard.ts'
@@ -32,8 +32,8 @@ type PartitionsResponse = ResponseOf<typeof AddPartitionsToTxn>
 export const TRANSACTION_VERSION = 'transaction.version'
 
 /** The broker, as far as transactions need it. */
-export type TransactionWorld = Asks<'writeMarkers', MarkersRequest, MarkersResponse> &
-  Asks<'addPartitions', PartitionsRequest, PartitionsResponse> & { readonly producerIds: { next(): Promise<number> } }
+export type TransactionWorld = MessageSender<'writeMarkers', MarkersRequest, MarkersResponse> &
+  MessageSender<'addPartitions', PartitionsRequest, PartitionsResponse> & { readonly producerIds: { next(): Promise<number> } }
 
 /** A producer that writes to partitions in its transaction. */
 export interface AddedPartitions {
@@ -108,9 +108,9 @@ export class TransactionCoordinator {
 
   // ------------------------------------------------------------------------------------------------------------------------------ requests
 
-  async ask(transactionalId: string, what: TransactionRequest): Promise<Answer> {
+  async ask(transactionalId: string, what: TransactionRequest): Promise<TransactionResponse> {
     for (let newProducerId: number | undefined; ; newProducerId = await this.#open.producerIds.next()) {
-      const answer = await this.runtime.ask<Answer | typeof NEED_PRODUCER_ID>(this.partitionOf(transactionalId), {
+      const answer = await this.runtime.ask<TransactionResponse | typeof NEED_PRODUCER_ID>(this.partitionOf(transactionalId), {
         decide: (shard, request, at) => shard.request({ request, transactionalId, what, newProducerId }, at),
         refused: refusal,
       })

@@ -36,16 +36,16 @@ export type TransactionRequest =
   /** The id was not used for transactional.id.expiration.ms. */
   | { readonly type: 'expire' }
 
-export interface Answer extends Sender {
+export interface TransactionResponse extends Sender {
   readonly errorCode: number
   /** To `verify`: partitions that are not part of the transaction. */
   readonly absent?: Partitions
 }
 
 export type Decision =
-  | { readonly type: 'answer'; readonly answer: Answer }
+  | { readonly type: 'answer'; readonly answer: TransactionResponse }
   /** The new state has to be stored before the answer. Null: the id is deleted. No answer: the request is decided again later. */
-  | { readonly type: 'change'; readonly to: Transaction | null; readonly answer?: Answer }
+  | { readonly type: 'change'; readonly to: Transaction | null; readonly answer?: TransactionResponse }
   /** The request is decided again when the transaction has ended. */
   | { readonly type: 'wait' }
   /** The request is decided again with a new producer id. */
@@ -83,7 +83,7 @@ function usesNextId({ nextProducerId }: Transaction, request: TransactionRequest
   return nextProducerId !== -1 && 'producerId' in request && request.producerId === nextProducerId
 }
 
-export function refusal(errorCode: number): Answer {
+export function refusal(errorCode: number): TransactionResponse {
   return { errorCode, producerId: -1, producerEpoch: -1 }
 }
 

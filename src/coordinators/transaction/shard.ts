@@ -15,7 +15,7 @@ import { assert } from '../../util/assert.ts'
 import { appendErrorToClient } from '../runtime/append-errors.ts'
 import { type AppendOwner, Appends } from '../runtime/appends.ts'
 import type { Shard as CoordinatorShard, Effect, Instant, RequestToken } from '../runtime/shard.ts'
-import { type Answer, decide, refusal, type TransactionRequest } from './decide.ts'
+import { decide, refusal, type TransactionRequest, type TransactionResponse } from './decide.ts'
 import { encodeTransactionRecords, readTransactionRecords, roughBytes, type TransactionRecord } from './records.ts'
 import { listOf, type Partitions, type TopicPartitions, type Transaction, withoutPartitions } from './transaction.ts'
 
@@ -68,7 +68,7 @@ interface Waiting {
   /** A time on the clock of `Instant.now`. */
   readonly until: number
   /** The request is decided. The answer waits until everything that it depends on is durable. */
-  readonly answer?: Answer
+  readonly answer?: TransactionResponse
 }
 
 /** The markers of an end that is durable. */
@@ -142,7 +142,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord> {
   // ------------------------------------------------------------------------------------------------------------------------------ requests
 
   /**
-   * Answers with an `Answer`, or with NEED_PRODUCER_ID.
+   * Answers with an `TransactionResponse`, or with NEED_PRODUCER_ID.
    * @param o.newProducerId  a producer id that nobody has yet
    */
   request(
@@ -495,4 +495,4 @@ function deadlineOf({ waiting, marking, timesOutAt }: Held): number {
   return deadline
 }
 
-export type { Answer }
+export type { TransactionResponse }

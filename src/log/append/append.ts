@@ -3,7 +3,7 @@
 
 import * as batch from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError, RECORD_LIST_TOO_LARGE } from '../../protocol/errors.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import { type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
 import { readSent } from '../batches/verify.ts'
 import { encodeProducers } from '../producers/producer-snapshot.ts'
@@ -23,15 +23,15 @@ export interface LeaderAppend {
   /** Version of the transaction protocol of a marker's coordinator; 0 by default. */
   readonly transactionVersion?: number | undefined
   readonly unpacking?: UnpackBudget | undefined
-  /** Lease on the memory of the batch; retained as long as the batch is kept. */
-  readonly lease?: Lease | undefined
+  /** Reference to the memory of the batch; retained as long as the batch is kept. */
+  readonly bufferRef?: BufferRef | undefined
 }
 
 export interface FollowerAppend {
   /** The leader epoch under which the records were fetched. Nothing is taken from the first batch of a later epoch on (KAFKA-18723). */
   readonly leaderEpoch?: number
-  /** Lease on the memory of the records; retained as long as they are kept. */
-  readonly lease?: Lease | undefined
+  /** Reference to the memory of the records; retained as long as they are kept. */
+  readonly bufferRef?: BufferRef | undefined
 }
 
 /** @param b  exactly one batch with baseOffset 0; changed in place, or replaced when it must be rebuilt, and kept by reference */
@@ -55,7 +55,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
     return rejected(RECORD_LIST_TOO_LARGE, `The record batch has ${stored.length} bytes, a segment has at most ${limit}`)
   }
   noteEpoch(log, o.leaderEpoch, baseOffset)
-  push(log, stored, producer, stored === b ? o.lease : undefined)
+  push(log, stored, producer, stored === b ? o.bufferRef : undefined)
   return {
     ok: true,
     baseOffset,
@@ -68,7 +68,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
 
 /** @param records  one or more whole batches; kept by reference */
 export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppend): void {
-  const { leaderEpoch = Number.POSITIVE_INFINITY, lease } = o
+  const { leaderEpoch = Number.POSITIVE_INFINITY, bufferRef } = o
   if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
   for (let p = 0; p < records.length; ) {
     if (p + batch.BATCH_HEADER_BYTES <= records.length && batch.leaderEpoch(records, p) > leaderEpoch) return
@@ -77,16 +77,16 @@ export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppe
     const epoch = batch.leaderEpoch(records, p)
     if (baseOffset > log.logEndOffset) noteGap(log)
     if (epoch >= 0) noteEpoch(log, epoch, baseOffset)
-    push(log, records.subarray(p, (p += batch.batchSize(records, p))), producer, lease)
+    push(log, records.subarray(p, (p += batch.batchSize(records, p))), producer, bufferRef)
   }
 }
 
-function push(log: LogState, b: Buffer, producer: ProducerBatch | undefined, lease: Lease | undefined): void {
+function push(log: LogState, b: Buffer, producer: ProducerBatch | undefined, bufferRef: BufferRef | undefined): void {
   const baseOffset = log.logEndOffset
   const active = log.segments[log.segments.length - 1]
   const segment = active === undefined || mustRoll(log, active, b) ? rollSegment(log, b) : active
   segment.append(b, 0, b.length)
-  write(log, segment, b, lease, baseOffset)
+  write(log, segment, b, bufferRef, baseOffset)
   log.logEndOffset = segment.endOffset
   if (producer !== undefined) {
     const ended = log.world.producers.apply(log.producers, producer, log.world.env.clock.wallTime())

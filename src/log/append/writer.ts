@@ -6,7 +6,7 @@ import { type DiskFile, type EnvError, isFullDisk } from '../../env/env.ts'
 import { flushFile } from '../../env/files.ts'
 import { OncePerTurn } from '../../env/once-per-turn.ts'
 import { assert } from '../../util/assert.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import type { Segment } from '../segments/segment.ts'
 import { enqueue, reached, rejectUnwritten, stopWriter, type WriteGroup, wakeReached, wakeRested } from '../segments/write-queue.ts'
 import { acknowledgesUnflushed, progressed } from '../state/ackable.ts'
@@ -30,9 +30,9 @@ const MANY_CHUNKS = 256
 const BACKGROUND_FLUSH_BYTES = 64 * 1024 * 1024
 
 /** Queues whole batches for this turn's write. They follow on those queued before, and end where the segment does. */
-export function write(log: LogState, segment: Segment, chunk: Buffer, lease: Lease | undefined, baseOffset: number): void {
+export function write(log: LogState, segment: Segment, chunk: Buffer, bufferRef: BufferRef | undefined, baseOffset: number): void {
   const { writer } = log
-  enqueue(writer, segment, chunk, lease, baseOffset)
+  enqueue(writer, segment, chunk, bufferRef, baseOffset)
   if (writer.isWriting) return
   writer.writing ??= new OncePerTurn(log.world.env.clock, () => writeNext(log))
   writer.writing.request()
@@ -86,8 +86,8 @@ function writeGroup(log: LogState, file: DiskFile, group: WriteGroup): void {
 
 function join(group: WriteGroup): void {
   group.chunks = [Buffer.concat(group.chunks, group.sizeBytes)]
-  for (const lease of group.leases) lease?.release()
-  group.leases = [undefined]
+  for (const bufferRef of group.bufferRefs) bufferRef?.release()
+  group.bufferRefs = [undefined]
 }
 
 function wrote(log: LogState, group: WriteGroup): void {

@@ -4,7 +4,7 @@
 import type { DiskFile } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from '../../protocol/batch.ts'
-import type { Held, Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef, Releasable } from '../../util/buffer-pool.ts'
 
 export interface ReadBounds {
   readonly offset: number
@@ -21,7 +21,7 @@ export interface ReadBounds {
    */
   readonly withEmpty?: boolean
   /** Memory for bytes that are read from a file. Default: new memory for each read. */
-  readonly memory?: { take(bytes: number): Lease | undefined } | undefined
+  readonly memory?: { take(bytes: number): BufferRef | undefined } | undefined
 }
 
 /** Whole batches, one after another over the chunks. */
@@ -31,10 +31,10 @@ export interface LogSlice {
   /** The offset after the last batch; the requested one when there is no batch. */
   readonly nextOffset: number
   /**
-   * Leases on the memory of the chunks. The reader releases them when it no longer uses the chunks; if it never does, the memory is
+   * References to the memory of the chunks. The reader releases them when it no longer uses the chunks; if it never does, the memory is
    * collected as garbage.
    */
-  readonly leases?: readonly Held[] | undefined
+  readonly bufferRefs?: readonly Releasable[] | undefined
   /** The reader is a follower (`withEmpty`). */
   readonly isFollowers?: boolean | undefined
 }

@@ -33,7 +33,7 @@ async function readWithRecords(log: LogState, bounds: ReadBounds): Promise<LogSl
     const next = await readOn(log, segments, { ...bounds, hasGaps, offset: slice.nextOffset })
     // Only empty batches up to the end: the reader gets them, because their offsets move it forward.
     if (next.sizeBytes === 0) break
-    releaseAll(slice.leases ?? [])
+    releaseAll(slice.bufferRefs ?? [])
     slice = next
   }
   return slice
@@ -62,7 +62,7 @@ async function readSoundly(log: LogState, segment: Segment, o: ReadBounds, posit
   const slice = await readSegment(segment, o, position)
   if (slice.sizeBytes === 0) return slice
   const sound = soundPart(slice, o.offset, log)
-  return { ...sound, leases: slice.leases, endPosition: slice.endPosition - (slice.sizeBytes - sound.sizeBytes) }
+  return { ...sound, bufferRefs: slice.bufferRefs, endPosition: slice.endPosition - (slice.sizeBytes - sound.sizeBytes) }
 }
 
 /** The log was cut, closed, or some of its segments were replaced. */
@@ -73,11 +73,11 @@ export function forgetCursors({ reads }: LogState): void {
 
 /**
  * @param last  where this reader stopped before; undefined if it has just begun
- * @returns the slice with one more lease, whose release starts the next read: the reader has its answer then, and is busy with it
+ * @returns the slice with one more buffer reference, whose release starts the next read while the reader handles its response
  */
 function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segment, last: ReadCursor | undefined): ColdSlice {
   const { reads } = log
-  const { nextOffset, endPosition, leases = [] } = slice
+  const { nextOffset, endPosition, bufferRefs = [] } = slice
   const { clock } = log.world.env
   // A batch beyond the limit is read only when it is asked for, because the budget does not know its size.
   const isFast = last !== undefined && clock.now() - last.at < SOON_MS && slice.sizeBytes <= o.maxBytes
@@ -96,7 +96,7 @@ function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segme
     cursor.at = clock.now()
     if (isFast) cursor.ahead = readAhead(log, { ...o, offset: nextOffset, minOneBatch: false }, cursor)
   }
-  return { ...slice, leases: [...leases, { release }] }
+  return { ...slice, bufferRefs: [...bufferRefs, { release }] }
 }
 
 function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCursor): ReadAhead | undefined {
@@ -106,7 +106,7 @@ function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCurs
   return log.world.readAheads.start(Math.min(o.maxBytes, segment.writtenBytes - position), async () => {
     const slice = await readSoundly(log, segment, o, position)
     if (segment.cutCount === cutCount) return slice
-    releaseAll(slice.leases ?? [])
+    releaseAll(slice.bufferRefs ?? [])
     throw new DamagedLogError(`${segment.path} was cut`)
   })
 }

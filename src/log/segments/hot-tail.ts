@@ -4,7 +4,7 @@
 
 import type { Clock } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import { cutWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import type { WrittenGroup } from './write-queue.ts'
 
@@ -101,8 +101,8 @@ export class HotTail {
   /** Time of the last read up to the end by a consumer. */
   #endReadAt = Number.NEGATIVE_INFINITY
   #chunks: Buffer[] = []
-  /** Leases on the memory of the chunks, each held until its chunk is dropped. */
-  #leases: (Lease | undefined)[] = []
+  /** References to the memory of the chunks, each held until its chunk is dropped. */
+  #bufferRefs: (BufferRef | undefined)[] = []
   #baseOffsets: number[] = []
   #head = 0
   #endOffset = 0
@@ -129,14 +129,14 @@ export class HotTail {
     return slice
   }
 
-  wrote({ chunks, leases, isKept, baseOffset, endOffset }: WrittenGroup): void {
+  wrote({ chunks, bufferRefs, isKept, baseOffset, endOffset }: WrittenGroup): void {
     if (isKept) {
       const awaited = this.#isAwaited?.()
       if (typeof awaited === 'object' && !this.#wasReadLately) this.dropBelow(awaited.from)
-      this.pushAll(chunks, leases, baseOffset, endOffset)
+      this.pushAll(chunks, bufferRefs, baseOffset, endOffset)
     } else {
       this.clear()
-      for (const lease of leases) lease?.release()
+      for (const bufferRef of bufferRefs) bufferRef?.release()
     }
   }
 
@@ -145,20 +145,20 @@ export class HotTail {
     return this.#head < this.#chunks.length && offset >= this.#baseOffsets[this.#head]! && offset < this.#endOffset
   }
 
-  /** Keeps the chunks of one write: consecutive whole batches. The tail releases their leases. */
-  pushAll(chunks: readonly Buffer[], leases: readonly (Lease | undefined)[], baseOffset: number, endOffset: number): void {
+  /** Keeps the chunks of one write: consecutive whole batches. The tail releases their buffer references. */
+  pushAll(chunks: readonly Buffer[], bufferRefs: readonly (BufferRef | undefined)[], baseOffset: number, endOffset: number): void {
     let base = baseOffset
     for (let i = 0; i < chunks.length; i++) {
       const end = i + 1 < chunks.length ? batch.baseOffset(chunks[i + 1]!, 0) : endOffset
-      this.push({ chunk: chunks[i]!, lease: leases[i] }, base, end)
+      this.push({ chunk: chunks[i]!, bufferRef: bufferRefs[i] }, base, end)
       base = end
     }
   }
 
-  push({ chunk, lease }: { chunk: Buffer; lease?: Lease | undefined }, baseOffset: number, endOffset: number): void {
+  push({ chunk, bufferRef }: { chunk: Buffer; bufferRef?: BufferRef | undefined }, baseOffset: number, endOffset: number): void {
     if (baseOffset !== this.#endOffset) this.clear()
     this.#chunks.push(chunk)
-    this.#leases.push(lease)
+    this.#bufferRefs.push(bufferRef)
     this.#baseOffsets.push(baseOffset)
     this.#endOffset = endOffset
     this.#budget.added(this, chunk)
@@ -195,18 +195,18 @@ export class HotTail {
     const isFollowers = o.withEmpty
     const areSmall = chunks.length > 1 && sizeBytes <= chunks.length * SMALL_CHUNK_BYTES
     if (areSmall) return { chunks: [Buffer.concat(chunks, sizeBytes)], sizeBytes, nextOffset, isFollowers }
-    return { chunks, sizeBytes, nextOffset, isFollowers, leases: this.#hold(first, nextOffset) }
+    return { chunks, sizeBytes, nextOffset, isFollowers, bufferRefs: this.#hold(first, nextOffset) }
   }
 
-  /** Leases for a reader on the memory of the chunks from index `first` on that begin below `endOffset`. */
-  #hold(first: number, endOffset: number): Lease[] | undefined {
-    let held: Lease[] | undefined
+  /** References for a reader to the memory of the chunks from index `first` on that begin below `endOffset`. */
+  #hold(first: number, endOffset: number): BufferRef[] | undefined {
+    let held: BufferRef[] | undefined
     for (let i = first; i < this.#chunks.length && this.#baseOffsets[i]! < endOffset; i++) {
-      const lease = this.#leases[i]
-      if (lease === undefined) continue
-      lease.retain()
-      if (held === undefined) held = [lease]
-      else held.push(lease)
+      const bufferRef = this.#bufferRefs[i]
+      if (bufferRef === undefined) continue
+      bufferRef.retain()
+      if (held === undefined) held = [bufferRef]
+      else held.push(bufferRef)
     }
     return held
   }
@@ -216,14 +216,14 @@ export class HotTail {
     while (this.#chunks.length > this.#head && this.#endOffset > offset) {
       this.#budget.dropped(this, this.#chunks.pop()!)
       this.#endOffset = this.#baseOffsets.pop()!
-      this.#leases.pop()?.release()
+      this.#bufferRefs.pop()?.release()
     }
   }
 
   clear(): void {
     for (let i = this.#head; i < this.#chunks.length; i++) {
       this.#budget.dropped(this, this.#chunks[i]!)
-      this.#leases[i]?.release()
+      this.#bufferRefs[i]?.release()
     }
     this.#forget()
   }
@@ -231,7 +231,7 @@ export class HotTail {
   #forget(): void {
     if (this.#chunks.length === 0) return
     this.#chunks = []
-    this.#leases = []
+    this.#bufferRefs = []
     this.#baseOffsets = []
     this.#head = 0
   }
@@ -253,13 +253,13 @@ export class HotTail {
 
   #dropOldest(): void {
     this.#chunks[this.#head] = EMPTY
-    this.#leases[this.#head]?.release()
-    this.#leases[this.#head++] = undefined
+    this.#bufferRefs[this.#head]?.release()
+    this.#bufferRefs[this.#head++] = undefined
     if (this.#head === this.#chunks.length) {
       this.#forget()
     } else if (this.#head >= COMPACT_FROM && this.#head * 2 >= this.#chunks.length) {
       this.#chunks = this.#chunks.slice(this.#head)
-      this.#leases = this.#leases.slice(this.#head)
+      this.#bufferRefs = this.#bufferRefs.slice(this.#head)
       this.#baseOffsets = this.#baseOffsets.slice(this.#head)
       this.#head = 0
     }

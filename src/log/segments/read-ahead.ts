@@ -32,14 +32,14 @@ export class ReadAhead {
     const slice = await this.#reading
     if (slice === undefined || slice.sizeBytes === 0) return undefined
     if (slice.nextOffset <= endOffset && slice.sizeBytes <= maxBytes) return slice
-    releaseAll(slice.leases ?? [])
+    releaseAll(slice.bufferRefs ?? [])
     return undefined
   }
 
   /** Instead of `take`. */
   drop(): void {
     this.#over(this)
-    void this.#reading?.then(slice => releaseAll(slice?.leases ?? []))
+    void this.#reading?.then(slice => releaseAll(slice?.bufferRefs ?? []))
     this.#reading = undefined
   }
 }

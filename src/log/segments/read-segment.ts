@@ -4,7 +4,7 @@
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import { type Cut, cutWholeBatches, DamagedLogError, headerFault, type LogSlice, type ReadBounds, walkFile } from '../batches/walk.ts'
 import type { Segment } from './segment.ts'
 
@@ -63,11 +63,11 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
   return segment.use(async file => {
     let position = from
     const readAt = async (length: number): Promise<ReadChunk> => {
-      const lease = o.memory?.take(length)
-      const bytes = await file.read(position, length, lease?.bytes)
+      const bufferRef = o.memory?.take(length)
+      const bytes = await file.read(position, length, bufferRef?.bytes)
       const isShort = bytes.length < length
-      if (!isShort && segment.cutCount === cutCount) return { bytes, lease }
-      lease?.release()
+      if (!isShort && segment.cutCount === cutCount) return { bytes, bufferRef }
+      bufferRef?.release()
       throw new DamagedLogError(
         isShort ? `${segment.path} ends at ${position + bytes.length}, ${to} bytes were written` : `${segment.path} was cut`,
       )
@@ -79,9 +79,9 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
       if (step.type === 'slice') {
         const { start, end, nextOffset } = step.cut
         const bytes = start === 0 && end === chunk.bytes.length ? chunk.bytes : chunk.bytes.subarray(start, end)
-        return sliceOf({ bytes, lease: chunk.lease }, nextOffset, position + end)
+        return sliceOf({ bytes, bufferRef: chunk.bufferRef }, nextOffset, position + end)
       }
-      chunk.lease?.release()
+      chunk.bufferRef?.release()
       if (step.type === 'nothing') return nothingAt(o, position)
       if (step.type === 'further') {
         position += step.bytes
@@ -98,16 +98,22 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
 
 interface ReadChunk {
   readonly bytes: Buffer
-  readonly lease: Lease | undefined
+  readonly bufferRef: BufferRef | undefined
 }
 
-function sliceOf({ bytes, lease }: ReadChunk, nextOffset: number, endPosition: number): ColdSlice {
+function sliceOf({ bytes, bufferRef }: ReadChunk, nextOffset: number, endPosition: number): ColdSlice {
   if (bytes.buffer.byteLength > MAX_HELD_PER_BYTE * bytes.length) {
     const own = Buffer.from(bytes)
-    lease?.release()
+    bufferRef?.release()
     return { chunks: [own], sizeBytes: own.length, nextOffset, endPosition }
   }
-  return { chunks: [bytes], sizeBytes: bytes.length, nextOffset, endPosition, leases: lease === undefined ? undefined : [lease] }
+  return {
+    chunks: [bytes],
+    sizeBytes: bytes.length,
+    nextOffset,
+    endPosition,
+    bufferRefs: bufferRef === undefined ? undefined : [bufferRef],
+  }
 }
 
 type Step =

@@ -3,16 +3,16 @@
 
 import type { Timer } from '../../env/env.ts'
 import type { OncePerTurn } from '../../env/once-per-turn.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import type { Segment } from './segment.ts'
 
 /** Size of one write. A larger batch is written alone. */
 const WRITE_BYTES = 1024 * 1024
 
-/** Whole batches that are written at once, and the leases on their memory: `leases[i]` belongs to `chunks[i]`. */
+/** Whole batches that are written at once, and the references to their memory: `bufferRefs[i]` belongs to `chunks[i]`. */
 export interface WrittenGroup {
   readonly chunks: readonly Buffer[]
-  readonly leases: readonly (Lease | undefined)[]
+  readonly bufferRefs: readonly (BufferRef | undefined)[]
   /** The hot tail keeps these bytes. */
   readonly isKept: boolean
   readonly baseOffset: number
@@ -23,7 +23,7 @@ export interface WriteGroup extends WrittenGroup {
   readonly segment: Segment
   chunks: Buffer[]
   /** When a write fails they are dropped without a release: the disk may still read the bytes. */
-  leases: (Lease | undefined)[]
+  bufferRefs: (BufferRef | undefined)[]
   isKept: boolean
   sizeBytes: number
   endOffset: number
@@ -98,16 +98,16 @@ export function openWriter(endOffset: number): WriterState {
   }
 }
 
-/** Queues whole batches that follow on those queued before, up to the segment's end. Their lease is retained. */
-export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, lease: Lease | undefined, baseOffset: number): void {
+/** Queues whole batches that follow on those queued before, up to the segment's end. Their buffer reference is retained. */
+export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bufferRef: BufferRef | undefined, baseOffset: number): void {
   const { endOffset } = segment
   const last = writer.queue[writer.queue.length - 1]
-  lease?.retain()
+  bufferRef?.retain()
   if (last === undefined || last.segment !== segment || last.sizeBytes + chunk.length > WRITE_BYTES) {
-    writer.queue.push({ segment, chunks: [chunk], leases: [lease], isKept: false, sizeBytes: chunk.length, baseOffset, endOffset })
+    writer.queue.push({ segment, chunks: [chunk], bufferRefs: [bufferRef], isKept: false, sizeBytes: chunk.length, baseOffset, endOffset })
   } else {
     last.chunks.push(chunk)
-    last.leases.push(lease)
+    last.bufferRefs.push(bufferRef)
     last.sizeBytes += chunk.length
     last.endOffset = endOffset
   }

@@ -29,18 +29,18 @@ import { LeadershipWatch } from './leadership/leadership-watch.ts'
 import { noteOutages, type Outages } from './leadership/outages.ts'
 import { type CountReached, ReachComparison } from './leadership/reach.ts'
 import {
-  type Answer,
   type ControllerOperations,
   type NeededSpace,
   OPERATIONS,
   type Operation,
   type OperationName,
+  type OperationResult,
   operationsBy,
 } from './operations.ts'
 import { type Prober, SessionKeeper } from './session-keeper.ts'
 import { longestLeaseMs } from './sessions.ts'
 
-export type { Answer, ControllerOperations } from './operations.ts'
+export type { ControllerOperations, OperationResult } from './operations.ts'
 
 export interface ControllerOptions {
   readonly quorum: Quorum & {
@@ -161,14 +161,14 @@ export class Controller {
     return this.#pending !== undefined
   }
 
-  #carryOut(name: OperationName, request: unknown): Promise<Answer<unknown>> {
+  #carryOut(name: OperationName, request: unknown): Promise<OperationResult<unknown>> {
     const { needsDiskSpace, recordCountOf, carriedOutBy } = OPERATIONS[name] as Operation<never, unknown>
-    const carryOut = (): Promise<Answer<unknown>> =>
+    const carryOut = (): Promise<OperationResult<unknown>> =>
       'decide' in carriedOutBy
         ? this.#decide((image, context) => carriedOutBy.decide(image, request as never, context))
         : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never, this.#context))
     if (name === 'heartbeat')
-      return carryOut().then(answer => this.#limitLease(answer as Answer<HeartbeatAnswer>, request as HeartbeatRequest))
+      return carryOut().then(answer => this.#limitLease(answer as OperationResult<HeartbeatAnswer>, request as HeartbeatRequest))
     if (name === 'confirmMetadata') return this.#confirmed(carryOut())
     const { diskSpace, quorum } = this.#options
     const withSpace = () =>
@@ -178,7 +178,7 @@ export class Controller {
   }
 
   /** The answer to a heartbeat is a lease. While a majority is silent there may be another controller, which would know nothing of it. */
-  #limitLease({ response, offset }: Answer<HeartbeatAnswer>, { brokerId }: HeartbeatRequest): Answer<HeartbeatAnswer> {
+  #limitLease({ response, offset }: OperationResult<HeartbeatAnswer>, { brokerId }: HeartbeatRequest): OperationResult<HeartbeatAnswer> {
     const { quorum, config } = this.#options
     const longestMs = longestLeaseMs({
       timeoutMs: config['broker.session.timeout.ms'],
@@ -221,7 +221,7 @@ export class Controller {
     this.#resign()
   }
 
-  #decide<T>(decide: Decide<T>): Promise<Answer<T>> {
+  #decide<T>(decide: Decide<T>): Promise<OperationResult<T>> {
     return new Promise((resolve, reject) => {
       const run = () => {
         const performed = this.#perform(decide)
@@ -241,7 +241,7 @@ export class Controller {
   }
 
   /** The quorum decides on its voters itself: they stand in its own log entries, not in metadata records. */
-  async #changeVoters(changeOf: (image: MetadataImage) => VoterChange | ApiError): Promise<Answer<ApiError>> {
+  async #changeVoters(changeOf: (image: MetadataImage) => VoterChange | ApiError): Promise<OperationResult<ApiError>> {
     const { quorum, publisher } = this.#options
     const { response: change, offset: decidedAt } = await this.#decide(image => ({ records: [], response: changeOf(image) }))
     if ('errorCode' in change) return { response: change, offset: decidedAt }

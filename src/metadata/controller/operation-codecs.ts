@@ -3,7 +3,7 @@
 import { INVALID_REQUEST, KafkaError, ProtocolError, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { Schema } from '../../protocol/schema.ts'
 import { Writer } from '../../protocol/writer.ts'
-import { type Answer, OPERATION_NAMES, OPERATIONS, type OperationName } from './operations.ts'
+import { OPERATION_NAMES, OPERATIONS, type OperationName, type OperationResult } from './operations.ts'
 
 const VERSION = 1
 /** Limit of the memory that a message may decode to: 10,000 topics with their configs, and more logs than a broker has files. */
@@ -29,7 +29,7 @@ export function decodeOperation(payload: Buffer): { readonly name: OperationName
   return { name, request: decode(OPERATIONS[name].messages.request, payload, 2) }
 }
 
-export function encodeAnswer(name: OperationName, { response, offset }: Answer<unknown>): Uint8Array[] {
+export function encodeAnswer(name: OperationName, { response, offset }: OperationResult<unknown>): Uint8Array[] {
   const w = new Writer()
   w.int16(VERSION << 8)
   OPERATIONS[name].messages.response.at(0).encode({ offset, response } as never, w)
@@ -37,7 +37,7 @@ export function encodeAnswer(name: OperationName, { response, offset }: Answer<u
 }
 
 /** @throws KafkaError UNSUPPORTED_VERSION | INVALID_REQUEST */
-export function decodeAnswer(name: OperationName, payload: Buffer): Answer<unknown> {
+export function decodeAnswer(name: OperationName, payload: Buffer): OperationResult<unknown> {
   if (payload.length < 2 || payload[0] !== VERSION)
     throw new KafkaError(UNSUPPORTED_VERSION, `An answer of the controller of version ${payload[0]}; here it is ${VERSION}.`)
   const { offset, response } = decode(OPERATIONS[name].messages.response, payload, 2)

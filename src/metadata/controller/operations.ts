@@ -44,7 +44,7 @@ import * as messages from './operation-messages.ts'
 import { messagesOfApi, messagesOfVoterChange, type OperationMessages } from './operation-messages.ts'
 import { describeQuorum } from './quorum-state.ts'
 
-export interface Answer<T> {
+export interface OperationResult<T> {
   readonly response: T
   /** End of the metadata log that the response depends on. A node that has applied the log up to here sees what was decided. */
   readonly offset: number
@@ -139,12 +139,12 @@ export const OPERATION_NAMES = Object.keys(OPERATIONS) as OperationName[]
  */
 export type ControllerOperations = {
   readonly [Name in OperationName]: (typeof OPERATIONS)[Name] extends Operation<infer Request, infer Response>
-    ? (request: Request) => Promise<Answer<Response>>
+    ? (request: Request) => Promise<OperationResult<Response>>
     : never
 }
 
 /** One function for each operation, all of them carried out by `perform`. */
-export function operationsBy(perform: (name: OperationName, request: unknown) => Promise<Answer<unknown>>): ControllerOperations {
+export function operationsBy(perform: (name: OperationName, request: unknown) => Promise<OperationResult<unknown>>): ControllerOperations {
   const operations = OPERATION_NAMES.map(name => [name, (request: unknown) => perform(name, request)])
   return Object.fromEntries(operations) as ControllerOperations
 }

@@ -11,7 +11,7 @@ import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
 import { REQUEST_ID_BYTES } from '../decide/topics.ts'
 import type { MetadataPublisher } from '../image/publisher.ts'
 import { decodeAnswer, decodeOperation, encodeAnswer, encodeOperation } from './operation-codecs.ts'
-import { type Answer, type ControllerOperations, type OperationName, operationsBy } from './operations.ts'
+import { type ControllerOperations, type OperationName, type OperationResult, operationsBy } from './operations.ts'
 import { type KnownMetadata, REPEAT_RULES, type RepeatRule } from './repeats.ts'
 
 /** The connection to `answerOperation` on other nodes. */
@@ -63,15 +63,15 @@ export class RemoteController {
     this.#nodeId = nodeId
   }
 
-  async ask(name: OperationName, request: unknown, timeoutMs: number): Promise<Answer<unknown>> {
+  async ask(name: OperationName, request: unknown, timeoutMs: number): Promise<OperationResult<unknown>> {
     return decodeAnswer(name, await this.#transport.request(this.#nodeId, encodeOperation(name, request), timeoutMs))
   }
 }
 
 /** Any operation. Its codec checks the request and the response. */
-type AnyOperation = (request: unknown) => Promise<Answer<unknown>>
+type AnyOperation = (request: unknown) => Promise<OperationResult<unknown>>
 
-type Outcome = { readonly answer: Answer<unknown> } | { readonly failure: unknown; readonly isUnsent?: true }
+type Outcome = { readonly answer: OperationResult<unknown> } | { readonly failure: unknown; readonly isUnsent?: true }
 
 interface Asking {
   readonly nodeId: number
@@ -109,7 +109,7 @@ export class ControllerRouter {
     for (const wake of this.#pausing) wake()
   }
 
-  async #ask(name: OperationName, request: unknown): Promise<Answer<unknown>> {
+  async #ask(name: OperationName, request: unknown): Promise<OperationResult<unknown>> {
     const deadline = this.#env.clock.now() + this.#timeoutOf(name, request)
     const pause = new GrowingPause({ firstMs: FIRST_PAUSE_MS, longestMs: MAX_PAUSE_MS })
     const correct = (REPEAT_RULES[name] as RepeatRule<unknown, unknown> | undefined)?.(request, this.#known)
@@ -132,10 +132,10 @@ export class ControllerRouter {
   }
 
   async #corrected(
-    { response, offset }: Answer<unknown>,
+    { response, offset }: OperationResult<unknown>,
     correct: ReturnType<RepeatRule<unknown, unknown>>,
     deadline: number,
-  ): Promise<Answer<unknown>> {
+  ): Promise<OperationResult<unknown>> {
     const { clock } = this.#env
     const { publisher } = this.#o
     await within(clock, Math.max(0, deadline - clock.now()), publisher.whenApplied(offset))
@@ -193,7 +193,7 @@ export class ControllerRouter {
   }
 }
 
-function outcomeOf(answer: Promise<Answer<unknown>>): Promise<Outcome> {
+function outcomeOf(answer: Promise<OperationResult<unknown>>): Promise<Outcome> {
   return answer.then(
     it => ({ answer: it }),
     (failure: unknown) => ({ failure }),

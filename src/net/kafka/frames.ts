@@ -9,10 +9,10 @@
 // its full size: the socket reads the rest into it, and the operating system provides memory only for the parts that are written.
 // Otherwise, the bytes so far are kept, and the caller must stop reading until `grant`.
 import { ProtocolError } from '../../protocol/errors.ts'
-import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
+import type { BufferPool, BufferRef } from '../../util/buffer-pool.ts'
 
-/** @param lease  lease on the frame's memory if it comes from a pool; the receiver must release it */
-export type FrameReceiver = (frame: Buffer, lease: Lease | undefined) => void
+/** @param bufferRef  reference to the frame's memory if it comes from a pool; the receiver must release it */
+export type FrameReceiver = (frame: Buffer, bufferRef: BufferRef | undefined) => void
 
 /** Kafka's limit for a login. Longer frames are none. */
 const LONGEST_LOGIN_BYTES = 512 * 1024
@@ -52,7 +52,7 @@ export class FrameReader {
   /** Length of the current frame; -1 between frames. */
   #frameBytes = -1
   #frame: Buffer = EMPTY
-  #lease: Lease | undefined
+  #bufferRef: BufferRef | undefined
   #filled = 0
   #isFirst = true
   /** True if the whole current frame may be held. */
@@ -97,8 +97,8 @@ export class FrameReader {
 
   /** Releases the incomplete frame. The socket must be closed, because until then it may read into `space`. */
   drop(): void {
-    this.#lease?.release()
-    this.#lease = undefined
+    this.#bufferRef?.release()
+    this.#bufferRef = undefined
     this.#frame = EMPTY
     this.#filled = 0
     this.#isGranted = false
@@ -190,35 +190,35 @@ export class FrameReader {
     else this.#moveTo(Math.min(frameBytes, Math.max(FIRST_BYTES, GROWTH * needed)), this.#pool?.takeIdle(frameBytes))
   }
 
-  #moveTo(bytes: number, idle?: Lease): void {
+  #moveTo(bytes: number, idle?: BufferRef): void {
     const before = this.#frame
-    const lease = this.#lease
+    const bufferRef = this.#bufferRef
     if (idle === undefined) this.#allocate(bytes)
     else this.#use(idle)
     before.copy(this.#frame, 0, 0, this.#filled)
-    lease?.release()
+    bufferRef?.release()
   }
 
   #allocate(bytes: number): void {
-    this.#lease = this.#pool?.take(bytes)
-    if (this.#lease !== undefined) this.#frame = this.#lease.bytes
+    this.#bufferRef = this.#pool?.take(bytes)
+    if (this.#bufferRef !== undefined) this.#frame = this.#bufferRef.bytes
     else this.#frame = bytes < FIRST_BYTES / 8 ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
   }
 
-  #use(lease: Lease): void {
-    this.#lease = lease
-    this.#frame = lease.bytes
+  #use(bufferRef: BufferRef): void {
+    this.#bufferRef = bufferRef
+    this.#frame = bufferRef.bytes
   }
 
   #handOver(onFrame: FrameReceiver): void {
     const frame = this.#frame.length === this.#frameBytes ? this.#frame : this.#frame.subarray(0, this.#frameBytes)
-    const lease = this.#lease
+    const bufferRef = this.#bufferRef
     this.#frame = EMPTY
-    this.#lease = undefined
+    this.#bufferRef = undefined
     this.#filled = 0
     this.#frameBytes = -1
     this.#isGranted = false
-    onFrame(frame, lease)
+    onFrame(frame, bufferRef)
   }
 }
 

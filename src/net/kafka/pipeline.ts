@@ -8,7 +8,7 @@
 // They also start before a Metadata request that waits among them. During a failover librdkafka sends one every few records, and each
 // would otherwise cost one more round of replication.
 
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 
 /** The result of a request: the chunks of its response, nothing to send (acks=0), or the end of the connection with a reason. */
 export type Outcome =
@@ -23,8 +23,8 @@ export interface Exchange {
   /** Size of the frame. It counts as in flight until the outcome is taken or the frame is released. */
   sizeBytes: number
   frame: Buffer
-  /** Lease on the frame's memory. The exchange holds it until the handler releases it. */
-  readonly lease: Lease | undefined
+  /** Reference to the frame's memory. The exchange holds it until the handler releases it. */
+  readonly bufferRef: BufferRef | undefined
   readonly order: Order
   started: boolean
   outcome: Outcome | undefined
@@ -56,15 +56,15 @@ export class Pipeline {
     return this.#exchanges.length - this.#head
   }
 
-  add(frame: Buffer, order: Order, lease?: Lease): void {
-    this.#push({ frame, lease, sizeBytes: frame.length, order, started: false, outcome: undefined })
+  add(frame: Buffer, order: Order, bufferRef?: BufferRef): void {
+    this.#push({ frame, bufferRef, sizeBytes: frame.length, order, started: false, outcome: undefined })
   }
 
   /** Ends the connection after everything accepted so far has been answered. */
   addClose(reason: string, advice?: string): void {
     this.#push({
       frame: NO_BYTES,
-      lease: undefined,
+      bufferRef: undefined,
       sizeBytes: 0,
       order: 'alone',
       started: false,
@@ -127,7 +127,7 @@ export class Pipeline {
 
   /** Forgets everything, because the connection has closed. Memory of requests that were not started is released. */
   clear(): void {
-    for (const { started, lease } of this.#exchanges) if (!started) lease?.release()
+    for (const { started, bufferRef } of this.#exchanges) if (!started) bufferRef?.release()
     this.#exchanges = []
     this.#head = this.#next = this.#inFlightBytes = 0
   }

@@ -10,7 +10,7 @@ import { MEMORY } from '../../limits/budgets.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { formatAddress } from '../../util/address.ts'
 import { assert } from '../../util/assert.ts'
-import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
+import type { BufferPool, BufferRef } from '../../util/buffer-pool.ts'
 import type { ClientWarnings } from './client-warnings.ts'
 import { type Flow, type FlowEffect, type FlowEvent, type FlowTimer, isGone, isServing, mayStartRequests, openFlow, step } from './flow.ts'
 import { FrameReader, TooLongFrame } from './frames.ts'
@@ -287,16 +287,16 @@ export class AcceptedConnection implements ServerConnection, BudgetUser, TurnTak
     }
   }
 
-  readonly #accept = (frame: Buffer, lease: Lease | undefined): void => {
+  readonly #accept = (frame: Buffer, bufferRef: BufferRef | undefined): void => {
     const refusal = this.#refusalOf(frame)
     if (refusal !== undefined) {
-      lease?.release()
+      bufferRef?.release()
       throw new ProtocolError(refusal)
     }
     this.#shared.budget.frameCompleted(this)
     if (this.#flow.phase !== 'open') return
     const { mayOverlap, givesWay } = this.#shared.options
-    this.#pipeline.add(frame, mayOverlap(frame) ? 'overlaps' : givesWay?.(frame) === true ? 'gives way' : 'alone', lease)
+    this.#pipeline.add(frame, mayOverlap(frame) ? 'overlaps' : givesWay?.(frame) === true ? 'gives way' : 'alone', bufferRef)
   }
 
   #refusalOf({ length }: Buffer): string | undefined {
@@ -500,8 +500,8 @@ class Request implements IncomingRequest {
     return this.#exchange.frame
   }
 
-  get lease(): Lease | undefined {
-    return this.#exchange.lease
+  get bufferRef(): BufferRef | undefined {
+    return this.#exchange.bufferRef
   }
 
   releaseFrame(): void {

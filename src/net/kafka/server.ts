@@ -5,7 +5,7 @@
 import type { Env, ListenTls, NetListener, ServerTls, Socket, Timer } from '../../env/env.ts'
 import { HANDSHAKE_BYTES, MEMORY, memoryFor, SHARE_OF_FILES, TIME } from '../../limits/budgets.ts'
 import { formatAddress } from '../../util/address.ts'
-import { BufferPool, type Lease } from '../../util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../util/buffer-pool.ts'
 import { collectAll, freeNow, setBusy } from '../../util/native/memory.ts'
 import { ClientWarnings } from './client-warnings.ts'
 import { ConnectionCounts, type ConnectionLimits, NO_LIMITS, type ReachedLimit } from './connection-limits.ts'
@@ -97,12 +97,12 @@ export interface ServedListener extends ListenerAddress {
 
 export interface IncomingRequest {
   readonly connection: ServerConnection
-  /** The request without its length. The handler may keep and change the bytes until it releases the lease. */
+  /** The request without its length. The handler may keep and change the bytes until it releases the buffer reference. */
   readonly frame: Buffer
   /** Releases the frame, which then no longer counts as in flight. */
   releaseFrame(): void
-  /** Lease on the frame's memory if it can be reused. A handler that keeps nothing of the frame should release it, but need not. */
-  readonly lease: Lease | undefined
+  /** Reference to the frame's memory if it can be reused. A handler that keeps nothing of the frame should release it, but need not. */
+  readonly bufferRef: BufferRef | undefined
   /**
    * Sends a whole response, including its length prefix, without copying it. Does nothing if the client has gone.
    * @param sent  called when the socket no longer reads the chunks; never called if they were not written

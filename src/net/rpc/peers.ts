@@ -9,7 +9,7 @@ import { BufferPool } from '../../util/buffer-pool.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { DIAL_SPACING_MS, PeerLane, sizeOf } from './peer-lane.ts'
 import type { RpcHandler, RpcIdentity } from './rpc.ts'
-import { DialledPeer, type LeasedAnswer, type ShutOut } from './rpc-dialled.ts'
+import { DialledPeer, type PooledResponse, type ShutOut } from './rpc-dialled.ts'
 import { RefusalLog } from './rpc-refusals.ts'
 
 /** Large transfers (replica fetches) have a lane of their own, so that they never delay raft, heartbeats and the controller. */
@@ -129,18 +129,18 @@ export class Peers {
     return peer.lanes[lane].request(sizeOf(payload), options, (open, timeoutMs) => open.request(method, payload, { timeoutMs }))
   }
 
-  /** Like `request`, for long responses. The caller releases the lease of the response, so that its memory can be reused. */
-  requestLeased(
+  /** Like `request`, for long responses. The caller releases the buffer reference of the response, so that its memory can be reused. */
+  requestPooled(
     nodeId: number,
     lane: Lane,
     method: number,
     payload: readonly Uint8Array[],
     options: { readonly timeoutMs: number },
-  ): Promise<LeasedAnswer> {
+  ): Promise<PooledResponse> {
     const peer = this.#peers.get(nodeId)
     if (peer === undefined) return Promise.reject(new EnvError('ENOTFOUND', `the address of node ${nodeId} is not known`))
     this.#shrinkTimer ??= this.#env.clock.setTimer(SHRINK_MS, this.#shrink)
-    return peer.lanes[lane].request(sizeOf(payload), options, (open, timeoutMs) => open.requestLeased(method, payload, { timeoutMs }))
+    return peer.lanes[lane].request(sizeOf(payload), options, (open, timeoutMs) => open.requestPooled(method, payload, { timeoutMs }))
   }
 
   /** Sends a request to an address over a separate connection, for a node that does not know the ids of other nodes yet. */

@@ -3,7 +3,7 @@
 import { type Env, EnvError, type Socket, type Timer } from '../../env/env.ts'
 import { MEMORY } from '../../limits/budgets.ts'
 import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
-import type { Formats, RpcAnswer, RpcHandler, RpcIdentity, RpcSender } from './rpc.ts'
+import type { Formats, RpcHandler, RpcIdentity, RpcResponse, RpcSender } from './rpc.ts'
 import { ACCEPTED, ERROR, HELLO, NOTICE, PONG, PROOF, REFUSAL, REQUEST, RESPONSE, type RpcFrame } from './rpc-frames.ts'
 import {
   decodeHello,
@@ -203,7 +203,7 @@ export class AcceptedPeer implements RpcSender {
       })
   }
 
-  #answer({ id, method }: RpcFrame, answer: RpcAnswer): void {
+  #answer({ id, method }: RpcFrame, answer: RpcResponse): void {
     const { chunks, sent } = 'chunks' in answer ? answer : { chunks: answer, sent: undefined }
     this.#link.send(RESPONSE, id, method, chunks, sent)
   }

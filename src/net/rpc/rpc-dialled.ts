@@ -5,7 +5,7 @@ import { type Env, EnvError, type Timer } from '../../env/env.ts'
 import { MEMORY } from '../../limits/budgets.ts'
 import { KafkaError, ProtocolError, REQUEST_TIMED_OUT } from '../../protocol/errors.ts'
 import { formatAddress } from '../../util/address.ts'
-import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
+import type { BufferPool, BufferRef } from '../../util/buffer-pool.ts'
 import type { Formats, RpcHandler, RpcIdentity, RpcSender } from './rpc.ts'
 import { type DialledSocket, dialSocket } from './rpc-encryption.ts'
 import { ACCEPTED, ERROR, HELLO, NOTICE, PONG, PROOF, REFUSAL, REQUEST, RESPONSE, type RpcFrame } from './rpc-frames.ts'
@@ -50,18 +50,18 @@ export interface DialOptions {
 /** Called when the other node has proven that it belongs to a later recovery of the cluster than this one. */
 export type ShutOut = (by: { readonly nodeId: number; readonly recovery: Recovery }) => void
 
-/** A response whose memory is reused after its lease is released. */
-export interface LeasedAnswer {
+/** A response whose memory is reused after its buffer reference is released. */
+export interface PooledResponse {
   readonly payload: Buffer
   /** Undefined if the memory belongs to the garbage collector. */
-  readonly lease: Lease | undefined
+  readonly bufferRef: BufferRef | undefined
 }
 
 interface Pending {
   readonly method: number
   readonly timeoutMs: number
   readonly deadlineMs: number
-  readonly resolve: (answer: LeasedAnswer) => void
+  readonly resolve: (answer: PooledResponse) => void
   readonly reject: (error: Error) => void
 }
 
@@ -152,13 +152,13 @@ export class DialledPeer implements RpcSender {
    * @throws KafkaError the error that the other node returned, or REQUEST_TIMED_OUT; EnvError if the connection ends before the response
    */
   async request(method: number, payload: readonly Uint8Array[], options: { readonly timeoutMs: number }): Promise<Buffer> {
-    const answer = await this.requestLeased(method, payload, options)
-    answer.lease?.lend()
+    const answer = await this.requestPooled(method, payload, options)
+    answer.bufferRef?.lend()
     return answer.payload
   }
 
-  /** Like `request`, but the caller must release the lease of the response. */
-  requestLeased(method: number, payload: readonly Uint8Array[], options: { readonly timeoutMs: number }): Promise<LeasedAnswer> {
+  /** Like `request`, but the caller must release the buffer reference of the response. */
+  requestPooled(method: number, payload: readonly Uint8Array[], options: { readonly timeoutMs: number }): Promise<PooledResponse> {
     return new Promise((resolve, reject) => {
       if (this.isClosed) throw new EnvError('ENOTCONN', `the connection to ${this.#name()} is closed`)
       if (this.#link.unsentBytes > MEMORY.unsentToNode.size)
@@ -279,11 +279,11 @@ export class DialledPeer implements RpcSender {
   }
 
   #receive(frame: RpcFrame): void {
-    const { payload, lease } = frame
+    const { payload, bufferRef } = frame
     if (frame.kind === RESPONSE) {
       const pending = this.#takePending(frame)
-      if (pending === undefined) lease?.release()
-      else pending.resolve({ payload, lease })
+      if (pending === undefined) bufferRef?.release()
+      else pending.resolve({ payload, bufferRef })
     } else if (frame.kind === ERROR) this.#takePending(frame)?.reject(errorOf(payload))
     else if (frame.kind === NOTICE) this.#options.handler.notice(frame.method, payload, this)
     else if (frame.kind === PONG) {

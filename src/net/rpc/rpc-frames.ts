@@ -2,7 +2,7 @@
 // bytes in, frames out. A length is checked before memory is allocated. Until the other side has proven itself,
 // only short frames are allowed (src/net/rpc/rpc-link.ts).
 import { ProtocolError } from '../../protocol/errors.ts'
-import type { BufferPool, Lease } from '../../util/buffer-pool.ts'
+import type { BufferPool, BufferRef } from '../../util/buffer-pool.ts'
 
 export const REQUEST = 1
 export const RESPONSE = 2
@@ -28,9 +28,9 @@ export interface RpcFrame {
   /** Id of the request, also in its response. 0 in frames that are not answered. */
   readonly id: number
   readonly method: number
-  /** The receiver may keep the payload; if there is a lease, only while it holds the lease. */
+  /** The receiver may keep the payload; if there is a buffer reference, only while it holds the buffer reference. */
   readonly payload: Buffer
-  readonly lease?: Lease | undefined
+  readonly bufferRef?: BufferRef | undefined
 }
 
 export function frameHead(frame: { readonly kind: number; readonly id: number; readonly method: number }, payloadBytes: number): Buffer {
@@ -49,7 +49,7 @@ export class RpcFrameReader {
   #headFilled = 0
   /** Payload of the frame whose head is complete; undefined between frames. */
   #payload: Buffer | undefined
-  #lease: Lease | undefined
+  #bufferRef: BufferRef | undefined
   #filled = 0
 
   /** @param pool  for the memory of long responses */
@@ -60,8 +60,8 @@ export class RpcFrameReader {
 
   /** Releases the incomplete frame. No more bytes will come. */
   drop(): void {
-    this.#lease?.release()
-    this.#lease = undefined
+    this.#bufferRef?.release()
+    this.#bufferRef = undefined
   }
 
   /**
@@ -90,9 +90,9 @@ export class RpcFrameReader {
       this.#payload = undefined
       this.#headFilled = 0
       const head = this.#head
-      const lease = this.#lease
-      this.#lease = undefined
-      if (!onFrame({ kind: head[4]!, id: head.readUInt32BE(5), method: head[9]!, payload, lease })) return
+      const bufferRef = this.#bufferRef
+      this.#bufferRef = undefined
+      if (!onFrame({ kind: head[4]!, id: head.readUInt32BE(5), method: head[9]!, payload, bufferRef })) return
     }
   }
 
@@ -103,8 +103,8 @@ export class RpcFrameReader {
   #memoryFor(bytes: number): Buffer {
     if (bytes === 0) return NOTHING
     if (bytes < OWN_MEMORY_BYTES) return Buffer.allocUnsafe(bytes)
-    if (this.#head[4] === RESPONSE) this.#lease = this.#pool?.take(bytes)
-    return this.#lease?.bytes.subarray(0, bytes) ?? Buffer.allocUnsafeSlow(bytes)
+    if (this.#head[4] === RESPONSE) this.#bufferRef = this.#pool?.take(bytes)
+    return this.#bufferRef?.bytes.subarray(0, bytes) ?? Buffer.allocUnsafeSlow(bytes)
   }
 
   #checkLength(): void {

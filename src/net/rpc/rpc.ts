@@ -46,14 +46,14 @@ export interface RpcSender extends RpcIdentity {
 }
 
 /** The chunks are not copied. `sent` is called once when they are no longer read, even if they were never sent. */
-export type RpcAnswer = readonly Uint8Array[] | { readonly chunks: readonly Uint8Array[]; readonly sent: () => void }
+export type RpcResponse = readonly Uint8Array[] | { readonly chunks: readonly Uint8Array[]; readonly sent: () => void }
 
 export interface RpcHandler {
   /**
    * The handler may keep the payload. If it rejects with a KafkaError, the error's code and text are sent;
    * any other error closes the connection.
    */
-  request(method: number, payload: Buffer, from: RpcSender): Promise<RpcAnswer>
+  request(method: number, payload: Buffer, from: RpcSender): Promise<RpcResponse>
   /** If it throws a ProtocolError, the connection is closed. */
   notice(method: number, payload: Buffer, from: RpcSender): void
 }

@@ -24,7 +24,7 @@ import { memoryFor } from '../../limits/budgets.ts'
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { ReadMemory } from '../../limits/read-memory.ts'
 import type { RemoteStorage } from '../../log/remote/remote-storage.ts'
-import type { Answer, ControllerOperations } from '../../metadata/controller/controller.ts'
+import type { ControllerOperations, OperationResult } from '../../metadata/controller/controller.ts'
 import { OFFSETS_FACTOR } from '../../metadata/decide/growth.ts'
 import { growsAt } from '../../metadata/image/bootstrap.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
@@ -173,7 +173,7 @@ export class NodeBroker implements Broker {
     return this.#messenger.ask(brokerId, name, request)
   }
 
-  async agreed<T>(answer: Promise<Answer<T>>): Promise<T> {
+  async agreed<T>(answer: Promise<OperationResult<T>>): Promise<T> {
     const { response, offset } = await answer
     await this.#publisher.whenApplied(offset)
     return response

@@ -30,7 +30,7 @@ export function replicationWorld(
     fetchFrom: (leaderId, payload, timeoutMs) =>
       others === undefined
         ? Promise.reject(new Error('a node alone follows nobody'))
-        : others.network.peers.requestLeased(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
+        : others.network.peers.requestPooled(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
     localStartOf: async (leaderId, { isEmpty, ...question }) => {
       const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
       return (await askOther(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]

@@ -1,5 +1,5 @@
 // Counts the requests of clients. It stands in front of the handlers, so a node that serves no metrics does no work for them.
-import { type Answer, CloseConnection, type Interceptor, NO_RESPONSE } from '../../broker/handler.ts'
+import { CloseConnection, type HandlerResult, type Interceptor, NO_RESPONSE } from '../../broker/handler.ts'
 import type { Clock } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
 import { Durations } from '../../metrics/durations.ts'
@@ -50,7 +50,7 @@ export class RequestCounters {
       const counts = this.#countsOf(handler.api)
       add(counts.byVersion, context.version)
       const startedAt = this.#clock.now()
-      const answered = (answer: Answer<Api>) => {
+      const answered = (answer: HandlerResult<Api>) => {
         this.#ended(counts, startedAt, errorIn(handler.api, answer))
         if (handler.api === (Produce as Api)) this.#produced(request as never, answer as never, broker.image)
         else if (handler.api === (Fetch as Api) || handler.api === (ShareFetch as Api)) this.#fetched(answer as never, broker.image)
@@ -104,7 +104,7 @@ export class RequestCounters {
     durations.add(now - startedAt, now)
   }
 
-  #produced({ topicData }: RequestOf<typeof Produce>, answer: Answer<typeof Produce>, image: MetadataImage): void {
+  #produced({ topicData }: RequestOf<typeof Produce>, answer: HandlerResult<typeof Produce>, image: MetadataImage): void {
     const responses = isMessage(answer) ? answer.responses : undefined
     // An answer has the topics and partitions of its request, in their order. Topics without partitions are left out.
     let answeredTopics = 0
@@ -126,7 +126,7 @@ export class RequestCounters {
   }
 
   /** The answer to a share fetch has the same fields, without the name of the topic. */
-  #fetched(answer: Answer<typeof Fetch>, image: MetadataImage): void {
+  #fetched(answer: HandlerResult<typeof Fetch>, image: MetadataImage): void {
     if (!isMessage(answer)) return
     for (const { topic, topicId, partitions } of answer.responses) {
       const counts = this.#topic(topic || image.topicsById.get(topicId ?? '')?.name, image)
@@ -166,11 +166,11 @@ function add(counts: Map<number, number>, key: number): void {
   counts.set(key, (counts.get(key) ?? 0) + 1)
 }
 
-function isMessage<A extends Api>(answer: Answer<A>): answer is ResponseOf<A> {
+function isMessage<A extends Api>(answer: HandlerResult<A>): answer is ResponseOf<A> {
   return answer !== NO_RESPONSE && !(answer instanceof CloseConnection)
 }
 
-function errorIn({ response }: Api, answer: Answer<Api>): number {
+function errorIn({ response }: Api, answer: HandlerResult<Api>): number {
   return isMessage(answer) ? firstErrorIn(response, answer as object) : NONE
 }
 

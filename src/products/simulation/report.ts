@@ -4,7 +4,7 @@ import { environmentVariable } from '../../env/real/process.ts'
 import { hashText } from '../../env/virtual/random.ts'
 import { recordingPage } from '../chaos/report/recording-page.ts'
 import type { LogEvent } from '../chaos/story/events.ts'
-import { Facts } from '../chaos/story/life.ts'
+import { EventIndex } from '../chaos/story/life.ts'
 import { timelineOf } from '../chaos/story/timeline.ts'
 import { changesBetween } from '../operations/drawing/changes.ts'
 import type { ClusterFrame, DrawnMember, Happening } from '../operations/drawing/cluster-frame.ts'
@@ -116,7 +116,7 @@ async function framesOf(
 
 /** Calls the members of groups by their processes, and shows those as dead whose process has ended. */
 function withProcesses(frame: ClusterFrame, events: readonly LogEvent[]): ClusterFrame {
-  const facts = new Facts(events, { endsProcesses: false })
+  const facts = new EventIndex(events, { endsProcesses: false })
   const drawn = (member: DrawnMember): DrawnMember => {
     const join = facts.of('member').find(({ memberId }) => memberId === member.memberId)
     return join === undefined ? member : { ...member, clientId: join.process, ...(facts.endAfter(join) && { condition: 'dead' }) }

@@ -7,7 +7,7 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { KafkaError, ProtocolError } from '../../protocol/errors.ts'
 import type { RequestIn } from '../../protocol/schema.ts'
 import { Writer } from '../../protocol/writer.ts'
-import type { Lease } from '../../util/buffer-pool.ts'
+import type { BufferRef } from '../../util/buffer-pool.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { LocalReplica } from '../local-replica.ts'
 import { FOLLOWER_FETCH_VERSION, type FollowerSettings, type IsrMember, keyOf, type ReplicationWorld } from '../replication-world.ts'
@@ -143,13 +143,13 @@ export class Fetcher {
     return takePromise(this.#state, replica)
   }
 
-  /** @param lease  holds the memory of the answer that the event is about */
-  #step(event: FollowerEvent, lease?: Lease): void {
+  /** @param bufferRef  holds the memory of the answer that the event is about */
+  #step(event: FollowerEvent, bufferRef?: BufferRef): void {
     if (this.#closed) return
-    for (const effect of step(this.#state, event, this.#env.clock.now())) this.#perform(effect, lease)
+    for (const effect of step(this.#state, event, this.#env.clock.now())) this.#perform(effect, bufferRef)
   }
 
-  #perform(effect: FollowerEffect, lease: Lease | undefined): void {
+  #perform(effect: FollowerEffect, bufferRef: BufferRef | undefined): void {
     const { clock, logger } = this.#env
     switch (effect.type) {
       case 'awaitTurn':
@@ -165,11 +165,11 @@ export class Fetcher {
         this.#leaderTimer = clock.setTimer(effect.ms, () => this.#step({ type: 'leaderRested' }))
         return
       default:
-        this.#performOn(this.#copies.get(effect.partition.key)!, effect, lease)
+        this.#performOn(this.#copies.get(effect.partition.key)!, effect, bufferRef)
     }
   }
 
-  #performOn(copy: Copy, effect: Extract<FollowerEffect, { partition: unknown }>, lease: Lease | undefined): void {
+  #performOn(copy: Copy, effect: Extract<FollowerEffect, { partition: unknown }>, bufferRef: BufferRef | undefined): void {
     const { replica } = copy
     const { log } = replica
     const { partition } = effect
@@ -178,7 +178,7 @@ export class Fetcher {
         this.#o.promise(replica)
         return
       case 'append':
-        this.#append(copy, effect, lease)
+        this.#append(copy, effect, bufferRef)
         return
       case 'followHighWatermark':
         replica.followHighWatermark(effect.offset)
@@ -235,11 +235,11 @@ export class Fetcher {
     const before = this.#processed
     this.#processed = answered
       .then(
-        async ({ payload, lease }) => {
+        async ({ payload, bufferRef }) => {
           this.#responseCount++
           await before
-          this.#take(effect.request, payload, lease)
-          lease?.release()
+          this.#take(effect.request, payload, bufferRef)
+          bufferRef?.release()
         },
         async (error: Error) => {
           await before
@@ -292,7 +292,7 @@ export class Fetcher {
     return w.done()
   }
 
-  #take(request: number, bytes: Buffer, lease: Lease | undefined): void {
+  #take(request: number, bytes: Buffer, bufferRef: BufferRef | undefined): void {
     if (this.#closed) return
     let response: FetchResponse
     try {
@@ -302,18 +302,18 @@ export class Fetcher {
       this.#step({ type: 'lost', cause: error.message })
       return
     }
-    this.#step({ type: 'answered', request, response }, lease)
+    this.#step({ type: 'answered', request, response }, bufferRef)
     this.#step({ type: 'answerProcessed' })
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- the log
 
-  #append(copy: Copy, { partition, answer }: Effect<'append'>, lease: Lease | undefined): void {
+  #append(copy: Copy, { partition, answer }: Effect<'append'>, bufferRef: BufferRef | undefined): void {
     const { replica } = copy
     const { throttle, isThrottled } = this.#o
     const records = answer.records as Buffer
     try {
-      replica.appendAsFollower(records, partition.leaderEpoch, lease)
+      replica.appendAsFollower(records, partition.leaderEpoch, bufferRef)
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
       this.#step({ type: 'appended', partition, answer, waitMs: 0, error })

@@ -15,7 +15,7 @@ import {
   STALE_BROKER_EPOCH,
 } from '../../protocol/errors.ts'
 import { Writer } from '../../protocol/writer.ts'
-import type { Held } from '../../util/buffer-pool.ts'
+import type { Releasable } from '../../util/buffer-pool.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { FollowerWatch, LocalReplica } from '../local-replica.ts'
 import { FOLLOWER_FETCH_VERSION, type FollowerPeer } from '../replication-world.ts'
@@ -138,7 +138,7 @@ interface Reply {
   readonly resolve: (answer: FollowerAnswer) => void
   readonly reject: (error: unknown) => void
   /** Hold the memory of the records that were read for it. */
-  readonly leases: Held[]
+  readonly bufferRefs: Releasable[]
 }
 
 class Session {
@@ -172,7 +172,7 @@ class Session {
     }
     return new Promise((resolve, reject) => {
       const { maxWaitMs, minBytes, maxBytes } = request
-      this.#replies.set(this.state.requestCount, { resolve, reject, leases: [] })
+      this.#replies.set(this.state.requestCount, { resolve, reject, bufferRefs: [] })
       this.step({ type: 'asked', maxWaitMs, minBytes, maxBytes })
     })
   }
@@ -252,10 +252,10 @@ class Session {
     const { position } = partition
     const { replica } = this.#watches.get(partition)!
     const { log } = replica
-    const { leases, reject } = this.#replies.get(answer.request)!
+    const { bufferRefs, reject } = this.#replies.get(answer.request)!
     const done = (result: readonly Buffer[] | number) => this.step({ type: 'read', answer, partition, position, copy: replica, result })
-    const take = (slice: { chunks: readonly Buffer[]; leases?: readonly Held[] | undefined }) => {
-      for (const lease of slice.leases ?? []) leases.push(lease)
+    const take = (slice: { chunks: readonly Buffer[]; bufferRefs?: readonly Releasable[] | undefined }) => {
+      for (const bufferRef of slice.bufferRefs ?? []) bufferRefs.push(bufferRef)
       done(slice.chunks)
     }
     const refuse = (error: unknown) => {
@@ -278,11 +278,11 @@ class Session {
   }
 
   #send({ answer }: Effect<'send'>): void {
-    const { resolve, leases } = this.#replies.get(answer.request)!
+    const { resolve, bufferRefs } = this.#replies.get(answer.request)!
     this.#replies.delete(answer.request)
     resolve(
       encode({ errorCode: NONE, sessionId: this.state.id, answers: answer.partitions }, () => {
-        for (const lease of leases) lease.release()
+        for (const bufferRef of bufferRefs) bufferRef.release()
       }),
     )
   }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import {
-  type Answering,
   BROKER_MESSAGES,
   type BrokerMessage,
   type MessageName,
+  type MessageReceivers,
   type RequestTo,
   type ResponseTo,
 } from '../../../src/broker/between-brokers/messages.ts'
@@ -148,7 +148,7 @@ test.each(CASES)('$label is read as it was written, and refused when it is cut s
 /** Broker 1, which leads nothing. */
 function messenger(request: BrokerNetwork['peers']['request'] | undefined): Messenger {
   const broker = { nodeId: 1, env: { clock: { now: () => 0 } }, image: { topicsById: new Map() } }
-  return new Messenger({ broker } as unknown as Answering, request && { peers: { request }, onRequest: () => {} })
+  return new Messenger({ broker } as unknown as MessageReceivers, request && { peers: { request }, onRequest: () => {} })
 }
 
 const QUESTION = { topicId, partitions: [0], positions: [] }

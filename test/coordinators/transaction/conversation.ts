@@ -13,10 +13,10 @@
 import { decide, type TransactionRequest } from '../../../src/coordinators/transaction/decide.ts'
 import { encodeTransactionRecords, type TransactionRecord } from '../../../src/coordinators/transaction/records.ts'
 import {
-  type Answer,
   type MarkerTask,
   NEED_PRODUCER_ID,
   type ShardEffect,
+  type TransactionResponse,
   TransactionShard,
 } from '../../../src/coordinators/transaction/shard.ts'
 import {
@@ -166,7 +166,7 @@ export class TransactionConversation {
 
   #perform(effects: readonly ShardEffect[]): void {
     for (const effect of effects) {
-      if (effect.type === 'answer') this.#lines.push(`${this.#names.get(effect.request)}: ${answered(effect.body as Answer)}`)
+      if (effect.type === 'answer') this.#lines.push(`${this.#names.get(effect.request)}: ${answered(effect.body as TransactionResponse)}`)
       else if (effect.type === 'log') this.#lines.push(`log: ${effect.event}`)
       else if (effect.type === 'append') this.#append(effect)
       else {
@@ -254,7 +254,7 @@ function written(transactionalId: string, it: Transaction | null): string {
   return [transactionalId, it.status, `${it.producerId}/${it.producerEpoch}`, ...next, ...placesOf(it.partitions)].join(' ')
 }
 
-function answered({ errorCode, producerId, producerEpoch, absent }: Answer): string {
+function answered({ errorCode, producerId, producerEpoch, absent }: TransactionResponse): string {
   if (errorCode === NONE) return `${producerId}/${producerEpoch}`
   return [errorName(errorCode), ...(absent === undefined ? [] : placesOf(absent))].join(' ')
 }

@@ -3,7 +3,7 @@ import type { LogEvents } from '../../../src/log/partition-log.ts'
 import { HotTail, HotTailBudget } from '../../../src/log/segments/hot-tail.ts'
 import { setBaseOffset } from '../../../src/protocol/batch.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
-import { BufferPool, type Lease } from '../../../src/util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../../src/util/buffer-pool.ts'
 
 const CLOCK = { now: () => 60_000, wallTime: () => 0, setTimer: () => ({ cancel() {} }), turn() {} }
 const pool = new BufferPool({ smallestBytes: 0, maxIdleBytes: 1 << 20, poisons: true })
@@ -14,28 +14,28 @@ function tailOf(budget: HotTailBudget, isAwaited: LogEvents['isAwaited']) {
   return {
     tail,
     /** Writes one batch with one record. */
-    write(isKept = true): Lease {
+    write(isKept = true): BufferRef {
       const batch = encodeBatch({ codec: 0, records: [{ key: null, value: Buffer.alloc(8192), timestamp: 0 }] })
-      const lease = pool.take(batch.length)!
-      const chunk = lease.bytes.subarray(0, batch.length)
+      const bufferRef = pool.take(batch.length)!
+      const chunk = bufferRef.bytes.subarray(0, batch.length)
       batch.copy(chunk)
       setBaseOffset(chunk, 0, next)
-      lease.retain()
-      tail.wrote({ chunks: [chunk], leases: [lease], isKept, baseOffset: next, endOffset: ++next })
-      return lease
+      bufferRef.retain()
+      tail.wrote({ chunks: [chunk], bufferRefs: [bufferRef], isKept, baseOffset: next, endOffset: ++next })
+      return bufferRef
     },
     read: (offset: number, withEmpty: boolean) => {
       const slice = tail.read({ offset, maxBytes: 1 << 20, endOffset: next, minOneBatch: true, withEmpty })
-      for (const lease of slice.leases ?? []) lease.release()
+      for (const bufferRef of slice.bufferRefs ?? []) bufferRef.release()
       return tail.noteRead(slice, next)
     },
   }
 }
 
-/** True if no other holder of the lease is left. Releases it. */
-function isOurs(lease: Lease): boolean {
+/** True if no other holder of the buffer reference is left. Releases it. */
+function isOurs(bufferRef: BufferRef): boolean {
   const before = pool.idleBytes
-  lease.release()
+  bufferRef.release()
   return pool.idleBytes > before
 }
 

@@ -47,7 +47,7 @@ class Reading {
     const slice: LogSlice = await this.lab.log.read({ ...BOUNDS, offset: this.offset, memory: this.memory })
     this.offset = slice.nextOffset
     const found = values(recordsOf(slice)).map(value => value.split(' ')[0]!)
-    for (const lease of slice.leases ?? []) lease.release()
+    for (const bufferRef of slice.bufferRefs ?? []) bufferRef.release()
     await sleep(this.lab.env.clock, workMs)
     return found
   }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Disk } from '../../../src/env/env.ts'
 import { sleep } from '../../../src/env/env.ts'
 import type { LogSlice } from '../../../src/log/batches/walk.ts'
-import { BufferPool, type Held } from '../../../src/util/buffer-pool.ts'
+import { BufferPool, type Releasable } from '../../../src/util/buffer-pool.ts'
 import { bound, Lab, recordsOf, values } from '../lab.ts'
 
 const BOUNDS = { maxBytes: 4000, endOffset: Number.MAX_SAFE_INTEGER, minOneBatch: true }
@@ -17,8 +17,8 @@ async function filled(lab: Lab, count: number): Promise<void> {
   await lab.acked()
 }
 
-function releaseAll(leases: readonly Held[]): void {
-  for (const lease of leases) lease.release()
+function releaseAll(bufferRefs: readonly Releasable[]): void {
+  for (const bufferRef of bufferRefs) bufferRef.release()
 }
 
 const first = (slice: LogSlice) => values(recordsOf(slice))[0]!.split(' ')[0]
@@ -49,10 +49,10 @@ describe('reading into reused memory', () => {
         for (let i = 0; i < 60; i++) {
           const wanted = random.integer(100)
           const slice = await lab.log.read({ ...BOUNDS, offset: 2 * wanted, maxBytes: 1 + random.integer(6000), memory })
-          if (slice.leases !== undefined) leased++
+          if (slice.bufferRefs !== undefined) leased++
           await sleep(lab.env.clock, random.integer(4))
           expect(first(slice)).toBe(`${wanted}.0`)
-          releaseAll(slice.leases ?? [])
+          releaseAll(slice.bufferRefs ?? [])
         }
       }
       await Promise.all(Array.from({ length: 6 }, reader))
@@ -99,7 +99,7 @@ describe('reading into reused memory', () => {
       for (let i = 0; i < 3; i++) {
         const slice = await lab.log.read({ ...BOUNDS, offset: 0, memory })
         expect(values(recordsOf(slice)).map(value => value.length)).toEqual([2 << 20])
-        releaseAll(slice.leases!)
+        releaseAll(slice.bufferRefs!)
       }
     })
   })

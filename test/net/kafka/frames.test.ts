@@ -93,9 +93,9 @@ describe('frames', () => {
         else if (random(10) === 0) reader.revoke()
         isWaiting = false
         const count = whole.copy(space, 0, p, p + Math.min(space.length, upTo(9000)))
-        reader.push(space.subarray(0, count), (frame, lease) => {
+        reader.push(space.subarray(0, count), (frame, bufferRef) => {
           whichAreWhole.push(frame.equals(bodies[whichAreWhole.length]!))
-          lease?.release()
+          bufferRef?.release()
         })
         // A permission may also come when its frame is complete.
         if (isWaiting && reader.filledBytes === 0) reader.grant()

@@ -252,7 +252,7 @@ describe('memory for requests', () => {
     second.deliver(begun(7 * MIB, 20 * KIB))
     first.deliver(Buffer.alloc(7 * MIB - 20 * KIB))
     const { buffer } = handled[0]!.frame
-    handled[0]!.lease!.release()
+    handled[0]!.bufferRef!.release()
     handled[0]!.respondNothing()
     second.deliver(Buffer.alloc(7 * MIB - 20 * KIB))
     expect(handled[1]!.frame.buffer === buffer).toBe(true)

@@ -31,7 +31,9 @@ test('frames are delivered whole and in order, wherever the stream is cut, and t
     }
     expect(Buffer.concat(out.map(bytesOf)).equals(stream)).toBe(true)
     expect(out.length).toBe(FRAMES.length)
-    const leased = out.filter(({ lease }) => lease !== undefined).map(({ kind, payload }) => kind === RESPONSE && payload.length >= 2048)
+    const leased = out
+      .filter(({ bufferRef }) => bufferRef !== undefined)
+      .map(({ kind, payload }) => kind === RESPONSE && payload.length >= 2048)
     expect(leased).toEqual(seed % 2 === 0 ? [true] : [])
   }
 })

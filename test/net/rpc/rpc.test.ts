@@ -254,18 +254,18 @@ test('a frame above the limit closes the connection even after the handshake', (
 
 test('the memory of a long response is reused after its release, never before', () =>
   withNodes([{ nodeId: 1 }, { nodeId: 2 }], async ([one]) => {
-    const ask = (fill: string) => one!.peers.requestLeased(2, 'data', ECHO, [Buffer.alloc(100 * KIB, fill)], OPTIONS)
+    const ask = (fill: string) => one!.peers.requestPooled(2, 'data', ECHO, [Buffer.alloc(100 * KIB, fill)], OPTIONS)
     const whole = (fill: string) => Buffer.alloc(100 * KIB, fill)
     const [first, second] = [await ask('a'), await ask('b')]
     expect(first.payload.equals(whole('a')) && second.payload.equals(whole('b'))).toBe(true)
-    first.lease!.release()
+    first.bufferRef!.release()
     expect(first.payload.equals(whole('a'))).toBe(false)
     const third = await ask('c')
     expect(third.payload.buffer).toBe(first.payload.buffer)
     expect(second.payload.equals(whole('b'))).toBe(true)
-    third.lease!.release()
+    third.bufferRef!.release()
     const plain = await one!.peers.request(2, 'data', ECHO, [whole('d')], OPTIONS)
-    for (const fill of ['e', 'f', 'g']) (await ask(fill)).lease!.release()
+    for (const fill of ['e', 'f', 'g']) (await ask(fill)).bufferRef!.release()
     expect(plain.equals(whole('d'))).toBe(true)
-    expect((await one!.peers.requestLeased(2, 'data', ECHO, [Buffer.from('short')], OPTIONS)).lease).toBeUndefined()
+    expect((await one!.peers.requestPooled(2, 'data', ECHO, [Buffer.from('short')], OPTIONS)).bufferRef).toBeUndefined()
   }))

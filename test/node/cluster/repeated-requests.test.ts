@@ -1,11 +1,11 @@
 // The controller commits a change and dies. The broker has no response, and repeats its request at the next controller.
 import { expect, test } from 'vitest'
-import type { Answer, ControllerOperations } from '../../../src/metadata/controller/operations.ts'
+import type { ControllerOperations, OperationResult } from '../../../src/metadata/controller/operations.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { createTopics } from '../../metadata/node.ts'
 import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
-type Call = (controller: ControllerOperations, cluster: TestCluster) => Promise<Answer<unknown>>
+type Call = (controller: ControllerOperations, cluster: TestCluster) => Promise<OperationResult<unknown>>
 
 const timeoutMs = 30_000
 const create =

@@ -266,17 +266,17 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the memory of a request is used again before its batches are written',
     file: 'src/log/append/writer.ts',
     text: '  file.write(group.chunks, group.segment.writtenBytes, error => {\n',
-    replacement: `  for (const lease of group.leases.splice(0)) lease?.release()
+    replacement: `  for (const bufferRef of group.bufferRefs.splice(0)) bufferRef?.release()
   file.write(group.chunks, group.segment.writtenBytes, error => {
 `,
-    caughtBy: 'test/log/leases.test.ts',
+    caughtBy: 'test/log/buffer-refs.test.ts',
   },
   {
     name: 'the cache of the newest records frees memory that is still being sent',
     file: 'src/log/segments/hot-tail.ts',
-    text: '      lease.retain()\n',
+    text: '      bufferRef.retain()\n',
     replacement: '',
-    caughtBy: 'test/log/leases.test.ts',
+    caughtBy: 'test/log/buffer-refs.test.ts',
   },
   {
     name: 'impossible leader epochs are accepted',

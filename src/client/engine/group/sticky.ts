@@ -11,21 +11,21 @@ import { keyOf, type TopicPartition } from '../../../protocol/assignment/topic-p
 import { distribute, give, type Share, shareOf } from '../../../util/sticky-shares.ts'
 import { compare, type GroupAssignment, inOrder, type MemberSubscription, type PartitionCounts, sortedCounts } from './assignment.ts'
 
-type Seat = Share<MemberSubscription>
+type MemberShare = Share<MemberSubscription>
 
 export function assignSticky(
   members: readonly MemberSubscription[],
   counts: PartitionCounts,
   { handsOver }: { readonly handsOver: boolean },
 ): GroupAssignment {
-  const seats = inOrder(members).map(shareOf)
-  const owners = seatOwners(seats, counts)
+  const shares = inOrder(members).map(shareOf)
+  const owners = restoreOwners(shares, counts)
   const subscribed = sortedCounts(counts)
-    .map(([topic, count]) => ({ topic, count, subscribers: seats.filter(({ member }) => member.topics.has(topic)) }))
+    .map(([topic, count]) => ({ topic, count, subscribers: shares.filter(({ member }) => member.topics.has(topic)) }))
     .filter(({ subscribers }) => subscribers.length > 0)
-  distribute(seats, subscribed, (topic, partition) => owners.has(keyOf({ topic, partition })))
+  distribute(shares, subscribed, (topic, partition) => owners.has(keyOf({ topic, partition })))
   return new Map(
-    seats.map(({ member, topics }) => {
+    shares.map(({ member, topics }) => {
       const partitions = [...topics].flatMap(([topic, numbers]) => numbers.map(partition => ({ topic, partition })))
       const free = (target: TopicPartition) => {
         const owner = owners.get(keyOf(target))
@@ -41,23 +41,23 @@ export function assignSticky(
  * Gives each member the partitions that it rightly claims.
  * @returns the owner of each partition
  */
-function seatOwners(seats: readonly Seat[], counts: PartitionCounts): Map<string, Seat> {
-  const claims = new Map<string, { readonly target: TopicPartition; seat: Seat; generationId: number; disputed: boolean }>()
-  for (const seat of seats) {
-    const { owned, generationId, topics } = seat.member
+function restoreOwners(shares: readonly MemberShare[], counts: PartitionCounts): Map<string, MemberShare> {
+  const claims = new Map<string, { readonly target: TopicPartition; share: MemberShare; generationId: number; disputed: boolean }>()
+  for (const share of shares) {
+    const { owned, generationId, topics } = share.member
     for (const target of owned) {
       if (!topics.has(target.topic) || target.partition < 0 || target.partition >= (counts.get(target.topic) ?? 0)) continue
       const key = keyOf(target)
       const other = claims.get(key)
-      if (other === undefined || other.generationId < generationId) claims.set(key, { target, seat, generationId, disputed: false })
-      else if (other.seat !== seat && other.generationId === generationId) other.disputed = true
+      if (other === undefined || other.generationId < generationId) claims.set(key, { target, share, generationId, disputed: false })
+      else if (other.share !== share && other.generationId === generationId) other.disputed = true
     }
   }
-  const owners = new Map<string, Seat>()
-  for (const [key, { target, seat, disputed }] of claims) {
+  const owners = new Map<string, MemberShare>()
+  for (const [key, { target, share, disputed }] of claims) {
     if (disputed) continue
-    owners.set(key, seat)
-    give(seat, target.topic, target.partition)
+    owners.set(key, share)
+    give(share, target.topic, target.partition)
   }
   return owners
 }

@@ -194,7 +194,7 @@ function takeFrom(state: FetcherState, target: FetchPartition, maxRecords: numbe
 }
 
 /** The part of an answer to a fetch that belongs to one partition. */
-export interface Answer<R> extends TopicPartition {
+export interface PartitionFetchResult<R> extends TopicPartition {
   /** The partition's position before these records. */
   readonly fetchedOffset: number
   /** Its position after them. */
@@ -205,13 +205,13 @@ export interface Answer<R> extends TopicPartition {
 }
 
 /** Takes one answer from each of up to `maxCount` partitions; partitions take turns. A damaged one becomes the failure of its partition. */
-export function takeAnswers<R>(
+export function takeFetchResults<R>(
   state: FetcherState,
   maxCount: number,
   accepts: (name: string) => boolean,
   make: MakeRecord<R>,
-): Answer<R>[] {
-  const answers: Answer<R>[] = []
+): PartitionFetchResult<R>[] {
+  const answers: PartitionFetchResult<R>[] = []
   for (const [key, target] of [...state.partitions]) {
     if (answers.length >= maxCount) break
     if (target.paused || target.held.length === 0 || !accepts(key)) continue

@@ -2,7 +2,7 @@
 import type { Codec } from '../../../protocol/compression.ts'
 import { INVALID_RECORD, KafkaError } from '../../../protocol/errors.ts'
 import { encodeBatch } from '../../../protocol/records.ts'
-import { BufferPool, type Lease } from '../../../util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../../util/buffer-pool.ts'
 import { ZERO_UUID } from '../../../util/uuid.ts'
 import type { Batch } from './accumulator.ts'
 import { type BatchResult, type SenderState, WRITTEN } from './sender-state.ts'
@@ -31,12 +31,12 @@ export function encodeAll(
   const { codecOf, transactional, memory } = o
   const encoded = new Map<Batch, Buffer>()
   const refused = new Map<Batch, BatchResult>()
-  const leases: Lease[] = []
+  const bufferRefs: BufferRef[] = []
   const allocate = (bytes: number): Buffer => {
-    const lease = memory.take(bytes)
-    if (lease === undefined) return Buffer.allocUnsafe(bytes)
-    leases.push(lease)
-    return lease.bytes
+    const bufferRef = memory.take(bytes)
+    if (bufferRef === undefined) return Buffer.allocUnsafe(bytes)
+    bufferRefs.push(bufferRef)
+    return bufferRef.bytes
   }
   for (const batch of batches) {
     const { topic, records, sizeBytes: maxBytes, producerId, producerEpoch, baseSequence } = batch
@@ -54,7 +54,7 @@ export function encodeAll(
     encoded,
     refused,
     release() {
-      for (const lease of leases.splice(0)) lease.release()
+      for (const bufferRef of bufferRefs.splice(0)) bufferRef.release()
     },
   }
 }

@@ -2,18 +2,18 @@
 // request is answered once, and that the session of a member counts again when it no longer waits.
 import { NONE, REBALANCE_IN_PROGRESS } from '../../../protocol/errors.ts'
 import type { Instant, RequestToken } from '../../runtime/shard.ts'
-import { type Asker, EMPTY, type Group, type Member, renewSession } from './roster.ts'
+import { EMPTY, type Group, type Member, type PendingJoin, renewSession } from './roster.ts'
 import type { GroupAnswer } from './types.ts'
 
 type JoinAnswer = Extract<GroupAnswer, { api: 'JoinGroup' }>['body']
 
-export function answerJoin(group: Group, asker: Asker, body: JoinAnswer): void {
+export function answerJoin(group: Group, asker: PendingJoin, body: JoinAnswer): void {
   // Before version 7, the field cannot be null.
   const protocolName = body.protocolName ?? (asker.apiVersion < 7 ? '' : null)
   group.effects.push({ type: 'answer', request: asker.request, api: 'JoinGroup', body: { ...body, protocolName } })
 }
 
-export function refuseJoin(group: Group, asker: Asker, errorCode: number, memberId: string): void {
+export function refuseJoin(group: Group, asker: PendingJoin, errorCode: number, memberId: string): void {
   answerJoin(group, asker, { errorCode, leader: '', memberId, members: [] })
 }
 
@@ -24,7 +24,7 @@ export function refuseJoin(group: Group, asker: Asker, errorCode: number, member
  */
 export function answerGeneration(
   group: Group,
-  asker: Asker,
+  asker: PendingJoin,
   memberId: string,
   o: { readonly leader: string; readonly roll: boolean; readonly skipAssignment: boolean },
 ): void {
@@ -56,14 +56,14 @@ export function answerSync(group: Group, request: RequestToken, errorCode: numbe
 // -------------------------------------------------------------------------------------------------------------------------------- waiting
 
 /** If the member already waits, its earlier request gets REBALANCE_IN_PROGRESS. Kafka never answers it. */
-export function awaitJoin(group: Group, member: Member, asker: Asker): void {
+export function awaitJoin(group: Group, member: Member, asker: PendingJoin): void {
   if (member.awaitingJoin === undefined) group.waitingToJoin++
   else refuseJoin(group, member.awaitingJoin, REBALANCE_IN_PROGRESS, member.memberId)
   member.awaitingJoin = { request: asker.request, apiVersion: asker.apiVersion }
 }
 
 /** @returns the request that waited; undefined: there was none */
-export function endJoinWait(group: Group, member: Member, at: Instant): Asker | undefined {
+export function endJoinWait(group: Group, member: Member, at: Instant): PendingJoin | undefined {
   const asker = member.awaitingJoin
   if (asker === undefined) return undefined
   member.awaitingJoin = undefined

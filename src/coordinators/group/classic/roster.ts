@@ -11,7 +11,7 @@ import type { GroupEffect, GroupMetadataValue, GroupSettings, GroupState } from 
 export const EMPTY = Buffer.alloc(0)
 
 /** A JoinGroup that waits for its answer, which depends on the version of the request. */
-export interface Asker {
+export interface PendingJoin {
   readonly request: RequestToken
   readonly apiVersion: number
 }
@@ -32,7 +32,7 @@ export interface Member {
    * its id.
    */
   isNew: boolean
-  awaitingJoin: Asker | undefined
+  awaitingJoin: PendingJoin | undefined
   awaitingSync: RequestToken | undefined
   /** When the session ends, as `Instant.now`. It counts only while isTimed is true. */
   expiresAt: number
@@ -52,7 +52,7 @@ export type Write =
   | {
       readonly type: 'instance'
       readonly generationId: number
-      readonly asker: Asker
+      readonly asker: PendingJoin
       readonly member: Member
       /** The member with its old id, which returns if the record is lost. */
       readonly before: Member

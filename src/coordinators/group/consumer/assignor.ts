@@ -8,7 +8,7 @@ import type { Assignment } from '../assigned/target.ts'
 import type { Partitions } from '../assigned/types.ts'
 
 /** A member as an assignor sees it. */
-export interface Seat {
+export interface AssignorMember {
   readonly memberId: string
   readonly instanceId: string | null
   readonly topicIds: ReadonlySet<Uuid>
@@ -18,7 +18,7 @@ export interface Seat {
 
 /** Number of partitions by topic id. It has all topics to which a member is subscribed. */
 export type PartitionCounts = ReadonlyMap<Uuid, number>
-export type Assignor = (members: readonly Seat[], counts: PartitionCounts) => Assignment
+export type Assignor = (members: readonly AssignorMember[], counts: PartitionCounts) => Assignment
 
 const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['uniform', assignUniformly],
@@ -34,7 +34,7 @@ export function choose(wanted: readonly (string | null)[], configured: readonly 
 }
 
 /** Static members come first, because they return with the same instance id, and then get the same partitions. */
-function inOrder(members: readonly Seat[]): Seat[] {
+function inOrder(members: readonly AssignorMember[]): AssignorMember[] {
   const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
   return [...members].sort((a, b) => {
     if (a.instanceId !== null && b.instanceId !== null) return compare(a.instanceId, b.instanceId)
@@ -47,7 +47,7 @@ function inOrder(members: readonly Seat[]): Seat[] {
  * Gives each subscriber of a topic a range of adjacent partitions. Members with the same topics get the same partition numbers of topics
  * with the same number of partitions.
  */
-function assignRanges(members: readonly Seat[], counts: PartitionCounts): Assignment {
+function assignRanges(members: readonly AssignorMember[], counts: PartitionCounts): Assignment {
   const assignment = new Map(members.map(({ memberId }) => [memberId, new Map<Uuid, number[]>()]))
   const ordered = inOrder(members)
   for (const [topicId, count] of counts) {
@@ -70,7 +70,7 @@ function assignRanges(members: readonly Seat[], counts: PartitionCounts): Assign
 }
 
 /** No member could take a partition from a member that has at least two more. Members keep as many partitions as that allows. */
-function assignUniformly(members: readonly Seat[], counts: PartitionCounts): Assignment {
+function assignUniformly(members: readonly AssignorMember[], counts: PartitionCounts): Assignment {
   const shares = inOrder(members).map(shareOf)
   const kept = new Map<Uuid, Set<number>>([...counts.keys()].map(topicId => [topicId, new Set()]))
   for (const share of shares) {

@@ -11,7 +11,7 @@ import { membersWith } from '../assigned/members.ts'
 import { type Goal, isRevoking, reconcile } from '../assigned/reconcile.ts'
 import { type Assignment, aim, hashOf, isSameList, topicIdsOf } from '../assigned/target.ts'
 import { type CurrentAssignment, NO_PARTITIONS, type OwnedPartitions } from '../assigned/types.ts'
-import { choose, type Seat } from './assignor.ts'
+import { type AssignorMember, choose } from './assignor.ts'
 import { type Expressions, subscribedTopics, topicsOf, withoutUnusedExpressions } from './group.ts'
 import type { ConsumerFacts, ConsumerKind, ConsumerMember, ConsumerRecord } from './types.ts'
 
@@ -98,12 +98,12 @@ function assignAll({ group, found, situation }: Admission<ConsumerKind>, member:
   const { topics, settings } = situation
   const members = [...membersWith(group, member, replaced).values()]
   const counts = new Map<Uuid, number>()
-  const seats = members.map(({ memberId, facts }): Seat => {
+  const assignorMembers = members.map(({ memberId, facts }): AssignorMember => {
     const topicIds = topicIdsOf(topicsOf(facts, expressions), topics)
     for (const topicId of topicIds) counts.set(topicId, topics.byId.get(topicId)!.partitions.length)
     const lastId = memberId === member.memberId && replaced !== undefined ? replaced.memberId : memberId
     return { memberId, instanceId: facts.instanceId, topicIds, before: group.targets.get(lastId) ?? NO_PARTITIONS }
   })
   const wanted = members.map(({ facts }) => facts.assignor)
-  return choose(wanted, settings.assignors).assign(seats, counts)
+  return choose(wanted, settings.assignors).assign(assignorMembers, counts)
 }

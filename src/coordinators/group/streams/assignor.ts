@@ -36,7 +36,7 @@ interface Task {
   readonly name: string
 }
 
-interface Seat extends Worker {
+interface AssignorMember extends Worker {
   /** The names of the tasks of all members of the process. */
   readonly ofProcess: Set<string>
   readonly active: Set<Task>
@@ -45,24 +45,24 @@ interface Seat extends Worker {
 
 /** @returns by member id; every member has an entry */
 export function assignTasks(workers: readonly Worker[], work: readonly Work[], standbyReplicas: number): ReadonlyMap<string, Partitions> {
-  const seats = seatsOf(workers)
-  const before = { active: holdersOf(seats, 'active'), standby: holdersOf(seats, 'standby') }
-  const ranking = new Ranking(seats)
+  const members = membersOf(workers)
+  const before = { active: holdersOf(members, 'active'), standby: holdersOf(members, 'standby') }
+  const ranking = new Ranking(members)
   const tasks = work.flatMap(tasksOfSubtopology)
-  assignActive(ranking, { tasks, memberCount: seats.length }, before)
-  const replicas = Math.min(standbyReplicas, new Set(seats.map(({ ofProcess }) => ofProcess)).size - 1)
+  assignActive(ranking, { tasks, memberCount: members.length }, before)
+  const replicas = Math.min(standbyReplicas, new Set(members.map(({ ofProcess }) => ofProcess)).size - 1)
   const stateful = new Set(work.filter(({ isStateful }) => isStateful).map(({ subtopologyId }) => subtopologyId))
   if (replicas > 0) {
     const copied = tasks.filter(({ subtopologyId }) => stateful.has(subtopologyId))
     assignStandby(ranking, { tasks: copied, replicas }, before)
-    evenOut(ranking, seats)
+    evenOut(ranking, members)
   }
   return new Map(
-    seats.map(({ memberId, active, standby }) => [memberId, new Map([...setsOf(active, 'active'), ...setsOf(standby, 'standby')])]),
+    members.map(({ memberId, active, standby }) => [memberId, new Map([...setsOf(active, 'active'), ...setsOf(standby, 'standby')])]),
   )
 }
 
-type Holders = Readonly<Record<'active' | 'standby', ReadonlyMap<string, readonly Seat[]>>>
+type Holders = Readonly<Record<'active' | 'standby', ReadonlyMap<string, readonly AssignorMember[]>>>
 
 /** Members keep tasks in the order of partitions, so that each of them works on all subtopologies. */
 function assignActive(
@@ -75,10 +75,10 @@ function assignActive(
   const left = new Set([...tasks].sort((a, b) => a.partition - b.partition))
   for (const holders of [active, standby]) {
     for (const task of left) {
-      const seat = leastFirst(holders.get(task.name)).find(each => countOf(each) < part || (countOf(each) === part && leftOver > 0))
-      if (seat === undefined) continue
-      if (countOf(seat) === part) leftOver--
-      ranking.give(seat, 'active', task)
+      const member = leastFirst(holders.get(task.name)).find(each => countOf(each) < part || (countOf(each) === part && leftOver > 0))
+      if (member === undefined) continue
+      if (countOf(member) === part) leftOver--
+      ranking.give(member, 'active', task)
       left.delete(task)
     }
   }
@@ -94,9 +94,9 @@ function assignStandby(
     const earlier = [...(active.get(task.name) ?? []), ...leastFirst(standby.get(task.name))]
     let count = replicas
     for (; count > 0; count--) {
-      const seat = ranking.choose(task, earlier)
-      if (seat === undefined || !ranking.isGoodPlace(seat, task)) break
-      ranking.give(seat, 'standby', task)
+      const member = ranking.choose(task, earlier)
+      if (member === undefined || !ranking.isGoodPlace(member, task)) break
+      ranking.give(member, 'standby', task)
     }
     return Array<Task>(count).fill(task)
   })
@@ -104,16 +104,16 @@ function assignStandby(
 }
 
 /** Moves standby tasks from members with many tasks to others. Each move brings two members closer together, so this ends. */
-function evenOut(ranking: Ranking, seats: readonly Seat[]): void {
+function evenOut(ranking: Ranking, members: readonly AssignorMember[]): void {
   for (let hasMoved = true; hasMoved; ) {
     hasMoved = false
-    const inOrder = leastFirst(seats)
-    const richest = inOrder.filter(seat => countOf(seat) > countOf(inOrder[0]!) + 1).reverse()
-    for (const seat of richest) {
-      for (const task of seat.standby) {
-        const to = ranking.least(task, seat)
-        if (to === undefined || countOf(to) > countOf(seat) - 2) continue
-        ranking.take(seat, task)
+    const inOrder = leastFirst(members)
+    const richest = inOrder.filter(member => countOf(member) > countOf(inOrder[0]!) + 1).reverse()
+    for (const member of richest) {
+      for (const task of member.standby) {
+        const to = ranking.least(task, member)
+        if (to === undefined || countOf(to) > countOf(member) - 2) continue
+        ranking.take(member, task)
         ranking.give(to, 'standby', task)
         hasMoved = true
       }
@@ -123,22 +123,22 @@ function evenOut(ranking: Ranking, seats: readonly Seat[]): void {
 
 /** Members by the number of their tasks. Among equals, the one comes first that has had this number for longest. */
 class Ranking {
-  readonly #ranks: Set<Seat>[] = []
+  readonly #ranks: Set<AssignorMember>[] = []
   /** No member has fewer tasks. */
   #lowest = 0
   /** How many values each tag has. */
   readonly #valueCounts: readonly number[]
   /** The members that have a task, by its name. Only filled if there are tags. */
-  readonly #holders = new Map<string, Set<Seat>>()
+  readonly #holders = new Map<string, Set<AssignorMember>>()
 
-  constructor(seats: readonly Seat[]) {
-    this.#ranks[0] = new Set(seats)
-    const valuesOf = (i: number) => seats.flatMap(({ tags }) => tags[i] ?? [])
-    this.#valueCounts = (seats[0]?.tags ?? []).map((_, i) => new Set(valuesOf(i)).size)
+  constructor(members: readonly AssignorMember[]) {
+    this.#ranks[0] = new Set(members)
+    const valuesOf = (i: number) => members.flatMap(({ tags }) => tags[i] ?? [])
+    this.#valueCounts = (members[0]?.tags ?? []).map((_, i) => new Set(valuesOf(i)).size)
   }
 
   /** The member with the fewest tasks. @param task, giver  as for `choose` */
-  least(task?: Task, giver?: Seat): Seat | undefined {
+  least(task?: Task, giver?: AssignorMember): AssignorMember | undefined {
     return task === undefined ? this.#inOrder().next().value : this.choose(task, this.#inOrder(), giver)
   }
 
@@ -147,102 +147,102 @@ class Ranking {
    * task has.
    * @param giver  the member that gives the task away. It keeps the task if its tags are better
    */
-  choose(task: Task, seats: Iterable<Seat>, giver?: Seat): Seat | undefined {
+  choose(task: Task, members: Iterable<AssignorMember>, giver?: AssignorMember): AssignorMember | undefined {
     const taken = this.#takenValues(task, giver)
     const most = taken.filter((values, i) => values.size < this.#valueCounts[i]!).length
-    let [best, bestCount]: [Seat | undefined, number] = [undefined, giver === undefined ? -1 : countNew(giver, taken) - 1]
-    for (const seat of seats) {
-      if (seat.ofProcess.has(task.name)) continue
-      const count = countNew(seat, taken)
-      if (count === most) return seat
-      if (count > bestCount) [best, bestCount] = [seat, count]
+    let [best, bestCount]: [AssignorMember | undefined, number] = [undefined, giver === undefined ? -1 : countNew(giver, taken) - 1]
+    for (const member of members) {
+      if (member.ofProcess.has(task.name)) continue
+      const count = countNew(member, taken)
+      if (count === most) return member
+      if (count > bestCount) [best, bestCount] = [member, count]
     }
     return best
   }
 
-  *#inOrder(): Generator<Seat, undefined> {
+  *#inOrder(): Generator<AssignorMember, undefined> {
     while (this.#ranks[this.#lowest]?.size === 0) this.#lowest++
     for (let i = this.#lowest; i < this.#ranks.length; i++) yield* this.#ranks[i]!
     return undefined
   }
 
   /** Whether no other member would spread the copies of the task better. */
-  isGoodPlace(seat: Seat, task: Task): boolean {
+  isGoodPlace(member: AssignorMember, task: Task): boolean {
     if (this.#valueCounts.length === 0) return true
     const taken = this.#takenValues(task)
-    return countNew(seat, taken) >= countNew(this.least(task)!, taken)
+    return countNew(member, taken) >= countNew(this.least(task)!, taken)
   }
 
   /** The values of each tag that the members with the task have. */
-  #takenValues({ name }: Task, giver?: Seat): ReadonlySet<string>[] {
+  #takenValues({ name }: Task, giver?: AssignorMember): ReadonlySet<string>[] {
     if (this.#valueCounts.length === 0) return []
-    const holders = [...(this.#holders.get(name) ?? [])].filter(seat => seat !== giver)
+    const holders = [...(this.#holders.get(name) ?? [])].filter(member => member !== giver)
     return this.#valueCounts.map((_, i) => new Set(holders.flatMap(({ tags }) => tags[i] ?? [])))
   }
 
-  give(seat: Seat, kind: 'active' | 'standby', task: Task): void {
-    this.#ranks[countOf(seat)]!.delete(seat)
-    seat[kind].add(task)
-    seat.ofProcess.add(task.name)
-    if (this.#valueCounts.length > 0) this.#holders.set(task.name, (this.#holders.get(task.name) ?? new Set()).add(seat))
-    this.#add(seat)
+  give(member: AssignorMember, kind: 'active' | 'standby', task: Task): void {
+    this.#ranks[countOf(member)]!.delete(member)
+    member[kind].add(task)
+    member.ofProcess.add(task.name)
+    if (this.#valueCounts.length > 0) this.#holders.set(task.name, (this.#holders.get(task.name) ?? new Set()).add(member))
+    this.#add(member)
   }
 
   /** Takes a standby task away. */
-  take(seat: Seat, task: Task): void {
-    this.#ranks[countOf(seat)]!.delete(seat)
-    seat.standby.delete(task)
-    seat.ofProcess.delete(task.name)
-    this.#holders.get(task.name)?.delete(seat)
-    this.#add(seat)
+  take(member: AssignorMember, task: Task): void {
+    this.#ranks[countOf(member)]!.delete(member)
+    member.standby.delete(task)
+    member.ofProcess.delete(task.name)
+    this.#holders.get(task.name)?.delete(member)
+    this.#add(member)
   }
 
-  #add(seat: Seat): void {
-    const count = countOf(seat)
+  #add(member: AssignorMember): void {
+    const count = countOf(member)
     const rank = this.#ranks[count]
     this.#lowest = Math.min(this.#lowest, count)
-    if (rank === undefined) this.#ranks[count] = new Set([seat])
-    else rank.add(seat)
+    if (rank === undefined) this.#ranks[count] = new Set([member])
+    else rank.add(member)
   }
 }
 
 /** How many tags of the member have a value that is not taken. */
-function countNew({ tags }: Seat, taken: readonly ReadonlySet<string>[]): number {
+function countNew({ tags }: AssignorMember, taken: readonly ReadonlySet<string>[]): number {
   return taken.filter((values, i) => tags[i] !== undefined && !values.has(tags[i])).length
 }
 
-function countOf({ active, standby }: Seat): number {
+function countOf({ active, standby }: AssignorMember): number {
   return active.size + standby.size
 }
 
-function leastFirst(seats: readonly Seat[] = []): readonly Seat[] {
-  return seats.length < 2 ? seats : [...seats].sort((a, b) => countOf(a) - countOf(b))
+function leastFirst(members: readonly AssignorMember[] = []): readonly AssignorMember[] {
+  return members.length < 2 ? members : [...members].sort((a, b) => countOf(a) - countOf(b))
 }
 
 /** The first members of all processes come first, so that the processes get equal parts before their members do. */
-function seatsOf(workers: readonly Worker[]): Seat[] {
+function membersOf(workers: readonly Worker[]): AssignorMember[] {
   const processes = new Map<string, { readonly tasks: Set<string>; memberCount: number }>()
-  const seats = [...workers]
+  const members = [...workers]
     .sort((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map(worker => {
       const process = processes.get(worker.processId) ?? { tasks: new Set(), memberCount: 0 }
       processes.set(worker.processId, process)
-      const seat: Seat = { ...worker, ofProcess: process.tasks, active: new Set(), standby: new Set() }
-      return { seat, place: process.memberCount++ }
+      const member: AssignorMember = { ...worker, ofProcess: process.tasks, active: new Set(), standby: new Set() }
+      return { member, place: process.memberCount++ }
     })
-  return seats.sort((a, b) => a.place - b.place).map(({ seat }) => seat)
+  return members.sort((a, b) => a.place - b.place).map(({ member }) => member)
 }
 
 /** The members that had each task, by its name. */
-function holdersOf(seats: readonly Seat[], kind: TaskKind): ReadonlyMap<string, readonly Seat[]> {
-  const holders = new Map<string, Seat[]>()
-  for (const seat of seats) {
-    for (const { subtopologyId, partitions } of idsOf(seat.before, kind)) {
+function holdersOf(members: readonly AssignorMember[], kind: TaskKind): ReadonlyMap<string, readonly AssignorMember[]> {
+  const holders = new Map<string, AssignorMember[]>()
+  for (const member of members) {
+    for (const { subtopologyId, partitions } of idsOf(member.before, kind)) {
       for (const partition of partitions) {
         const name = `${subtopologyId}/${partition}`
         const others = holders.get(name)
-        if (others === undefined) holders.set(name, [seat])
-        else others.push(seat)
+        if (others === undefined) holders.set(name, [member])
+        else others.push(member)
       }
     }
   }

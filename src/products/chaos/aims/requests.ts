@@ -1,7 +1,7 @@
 // Watches the requests of clients where they reach the brokers. So the steps of a program are known whichever client it uses.
 
 import type { Broker } from '../../../broker/broker.ts'
-import { type Answer, CloseConnection, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
+import { CloseConnection, type HandlerResult, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { Api, RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import type { SeenStep, Step } from './steps.ts'
@@ -85,7 +85,7 @@ export function watchRequests(listener: RequestListener): Interceptor {
     }
     if (breaksAt(steps?.before)) return new CloseConnection('a simulated fault')
     const onAnswer = listener.onRequest({ api: handler.api, broker, sender, software: context.session.software?.name, request })
-    const answered = (answer: Answer<Api>): Answer<Api> => {
+    const answered = (answer: HandlerResult<Api>): HandlerResult<Api> => {
       if (typeof answer === 'symbol' || answer instanceof CloseConnection) return answer
       if (breaksAt(steps?.after, answer)) return new CloseConnection('a simulated fault')
       onAnswer?.(answer as never)

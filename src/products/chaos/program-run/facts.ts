@@ -8,12 +8,12 @@ import { hasDependencies } from './subject.ts'
 import { isGone } from './supervisor.ts'
 import { type Expectations, type Sent, steadyPlacesOf } from './tally.ts'
 import { type Testbed, withLimit } from './testbed.ts'
-import { type Decision, type Facts, judge, type Pace, QUIET_MS } from './verdict.ts'
+import { type Decision, judge, type Pace, QUIET_MS, type VerdictEvidence } from './verdict.ts'
 
 /** A process that has run for this long after its usual start does not crash at its start. */
 const STEADY_MS = 5000
 
-export interface Question {
+export interface VerdictRequest {
   readonly liftedMs: number
   /** Undefined without faults. */
   readonly expectations: Expectations | undefined
@@ -22,7 +22,7 @@ export interface Question {
   pace(): Pace
 }
 
-export async function decide(testbed: Testbed, question: Question): Promise<Decision> {
+export async function decide(testbed: Testbed, question: VerdictRequest): Promise<Decision> {
   const { flow, offsets } = testbed
   const queued = new Map<string, { topic: string; lastMs: number }>()
   for (;;) {
@@ -34,7 +34,7 @@ export async function decide(testbed: Testbed, question: Question): Promise<Deci
   }
 }
 
-function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Question): Omit<Facts, 'queued'> {
+function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: VerdictRequest): Omit<VerdictEvidence, 'queued'> {
   const { flow, settings } = testbed
   const { tally, partitions, seen, readMs: nowMs } = flow
   const pace = question.pace()
@@ -83,7 +83,7 @@ function troubleOf(testbed: Testbed): string | undefined {
  * A copy is absent if it has ended repeatedly since it last worked, or if its restart has not reached a broker.
  * Among several copies, one that runs on in silence may be standing by.
  */
-function absenceOf(testbed: Testbed, { startMs }: Pace, liftedMs: number): Facts['absence'] {
+function absenceOf(testbed: Testbed, { startMs }: Pace, liftedMs: number): VerdictEvidence['absence'] {
   const { supervisor, nowMs, flow } = testbed
   const isAlone = supervisor.newest.length === 1
   for (const newest of supervisor.newest) {

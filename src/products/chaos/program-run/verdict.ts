@@ -64,7 +64,7 @@ export interface Pace {
   readonly commitMs: number | undefined
 }
 
-export interface Facts {
+export interface VerdictEvidence {
   /** The time at which the outputs were read. */
   readonly nowMs: number
   readonly liftedMs: number
@@ -118,7 +118,7 @@ export interface Waiting {
 
 export type Promised = Pick<RunSettings, 'exactlyOnce' | 'ordered' | 'sameState' | 'stuckMs' | 'dependencies'>
 
-export function judge(facts: Facts, promised: Promised): Decision | Waiting {
+export function judge(facts: VerdictEvidence, promised: Promised): Decision | Waiting {
   const { nowMs, liftedMs, tally, pace, absence, trouble } = facts
   const { judged, open } = divide(facts)
   const expectations = facts.expectations ?? learnExpectations(judged, tally)
@@ -197,28 +197,28 @@ function halfText(input: Sent, tally: Tally, expectations: Expectations): string
 }
 
 /** The time of the newest output of these inputs, and not before the faults were lifted. */
-function newestMs(inputs: readonly Sent[], time: 'firstMs' | 'lastMs', { seen, liftedMs }: Facts): number {
+function newestMs(inputs: readonly Sent[], time: 'firstMs' | 'lastMs', { seen, liftedMs }: VerdictEvidence): number {
   return inputs.reduce((newest, { id }) => Math.max(newest, seen.get(id)?.[time] ?? 0), liftedMs)
 }
 
 /** The time from which each partition has had a later input with an output. */
-function throughMs(facts: Facts): number {
+function throughMs(facts: VerdictEvidence): number {
   const later = facts.tally.inputs.filter(input => isLater(input, facts))
   const firstMs = (inputs: readonly Sent[]) => inputs.reduce((first, { id }) => Math.min(first, facts.seen.get(id)!.firstMs), Infinity)
   return Math.max(...[...grouped(later, partitionOf).values()].map(firstMs))
 }
 
-function isLater(input: Sent, { liftedMs, seen, tally, expectations }: Facts): boolean {
+function isLater(input: Sent, { liftedMs, seen, tally, expectations }: VerdictEvidence): boolean {
   return !input.isAborted && input.sentMs > liftedMs && seen.has(input.id) && !isDeadLetter(input, tally, expectations)
 }
 
-function lacksLaterResult(place: string, { tally, liftedMs }: Facts, expectations: Expectations): boolean {
+function lacksLaterResult(place: string, { tally, liftedMs }: VerdictEvidence, expectations: Expectations): boolean {
   const isExpected = [...expectations.values()].some(({ byTopic }) => byTopic.has(place))
   return isExpected && !tally.inputs.some(input => input.sentMs > liftedMs && hasOutputIn(place, input, tally))
 }
 
 /** `open`: the partitions of which no later input has come out. */
-function divide(facts: Facts): { readonly judged: Sent[]; readonly open: string[] } {
+function divide(facts: VerdictEvidence): { readonly judged: Sent[]; readonly open: string[] } {
   const open = new Set(facts.partitions)
   const judged = facts.tally.inputs.filter(input => {
     if (isLater(input, facts)) open.delete(partitionOf(input))
@@ -227,7 +227,7 @@ function divide(facts: Facts): { readonly judged: Sent[]; readonly open: string[
   return { judged: [...judged, ...facts.refused.filter(({ id }) => facts.tally.byId.has(id))], open: [...open] }
 }
 
-function quietMs(facts: Facts, o: Pick<Decision, 'judged' | 'expectations'> & { readonly missing: readonly Sent[] }): number {
+function quietMs(facts: VerdictEvidence, o: Pick<Decision, 'judged' | 'expectations'> & { readonly missing: readonly Sent[] }): number {
   const slackMs = facts.pace.latencyMs
   if (o.missing.length > 0) return slackMs + (o.missing.some(facts.mayBeHeld) ? QUIET_MS.held : QUIET_MS.gone)
   if (facts.expectations !== undefined) return QUIET_MS.whole

@@ -17,7 +17,7 @@ import {
   waitsBehindBadRecord,
 } from './dependency-causes.ts'
 import { type EventOf, eventsOf, NO_ANSWER, OK } from './events.ts'
-import { type Effect, type HarmKind, isAcknowledged, isAt, type Life, skippingStart } from './life.ts'
+import { type Effect, type HarmKind, isAcknowledged, isAt, type RecordHistory, skippingStart } from './life.ts'
 import { marksBeforeWork, repeatsRequest } from './proxy-causes.ts'
 
 const FINAL_ERRORS = new Set(ERROR_CODES.filter(code => !isRetriable(code)).map(errorName))
@@ -30,7 +30,7 @@ export interface CauseRow {
   readonly text: string
   /** The client of the program that the advice is for. */
   readonly side: 'producer' | 'consumer'
-  holds(life: Life): boolean
+  holds(life: RecordHistory): boolean
 }
 
 const TABLE = {
@@ -414,23 +414,23 @@ export const CAUSES: Readonly<Record<CauseName, CauseRow>> = TABLE
 export const CAUSE_NAMES = Object.keys(CAUSES) as readonly CauseName[]
 
 /** The attempts that no safe write to the same topic has followed. */
-function openWrites({ facts, writes }: Life): Write[] {
+function openWrites({ facts, writes }: RecordHistory): Write[] {
   const isSafe = (write: Write) => isAcknowledged(write) && write.acks === -1 && facts.validFromMs(write) !== undefined
   return writes.filter(({ topic }, index) => !writes.slice(index).some(later => later.topic === topic && isSafe(later)))
 }
 
 /** True unless the program has reason to think that its outputs are there. */
-function isUnwritten({ facts, writes }: Life): boolean {
+function isUnwritten({ facts, writes }: RecordHistory): boolean {
   const lasts = new Map(writes.map(write => [write.topic, write]))
   return lasts.size === 0 || [...lasts.values()].some(write => !isAcknowledged(write) || facts.validFromMs(write) === undefined)
 }
 
-function isAcceptedUnwritten(life: Life): boolean {
+function isAcceptedUnwritten(life: RecordHistory): boolean {
   return life.accepted !== undefined && life.outputs.length > 0 && isUnwritten(life) && !life.effects.some(isInOutbox)
 }
 
 /** True if a process has written an input that was accepted before its start. Only a store can have kept that input. */
-function handsInputsOn({ facts }: Life): boolean {
+function handsInputsOn({ facts }: RecordHistory): boolean {
   const firstEndMs = facts.of('end')[0]?.atMs ?? Number.POSITIVE_INFINITY
   const earlier = new Set(facts.of('accepted').flatMap(({ id, atMs }) => (atMs < firstEndMs ? [id] : [])))
   const successor = facts.of('start').find(({ process, atMs }) => process === facts.of('end')[0]?.process && atMs >= firstEndMs)
@@ -440,7 +440,7 @@ function handsInputsOn({ facts }: Life): boolean {
 
 const isInOutbox = (effect: Effect): boolean => effect.type === 'statement' && /outbox/i.test(effect.sql)
 
-function keepsNoOffsets({ facts }: Life): boolean {
+function keepsNoOffsets({ facts }: RecordHistory): boolean {
   return facts.of('commit', 'member').length === 0 && !facts.of('position').some(({ source }) => source === 'committed')
 }
 
@@ -448,23 +448,23 @@ function isFinalError(answer: string | undefined): boolean {
   return answer !== undefined && answer !== OK && answer !== NO_ANSWER && FINAL_ERRORS.has(answer)
 }
 
-function isOnlyOnLeader({ facts }: Life, write: Write): boolean {
+function isOnlyOnLeader({ facts }: RecordHistory, write: Write): boolean {
   const failsLater = facts
     .of('fault')
     .some(({ kind, atMs }) => (kind === 'leader' || kind === 'outage') && atMs >= write.atMs - GIVEN_UP_MS)
   return write.acks === 1 && isAcknowledged(write) && failsLater
 }
 
-function isDisturbed({ facts }: Life, write: Write): boolean {
+function isDisturbed({ facts }: RecordHistory, write: Write): boolean {
   return facts.of('fault').some(({ atMs }) => atMs <= write.atMs + GIVEN_UP_MS)
 }
 
 /** Whether its process lives on after the event, for long enough to finish what it had begun. */
-function outlives({ facts }: Life, event: Write | EventOf<'commit'>): boolean {
+function outlives({ facts }: RecordHistory, event: Write | EventOf<'commit'>): boolean {
   return (facts.endAfter(event)?.atMs ?? Number.POSITIVE_INFINITY) > (event.endMs ?? event.atMs) + GIVEN_UP_MS
 }
 
-function diesAfterCommit(life: Life): boolean {
+function diesAfterCommit(life: RecordHistory): boolean {
   const { facts, commit, deliveries } = life
   const end = commit && facts.endAfter(commit)
   if (end === undefined || !deliveries.some(delivery => facts.isSameProcess(delivery, commit!))) return false
@@ -474,34 +474,34 @@ function diesAfterCommit(life: Life): boolean {
   return !outlives(life, commit!) || isHeldUp || isStopping || life.outputs.length === 0
 }
 
-function wasAskedToStop({ facts }: Pick<Life, 'facts'>, end: EventOf<'end'>): boolean {
+function wasAskedToStop({ facts }: Pick<RecordHistory, 'facts'>, end: EventOf<'end'>): boolean {
   return facts.of('stop').some(stop => facts.endAfter(stop) === end)
 }
 
-function meetsOutage({ facts, deliveries, commit }: Life): boolean {
+function meetsOutage({ facts, deliveries, commit }: RecordHistory): boolean {
   return facts.of('fault').some(({ kind, atMs, untilMs }) => {
     const overMs = untilMs ?? facts.of('healed').find(healed => healed.atMs >= atMs)?.atMs ?? Number.POSITIVE_INFINITY
     return (kind === 'outage' || kind === 'leader') && atMs <= commit!.atMs && (deliveries[0]?.atMs ?? overMs) < overMs
   })
 }
 
-function meetsRebalance(life: Life): boolean {
+function meetsRebalance(life: RecordHistory): boolean {
   const delivery = life.deliveries.findLast(each => life.facts.isSameProcess(each, life.commit!))
   return delivery !== undefined && hasRebalance(life, delivery, life.commit!.atMs + GIVEN_UP_MS)
 }
 
-function hasRebalance({ facts }: Life, since: EventOf<'delivery'>, untilMs: number): boolean {
+function hasRebalance({ facts }: RecordHistory, since: EventOf<'delivery'>, untilMs: number): boolean {
   return facts
     .of('member')
     .some(each => each.atMs > since.atMs && each.atMs <= untilMs && each.change !== 'leave' && facts.isSameProcess(since, each))
 }
 
-function isDeliveredBetween({ deliveries }: Life, first: { readonly atMs: number }, again: { readonly atMs: number }): boolean {
+function isDeliveredBetween({ deliveries }: RecordHistory, first: { readonly atMs: number }, again: { readonly atMs: number }): boolean {
   return deliveries.some(({ atMs }) => first.atMs < atMs && atMs <= again.atMs)
 }
 
 /** Pairs of a write that was stored without its process learning it, and the same output from that process again. */
-function retriesOf(life: Life): [first: Write, again: Write][] {
+function retriesOf(life: RecordHistory): [first: Write, again: Write][] {
   const { facts } = life
   const stored = life.writes.filter(write => facts.validFromMs(write) !== undefined)
   return stored.flatMap((first, index) =>
@@ -514,7 +514,7 @@ function retriesOf(life: Life): [first: Write, again: Write][] {
 }
 
 /** A delivery that came after an earlier one had not been committed, and the end of the first process if that lay between them. */
-function repeatOf({ facts, deliveries, writes, outputs, effects, commit }: Life) {
+function repeatOf({ facts, deliveries, writes, outputs, effects, commit }: RecordHistory) {
   const doneMs = [
     ...writes.flatMap(write => (facts.validFromMs(write) === undefined ? [] : [write.atMs])),
     ...effects.map(({ atMs }) => atMs),
@@ -530,7 +530,7 @@ function repeatOf({ facts, deliveries, writes, outputs, effects, commit }: Life)
 }
 
 /** The processes that woke up with the record in hand, and finished it though it was delivered again. */
-function zombiesOf(life: Life): string[] {
+function zombiesOf(life: RecordHistory): string[] {
   const { facts, deliveries, writes, effects, outputs } = life
   const finishes = [...writes.map(write => ({ ...write, atMs: facts.validFromMs(write) ?? -1 })), ...effects]
   return facts.of('resume').flatMap(wake => {
@@ -543,7 +543,7 @@ function zombiesOf(life: Life): string[] {
 }
 
 /** Compares the first attempts for the record and for the one that overtook it. Each is that of the process that has stored it. */
-function overtaking({ facts, record, outputs, writes }: Life, test: (own: Write, other: Write) => boolean): boolean {
+function overtaking({ facts, record, outputs, writes }: RecordHistory, test: (own: Write, other: Write) => boolean): boolean {
   const [own, other] = [writes, facts.writesOf(record.overtakenBy ?? '', outputs)].map(attempts => {
     const stored = attempts.find(write => facts.validFromMs(write) !== undefined)
     return stored && attempts.find(write => facts.isSameProcess(write, stored))

@@ -3,7 +3,7 @@
 import { counted } from '../../../util/words.ts'
 import { emptyingOf, LOOP } from './dependency-causes.ts'
 import { type EventOf, eventsOf, type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { type Effect, type Facts, type HarmKind, hasFailed, isAt, type Life, skippingStart } from './life.ts'
+import { type Effect, type EventIndex, type HarmKind, hasFailed, isAt, type RecordHistory, skippingStart } from './life.ts'
 import { outputName, recordName } from './nouns.ts'
 
 /** A longer story loses its middle. */
@@ -25,7 +25,7 @@ export interface Clause {
 export type Naming = (process: string) => string
 
 /** @param o.hasCause  the record's own requests then show the faults of requests, so those are left out, unless the record still waits */
-export function clausesOf(life: Life, { harm, name, hasCause }: { harm: HarmKind; name: Naming; hasCause: boolean }): Clause[] {
+export function clausesOf(life: RecordHistory, { harm, name, hasCause }: { harm: HarmKind; name: Naming; hasCause: boolean }): Clause[] {
   const own = [
     ...inputClauses(life, harm, name),
     ...writeClauses(life).filter(({ type }) => harm !== 'aborted' || type === 'write'),
@@ -64,7 +64,7 @@ export function clauseOf(event: LogEvent, text: string): Clause {
   return { atMs, type: event.type, ...('process' in event && { process: event.process }), text }
 }
 
-function inputClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
+function inputClauses(life: RecordHistory, harm: HarmKind, name: Naming): Clause[] {
   const { deliveries, accepted, facts, record } = life
   const clauses = deliveries.map((delivery, index) => {
     const note = harm === 'aborted' && index === 0 ? ', though the transaction that wrote it was aborted' : ''
@@ -91,7 +91,7 @@ function inputClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
 }
 
 /** Attempts in a row with the same outcome are one clause. */
-function writeClauses(life: Life): Clause[] {
+function writeClauses(life: RecordHistory): Clause[] {
   const { facts, writes, record } = life
   const runs: EventOf<'write'>[][] = []
   for (const write of writes) {
@@ -148,7 +148,7 @@ export function effectText(effect: Effect, name: Naming): string {
 }
 
 /** Attempts that fail in a loop are one clause, and the other statements of that loop are left out. */
-function effectClauses(life: Life, name: Naming): Clause[] {
+function effectClauses(life: RecordHistory, name: Naming): Clause[] {
   const [first, ...later] = life.effects.filter(hasFailed)
   const again = later.filter(each => effectText(each, name) === effectText(first!, name))
   const last = again.length + 1 >= LOOP ? again.at(-1) : undefined
@@ -164,7 +164,7 @@ function effectClauses(life: Life, name: Naming): Clause[] {
 }
 
 /** The COMMIT or ROLLBACK after each of its statements that has one. */
-function endsOfTransactions({ facts, effects }: Life, name: Naming): Clause[] {
+function endsOfTransactions({ facts, effects }: RecordHistory, name: Naming): Clause[] {
   const ends = new Set(eventsOf(effects, 'statement').flatMap(statement => facts.borderAfter(statement) ?? []))
   return [...ends].map(end => clauseOf(end, effectText({ ...end, rowCount: undefined }, name)))
 }
@@ -174,7 +174,7 @@ function quoted(text: string): string {
   return line.length > MAX_QUOTE_LENGTH ? `${line.slice(0, MAX_QUOTE_LENGTH)}…` : line
 }
 
-function commitClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
+function commitClauses(life: RecordHistory, harm: HarmKind, name: Naming): Clause[] {
   const { commits, commit, deliveries } = life
   const failed = harm === 'lost' ? undefined : commits.find(({ isDone }) => !isDone)
   const clauses: Clause[] = []
@@ -192,7 +192,7 @@ function commitClauses(life: Life, harm: HarmKind, name: Naming): Clause[] {
 }
 
 /** The step that has undone the commit past the record: a commit of an older offset, or else a read from there. */
-function stepBack({ facts, commit, record: { place } }: Life, name: Naming): Clause[] {
+function stepBack({ facts, commit, record: { place } }: RecordHistory, name: Naming): Clause[] {
   const back = facts.of('commit', 'position').find(each => {
     if (!isAt(each, place) || each.offset > place!.offset || each.atMs <= facts.validFromMs(commit!)!) return false
     return each.type === 'position' ? each.source === 'fetch' : each.share === undefined && facts.validFromMs(each) !== undefined
@@ -206,7 +206,7 @@ function stepBack({ facts, commit, record: { place } }: Life, name: Naming): Cla
 }
 
 /** The faults between the record's own clauses, and what became of the processes that had it. */
-function surroundings({ facts, writes }: Life, own: readonly Clause[], harm: HarmKind, name: Naming): Clause[] {
+function surroundings({ facts, writes }: RecordHistory, own: readonly Clause[], harm: HarmKind, name: Naming): Clause[] {
   const times = own.map(({ atMs }) => atMs)
   const waits = harm === 'stuck' || harm === 'gone'
   const fromMs = waits ? Math.min(...times, facts.of('fault', 'stop', 'pause', 'end')[0]?.atMs ?? 0) : Math.min(...times)
@@ -230,7 +230,7 @@ function surroundings({ facts, writes }: Life, own: readonly Clause[], harm: Har
   return waits ? [...clauses, ...lastFetch(facts, name)] : clauses
 }
 
-function lastFetch(facts: Facts, name: Naming): Clause[] {
+function lastFetch(facts: EventIndex, name: Naming): Clause[] {
   const fetches = facts.of('requests').filter(({ api }) => api === 'Fetch' || api === 'ShareFetch')
   const [last] = fetches.toSorted((a, b) => b.lastMs - a.lastMs)
   if (last === undefined) return []

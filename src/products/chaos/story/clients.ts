@@ -2,7 +2,7 @@
 
 import { CLIENT_SOFTWARE } from '../../../net/kafka/api-versions.ts'
 import type { Client } from './events.ts'
-import type { Facts } from './life.ts'
+import type { EventIndex } from './life.ts'
 
 export type ClientName =
   | 'librdkafka'
@@ -29,7 +29,7 @@ const SIGNS: readonly (readonly [ClientName, software: RegExp | undefined, clien
 ]
 
 /** Undefined if the library is not known. */
-export function clientNameOf({ software, clientId }: Client, facts: Facts): ClientName | undefined {
+export function clientNameOf({ software, clientId }: Client, facts: EventIndex): ClientName | undefined {
   const joins = facts.of('member').flatMap(({ as }) => as ?? [])
   // `ottla/kafkajs` has the settings of kafkajs, and the name of Ottla's client.
   if (software === undefined || software === CLIENT_SOFTWARE.clientSoftwareName) {

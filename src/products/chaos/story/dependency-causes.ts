@@ -1,7 +1,7 @@
 // The evidence for the rows of causes.ts that concern a database, a call, or a record that cannot be parsed.
 import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
 import { type EventOf, eventsOf } from './events.ts'
-import { type Effect, hasFailed, isAcknowledged, isAt, type Life } from './life.ts'
+import { type Effect, hasFailed, isAcknowledged, isAt, type RecordHistory } from './life.ts'
 
 /** A process that lives this long after its last attempt has stopped trying. Clients wait at most a second by default. */
 export const GIVEN_UP_MS = 2000
@@ -13,7 +13,7 @@ const IN_FAILED_TRANSACTION = '25P02'
 const EMPTIES = /^\s*(drop\s+(table|schema)|truncate|delete\s+from\s+\S+\s*$)/i
 
 /** True if a fault has made work on the record fail, and the process has gone on without it. */
-export function skipsFailed(life: Life, kind: DependencyKind): boolean {
+export function skipsFailed(life: RecordHistory, kind: DependencyKind): boolean {
   const { facts, commit, deliveries, accepted } = life
   const delivery = deliveries.at(-1)
   if (!facts.of('fault').some(fault => fault.kind === kind) || (delivery ?? accepted) === undefined) return false
@@ -24,7 +24,7 @@ export function skipsFailed(life: Life, kind: DependencyKind): boolean {
 }
 
 /** The last failure that no success of the same work has followed. COPY fails before the wire shows its ids. */
-function lastFailure({ facts, effects, deliveries, commit }: Life, type: Effect['type']): Effect | undefined {
+function lastFailure({ facts, effects, deliveries, commit }: RecordHistory, type: Effect['type']): Effect | undefined {
   const own = effects.filter(effect => effect.type === type)
   const lasts = [...new Map(own.map(effect => [effect.subject, effect])).values()]
   const ends = lasts.map(last => (last.type === 'statement' && !hasFailed(last) && facts.borderAfter(last)) || last)
@@ -40,7 +40,7 @@ export function ignoredCallOf(effects: readonly Effect[], id: string): EventOf<'
 }
 
 /** True if the last attempt has found a row of an earlier one, and has done nothing more. */
-export function takesPartForWhole({ facts, effects, deliveries, writes, record }: Life): boolean {
+export function takesPartForWhole({ facts, effects, deliveries, writes, record }: RecordHistory): boolean {
   const last = record.isEntity ? undefined : effects.at(-1)
   if (last?.type !== 'statement' || writes.some(write => write.atMs >= last.atMs || isAcknowledged(write))) return false
   const findsRow = last.code === UNIQUE_VIOLATION || (/^\s*select\b/i.test(last.sql) ? (last.rowCount ?? 0) > 0 : last.rowCount === 0)
@@ -50,7 +50,7 @@ export function takesPartForWhole({ facts, effects, deliveries, writes, record }
 }
 
 /** The statement with which a later process has removed the row of the record. */
-export function emptyingOf({ facts, effects }: Life): EventOf<'statement'> | undefined {
+export function emptyingOf({ facts, effects }: RecordHistory): EventOf<'statement'> | undefined {
   const emptying = facts.of('statement').filter(({ sql, error }) => EMPTIES.test(sql) && error === undefined)
   const stored = emptying.length === 0 ? undefined : eventsOf(effects, 'statement').findLast(each => facts.isLasting(each))
   const table =
@@ -68,7 +68,7 @@ export function emptyingOf({ facts, effects }: Life): EventOf<'statement'> | und
 }
 
 /** True if the program still reads, but has neither connected nor sent a statement since its connection was cut. */
-export function neverReconnects({ facts }: Life): boolean {
+export function neverReconnects({ facts }: RecordHistory): boolean {
   const cut = facts.of('fault').findLast(({ kind, isCut }) => (kind === 'postgres' || kind === 'proxy') && isCut)
   if (cut === undefined) return false
   const overMs = cut.untilMs ?? facts.of('healed').at(-1)?.atMs ?? cut.atMs
@@ -80,13 +80,13 @@ export function neverReconnects({ facts }: Life): boolean {
   return !isBack && facts.of('delivery').some(({ atMs }) => atMs > overMs + GIVEN_UP_MS)
 }
 
-export function neverRollsBack({ facts }: Life): boolean {
+export function neverRollsBack({ facts }: RecordHistory): boolean {
   const lasts = facts.of('statement').slice(-LOOP)
   return lasts.length === LOOP && lasts.every(({ code }) => code === IN_FAILED_TRANSACTION)
 }
 
 /** The harmed records wait behind the one that fails, so this looks at all statements. */
-export function failsAtOwnRow({ facts }: Life): boolean {
+export function failsAtOwnRow({ facts }: RecordHistory): boolean {
   const statements = facts.of('statement')
   const failed = statements.filter(({ code }) => code === UNIQUE_VIOLATION)
   const isStored = (id: string) => statements.some(each => each.ids?.includes(id) && facts.isLasting(each))
@@ -98,7 +98,7 @@ export function failsAtOwnRow({ facts }: Life): boolean {
 }
 
 /** True if a process has got the record while the schema registry was down, has done nothing for it, and has committed past it. */
-export function skipsWithoutSchema({ facts, deliveries, writes, effects, commit }: Life): boolean {
+export function skipsWithoutSchema({ facts, deliveries, writes, effects, commit }: RecordHistory): boolean {
   const [fault, delivery] = [facts.of('fault').find(({ kind }) => kind === 'registry'), deliveries.at(-1)]
   if (fault === undefined || delivery === undefined || commit === undefined || delivery.processEndMs !== undefined) return false
   const isMeanwhile = delivery.atMs > fault.atMs && facts.of('healed').every(({ atMs }) => atMs > delivery.atMs)
@@ -106,17 +106,17 @@ export function skipsWithoutSchema({ facts, deliveries, writes, effects, commit 
 }
 
 /** True if the record has come in one response with a bad record. The deliveries of a response are noted within a moment. */
-export function cameWithBadRecord({ facts, deliveries }: Life): boolean {
+export function cameWithBadRecord({ facts, deliveries }: RecordHistory): boolean {
   return deliveriesOfBad(facts).some(bad =>
     deliveries.some(({ process, atMs }) => process === bad.process && Math.abs(atMs - bad.atMs) < 5),
   )
 }
 
-export function waitsBehindBadRecord({ facts, record: { place } }: Life): boolean {
+export function waitsBehindBadRecord({ facts, record: { place } }: RecordHistory): boolean {
   return deliveriesOfBad(facts).length > 0 && facts.of('bad-record').some(bad => isAt(bad, place) && bad.offset < place!.offset)
 }
 
-function deliveriesOfBad(facts: Life['facts']): EventOf<'delivery'>[] {
+function deliveriesOfBad(facts: RecordHistory['facts']): EventOf<'delivery'>[] {
   return facts
     .of('bad-record')
     .flatMap(bad => facts.of('delivery').filter(each => isAt(each, bad) && each.firstOffset <= bad.offset && bad.offset <= each.lastOffset))

@@ -16,7 +16,7 @@ import {
 } from './advice.ts'
 import { clientNameOf } from './clients.ts'
 import { type Client, type EventOf, eventsOf, type LogEvent } from './events.ts'
-import { Facts } from './life.ts'
+import { EventIndex } from './life.ts'
 import { refusalsIn } from './seen.ts'
 import type { RecordStory } from './story.ts'
 
@@ -33,12 +33,12 @@ interface Finding {
 }
 
 interface HintRow {
-  find(facts: Facts, events: readonly LogEvent[]): readonly Finding[]
+  find(facts: EventIndex, events: readonly LogEvent[]): readonly Finding[]
   risk(subjects: string): string
   readonly remedy: Remedy
 }
 
-const writes = (facts: Facts, test: (write: EventOf<'write'>) => boolean): Finding[] =>
+const writes = (facts: EventIndex, test: (write: EventOf<'write'>) => boolean): Finding[] =>
   facts.of('write').flatMap(write => (test(write) ? [{ client: write.client, subject: write.topic }] : []))
 
 const HINTS = {
@@ -79,7 +79,7 @@ const HINTS = {
 
 /** @param logs  the logs of all runs of one program */
 export function hintsOf(logs: readonly (readonly LogEvent[])[]): Hint[] {
-  const runs = logs.map(events => ({ events, facts: new Facts(events) }))
+  const runs = logs.map(events => ({ events, facts: new EventIndex(events) }))
   const risks = (Object.entries(HINTS) as [Hint['name'], HintRow][]).flatMap(([name, { find, risk, remedy }]) => {
     const found = runs.map(({ facts, events }) => ({ facts, findings: find(facts, events) })).filter(({ findings }) => findings.length > 0)
     if (found.length === 0) return []
@@ -138,7 +138,7 @@ function groupsNotLeft(events: readonly LogEvent[], stop: EventOf<'stop'>): Find
 }
 
 /** A single producer that spreads a key does so on purpose. So each producer must keep each key in one partition. */
-function splitKeys(facts: Facts): Finding[] {
+function splitKeys(facts: EventIndex): Finding[] {
   const byKey = new Map<string, Map<string, EventOf<'write'>>>()
   const spreading = new Set<string>()
   for (const write of facts.of('write')) {

@@ -28,7 +28,7 @@ type Commit = EventOf<'commit'>
 export type Effect = EventOf<'call' | 'statement' | 'exchange'>
 
 /** A log, sorted by the type of its events. */
-export class Facts {
+export class EventIndex {
   readonly all: readonly LogEvent[]
   readonly #byType = new Map<string, LogEvent[]>()
 
@@ -107,8 +107,8 @@ function withoutCleanUp(events: readonly LogEvent[]): readonly LogEvent[] {
   return cleanUp === -1 ? events : events.slice(0, cleanUp)
 }
 
-export interface Life {
-  readonly facts: Facts
+export interface RecordHistory {
+  readonly facts: EventIndex
   readonly record: HarmedRecord
   /** The topics that its outputs belong in. Empty if they go elsewhere. */
   readonly outputs: readonly string[]
@@ -129,7 +129,7 @@ export interface Life {
   readonly hasHiddenStore?: boolean
 }
 
-export function lifeOf(facts: Facts, record: HarmedRecord, outputs: readonly string[]): Life {
+export function lifeOf(facts: EventIndex, record: HarmedRecord, outputs: readonly string[]): RecordHistory {
   const { id, place } = record
   const offset = place?.offset ?? Number.NaN
   const deliveries = facts.of('delivery').filter(each => isAt(each, place) && each.firstOffset <= offset && offset <= each.lastOffset)
@@ -158,11 +158,11 @@ export function lifeOf(facts: Facts, record: HarmedRecord, outputs: readonly str
  * The life of a record in each topic that it passes. A program may hand it to itself through a topic, as for a repartition or a retry.
  * A changelog is no such topic, though it is read again after a restart.
  */
-export function stagesOf(facts: Facts, record: HarmedRecord, outputs: readonly string[]): Life[] {
+export function stagesOf(facts: EventIndex, record: HarmedRecord, outputs: readonly string[]): RecordHistory[] {
   const read = new Set(facts.of('position', 'delivery').map(({ topic }) => topic))
   const written = new Set(facts.of('write').map(({ topic }) => topic))
   let ahead = [...written].filter(topic => read.has(topic) && !outputs.includes(topic) && !topic.endsWith('-changelog'))
-  const stages: Life[] = []
+  const stages: RecordHistory[] = []
   for (let current: HarmedRecord | undefined = record; current !== undefined; ) {
     const { id, place }: HarmedRecord = current
     ahead = ahead.filter(topic => topic !== place?.topic)
@@ -189,7 +189,7 @@ export function isAcknowledged(write: Write): boolean {
 }
 
 /** The start from which the record was skipped: a process began to read behind it, though no commit had passed it. */
-export function skippingStart({ facts, record: { place }, commit, writes }: Life): EventOf<'position'> | undefined {
+export function skippingStart({ facts, record: { place }, commit, writes }: RecordHistory): EventOf<'position'> | undefined {
   // A record that has been answered has lost nothing by it.
   if (writes.length > 0 && writes.every(isAcknowledged)) return undefined
   const positions = facts.of('position').filter(each => isAt(each, place) && each.atMs <= (commit?.atMs ?? Number.POSITIVE_INFINITY))

@@ -3,7 +3,7 @@
 import { decodeValue } from '../../testing/fixtures/values.ts'
 import type { Clause } from './clauses.ts'
 import type { EventOf } from './events.ts'
-import type { Facts } from './life.ts'
+import type { EventIndex } from './life.ts'
 
 const MAX_LINES = 3
 const MAX_WIDTH = 200
@@ -48,7 +48,7 @@ interface Sought {
 }
 
 /** In this order: the last words of a process that ended by itself, lines that name the record, and errors. */
-export function tellingOutput(facts: Facts, clauses: readonly Clause[], sought: Sought): OutputLine[] {
+export function tellingOutput(facts: EventIndex, clauses: readonly Clause[], sought: Sought): OutputLine[] {
   const [fromMs, untilMs] = [clauses[0]?.atMs ?? 0, (clauses.at(-1)?.atMs ?? 0) + AFTER_MS]
   const processes = new Set(clauses.flatMap(({ process }) => process ?? []))
   const isIn = ({ atMs, process }: EventOf<'output' | 'end'>) => atMs >= fromMs && atMs <= untilMs && processes.has(process)

@@ -1,10 +1,10 @@
 // The evidence for the rows of causes.ts that concern a server of `--proxy`. The log shows which requests arrived, and not what they did.
 import { grouped } from '../../../util/grouped.ts'
 import { type EventOf, eventsOf } from './events.ts'
-import { hasFailed, isAcknowledged, type Life } from './life.ts'
+import { hasFailed, isAcknowledged, type RecordHistory } from './life.ts'
 
 /** True if a request has reached the server before a fault, and the attempt after that fault has stopped short without an error. */
-export function marksBeforeWork({ facts, effects, deliveries, writes, outputs }: Life): boolean {
+export function marksBeforeWork({ facts, effects, deliveries, writes, outputs }: RecordHistory): boolean {
   const breaks = [...deliveries, ...effects.filter(each => hasFailed(each) || each.isAnswerLost)]
   const breakMs = Math.max(...breaks.map(({ atMs }) => atMs))
   const isMarked = eventsOf(effects, 'exchange').some(each => each.atMs <= breakMs && !hasFailed(each))
@@ -17,11 +17,11 @@ export function marksBeforeWork({ facts, effects, deliveries, writes, outputs }:
 }
 
 /** True if a process has lost a response, and has sent more without getting a record again. A sum or TLS hides which record it was. */
-export function repeatsRequest(life: Life): boolean {
+export function repeatsRequest(life: RecordHistory): boolean {
   return [...grouped(life.facts.of('exchange'), ({ server }) => server).values()].some(exchanges => repeatsAmong(exchanges, life))
 }
 
-function repeatsAmong(exchanges: readonly EventOf<'exchange'>[], { facts, record, deliveries }: Life): boolean {
+function repeatsAmong(exchanges: readonly EventOf<'exchange'>[], { facts, record, deliveries }: RecordHistory): boolean {
   const isKnown = exchanges.some(({ ids }) => ids.includes(record.id))
   const candidates = isKnown ? exchanges.filter(({ inputs }) => inputs.includes(record.id)) : exchanges
   return candidates.some((lost, index) => {

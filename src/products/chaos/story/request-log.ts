@@ -1,7 +1,7 @@
 // The log of one run: the requests of a program, and its faults, processes and output, in the order of time.
 
 import { stripVTControlCharacters } from 'node:util'
-import { type Answer, CloseConnection, type Handler, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
+import { CloseConnection, type Handler, type HandlerResult, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
 import type { Logger } from '../../../env/env.ts'
 import { HOPELESS_CLIENT } from '../../../net/kafka/client-warnings.ts'
 import { KafkaError } from '../../../protocol/errors.ts'
@@ -83,10 +83,10 @@ export class RequestLog {
       const add: Reading['add'] = event => this.#add(event, process)
       const reading = { ...this.#options, process: name, client, memory: process, nameOf, add }
       const ends = READERS[handler.api.name]?.(request as never, reading)
-      const served = (answer: Answer<Api> | Error): void => {
+      const served = (answer: HandlerResult<Api> | Error): void => {
         if (isResponse(answer)) ends?.served?.(answer as never)
       }
-      const answered = (answer: Answer<Api> | Error): void => {
+      const answered = (answer: HandlerResult<Api> | Error): void => {
         const response = isResponse(answer) && process.endMs === undefined ? answer : undefined
         const error = answer instanceof KafkaError ? answer.codeName : response && errorIn(handler.api, response)
         requests.lastError = error
@@ -140,13 +140,13 @@ function weightOf(event: UntimedEvent): number {
   return event.type === 'gap' ? 0 : 1 + (event.type === 'write' ? event.records.length : 0)
 }
 
-function isResponse(answer: Answer<Api> | Error): answer is ResponseOf<Api> {
+function isResponse(answer: HandlerResult<Api> | Error): answer is ResponseOf<Api> {
   return typeof answer === 'object' && !(answer instanceof CloseConnection) && !(answer instanceof Error)
 }
 
 /** Shows the outcome of `work` to `onEnd`, and passes it on. An answer that is there at once stays synchronous. */
-function tap(work: () => ReturnType<Interceptor>, onEnd: (answer: Answer<Api> | Error) => void): ReturnType<Interceptor> {
-  const pass = (answer: Answer<Api>): Answer<Api> => {
+function tap(work: () => ReturnType<Interceptor>, onEnd: (answer: HandlerResult<Api> | Error) => void): ReturnType<Interceptor> {
+  const pass = (answer: HandlerResult<Api>): HandlerResult<Api> => {
     onEnd(answer)
     return answer
   }

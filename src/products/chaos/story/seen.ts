@@ -6,7 +6,7 @@ import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
 import { effectText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import { eventsOf, type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { Facts, hasFailed } from './life.ts'
+import { EventIndex, hasFailed } from './life.ts'
 import { capitalized } from './story.ts'
 
 /** Clients meet these errors at every start, and go on. */
@@ -16,11 +16,11 @@ const UNDEFINED_TABLE = '42P01'
 
 /** Sentences that are safe for a terminal. */
 export function seenOf(events: readonly LogEvent[], dependencies: readonly DependencyKind[] = []): string[] {
-  const facts = new Facts(events)
+  const facts = new EventIndex(events)
   return [...brokerSentences(facts), ...dependencies.flatMap(kind => dependencySentences(facts, kind))]
 }
 
-function dependencySentences(facts: Facts, kind: DependencyKind): string[] {
+function dependencySentences(facts: EventIndex, kind: DependencyKind): string[] {
   const { effect, unconnected, unused } = DEPENDENCIES[kind]
   if (unconnected !== undefined && !facts.of('connection').some(each => each.kind === kind)) return [unconnected]
   const effects = facts.of(effect)
@@ -44,7 +44,7 @@ export function refusalsIn(events: readonly LogEvent[]): string[] {
   return [...new Set(refusals)].slice(0, 3).map(plainMessage)
 }
 
-function brokerSentences(facts: Facts): string[] {
+function brokerSentences(facts: EventIndex): string[] {
   const requests = facts.of('requests')
   const closed = refusalsIn(facts.all)
   if (requests.length === 0) return closed.length > 0 ? closed : ['No request of it has reached a broker.']
@@ -69,7 +69,7 @@ function brokerSentences(facts: Facts): string[] {
   ]
 }
 
-function writeSentences(facts: Facts): string[] {
+function writeSentences(facts: EventIndex): string[] {
   const topics = [...new Set(facts.of('write').map(({ topic }) => topic))].slice(0, 5)
   return topics.map(topic => {
     const writes = facts.of('write').filter(write => write.topic === topic)

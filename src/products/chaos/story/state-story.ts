@@ -11,7 +11,7 @@ import { CAUSES } from './causes.ts'
 import { type Clause, effectText, happeningText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import { eventsOf, type LogEvent } from './events.ts'
-import { BORDER, Facts, hasFailed, lifeOf } from './life.ts'
+import { BORDER, EventIndex, hasFailed, lifeOf } from './life.ts'
 import { STATE_CAUSES } from './state-causes.ts'
 import { namingOf, type RecordStory } from './story.ts'
 
@@ -40,7 +40,7 @@ export function stateStoryOf(events: readonly LogEvent[], differing: Differing, 
 }
 
 function explained(events: readonly LogEvent[], { findings, writes }: Differing, told: RecordStory | undefined): RecordStory {
-  const [facts, first] = [new Facts(events), findings[0]!]
+  const [facts, first] = [new EventIndex(events), findings[0]!]
   const { place, evidence, isStale, expected } = first
   const story = { ...(told ?? faultStoryOf(facts, first, writes)), rows: comparedRows(findings) }
   const name = isStale ? 'stale-overwrite' : evidence === 'missing' ? 'write-missing' : evidence === 'repeated' ? 'sum-repeated' : undefined
@@ -77,7 +77,7 @@ export function withIdsOfTransactions(events: readonly LogEvent[]): LogEvent[] {
 const ignoring = ({ place, changed }: Finding): string => [aliasesOf(place)[0], ...changed.slice(0, 1)].join('.')
 
 /** For a sum, which does not show whose write is missing or repeated. */
-function faultStoryOf(facts: Facts, { place, miscounts }: Finding, writes: readonly StateWrite[]): RecordStory {
+function faultStoryOf(facts: EventIndex, { place, miscounts }: Finding, writes: readonly StateWrite[]): RecordStory {
   const changing = new Set(writes.flatMap(({ subject, changes }) => (changes[place] ? subject : [])))
   const hits = facts.of('statement', 'call').filter(each => changing.has(each.subject!) && (hasFailed(each) || each.isAnswerLost))
   const name = namingOf(facts.all)

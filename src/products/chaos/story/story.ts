@@ -7,7 +7,7 @@ import { CAUSE_NAMES, CAUSES, type CauseName } from './causes.ts'
 import { type Clause, clausesOf, type Naming } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import type { LogEvent } from './events.ts'
-import { Facts, type HarmedRecord, type HarmKind, hasFailed, isAcknowledged, type Life, stagesOf } from './life.ts'
+import { EventIndex, type HarmedRecord, type HarmKind, hasFailed, isAcknowledged, type RecordHistory, stagesOf } from './life.ts'
 import { recordName, stemOf } from './nouns.ts'
 import { type OutputLine, tellingOutput } from './output.ts'
 import type { StateCauseName } from './state-causes.ts'
@@ -52,9 +52,9 @@ export interface RecordStory {
  * Tells of the first record that shows the cause best.
  * @param naming  default: the names of the processes, or "the program" if the log has only one copy
  */
-export function storyOf(log: readonly LogEvent[] | Facts, harm: Harm, naming?: Naming): RecordStory {
+export function storyOf(log: readonly LogEvent[] | EventIndex, harm: Harm, naming?: Naming): RecordStory {
   const { kind, outputs, records, hasHiddenStore = false } = harm
-  const facts = log instanceof Facts ? log : new Facts(log)
+  const facts = log instanceof EventIndex ? log : new EventIndex(log)
   const name = naming ?? namingOf(facts.all)
   const isUnnamed = records.length === 0
   const lives = (isUnnamed ? [{ id: '' }] : records.slice(0, MAX_CANDIDATES)).flatMap(record => {
@@ -81,7 +81,7 @@ export function storyOf(log: readonly LogEvent[] | Facts, harm: Harm, naming?: N
 }
 
 /** Errors in the output belong to a loss only if some work on the record has failed, or was never tried. */
-function hasFailures({ writes, effects }: Life): boolean {
+function hasFailures({ writes, effects }: RecordHistory): boolean {
   return writes.length === 0 || effects.some(hasFailed) || writes.some(write => !isAcknowledged(write))
 }
 
@@ -90,7 +90,7 @@ export function namingOf(events: readonly LogEvent[]): Naming {
   return process => (names.size === 1 ? 'the program' : process)
 }
 
-function explained(lives: readonly Life[], kind: HarmKind): { life: Life; cause?: CauseName } {
+function explained(lives: readonly RecordHistory[], kind: HarmKind): { life: RecordHistory; cause?: CauseName } {
   // Most causes rest on a request that is missing, and the log may have dropped it.
   const whole = lives.filter(({ facts, record, deliveries }) =>
     facts.of('gap').every(({ atMs }) => atMs < (record.writtenAtMs ?? deliveries[0]?.atMs ?? 0)),
@@ -102,7 +102,7 @@ function explained(lives: readonly Life[], kind: HarmKind): { life: Life; cause?
   return { life: lives[0]! }
 }
 
-function adviceFor({ facts, writes, deliveries, outputs, effects }: Life, cause: CauseName): Advice {
+function adviceFor({ facts, writes, deliveries, outputs, effects }: RecordHistory, cause: CauseName): Advice {
   const producer = (writes.at(-1) ?? facts.of('write').at(-1))?.client
   // A consumer that starts at the end may never have got a record.
   const consumer = (deliveries.at(-1) ?? facts.of('delivery').at(-1) ?? facts.of('member').findLast(({ as }) => as)?.as)?.client

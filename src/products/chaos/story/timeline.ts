@@ -4,7 +4,7 @@ import { counted } from '../../../util/words.ts'
 import type { DrawnStory, Lane, Mark, Timeline } from '../../operations/drawing/timeline.ts'
 import { effectText, happeningText } from './clauses.ts'
 import { type Attempt, type LogEvent, NO_ANSWER, OK } from './events.ts'
-import { Facts, hasFailed } from './life.ts'
+import { EventIndex, hasFailed } from './life.ts'
 import { isTrouble, outputLine } from './output.ts'
 import { capitalized } from './story.ts'
 
@@ -13,7 +13,7 @@ const MAX_MARKS = 1500
 const ALWAYS_KEPT: readonly Mark['kind'][] = ['fault', 'process']
 
 export function timelineOf(events: readonly LogEvent[], story?: Pick<DrawnStory, 'clauses'>, endMs = events.at(-1)?.atMs ?? 0): Timeline {
-  const facts = new Facts(events, { endsProcesses: false })
+  const facts = new EventIndex(events, { endsProcesses: false })
   const clauses = story?.clauses ?? []
   const all = facts.all.flatMap((event): Mark[] => {
     const mark = markOf(event)
@@ -27,7 +27,7 @@ export function timelineOf(events: readonly LogEvent[], story?: Pick<DrawnStory,
   return { endMs, lanes: lanesOf(facts, endMs), marks: all.filter(mark => kept.has(mark)), omittedMarks: all.length - kept.size }
 }
 
-function lanesOf(facts: Facts, endMs: number): Lane[] {
+function lanesOf(facts: EventIndex, endMs: number): Lane[] {
   const names = new Set(facts.all.flatMap(event => ('process' in event && markOf(event) !== undefined ? [event.process] : [])))
   return [...names].sort().map(name => {
     const changes = facts.of('start', 'end', 'pause', 'resume').filter(({ process }) => process === name)

@@ -7,7 +7,6 @@
 
 import type { ConsumerGroupMetadata, OffsetToCommit } from '../../../client/api.ts'
 import {
-  type Answer,
   asFailure,
   type Cluster,
   Deadline,
@@ -15,6 +14,7 @@ import {
   type GroupOptions,
   lostMeanwhile,
   type OwnCalls,
+  type PartitionFetchResult,
   type Position,
   type ReaderOptions,
   RecordReader,
@@ -264,10 +264,10 @@ export class Run {
     const { partitionsConsumedConcurrently = 1 } = this.#options.config
     const isDue = (key: string) => !this.#work.has(key) && this.#now >= (this.#failures.get(key)?.retryAtMs ?? 0)
     const freeCount = partitionsConsumedConcurrently - this.#work.size
-    for (const answer of this.#reader.takeAnswers(freeCount, isDue, this.#toMessage)) this.#begin(answer)
+    for (const answer of this.#reader.takeFetchResults(freeCount, isDue, this.#toMessage)) this.#begin(answer)
   }
 
-  #begin({ topic, partition, fetchedOffset, nextOffset, highWatermark, records: messages }: Answer<RecordBatchEntry>): void {
+  #begin({ topic, partition, fetchedOffset, nextOffset, highWatermark, records: messages }: PartitionFetchResult<RecordBatchEntry>): void {
     const target = { topic, partition }
     const key = keyOf(target)
     this.#progress.begin(target, fetchedOffset)

@@ -5,7 +5,7 @@ import type { DemotionReport, NodeReport, ProgressReport } from '../../../metric
 import { type GroupHistory, nextOffsetTimes, type OffsetTimes } from '../why/history.ts'
 import type { GroupState, MemberState, PartName, PartStatus, Problem } from './cluster-state.ts'
 
-export interface Facts {
+export interface ClusterFacts {
   clusterId: string | null
   /** By node id, fenced ones too. */
   readonly brokers: Map<number, BrokerFacts>
@@ -182,7 +182,7 @@ export interface GroupLog {
   readonly histories: Map<string, GroupHistory>
 }
 
-export function noFacts(): Facts {
+export function noFacts(): ClusterFacts {
   const none = { updatedAt: null, problem: null, triedAt: 0 }
   return {
     clusterId: null,
@@ -210,12 +210,12 @@ export function withoutOffset({ topic, partition }: TopicPartition, at: number):
   return { topic, partition, times, metadata: '', reportedLag: -1, caughtUpAt: 0, goal: null, backlog: null }
 }
 
-export function partitionOf(facts: Facts, { topic, partition }: TopicPartition): PartitionFacts | undefined {
+export function partitionOf(facts: ClusterFacts, { topic, partition }: TopicPartition): PartitionFacts | undefined {
   return facts.topics.get(topic)?.partitions[partition]
 }
 
 /** The entries with these names, each once. */
-export function named<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): T[] {
+export function entriesNamed<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): T[] {
   const found = new Set<T>()
   for (const name of names) {
     const entry = all.get(name)
@@ -225,7 +225,7 @@ export function named<T>(all: ReadonlyMap<string, T>, names: Iterable<string>): 
 }
 
 /** The brokers that are in service. */
-export function liveBrokerIds(facts: Facts): number[] {
+export function liveBrokerIds(facts: ClusterFacts): number[] {
   return [...facts.brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
 }
 

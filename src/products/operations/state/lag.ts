@@ -3,7 +3,15 @@ import { OFFSETS_TOPIC } from '../../../coordinators/group/records.ts'
 import { partitionOfKey } from '../../../coordinators/runtime/coordinator-runtime.ts'
 import { shareLag } from '../../../metrics/lag.ts'
 import { type GroupHistory, noHistory } from '../why/history.ts'
-import { type Backlog, type Facts, type GroupFacts, type GroupLog, type PartitionFacts, partitionOf, type ReadPartition } from './facts.ts'
+import {
+  type Backlog,
+  type ClusterFacts,
+  type GroupFacts,
+  type GroupLog,
+  type PartitionFacts,
+  partitionOf,
+  type ReadPartition,
+} from './facts.ts'
 
 const NO_HISTORY = noHistory()
 
@@ -18,7 +26,7 @@ export function backlogOf(read: ReadPartition, partition: PartitionFacts): Backl
 }
 
 /** Each offset that has not been read counts as a record. Null if the end of the partition is not known. */
-export function waitingIn(facts: Facts, read: ReadPartition): number | null {
+export function waitingIn(facts: ClusterFacts, read: ReadPartition): number | null {
   const partition = partitionOf(facts, read)
   if (partition?.highWatermark == null) return null
   const { recordCount = 0, endOffset = startOf(read, partition) } = backlogOf(read, partition) ?? {}
@@ -26,12 +34,12 @@ export function waitingIn(facts: Facts, read: ReadPartition): number | null {
 }
 
 /** The partition of __consumer_offsets that has the records of a group; undefined if the user does not see that topic. */
-export function logPartitionOf(facts: Facts, groupId: string): PartitionFacts | undefined {
+export function logPartitionOf(facts: ClusterFacts, groupId: string): PartitionFacts | undefined {
   const partitions = facts.topics.get(OFFSETS_TOPIC)?.partitions ?? []
   return partitions[partitionOfKey(groupId, partitions.length)]
 }
 
-export function groupLogOf(facts: Facts, { groupId }: GroupFacts): GroupLog | undefined {
+export function groupLogOf(facts: ClusterFacts, { groupId }: GroupFacts): GroupLog | undefined {
   return facts.groupLogs.get(logPartitionOf(facts, groupId)?.partition ?? -1)
 }
 
@@ -40,7 +48,7 @@ export function hasHistory({ kind }: GroupFacts): boolean {
 }
 
 /** Null if the history has not been read up to the present. */
-export function historyOf(facts: Facts, group: GroupFacts): GroupHistory | null {
+export function historyOf(facts: ClusterFacts, group: GroupFacts): GroupHistory | null {
   const log = groupLogOf(facts, group)
   if (log?.isCurrent !== true || !hasHistory(group)) return null
   return log.histories.get(group.groupId) ?? NO_HISTORY

@@ -8,7 +8,7 @@ import { type Cluster, clusterOf } from './build/cluster.ts'
 import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
 import type { ClusterState, Concern, DemotionState, Health, NodeState } from './cluster-state.ts'
-import { type Facts, noFacts, sumOfAll } from './facts.ts'
+import { type ClusterFacts, noFacts, sumOfAll } from './facts.ts'
 
 export { isStall } from './concerns.ts'
 
@@ -119,7 +119,7 @@ export async function askStatus({ cluster }: Admin): Promise<ClusterStatus> {
   return statusOf(nextState(undefined, facts, noRows(), { ...changed, now, standstillMs: STANDSTILL_MS }), facts)
 }
 
-export function statusOf(state: ClusterState, facts: Facts): ClusterStatus {
+export function statusOf(state: ClusterState, facts: ClusterFacts): ClusterStatus {
   const cluster = clusterOf(state, facts)
   const [quorum, { concerns }] = [cluster.described, state]
   const topics = state.topics.map(({ name }) => {
@@ -189,7 +189,7 @@ function archiveOf({ archives }: Cluster): ArchiveStatus | undefined {
   }
 }
 
-function nodesOf({ nodes, described, reports }: Cluster, facts: Facts, topics: readonly TopicStatus[]): NodeStatus[] {
+function nodesOf({ nodes, described, reports }: Cluster, facts: ClusterFacts, topics: readonly TopicStatus[]): NodeStatus[] {
   const partitions = topics.flatMap(topic => topic.partitions)
   const members = membersOf(described)
   return [...new Set([...nodes.map(({ nodeId }) => nodeId), ...members.keys()])].sort(ascending).map(id => {

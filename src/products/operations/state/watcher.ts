@@ -9,7 +9,7 @@ import { maybeListEarly, pollCluster } from './ask/round.ts'
 import { noRows } from './build/row-index.ts'
 import { nextState } from './build/state.ts'
 import type { ClusterState, ClusterWatcher, Focus, Viewer } from './cluster-state.ts'
-import { type Facts, noFacts } from './facts.ts'
+import { type ClusterFacts, noFacts } from './facts.ts'
 
 export interface WatchOptions {
   /** True: of other topics and groups than those in focus only the names are asked for, and the focus is read more deeply. */
@@ -65,7 +65,7 @@ export function watchCluster(
   env: Env,
   kafka: Pick<Kafka, 'openCluster'>,
   options: WatchOptions = {},
-): ClusterWatcher & { readonly facts: Facts } {
+): ClusterWatcher & { readonly facts: ClusterFacts } {
   return new Watcher(env, kafka, options)
 }
 
@@ -89,7 +89,7 @@ class Watcher implements ClusterWatcher {
   }
 
   /** The facts behind the last state. The next poll changes them. */
-  get facts(): Facts {
+  get facts(): ClusterFacts {
     return this.#facts
   }
 

@@ -3,7 +3,7 @@ import type { Kafka } from '../../../client/kafka.ts'
 import type { NetworkEnv } from '../../../env/env.ts'
 import { keyOf } from '../../../protocol/assignment/topic-partition.ts'
 import type { ClusterState, GroupState, Problem } from '../state/cluster-state.ts'
-import type { Facts } from '../state/facts.ts'
+import type { ClusterFacts } from '../state/facts.ts'
 import { historyOf } from '../state/lag.ts'
 import { watchCluster } from '../state/watcher.ts'
 import { STANDSTILL_MS } from './rhythm.ts'
@@ -82,7 +82,7 @@ export async function causesOf(
 }
 
 /** A record that is older than the last commit has waited since then, or it has just been written with an old timestamp. */
-function mayHaveJustCome(facts: Facts, row: GroupState | undefined): boolean {
+function mayHaveJustCome(facts: ClusterFacts, row: GroupState | undefined): boolean {
   const group = row && facts.groups.get(row.groupId)
   const commits = group && historyOf(facts, group)?.commits
   return [...(group?.partitions ?? [])].some(

@@ -2,7 +2,7 @@
 // different in each, and comes again in a field of the outputs.
 
 import type { EventOf, LogEvent, Place } from '../../chaos/story/events.ts'
-import { Facts } from '../../chaos/story/life.ts'
+import { EventIndex } from '../../chaos/story/life.ts'
 import type { RunLog } from '../run/run-log.ts'
 import { fieldsOfEffect, nameOfField, shapeOf, valuesOf } from './fields.ts'
 
@@ -30,7 +30,7 @@ export interface Work {
   readonly log: RunLog
   /** Its own events, its incoming calls, and the faults. */
   readonly events: readonly LogEvent[]
-  readonly facts: Facts
+  readonly facts: EventIndex
   /** By topic, or by the shape of the call. */
   readonly inputs: ReadonlyMap<string, readonly Input[]>
   /** By topic, or by the shape of the call or statement. */
@@ -54,7 +54,7 @@ const ownRecordsOf = (topic: string): string => `own ${topic}`
 export function workOf(log: RunLog, hosts: readonly string[]): Work {
   const isIncoming = (event: LogEvent): event is EventOf<'call'> => event.type === 'call' && hosts.includes(event.server)
   const events = log.events.filter(event => !('process' in event) || hosts.includes(event.process) || isIncoming(event))
-  const facts = new Facts(events, { endsProcesses: false })
+  const facts = new EventIndex(events, { endsProcesses: false })
   const inputs = new Map<string, Input[]>()
   const outputs = new Map<string, Output[]>()
   const add = <T>(map: Map<string, T[]>, key: string, item: T) => map.get(key)?.push(item) ?? map.set(key, [item])

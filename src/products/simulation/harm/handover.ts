@@ -2,7 +2,7 @@
 
 import { type Clause, clauseOf, happeningText } from '../../chaos/story/clauses.ts'
 import type { EventOf, LogEvent } from '../../chaos/story/events.ts'
-import { type Facts, isAt, lifeOf, skippingStart } from '../../chaos/story/life.ts'
+import { type EventIndex, isAt, lifeOf, skippingStart } from '../../chaos/story/life.ts'
 import { tellingOutput } from '../../chaos/story/output.ts'
 import { capitalized } from '../../chaos/story/story.ts'
 import { offsetsText } from '../../chaos/story/timeline.ts'
@@ -19,7 +19,7 @@ type Delivery = EventOf<'delivery'>
  * Tells of the first partition in which a fault has let records come twice, or may have lost them.
  * @param o.mayHaveLost  false if the program's outputs show that it has lost nothing
  */
-export function handoverOf(facts: Facts, o: { readonly mayHaveLost: boolean }): DrawnStory | undefined {
+export function handoverOf(facts: EventIndex, o: { readonly mayHaveLost: boolean }): DrawnStory | undefined {
   const deliveries = facts.of('delivery')
   for (const [index, last] of deliveries.entries()) {
     const next = deliveries.slice(index + 1).find(each => isAt(each, last))
@@ -37,7 +37,7 @@ interface Handover {
   readonly mayHaveLost: boolean
 }
 
-function storyBetween(facts: Facts, { last, next, mayHaveLost }: Handover): DrawnStory | undefined {
+function storyBetween(facts: EventIndex, { last, next, mayHaveLost }: Handover): DrawnStory | undefined {
   const { process, topic, partition } = last
   const untilMs = next?.atMs ?? Number.POSITIVE_INFINITY
   const isOwn = (event: Delivery | EventOf<'commit'>) => isAt(event, last) && facts.isSameProcess(event, last) && event.atMs < untilMs

@@ -1,7 +1,7 @@
 // Finds the first record that a failed run has lost or doubled. The run without faults shows how many outputs each input should have.
 
 import type { EventOf, LogEvent } from '../../chaos/story/events.ts'
-import { Facts, type HarmedRecord, type HarmKind, lifeOf, skippingStart } from '../../chaos/story/life.ts'
+import { EventIndex, type HarmedRecord, type HarmKind, lifeOf, skippingStart } from '../../chaos/story/life.ts'
 import { drawnStory, type RecordStory, storyOf } from '../../chaos/story/story.ts'
 import type { DrawnStory } from '../../operations/drawing/timeline.ts'
 import type { RunResult } from '../run/run.ts'
@@ -50,7 +50,7 @@ interface Case {
 function storiesOf(harmed: Case): RecordStory[] {
   const { work, usual, flow, named, endMs } = harmed
   const events = withIds(work, flow)
-  const facts = new Facts(events, { endsProcesses: false })
+  const facts = new EventIndex(events, { endsProcesses: false })
   const records = recordsOf(work, flow)
   const tallies = [...flow.links.keys()].flatMap(shape => {
     const found = idsIn(work, flow, shape)

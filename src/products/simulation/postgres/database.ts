@@ -18,7 +18,7 @@ import {
   readyMessage,
 } from '../../chaos/dependencies/postgres/wire.ts'
 import { type Engine, NotServed, type Oracle } from './engine.ts'
-import type { LockQuestion } from './functions.ts'
+import type { LockCall } from './functions.ts'
 import { decideLock, isFree, type Locks } from './locks.ts'
 import { isError, Session, type Statement, Tenant, tagsOf } from './session.ts'
 
@@ -56,7 +56,7 @@ export class Connection<P extends Peer = Peer> {
   unread: Buffer = Buffer.alloc(0)
   /** Messages that are not served yet. */
   readonly queue: Message[] = []
-  state: 'open' | 'copying' | 'sleeping' | 'closed' | LockQuestion = 'open'
+  state: 'open' | 'copying' | 'sleeping' | 'closed' | LockCall = 'open'
 
   constructor(id: number, peer: P) {
     this.id = id
@@ -247,7 +247,7 @@ export class Database<P extends Peer = Peer> {
   }
 
   /** PGlite cannot wait within a statement. So a request that waits for a lock is undone, and runs again when the lock is free. */
-  #putBack(connection: Connection<P>, request: readonly Message[], lock: LockQuestion): void {
+  #putBack(connection: Connection<P>, request: readonly Message[], lock: LockCall): void {
     this.#session.rollBack()
     this.#session.unparse(request)
     this.#release()
@@ -324,7 +324,7 @@ export class Database<P extends Peer = Peer> {
 /** All that the replaced SQL functions have asked for during one request. */
 interface Asked {
   sleepMs: number
-  awaitedLock?: LockQuestion
+  awaitedLock?: LockCall
   refusal?: NotServed
 }
 

@@ -1,7 +1,7 @@
 // PGlite as the rest of this folder sees it: one session that answers within the call.
 
 import { FROM_CLIENT, FROM_SERVER, fieldsOf, type Message, message, readValues } from '../../chaos/dependencies/postgres/wire.ts'
-import type { Question } from './functions.ts'
+import type { FunctionCall } from './functions.ts'
 
 /** All that Postgres learns about the world. */
 export interface Surroundings {
@@ -11,7 +11,7 @@ export interface Surroundings {
 }
 
 /** Answers the question of a replaced SQL function. */
-export type Oracle = (question: Question) => string | number | boolean
+export type Oracle = (question: FunctionCall) => string | number | boolean
 
 export interface Engine {
   /** Makes the database as it was at first. From now on it lives in these surroundings. */

@@ -5,7 +5,7 @@
 export const QUESTION_CODE = 'OT001'
 export const ANSWER_FILE = '/tmp/ottla-answer'
 
-export interface LockQuestion {
+export interface LockCall {
   readonly kind: 'lock'
   readonly action: 'wait' | 'try' | 'unlock'
   readonly key: string
@@ -13,8 +13,8 @@ export interface LockQuestion {
   readonly endsWithTransaction: boolean
 }
 
-export type Question =
-  | LockQuestion
+export type FunctionCall =
+  | LockCall
   | { readonly kind: 'unlockAll' }
   | { readonly kind: 'sleep'; readonly ms: number }
   | { readonly kind: 'setting'; readonly name: string }

@@ -8,7 +8,7 @@ import type { Call } from '../sandbox/network/network.ts'
 const MIN_ERRORS = 3
 const MAX_ANSWER_LENGTH = 200
 
-export class Answers {
+export class HttpCallOutcomes {
   /** By program and method, so that a health check does not hide the errors of all other requests. */
   readonly #calls = new Map<string, { readonly program: string; readonly first: Call; count: number; hasSuccess: boolean }>()
 

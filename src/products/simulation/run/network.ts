@@ -12,7 +12,7 @@ import type { SimulatedCluster } from '../cluster/cluster.ts'
 import { CLIENT_PORT } from '../cluster/node.ts'
 import type { Call, Route, Router } from '../sandbox/network/network.ts'
 import type { SandboxedProcess } from '../sandbox/process.ts'
-import { Answers } from './answers.ts'
+import { HttpCallOutcomes } from './answers.ts'
 import { TEST_HOST } from './injector.ts'
 import type { ProgramCopy } from './programs.ts'
 import type { Story } from './story.ts'
@@ -49,7 +49,7 @@ export interface NetworkParts {
 
 export class Network implements Router {
   readonly reached: (step: SeenStep) => boolean
-  readonly answers = new Answers()
+  readonly answers = new HttpCallOutcomes()
   readonly #world: SimWorld
   readonly #story: Story
   readonly #cluster: SimulatedCluster

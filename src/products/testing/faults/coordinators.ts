@@ -2,7 +2,7 @@
 import type { Broker } from '../../../broker/broker.ts'
 import { OFFSETS_TOPIC } from '../../../coordinators/group/records.ts'
 import type { Shard } from '../../../coordinators/group/shard.ts'
-import { type Ask, partitionOfKey } from '../../../coordinators/runtime/coordinator-runtime.ts'
+import { partitionOfKey, type ShardRequest } from '../../../coordinators/runtime/coordinator-runtime.ts'
 import { TRANSACTIONS_TOPIC } from '../../../coordinators/transaction/records.ts'
 import { errorMessage, NONE } from '../../../protocol/errors.ts'
 import { plainText } from '../../../util/quote.ts'
@@ -114,7 +114,7 @@ function membersOf(nodes: NodeSet, groupId: string): GroupView['members'] {
 async function decide(
   groups: Broker['groups'],
   { groupId, patience }: { readonly groupId: string; readonly patience: Patience },
-  decision: Ask<Shard, unknown>['decide'],
+  decision: ShardRequest<Shard, unknown>['decide'],
 ): Promise<void> {
   const coordinator = `the coordinator of ${plainText(groupId)}`
   const asked = groups.ask(groupId, { decide: decision, refused: errorCode => ({ errorCode }) })

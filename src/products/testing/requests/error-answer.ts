@@ -7,7 +7,7 @@
 // - Fetch has its errors at the partitions. Partitions without an error stand beside them.
 // A few errors of these two concern no topic, and stand at the top.
 import type { Broker } from '../../../broker/broker.ts'
-import { type Answer, CloseConnection, type Handler, NO_RESPONSE, type RequestContext } from '../../../broker/handler.ts'
+import { CloseConnection, type Handler, type HandlerResult, NO_RESPONSE, type RequestContext } from '../../../broker/handler.ts'
 import { firstErrorIn } from '../../../metrics/first-error.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -26,7 +26,7 @@ import type { FetchedTopic } from './fetched-partitions.ts'
 import { type Body, divide, isOfTopic, joinTopics, type NameOf, type Part, topicOf } from './subject.ts'
 
 /** A decoded request on its way to its handler. */
-export interface Asked {
+export interface InterceptedRequest {
   readonly handler: Handler
   readonly broker: Broker
   readonly body: Body
@@ -36,7 +36,7 @@ export interface Asked {
   readonly fetched: readonly FetchedTopic[]
 }
 
-type AnyAnswer = Answer<Api> | Promise<Answer<Api>>
+type AnyAnswer = HandlerResult<Api> | Promise<HandlerResult<Api>>
 
 /** Errors of Fetch and Metadata that concern no topic. */
 const ERRORS_AT_TOP: readonly number[] = [
@@ -46,7 +46,7 @@ const ERRORS_AT_TOP: readonly number[] = [
   REBOOTSTRAP_REQUIRED,
 ]
 
-export function serve({ handler, broker, body, context }: Asked): AnyAnswer {
+export function serve({ handler, broker, body, context }: InterceptedRequest): AnyAnswer {
   return handler.answer(broker, body as never, context)
 }
 
@@ -63,7 +63,7 @@ export const APIS_BY_PARTITION: readonly string[] = [
 ]
 
 export function namesPartition(
-  { handler, broker, body, nameOf, fetched }: Asked,
+  { handler, broker, body, nameOf, fetched }: InterceptedRequest,
   part: Part & { readonly topic: string; readonly partition: number },
 ): boolean {
   const { topic, partition } = part
@@ -73,7 +73,7 @@ export function namesPartition(
 }
 
 /** @param part  only this part of the request gets the error, and the rest is served */
-export function answerWithError(asked: Asked, errorCode: number, part: Part): AnyAnswer {
+export function answerWithError(asked: InterceptedRequest, errorCode: number, part: Part): AnyAnswer {
   const { handler, body, nameOf } = asked
   if (ERRORS_AT_TOP.includes(errorCode)) return failed(asked, body, errorCode)
   if (handler.api === (Fetch as unknown)) return failedFetch(asked, errorCode, part)
@@ -86,11 +86,11 @@ export function answerWithError(asked: Asked, errorCode: number, part: Part): An
   return after(serve({ ...asked, body: rest }), answer => (isBody(answer) ? withEntriesOf(answer, failure, nameOf) : answer))
 }
 
-function failed({ handler, context }: Asked, body: Body, errorCode: number): Answer<Api> {
+function failed({ handler, context }: InterceptedRequest, body: Body, errorCode: number): HandlerResult<Api> {
   return handler.failed(body as never, { errorCode, errorMessage: errorMessage(errorCode) }, context)
 }
 
-function failedMetadata(asked: Asked, errorCode: number, part: Part): AnyAnswer {
+function failedMetadata(asked: InterceptedRequest, errorCode: number, part: Part): AnyAnswer {
   const { body, broker, nameOf } = asked
   const all = [...broker.image.topics.values()].map(({ name, topicId }) => ({ name, topicId }))
   const asks = (body['topics'] as readonly unknown[] | null) ?? all
@@ -104,7 +104,7 @@ function failedMetadata(asked: Asked, errorCode: number, part: Part): AnyAnswer 
   })
 }
 
-function failedPartitionOfMetadata(asked: Asked, errorCode: number, part: Part): AnyAnswer {
+function failedPartitionOfMetadata(asked: InterceptedRequest, errorCode: number, part: Part): AnyAnswer {
   const failure = { errorCode, ...(errorCode === LEADER_NOT_AVAILABLE && { leaderId: -1 }) }
   const withFailure = (topic: Body) => ({
     ...topic,
@@ -121,7 +121,7 @@ function failedPartitionOfMetadata(asked: Asked, errorCode: number, part: Part):
   })
 }
 
-function failedFetch(asked: Asked, errorCode: number, part: Part): AnyAnswer {
+function failedFetch(asked: InterceptedRequest, errorCode: number, part: Part): AnyAnswer {
   const { body, nameOf, fetched } = asked
   const failure = fetched
     .filter(entry => isOfTopic(entry, part, nameOf))
@@ -143,11 +143,11 @@ function failedFetch(asked: Asked, errorCode: number, part: Part): AnyAnswer {
   })
 }
 
-function after(answer: AnyAnswer, change: (answer: Answer<Api>) => Answer<Api> | Body): AnyAnswer {
-  return answer instanceof Promise ? answer.then(settled => change(settled) as Answer<Api>) : (change(answer) as Answer<Api>)
+function after(answer: AnyAnswer, change: (answer: HandlerResult<Api>) => HandlerResult<Api> | Body): AnyAnswer {
+  return answer instanceof Promise ? answer.then(settled => change(settled) as HandlerResult<Api>) : (change(answer) as HandlerResult<Api>)
 }
 
-function isBody(answer: Answer<Api>): answer is ResponseOf<Api> & Body {
+function isBody(answer: HandlerResult<Api>): answer is ResponseOf<Api> & Body {
   return answer !== NO_RESPONSE && !(answer instanceof CloseConnection)
 }
 
@@ -161,7 +161,7 @@ function withEntriesOf(answer: Body, failure: Body, nameOf: NameOf): Body {
 }
 
 /** Kafka's name of the first error in an answer; undefined if there is none. */
-export function errorIn({ response }: Api, answer: Answer<Api>): string | undefined {
+export function errorIn({ response }: Api, answer: HandlerResult<Api>): string | undefined {
   const code = isBody(answer) ? firstErrorIn(response, answer) : NONE
   return code === NONE ? undefined : errorName(code)
 }

@@ -1,7 +1,7 @@
 // Faults of single requests, and the list of requests that clients have sent. Each embedded node passes its requests through here
 // before they reach their handlers.
 
-import { type Answer, CloseConnection, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
+import { CloseConnection, type HandlerResult, type Interceptor, type RequestContext } from '../../../broker/handler.ts'
 import type { Clock } from '../../../env/env.ts'
 import { releaseAll } from '../../../limits/read-memory.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -10,7 +10,7 @@ import { KafkaError } from '../../../protocol/errors.ts'
 import type { Api } from '../../../protocol/schema.ts'
 import { type Given, optionNotNull, required } from '../../../util/input/options.ts'
 import { flag, milliseconds, name, text, whole } from '../../../util/input/shape.ts'
-import { APIS_BY_PARTITION, type Asked, answerWithError, errorIn, namesPartition, serve } from './error-answer.ts'
+import { APIS_BY_PARTITION, answerWithError, errorIn, type InterceptedRequest, namesPartition, serve } from './error-answer.ts'
 import { type FetchBody, FetchedPartitions } from './fetched-partitions.ts'
 import { apiCalled, errorCalled } from './names.ts'
 import { type Body, groupsOf, namesGroups, namesTopics, topicOf, topicsOf } from './subject.ts'
@@ -163,7 +163,7 @@ export class RequestFaults {
       const body = request as Body
       const isFetch = handler.api === (Fetch as unknown)
       const fetched = isFetch ? partitions.of(request as unknown as FetchBody) : []
-      const nameOf: Asked['nameOf'] = id => broker.image.topicsById.get(id)?.name
+      const nameOf: InterceptedRequest['nameOf'] = id => broker.image.topicsById.get(id)?.name
       const asked = { handler, broker, body, context, nameOf, fetched }
       const subject: Subject = {
         topics: isFetch ? fetched.map(topic => topicOf(topic, nameOf) ?? '') : topicsOf(body, nameOf),
@@ -172,7 +172,7 @@ export class RequestFaults {
         node,
       }
       const noted = this.#note(asked, subject)
-      const settled = (answer: Answer<Api>) => {
+      const settled = (answer: HandlerResult<Api>) => {
         if (answer instanceof CloseConnection) return answer
         noted.answered = true
         noted.error = errorIn(handler.api, answer)
@@ -191,7 +191,7 @@ export class RequestFaults {
   }
 
   /** A request has the oldest fault that concerns it. If that refuses one partition, faults that refuse other partitions apply too. */
-  #faultsFor(asked: Asked, subject: Subject): ActiveFault[] {
+  #faultsFor(asked: InterceptedRequest, subject: Subject): ActiveFault[] {
     const isAboutAll = asked.handler.api === (Metadata as unknown) && asked.body['topics'] === null
     const whole = isAboutAll ? { ...subject, topics: [...asked.broker.image.topics.keys()] } : subject
     const faults = [...this.#faults].filter(fault => fault.concerns(asked, whole))
@@ -200,7 +200,7 @@ export class RequestFaults {
     return faults.filter((_, i) => keys[i] !== undefined && keys.indexOf(keys[i]) === i)
   }
 
-  #note({ handler, broker, context }: Asked, { topics, groups, clientId, node }: Subject): NotedRequest {
+  #note({ handler, broker, context }: InterceptedRequest, { topics, groups, clientId, node }: Subject): NotedRequest {
     const request: NotedRequest = {
       api: handler.api.name,
       version: context.version,
@@ -219,7 +219,10 @@ export class RequestFaults {
 }
 
 /** Each fault passes the part of the request that it does not refuse to the next one. */
-function answerWith([fault, ...others]: readonly ActiveFault[], asked: Asked): Answer<Api> | Promise<Answer<Api>> {
+function answerWith(
+  [fault, ...others]: readonly ActiveFault[],
+  asked: InterceptedRequest,
+): HandlerResult<Api> | Promise<HandlerResult<Api>> {
   if (fault === undefined) return serve(asked)
   const answer = (_: unknown, body: unknown) => answerWith(others, { ...asked, body: body as Body })
   return fault.answer({ ...asked, handler: { ...asked.handler, answer } })
@@ -284,7 +287,7 @@ class ActiveFault {
     return partition === undefined || this.#errorCode === undefined ? undefined : `${topic}-${partition}`
   }
 
-  concerns(asked: Asked, request: Subject): boolean {
+  concerns(asked: InterceptedRequest, request: Subject): boolean {
     const { api } = asked.handler
     const { topic, partition } = this.#fault
     if (api !== this.#api || !isSelected(request, this.#fault)) return false
@@ -292,7 +295,7 @@ class ActiveFault {
     return this.#errorCode === undefined || request.topics.length > 0 || !ERRORS_AT_TOPICS.includes(api)
   }
 
-  answer(asked: Asked): Answer<Api> | Promise<Answer<Api>> {
+  answer(asked: InterceptedRequest): HandlerResult<Api> | Promise<HandlerResult<Api>> {
     const { topic, partition, loseAnswer, close, delayMs, times = Number.POSITIVE_INFINITY } = this.#fault
     if (++this.applied >= times) this.#ended()
     const answer =
@@ -305,7 +308,11 @@ class ActiveFault {
     return this.#late(answer, asked, loseAnswer === true)
   }
 
-  async #late(answer: Answer<Api> | Promise<Answer<Api>>, { broker, context }: Asked, isLost: boolean): Promise<Answer<Api>> {
+  async #late(
+    answer: HandlerResult<Api> | Promise<HandlerResult<Api>>,
+    { broker, context }: InterceptedRequest,
+    isLost: boolean,
+  ): Promise<HandlerResult<Api>> {
     const settled = await answer
     const { delayMs = 0 } = this.#fault
     if (delayMs > 0) await this.#wait(broker.env.clock, delayMs)
@@ -329,6 +336,6 @@ class ActiveFault {
 
 /** An answer that is not sent still holds memory for reads. */
 function dropMemoryOf(context: RequestContext): void {
-  releaseAll(context.answerLeases ?? [])
-  context.answerLeases = undefined
+  releaseAll(context.responseBuffers ?? [])
+  context.responseBuffers = undefined
 }

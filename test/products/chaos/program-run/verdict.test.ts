@@ -14,7 +14,7 @@ import { describe, expect, test } from 'vitest'
 import type { Outcome } from '../../../../src/products/chaos/program-run/result.ts'
 import type { Output } from '../../../../src/products/chaos/program-run/subject.ts'
 import { type Expectation, type Sent, tallyOf } from '../../../../src/products/chaos/program-run/tally.ts'
-import { breaksPromise, type Facts, judge, verdictOf } from '../../../../src/products/chaos/program-run/verdict.ts'
+import { breaksPromise, judge, type VerdictEvidence, verdictOf } from '../../../../src/products/chaos/program-run/verdict.ts'
 import { placeOf, UNUSED } from '../../../../src/products/chaos/state/places.ts'
 import { type Conversation, testConversations } from '../../../conversations.ts'
 
@@ -44,7 +44,7 @@ function begin(given: string): Conversation {
   const [inputs, outputs, committed, forgotten] = [[] as Sent[], [] as Output[], new Set<string>(), new Set<string>()]
   const [refused, queued, retried] = [[] as Sent[], new Set<string>(), new Map<string, number | undefined>()]
   const seen = new Map<string, { firstMs: number; lastMs: number }>()
-  const state: { -readonly [F in 'nowMs' | 'liftedMs' | 'absence' | 'trouble']: Facts[F] } = {
+  const state: { -readonly [F in 'nowMs' | 'liftedMs' | 'absence' | 'trouble']: VerdictEvidence[F] } = {
     nowMs: 0,
     liftedMs: 0,
     absence: undefined,

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { quietEnv } from '../../../../src/index/command-line/program-run.ts'
 import { eventsOf, type LogEvent } from '../../../../src/products/chaos/story/events.ts'
-import { Facts } from '../../../../src/products/chaos/story/life.ts'
+import { EventIndex } from '../../../../src/products/chaos/story/life.ts'
 import { withoutRepeats } from '../../../../src/products/chaos/story/output.ts'
 import { RequestLog } from '../../../../src/products/chaos/story/request-log.ts'
 import { seenOf } from '../../../../src/products/chaos/story/seen.ts'
@@ -60,7 +60,7 @@ test('a late request belongs to the process that has ended, also when its succes
   const successor = new Kafka(quietEnv(), { bootstrapServers: cluster.bootstrapServers })
   onTestFinished(() => successor.close())
   await successor.producer().send({ topic: 'orders', value: '6' })
-  const facts = new Facts(log.events)
+  const facts = new EventIndex(log.events)
   const writes = of('write').slice(-3)
   expect(writes.map(write => [facts.endAfter(write)?.how, write.answer])).toEqual([
     ['killed', 'no response'],

@@ -3,7 +3,7 @@ import type { ArchiveReport, DemotionReport, DiskBudgetReport, NodeReport, Stall
 import { noRows } from '../../../../src/products/operations/state/build/row-index.ts'
 import { nextState } from '../../../../src/products/operations/state/build/state.ts'
 import type { ClusterState } from '../../../../src/products/operations/state/cluster-state.ts'
-import { type Facts, noFacts, type PartitionFacts, withoutOffset } from '../../../../src/products/operations/state/facts.ts'
+import { type ClusterFacts, noFacts, type PartitionFacts, withoutOffset } from '../../../../src/products/operations/state/facts.ts'
 import { statusOf } from '../../../../src/products/operations/state/status.ts'
 
 export const NOW = 1e12
@@ -11,9 +11,9 @@ export const ALL = [1, 2, 3]
 const GB = 1e9
 const ORDERS_0 = { topic: 'orders', partition: 0 }
 
-export type Edit = (facts: Facts) => unknown
+export type Edit = (facts: ClusterFacts) => unknown
 
-export function healthy(): Facts {
+export function healthy(): ClusterFacts {
   const facts = noFacts()
   const report = { releases: [], slowFlushMs: 0, certificates: [], setAsideBytes: 0, diskBudgets: [], archives: [] }
   for (const nodeId of ALL) {
@@ -68,7 +68,7 @@ export function partition(number: number, own: Partial<PartitionFacts>): Edit {
   return facts => Object.assign(facts.topics.get('orders')!.partitions[number]!, own)
 }
 
-export function quorum(own: Partial<Facts['quorum']>): Edit {
+export function quorum(own: Partial<ClusterFacts['quorum']>): Edit {
   return facts => Object.assign(facts.quorum!, own)
 }
 

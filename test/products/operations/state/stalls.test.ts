@@ -1,6 +1,6 @@
 // Disks that hang and links that stall, as the status, the console's watcher and the endpoints for monitors show them. On virtual time.
 import { expect, test } from 'vitest'
-import { askForTroubledBrokers } from '../../../../src/client/internal.ts'
+import { askForUnhealthyBrokers } from '../../../../src/client/internal.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { sleep } from '../../../../src/env/env.ts'
 import type { HttpRequest } from '../../../../src/env/http.ts'
@@ -166,7 +166,7 @@ test('a user learns of a hung disk, but not the names of stuck topics that it ma
       const sent = producer.send({ topic: 'orders', value: 'second' })
       await sleep(cluster.clientEnv.clock, 7000)
       const connection = await admin.cluster.connectionTo({ host: hostOf(1), port: CLIENT_PORT }, 'join')
-      const stalls = async () => (await askForTroubledBrokers(connection, { timeoutMs: 1000 }))!.progress!.stalls
+      const stalls = async () => (await askForUnhealthyBrokers(connection, { timeoutMs: 1000 }))!.progress!.stalls
       expect(await stalls()).toMatchObject([{ partitions: [{ topic: 'orders' }] }])
       await admin.createAcls([{ resourceType: 'TOPIC', resourceName: 'orders', principal: 'User:other', operation: 'ALL' }])
       await sleep(cluster.clientEnv.clock, 500)

@@ -6,7 +6,7 @@ import { plainText } from '../../../../util/quote.ts'
 import { Refusal } from '../../../http/json-call.ts'
 import { failureOf, statusOf } from '../../../operations/failure.ts'
 import type { BrowserFiles } from '../../browser-files.ts'
-import { type Address, type Ask, textOfPage, writeByForm } from './without-script.ts'
+import { type Address, type CallRoute, textOfPage, writeByForm } from './without-script.ts'
 
 const PAGE =
   /^\/(?:transactions|access|break|(?:groups|failed|schemas)(?:\/[^/]+)?|topics(?:\/[^/]+(?:\/(?:partitions|groups|settings|\d+\/\d+))?)?)?\/?$/
@@ -20,7 +20,7 @@ export class Pages {
     this.#load = load
   }
 
-  async answer(request: HttpRequest, address: Address, ask: Ask): Promise<HttpAnswer> {
+  async answer(request: HttpRequest, address: Address, ask: CallRoute): Promise<HttpAnswer> {
     const { method, headers } = request
     if (method === 'POST' && /^\/topics\/[^/]+$/.test(address.path)) return writeByForm(request, address, ask)
     if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, `${plainText(method)} is not served here.`, { allow: 'GET, HEAD' })

@@ -10,7 +10,7 @@ export interface Address {
 }
 
 /** Calls a route with the rights of the request's user. */
-export type Ask = (path: string, request: Readonly<Record<string, unknown>>) => Promise<unknown>
+export type CallRoute = (path: string, request: Readonly<Record<string, unknown>>) => Promise<unknown>
 
 type Read = <Path extends keyof Reads>(path: Path, request: Reads[Path]['request']) => Promise<Reads[Path]['answer']>
 type Cell = string | number | null
@@ -21,7 +21,7 @@ const MOST_RECORDS = 50
 const MOST_CALLS = 5
 
 /** Returns '' for a page that release 0.2.0 did not have. */
-export async function textOfPage({ path, parameters }: Address, ask: Ask): Promise<string> {
+export async function textOfPage({ path, parameters }: Address, ask: CallRoute): Promise<string> {
   const read = ask as Read
   const [, kind, name, partition, offset] = segmentsOf(path)
   if (kind === '') return overview(read)
@@ -127,7 +127,7 @@ function table(head: string, rows: readonly (readonly Cell[])[], empty: string):
 }
 
 /** As a producer would, the form creates a topic that does not exist. */
-export async function writeByForm({ body }: HttpRequest, { path }: Address, ask: Ask): Promise<HttpAnswer> {
+export async function writeByForm({ body }: HttpRequest, { path }: Address, ask: CallRoute): Promise<HttpAnswer> {
   const topic = segmentsOf(path)[2]!
   const form = new URLSearchParams(body)
   const [key, partition] = [form.get('key'), form.get('partition')]

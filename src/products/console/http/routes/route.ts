@@ -10,7 +10,7 @@ import type { Plan } from '../changes/change.ts'
 import type { Context, Streamed } from '../context.ts'
 import type { Permissions, RequestOf } from '../contract.ts'
 import { canBeAsked, type Need, wordOf } from '../users/rights.ts'
-import { type Facts, type Needed, RESOURCES } from './row.ts'
+import { type Needed, RESOURCES, type RouteSpec } from './row.ts'
 
 /**
  * Brokers log the question about these if they refuse it, and one about a group makes a new cluster create its topic for groups.
@@ -22,7 +22,7 @@ export type Run<Request, Result> = (context: Context, request: Request) => Promi
 type Request = Readonly<Record<string, unknown>>
 
 export type Route = DescribedRoute &
-  Pick<Facts, 'needs' | 'budget'> &
+  Pick<RouteSpec, 'needs' | 'budget'> &
   (
     | { readonly kind: 'read'; readonly run: Run<Request, unknown> }
     | { readonly kind: 'change'; readonly run: Run<Request, Plan> }

@@ -27,20 +27,20 @@ export const RESOURCES = {
   'id of redrive': 'transactional-id',
 } as const
 
-export interface Facts<Request = AnyFields> {
+export interface RouteSpec<Request = AnyFields> {
   readonly summary: string
   readonly request: Request
   readonly needs?: readonly Needed[]
   readonly budget?: Budget
 }
 
-type Row<Kind, Method, Path, Request, Answer> = Facts<Request> & { kind: Kind; method: Method; path: Path; answer: Answer }
+type Row<Kind, Method, Path, Request, Answer> = RouteSpec<Request> & { kind: Kind; method: Method; path: Path; answer: Answer }
 
 function answering<const Kind>(kind: Kind) {
   return <Method extends 'GET' | 'POST', Path extends string, Request extends AnyFields, Answer extends Value>(
     method: Method,
     path: Path,
-    facts: Facts<Request> & { readonly answer: Answer },
+    facts: RouteSpec<Request> & { readonly answer: Answer },
   ): Row<Kind, Method, Path, Request, Answer> => ({ kind, method, path, ...facts })
 }
 
@@ -51,14 +51,14 @@ export const session = answering('session')
 /** The same body is sent twice: without `execute` to see the change, and with it to make it. */
 export function change<Path extends string, Request extends AnyFields>(
   path: Path,
-  facts: Facts<Request>,
+  facts: RouteSpec<Request>,
 ): Row<'change', 'POST', Path, Request, typeof CHANGE> {
   return { kind: 'change', method: 'POST', path, ...facts, answer: CHANGE }
 }
 
 export function stream<Path extends string, Request extends AnyFields>(
   path: Path,
-  facts: Facts<Request> & { readonly answerType: string; readonly answer: string },
+  facts: RouteSpec<Request> & { readonly answerType: string; readonly answer: string },
 ): Row<'stream', 'GET', Path, Request, Schema<string>> {
   return { kind: 'stream', method: 'GET', path, ...facts, answer: text(facts.answer) }
 }

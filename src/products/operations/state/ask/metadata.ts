@@ -2,7 +2,7 @@
 // Facts: Metadata lists only the brokers in service, and names any of them as the controller. DescribeCluster has the fenced and the
 // demoted brokers, and DescribeQuorum the true controller.
 import { asFailure, askMetadata, type MetadataAnswer, type TopicMetadata } from '../../../../client/engine.ts'
-import { askForQuorum, askForTroubledBrokers, RESOURCE_NUMBERS, type TroubledBrokers } from '../../../../client/internal.ts'
+import { askForQuorum, askForUnhealthyBrokers, RESOURCE_NUMBERS, type UnhealthyBrokers } from '../../../../client/internal.ts'
 import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
 import { INVALID_TOPIC_EXCEPTION, NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../../../protocol/errors.ts'
 import { liveBrokerIds, type TopicFacts } from '../facts.ts'
@@ -23,7 +23,7 @@ export async function askTopics(poll: Poll, names: readonly string[] | null): Pr
     const [answer, troubled] = await poll.brokers.askAny((connection, options) =>
       Promise.all([
         askMetadata(connection, names, { ...options, allowAutoTopicCreation: false }),
-        askForTroubledBrokers(connection, options),
+        askForUnhealthyBrokers(connection, options),
       ]),
     )
     poll.source = troubled?.progress
@@ -44,7 +44,7 @@ export async function askTopics(poll: Poll, names: readonly string[] | null): Pr
 }
 
 /** @param troubled  undefined if the brokers are too old to list them. A broker that was seen before counts as fenced then */
-function takeBrokers({ facts }: Poll, { brokers, clusterId }: MetadataAnswer, troubled: TroubledBrokers | undefined): void {
+function takeBrokers({ facts }: Poll, { brokers, clusterId }: MetadataAnswer, troubled: UnhealthyBrokers | undefined): void {
   const absent = troubled?.fenced ?? [...facts.brokers.values()].map(broker => ({ ...broker, isFenced: true }))
   const known = new Map([...absent, ...brokers.map(broker => ({ ...broker, isFenced: false }))].map(broker => [broker.nodeId, broker]))
   for (const nodeId of facts.brokers.keys()) if (!known.has(nodeId)) facts.brokers.delete(nodeId)

@@ -4,12 +4,12 @@ import type { ProgressReport } from '../../../../metrics/node-report.ts'
 import * as errors from '../../../../protocol/errors.ts'
 import { plainMessage, plainText } from '../../../../util/quote.ts'
 import type { PartName, Permission, Problem } from '../cluster-state.ts'
-import type { Facts } from '../facts.ts'
+import type { ClusterFacts } from '../facts.ts'
 import { type Brokers, isUnreachable, type Lane, type Request } from './brokers.ts'
 
 export interface Poll {
   readonly brokers: Brokers
-  readonly facts: Facts
+  readonly facts: ClusterFacts
   /** The time at which it began. No answer is older. */
   readonly at: number
   /** True if all facts are old. */

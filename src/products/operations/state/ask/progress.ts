@@ -1,7 +1,7 @@
 // Asks each broker which of its work stalls, and how new its metadata are. Ottla needs no disk for that, so each poll asks.
 // A broker that cannot store or receive the metadata log goes on serving its old metadata, and may not know that they are old.
 import { asFailure } from '../../../../client/engine.ts'
-import { askForTroubledBrokers } from '../../../../client/internal.ts'
+import { askForUnhealthyBrokers } from '../../../../client/internal.ts'
 import { liveBrokerIds, mayHaveOldMetadata } from '../facts.ts'
 import { askTopics } from './metadata.ts'
 import type { Poll } from './poll.ts'
@@ -22,7 +22,7 @@ export async function askProgress(poll: Poll, names: readonly string[] | null): 
 
 /** A broker that fails here keeps its last report until it counts as silent. */
 async function askBroker({ facts, brokers }: Poll, nodeId: number): Promise<void> {
-  const response = await brokers.ask(nodeId, askForTroubledBrokers).catch(error => void asFailure(error))
+  const response = await brokers.ask(nodeId, askForUnhealthyBrokers).catch(error => void asFailure(error))
   const broker = facts.brokers.get(nodeId)
   if (response !== undefined && broker !== undefined) broker.progress = response.progress
 }

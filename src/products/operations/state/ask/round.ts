@@ -5,7 +5,16 @@ import type { Cluster } from '../../../../client/engine.ts'
 import { OFFSETS_TOPIC } from '../../../../coordinators/group/records.ts'
 import { type Clock, sleep, within } from '../../../../env/env.ts'
 import type { Focus } from '../cluster-state.ts'
-import { type Facts, type GroupFacts, named, partitionOf, type ReadPartition, sumOfAll, type TopicFacts, withSample } from '../facts.ts'
+import {
+  type ClusterFacts,
+  entriesNamed,
+  type GroupFacts,
+  partitionOf,
+  type ReadPartition,
+  sumOfAll,
+  type TopicFacts,
+  withSample,
+} from '../facts.ts'
 import { waitingIn } from '../lag.ts'
 import { Brokers, type Patience } from './brokers.ts'
 import { addPartitionsOfHistory, askGroups, listGroups } from './groups.ts'
@@ -43,7 +52,7 @@ const OFFSET_SAMPLES = { stepMs: 5000, spanMs: 150_000 }
 const LAG_SAMPLES = { stepMs: 1000, spanMs: 600_000 }
 
 /** Brings the facts up to date. Failures of the cluster end up in `facts.parts`. */
-export async function pollCluster(brokers: Brokers, facts: Facts, options: RoundOptions): Promise<Poll['changed']> {
+export async function pollCluster(brokers: Brokers, facts: ClusterFacts, options: RoundOptions): Promise<Poll['changed']> {
   const poll = beginPoll(brokers, facts, options)
   facts.readableBytes = Math.min(0, facts.readableBytes) + options.limits.bytes
   if (options.isAfterPause) Object.assign(facts, { listedAt: 0, unseenShare: options.share === 0 ? 0 : 1 })
@@ -61,7 +70,7 @@ export async function pollCluster(brokers: Brokers, facts: Facts, options: Round
  * A single poll of nodes, disks and all topics, without offsets, groups and transactions.
  * @throws the error of the cluster if no broker describes it
  */
-export async function pollBriefly(cluster: Cluster, facts: Facts): Promise<Poll['changed']> {
+export async function pollBriefly(cluster: Cluster, facts: ClusterFacts): Promise<Poll['changed']> {
   const { clock } = cluster.env
   const poll = beginPoll(new Brokers(clock, cluster, facts.brokers, BRIEFLY), facts, { at: clock.wallTime(), isAfterPause: true })
   if (!(await askTopics(poll, null))) throw poll.failure
@@ -83,7 +92,7 @@ async function awaitQuorum(clock: Clock, poll: Poll): Promise<void> {
   if (!poll.outcomes.has('quorum')) failed(poll, 'quorum', { kind: 'unreachable', sentence: 'No response came in time.', permission: null })
 }
 
-function beginPoll(brokers: Brokers, facts: Facts, { at, isAfterPause }: Pick<RoundOptions, 'at' | 'isAfterPause'>): Poll {
+function beginPoll(brokers: Brokers, facts: ClusterFacts, { at, isAfterPause }: Pick<RoundOptions, 'at' | 'isAfterPause'>): Poll {
   return { brokers, facts, at, isAfterPause, outcomes: new Map(), changed: { topics: new Set(), groups: new Set() } }
 }
 
@@ -112,13 +121,13 @@ function endPoll({ facts, outcomes, at, changed }: Poll): Poll['changed'] {
 }
 
 /** If long lists are due at this time, they are due from now on. Returns true then, and the caller polls at once. */
-export function maybeListEarly(facts: Facts, at: number): boolean {
+export function maybeListEarly(facts: ClusterFacts, at: number): boolean {
   if (facts.topics.size + facts.groups.size <= LONG_LISTS || facts.parts.nodes.problem !== null || !isListDue(facts, at)) return false
   facts.listedAt = 0
   return true
 }
 
-function isListDue(facts: Facts, at: number): boolean {
+function isListDue(facts: ClusterFacts, at: number): boolean {
   const periodMs = Math.min(LIST_MS.most, LIST_MS.perEntry * (facts.topics.size + facts.groups.size))
   // After a change the lists are asked for sooner, but not with each poll of a large cluster.
   return isOver({ at }, facts.listedAt, facts.isListStale ? periodMs / 10 : periodMs)
@@ -141,7 +150,7 @@ async function askNames(poll: Poll, { focus }: RoundOptions, slice: Slice): Prom
   return true
 }
 
-function stuckTopics({ brokers }: Facts): string[] {
+function stuckTopics({ brokers }: ClusterFacts): string[] {
   return [...brokers.values()].flatMap(({ progress }) => progress?.stalls[0]?.partitions.map(({ topic }) => topic) ?? [])
 }
 
@@ -149,11 +158,11 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
   const { facts, changed } = poll
   // So far only those have changed that are new, or have new leaders.
   const some = (names: Iterable<string>) => (share === 0 ? [] : [...names].slice(0, LEAST_SLICE))
-  const groups = named(facts.groups, [...focus.groups, ...some(changed.groups), ...slice(facts.groups)])
+  const groups = entriesNamed(facts.groups, [...focus.groups, ...some(changed.groups), ...slice(facts.groups)])
   // The offsets of groups are asked for before the ends of partitions, so that none is after the end.
   await askGroups(poll, groups)
   const topicsOf = (some: readonly GroupFacts[]) => some.flatMap(({ partitions }) => [...partitions.values()].map(({ topic }) => topic))
-  const topics = named(facts.topics, [
+  const topics = entriesNamed(facts.topics, [
     ...focus.topics,
     ...some(changed.topics),
     ...slice(facts.topics),
@@ -164,10 +173,10 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
   ])
   for (const topic of topics) touch(poll, topic)
   // The groups need only the offsets of these topics. Their rows are made in their own slices.
-  const ofGroups = named(facts.topics, [...topicsOf(groups), OFFSETS_TOPIC]).filter(({ askedAt }) => askedAt !== poll.at)
+  const ofGroups = entriesNamed(facts.topics, [...topicsOf(groups), OFFSETS_TOPIC]).filter(({ askedAt }) => askedAt !== poll.at)
   for (const topic of ofGroups) topic.askedAt = poll.at
   const asked = [...topics, ...ofGroups]
-  await Promise.all([askOffsets(poll, asked), askDisks(poll, topics), askMinIsr(poll, named(facts.topics, changed.topics))])
+  await Promise.all([askOffsets(poll, asked), askDisks(poll, topics), askMinIsr(poll, entriesNamed(facts.topics, changed.topics))])
   const readDeadLetters = async () => {
     await readLastRecords(poll, topics, limits)
     await readBacklogs(
@@ -180,7 +189,7 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
     const suspects = share === 0 ? groups : groups.filter(group => needsHistory(poll, group))
     await readHistories(poll, suspects, limits)
     for (const group of suspects) addPartitionsOfHistory(poll, group)
-    const added = named(facts.topics, topicsOf(suspects)).filter(({ askedAt }) => askedAt !== poll.at)
+    const added = entriesNamed(facts.topics, topicsOf(suspects)).filter(({ askedAt }) => askedAt !== poll.at)
     for (const topic of added) touch(poll, topic)
     if (added.length > 0) await askOffsets(poll, added)
     // At the same time, so that neither uses up the budget each time.
@@ -194,7 +203,7 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
 /** Returns the names of one slice of the topics or groups. */
 type Slice = (all: ReadonlyMap<string, unknown>) => string[]
 
-function nextSlice(facts: Facts, { share: usualShare, isAwaited }: RoundOptions): Slice {
+function nextSlice(facts: ClusterFacts, { share: usualShare, isAwaited }: RoundOptions): Slice {
   const largest = Math.max(facts.topics.size, facts.groups.size)
   const catchUpShare = largest <= CATCH_UP.count ? 1 : isAwaited ? 0 : Math.max(CATCH_UP.share, CATCH_UP.count / largest)
   const share = facts.unseenShare > 0 ? catchUpShare : usualShare
@@ -227,7 +236,7 @@ function sample({ facts, changed, at }: Poll, group: GroupFacts): void {
 }
 
 /** On a busy topic the lag is never 0. */
-function noteProgress(facts: Facts, read: ReadPartition, at: number): void {
+function noteProgress(facts: ClusterFacts, read: ReadPartition, at: number): void {
   const endOffset = partitionOf(facts, read)?.highWatermark
   if (waitingIn(facts, read) === 0) Object.assign(read, { caughtUpAt: at, goal: null })
   else if (endOffset != null && (read.goal === null || (read.times.offset ?? 0) >= read.goal.value))

@@ -3,12 +3,12 @@ import type { QuorumDescription, TopicPartition } from '../../../../client/api.t
 import type { ArchiveReport, DiskBudgetReport, NodeReport } from '../../../../metrics/node-report.ts'
 import { counted, verb } from '../../../../util/words.ts'
 import type { ClusterState, DemotionState, DiskState, GroupState, Health, NodeState } from '../cluster-state.ts'
-import type { Facts } from '../facts.ts'
+import type { ClusterFacts } from '../facts.ts'
 import { type Stalls, stallsOf } from './stalls.ts'
 
 export type Rows = Omit<ClusterState, 'summary' | 'concerns' | 'changes' | 'events' | 'rates'>
 
-export interface Cluster extends Rows, Pick<Facts, 'defaultFactor'> {
+export interface Cluster extends Rows, Pick<ClusterFacts, 'defaultFactor'> {
   readonly brokers: readonly NodeState[]
   /** The brokers that are down, although their process runs. */
   readonly waiting: readonly (NodeState & { readonly reason: string })[]
@@ -38,7 +38,7 @@ interface Unhealthy {
   readonly partitions: readonly TopicPartition[]
 }
 
-export function clusterOf(rows: Rows, facts: Facts): Cluster {
+export function clusterOf(rows: Rows, facts: ClusterFacts): Cluster {
   const brokers = rows.nodes.filter(({ isBroker }) => isBroker)
   const up = brokers.filter(({ status }) => status === 'up')
   const reports = up.flatMap(({ nodeId }) => {

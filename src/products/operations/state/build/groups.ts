@@ -9,13 +9,13 @@ import type { GroupHistory, OffsetTimes } from '../../why/history.ts'
 import { lateAfterMs, repeatOf, rhythmOf, rhythmOfGroup } from '../../why/rhythm.ts'
 import { causeOf } from '../../why/sentences.ts'
 import type { GroupPartitionState, GroupState, TransactionState } from '../cluster-state.ts'
-import { changePerSecond, type Facts, type GroupFacts, partitionOf, type ReadPartition, type Sample } from '../facts.ts'
+import { type ClusterFacts, changePerSecond, type GroupFacts, partitionOf, type ReadPartition, type Sample } from '../facts.ts'
 import { backlogOf, groupLogOf, historyOf, startOf, waitingIn } from '../lag.ts'
 import { compareNames } from '../words.ts'
 import { rounded } from './topics.ts'
 
 export interface GroupContext {
-  readonly facts: Facts
+  readonly facts: ClusterFacts
   readonly now: number
   /** By `topic-partition:offset` of their first records. */
   readonly transactions: ReadonlyMap<string, TransactionState>

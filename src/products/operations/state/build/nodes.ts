@@ -3,7 +3,7 @@
 import type { DiskBudgetReport } from '../../../../metrics/node-report.ts'
 import { formatAddress } from '../../../../util/address.ts'
 import type { DemotionState, DiskState, NodeState, QuorumState } from '../cluster-state.ts'
-import { type BrokerFacts, changePerSecond, type DiskFacts, type Facts } from '../facts.ts'
+import { type BrokerFacts, type ClusterFacts, changePerSecond, type DiskFacts } from '../facts.ts'
 import type { Load } from './row-index.ts'
 import { stallOfNode, stallsOf } from './stalls.ts'
 
@@ -12,7 +12,7 @@ const CONTROLLER_SILENCE_MS = 5000
 /** Free space must have been watched for so long before its end is foretold. */
 const DISK_TREND_MS = 60_000
 
-export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before: readonly NodeState[], now: number): NodeState[] {
+export function nodeRows(facts: ClusterFacts, loads: ReadonlyMap<number, Load>, before: readonly NodeState[], now: number): NodeState[] {
   const { brokers, quorum, parts } = facts
   const voters = new Map(quorum?.voters.map(voter => [voter.nodeId, voter]))
   const leaderId = quorumRow(facts)?.leaderId
@@ -56,7 +56,7 @@ export function nodeRows(facts: Facts, loads: ReadonlyMap<number, Load>, before:
 }
 
 /** While no broker can describe the quorum, it is shown as it was, without a leader. */
-export function quorumRow({ quorum, parts }: Facts): QuorumState | null {
+export function quorumRow({ quorum, parts }: ClusterFacts): QuorumState | null {
   if (quorum === null) return null
   const { leaderId, leaderEpoch: epoch, highWatermark, voters, observers } = quorum
   const members = [...voters, ...observers].map(({ nodeId, logEndOffset }, i) => ({

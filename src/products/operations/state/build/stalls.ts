@@ -2,7 +2,7 @@
 // broker, and a broker that is down stalls its links. Pure.
 import type { StallReport } from '../../../../metrics/node-report.ts'
 import type { NodeState } from '../cluster-state.ts'
-import { type Facts, partitionOf } from '../facts.ts'
+import { type ClusterFacts, partitionOf } from '../facts.ts'
 
 export interface Stalls {
   readonly disks: readonly NodeStall[]
@@ -35,7 +35,7 @@ const LEAST_MS = 5000
 const lasts = ({ stalledMs }: { readonly stalledMs: number }) => stalledMs >= LEAST_MS
 const longestMs = (all: readonly { readonly stalledMs: number }[]) => Math.max(...all.map(({ stalledMs }) => stalledMs))
 
-export function stallsOf(facts: Facts): Stalls {
+export function stallsOf(facts: ClusterFacts): Stalls {
   const up = [...facts.brokers.values()].filter(({ isFenced, isSilent }) => !isFenced && !isSilent).sort((a, b) => a.nodeId - b.nodeId)
   const reports = up.flatMap(({ nodeId, progress }) => progress?.stalls.map(report => ({ ...report, nodeId })) ?? [])
   const disks = reports.filter(({ diskMs }) => diskMs > 0).map(({ nodeId, diskMs }) => ({ nodeId, stalledMs: diskMs }))

@@ -1,7 +1,7 @@
 // Makes the next state of a cluster from the facts. Does no I/O. Only the rows whose facts have changed are made anew.
 import { groupByTopic, keyOf } from '../../../../protocol/assignment/topic-partition.ts'
 import type { ClusterState, GroupState, RateSeries, TopicState, TransactionState } from '../cluster-state.ts'
-import type { Facts } from '../facts.ts'
+import type { ClusterFacts } from '../facts.ts'
 import { compareNames } from '../words.ts'
 import { changesBetween } from './changes.ts'
 import type { Rows } from './cluster.ts'
@@ -27,7 +27,7 @@ const RATE_STEPS = 900
 const RATE_STEP_MS = 1000
 
 /** @param index  belongs to `before`, and is brought up to date */
-export function nextState(before: ClusterState | undefined, facts: Facts, index: RowIndex, changes: Changes): ClusterState {
+export function nextState(before: ClusterState | undefined, facts: ClusterFacts, index: RowIndex, changes: Changes): ClusterState {
   const { now, standstillMs } = changes
   const open = transactionRows(facts, now)
   const starts = open.flatMap(each => each.partitions.map(held => [`${keyOf(held)}:${held.startOffset}`, each] as const))

@@ -2,12 +2,12 @@
 import { counted, verb } from '../../../../util/words.ts'
 import type { ClusterState, Concern } from '../cluster-state.ts'
 import { CONCERNS, isStall, MOST_CONCERNS } from '../concerns.ts'
-import type { Facts } from '../facts.ts'
+import type { ClusterFacts } from '../facts.ts'
 import { stallClauses } from '../stall-sentences.ts'
 import { brokerNames, sentence } from '../words.ts'
 import { type Cluster, clusterOf, type Rows } from './cluster.ts'
 
-export function judge(rows: Rows, facts: Facts): Pick<ClusterState, 'summary' | 'concerns'> {
+export function judge(rows: Rows, facts: ClusterFacts): Pick<ClusterState, 'summary' | 'concerns'> {
   const { problem } = rows.parts.nodes
   if (problem !== null) return { summary: { severity: 'critical', sentence: problem.sentence }, concerns: [] }
   const cluster = clusterOf(rows, facts)

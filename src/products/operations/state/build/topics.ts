@@ -2,7 +2,7 @@
 import type { TopicPartition } from '../../../../client/api.ts'
 import { decodeBookmark, redriveGroupOf } from '../../redrive/bookmark.ts'
 import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
-import { changePerSecond, type Facts, named, type PartitionFacts, plus, sumOfAll, type TopicFacts } from '../facts.ts'
+import { type ClusterFacts, changePerSecond, entriesNamed, type PartitionFacts, plus, sumOfAll, type TopicFacts } from '../facts.ts'
 import { waitingIn } from '../lag.ts'
 
 /** The worst first. */
@@ -75,8 +75,8 @@ function sizeOf({ leaderId, replicas }: PartitionState): number | null {
   return size
 }
 
-export function deadLetterRows(facts: Facts): DeadLetterTopic[] {
-  const topics = named(facts.topics, facts.deadLetterTopics).filter(({ lastRecord }) => lastRecord?.isDeadLetter)
+export function deadLetterRows(facts: ClusterFacts): DeadLetterTopic[] {
+  const topics = entriesNamed(facts.topics, facts.deadLetterTopics).filter(({ lastRecord }) => lastRecord?.isDeadLetter)
   return topics
     .map(({ name: topic, unread, lastRecord }) => {
       const positions = [...(facts.groups.get(redriveGroupOf(topic))?.partitions.values() ?? [])]

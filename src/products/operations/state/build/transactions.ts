@@ -1,7 +1,7 @@
 // Makes the rows of open transactions from the answers of coordinators and of the leaders of partitions. Pure.
 import { keyOf } from '../../../../protocol/assignment/topic-partition.ts'
 import type { HeldPartition, Repair, TransactionState } from '../cluster-state.ts'
-import { type Facts, named, type PartitionFacts, partitionOf } from '../facts.ts'
+import { type ClusterFacts, entriesNamed, type PartitionFacts, partitionOf } from '../facts.ts'
 
 /**
  * The default of transaction.max.timeout.ms. A younger transaction that no coordinator lists may have just ended, or have an id that the
@@ -10,7 +10,7 @@ import { type Facts, named, type PartitionFacts, partitionOf } from '../facts.ts
 const HANGING_MS = 15 * 60_000
 
 /** The oldest first. `heldGroupIds` is left empty. */
-export function transactionRows(facts: Facts, now: number): TransactionState[] {
+export function transactionRows(facts: ClusterFacts, now: number): TransactionState[] {
   const rows: TransactionState[] = facts.transactions.map(({ partitions, ...transaction }) => ({
     ...transaction,
     writtenAt:
@@ -27,7 +27,7 @@ export function transactionRows(facts: Facts, now: number): TransactionState[] {
     repairs: [abort(transaction.transactionalId)],
   }))
   const listed = new Set(rows.map(({ producerId }) => producerId))
-  for (const { partitions } of named(facts.topics, facts.heldTopics)) {
+  for (const { partitions } of entriesNamed(facts.topics, facts.heldTopics)) {
     for (const partition of partitions) {
       for (const { producerId, startOffset, lastTimestamp, writtenAt } of partition.openProducers) {
         if (listed.has(producerId)) continue
@@ -50,11 +50,11 @@ export function transactionRows(facts: Facts, now: number): TransactionState[] {
 }
 
 /** Without the permission to read a topic, its producers are not known. If one transaction is open, it begins at the last stable offset. */
-function startIn(facts: Facts, partition: PartitionFacts, { producerId }: { readonly producerId: number }): number | null {
+function startIn(facts: ClusterFacts, partition: PartitionFacts, { producerId }: { readonly producerId: number }): number | null {
   const { openProducers, lastStableOffset, highWatermark } = partition
   if (openProducers.length > 0) return openProducers.find(open => open.producerId === producerId)?.startOffset ?? null
   if (lastStableOffset === highWatermark) return null
-  const isHere = ({ partitions }: Facts['transactions'][number]) => partitions.some(place => keyOf(place) === keyOf(partition))
+  const isHere = ({ partitions }: ClusterFacts['transactions'][number]) => partitions.some(place => keyOf(place) === keyOf(partition))
   return facts.transactions.filter(isHere).length === 1 ? lastStableOffset : null
 }
 

@@ -1,9 +1,9 @@
 // The part of a comparison that is about the items of arrays.
 import type { Comparison } from './comparison.ts'
-import type { Facts } from './facts.ts'
+import type { ValueConstraints } from './facts.ts'
 import type { Inner, Schema } from './schema.ts'
 
-export function arrayReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+export function arrayReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const { place, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = reader
   const reasons: string[] = []
   if (facts.minItems < minItems) reasons.push(`${place}/minItems: arrays could have ${facts.minItems} items, and now need ${minItems}.`)
@@ -14,7 +14,7 @@ export function arrayReasons(comparison: Comparison, facts: Facts, reader: Schem
   return reasons
 }
 
-function itemReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function itemReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const reasons: string[] = []
   if (reader.prefix.length === 0 && reader.rest === undefined) return reasons
   const named = facts.schemas.reduce((max, { prefix }) => Math.max(max, prefix.length), reader.prefix.length)
@@ -33,7 +33,7 @@ function itemReasons(comparison: Comparison, facts: Facts, reader: Schema): stri
   return reasons
 }
 
-function containsReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function containsReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const { contains } = reader
   if (contains === undefined) return []
   const item = contains.item()
@@ -52,7 +52,7 @@ function containsReasons(comparison: Comparison, facts: Facts, reader: Schema): 
 }
 
 /** Everything that is known of the item at an index. */
-function itemsOf(facts: Facts, index: number): readonly Schema[] {
+function itemsOf(facts: ValueConstraints, index: number): readonly Schema[] {
   return facts.schemas.flatMap(schema => itemOf(schema, index)?.() ?? [])
 }
 

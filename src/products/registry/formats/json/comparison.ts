@@ -7,7 +7,7 @@
 import { RE2JS } from 're2js'
 import { reasonsUnlessTooComplex, TooComplexError } from '../format.ts'
 import { arrayReasons } from './arrays.ts'
-import { constantSchema, type Facts, factsOf, integerBound, isIntegerOnly, isWithin } from './facts.ts'
+import { constantSchema, factsOf, integerBound, isIntegerOnly, isWithin, type ValueConstraints } from './facts.ts'
 import { objectReasons } from './objects.ts'
 import { ANYTHING, ARRAY, BOOLEAN, FRACTION, INTEGER, NULL, OBJECT, type Schema, STRING } from './schema.ts'
 
@@ -49,7 +49,7 @@ export class Comparison {
   /** Keys of `#results` in the order in which they were set. */
   readonly #trail: string[] = []
   /** By the ids of the writer's schemas, because many schemas of the reader are compared with the same ones. */
-  readonly #facts = new Map<string, Facts>()
+  readonly #facts = new Map<string, ValueConstraints>()
   readonly #constants = new Map<string, Schema>()
   readonly #types = new Map(NAMES.map(([bit]) => [bit, { ...ANYTHING, types: bit }]))
   readonly #withProperty = new Map<string, Schema>()
@@ -108,7 +108,7 @@ export class Comparison {
     return [...ids].sort((a, b) => a - b).join()
   }
 
-  #compare(facts: Facts, writer: readonly Schema[], reader: Schema, split: ReadonlySet<unknown>): readonly string[] {
+  #compare(facts: ValueConstraints, writer: readonly Schema[], reader: Schema, split: ReadonlySet<unknown>): readonly string[] {
     if (facts.isImpossible || facts.schemas.includes(reader)) return []
     const reasons = this.#directReasons(facts, writer, reader)
     if (reasons.length === 0) return []
@@ -124,7 +124,7 @@ export class Comparison {
     return []
   }
 
-  #casesOf(facts: Facts, reader: Schema, split: ReadonlySet<unknown>): { of: unknown; schemas: readonly Schema[] } | undefined {
+  #casesOf(facts: ValueConstraints, reader: Schema, split: ReadonlySet<unknown>): { of: unknown; schemas: readonly Schema[] } | undefined {
     const union = facts.unions.find(each => !split.has(each))
     if (union !== undefined) return { of: union, schemas: union.alternatives.map(inner => inner()) }
     if (facts.values !== undefined && facts.values.length <= MAX_VALUES && !split.has('values')) {
@@ -140,7 +140,7 @@ export class Comparison {
     return { of: 'types', schemas: types.map(([bit]) => this.#types.get(bit)!) }
   }
 
-  #directReasons(facts: Facts, writer: readonly Schema[], reader: Schema): readonly string[] {
+  #directReasons(facts: ValueConstraints, writer: readonly Schema[], reader: Schema): readonly string[] {
     const { place } = reader
     if (reader.isNever) return [`${place}: nothing is allowed any more.`]
     const reasons: string[] = []
@@ -160,7 +160,7 @@ export class Comparison {
     return reasons
   }
 
-  #stringReasons(facts: Facts, reader: Schema): string[] {
+  #stringReasons(facts: ValueConstraints, reader: Schema): string[] {
     const { place, minLength = 0, maxLength = Number.POSITIVE_INFINITY, pattern } = reader
     const reasons: string[] = []
     if (facts.minLength < minLength)
@@ -175,7 +175,7 @@ export class Comparison {
     return reasons
   }
 
-  #logicReasons(facts: Facts, writer: readonly Schema[], reader: Schema): string[] {
+  #logicReasons(facts: ValueConstraints, writer: readonly Schema[], reader: Schema): string[] {
     const reasons: string[] = []
     for (const { keyword, alternatives } of reader.unions) {
       const found = alternatives.map(inner => () => this.reasons(writer, inner()))
@@ -202,7 +202,7 @@ export class Comparison {
   }
 
   /** Whether no value is valid for `excluded`. */
-  #isExcluded(facts: Facts, excluded: Schema): boolean {
+  #isExcluded(facts: ValueConstraints, excluded: Schema): boolean {
     const other = factsOf([excluded])
     if (other.isImpossible || (facts.types & other.types) === 0) return true
     if (facts.values !== undefined && other.values !== undefined) {
@@ -213,7 +213,7 @@ export class Comparison {
   }
 }
 
-function valueReasons(facts: Facts, reader: Schema): string[] {
+function valueReasons(facts: ValueConstraints, reader: Schema): string[] {
   if (reader.values === undefined) return []
   if (facts.values === undefined) return [`${reader.place}: only certain values are allowed now.`]
   const texts = new Set(reader.values.map(({ text }) => text))
@@ -223,7 +223,7 @@ function valueReasons(facts: Facts, reader: Schema): string[] {
   return [`${reader.place}: the value ${shown.length > 100 ? `${shown.slice(0, 100)}…` : shown} is no longer allowed.`]
 }
 
-function numberReasons(facts: Facts, reader: Schema): string[] {
+function numberReasons(facts: ValueConstraints, reader: Schema): string[] {
   const reasons: string[] = []
   const isInteger = isIntegerOnly(facts.types & reader.types)
   for (const [side, name, written, read] of [

@@ -16,7 +16,7 @@ import {
 } from './schema.ts'
 import { textOf } from './text.ts'
 
-export interface Facts {
+export interface ValueConstraints {
   /** Every schema for which the value is valid, as far as no alternatives are involved. */
   readonly schemas: readonly Schema[]
   /** No value is valid. */
@@ -37,7 +37,7 @@ export interface Facts {
   readonly unions: readonly Union[]
 }
 
-export function factsOf(valid: readonly Schema[]): Facts {
+export function factsOf(valid: readonly Schema[]): ValueConstraints {
   const all = new Set(valid)
   // A set can grow while it is read.
   for (const { allOf, unevaluated, unions } of all) {

@@ -1,10 +1,10 @@
 // The part of a comparison that is about the properties of objects. A schema allows any further property, none, or those that
 // `additionalProperties` and `patternProperties` describe: Confluent calls that an open, a closed and a partially open content model.
 import type { Comparison } from './comparison.ts'
-import { constantSchema, type Facts, factsOf, isClosed } from './facts.ts'
+import { constantSchema, factsOf, isClosed, type ValueConstraints } from './facts.ts'
 import { ANYTHING, type Schema } from './schema.ts'
 
-export function objectReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+export function objectReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const { place, minProperties = 0, maxProperties = Number.POSITIVE_INFINITY } = reader
   const reasons: string[] = []
   for (const name of reader.required) {
@@ -24,7 +24,7 @@ export function objectReasons(comparison: Comparison, facts: Facts, reader: Sche
 }
 
 /** Properties that either side names. */
-function namedReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function namedReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const reasons: string[] = []
   if (reader.properties.size === 0 && reader.patterns.size === 0 && reader.additional === undefined) return reasons
   const names = new Set([...facts.schemas.flatMap(({ properties }) => [...properties.keys()]), ...reader.properties.keys()])
@@ -60,7 +60,7 @@ function propertyOf(comparison: Comparison, schema: Schema, name: string): { sur
 }
 
 /** All other properties: those that fit a pattern of the reader, and the rest. */
-function otherReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function otherReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const reasons: string[] = []
   const simple = facts.schemas.filter(({ patterns }) => patterns.size === 0).flatMap(({ additional }) => additional?.() ?? [])
   const compare = (expected: Schema, pattern?: string): void => {
@@ -86,7 +86,7 @@ function otherReasons(comparison: Comparison, facts: Facts, reader: Schema): str
   return reasons
 }
 
-function nameReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function nameReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   if (reader.propertyNames === undefined) return []
   const expected = reader.propertyNames()
   const fits = (schemas: readonly Schema[]): boolean => comparison.reasons(schemas, expected).length === 0
@@ -100,7 +100,7 @@ function nameReasons(comparison: Comparison, facts: Facts, reader: Schema): stri
 
 const NAME: Schema = { ...ANYTHING, types: constantSchema('').types }
 
-function dependencyReasons(comparison: Comparison, facts: Facts, reader: Schema): string[] {
+function dependencyReasons(comparison: Comparison, facts: ValueConstraints, reader: Schema): string[] {
   const reasons: string[] = []
   const isAbsent = (name: string): boolean =>
     factsOf(facts.schemas.flatMap(schema => propertyOf(comparison, schema, name).sure)).isImpossible

@@ -1,8 +1,8 @@
 // Appended batches stay in the memory of their produce requests. That memory is reused, and overwritten,
-// once all leases on it are released.
+// once all references to it are released.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../src/env/env.ts'
-import { BufferPool, type Lease } from '../../src/util/buffer-pool.ts'
+import { BufferPool, type BufferRef } from '../../src/util/buffer-pool.ts'
 import { batchOf, Lab, type LabOptions, values } from './lab.ts'
 
 const EVERYTHING = { offset: 0, maxBytes: 1 << 20, endOffset: Number.MAX_SAFE_INTEGER, minOneBatch: true }
@@ -17,14 +17,14 @@ class Requests {
   }
 
   /** Appends and releases the request at once, as for acks=0. */
-  send(text: string): Lease {
+  send(text: string): BufferRef {
     const b = batchOf([text])
-    const lease = this.pool.take(b.length)!
-    b.copy(lease.bytes)
-    const result = this.lab.log.appendAsLeader(lease.bytes.subarray(0, b.length), { leaderEpoch: 0, origin: 'client', lease })
+    const bufferRef = this.pool.take(b.length)!
+    b.copy(bufferRef.bytes)
+    const result = this.lab.log.appendAsLeader(bufferRef.bytes.subarray(0, b.length), { leaderEpoch: 0, origin: 'client', bufferRef })
     expect(result.ok).toBe(true)
-    lease.release()
-    return lease
+    bufferRef.release()
+    return bufferRef
   }
 
   get idleBytes(): number {
@@ -124,11 +124,11 @@ describe('the memory of a request', () => {
     await lab.run(async () => {
       await lab.open()
       const b = batchOf(['x'.repeat(10_000)])
-      const leases = Array.from({ length: 10 }, () => requests.pool.take(1 << 20)!)
-      for (const lease of leases) {
-        b.copy(lease.bytes, 500_000)
-        lab.log.appendAsLeader(lease.bytes.subarray(500_000, 500_000 + b.length), { leaderEpoch: 0, origin: 'client', lease })
-        lease.release()
+      const bufferRefs = Array.from({ length: 10 }, () => requests.pool.take(1 << 20)!)
+      for (const bufferRef of bufferRefs) {
+        b.copy(bufferRef.bytes, 500_000)
+        lab.log.appendAsLeader(bufferRef.bytes.subarray(500_000, 500_000 + b.length), { leaderEpoch: 0, origin: 'client', bufferRef })
+        bufferRef.release()
       }
       await lab.acked()
       expect(requests.idleBytes).toBeGreaterThanOrEqual(7 << 20)
