@@ -9,6 +9,8 @@ export interface Counts {
   readonly [unit: string]: number
   /** Parts that did not run because a tool is missing. One is enough to fail the check. */
   readonly skipped?: number
+  /** Tests of another project that do not pass, each for a listed reason. They belong to the denominator. */
+  readonly 'left out'?: number
   /** Tests that passed only at a later attempt. */
   readonly retried?: number
 }

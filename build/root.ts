@@ -13,3 +13,5 @@ export const ROOT: string = (() => {
 
 /** Returns the path of a file that `npm run build` creates under dist/. */
 export const built = (path: string): string => join(ROOT, 'dist', path)
+
+export const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string }

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { zipSync } from 'fflate'
+import { ROOT, VERSION } from '../root.ts'
 import type { Job } from './job.ts'
 import { nodeOf, type Platform } from './node-binaries.ts'
 import { npm } from './npm.ts'
 import { ENTRY, stageProgram } from './portable-program.ts'
-import { ROOT, VERSION } from './project.ts'
 
 /** Node has its own zstd. */
 const NATIVE_CODECS = ['snappy', 'lz4-napi', '@node-rs/crc32']

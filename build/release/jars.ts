@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
 import { unzipSync, zipSync } from 'fflate'
+import { ROOT, VERSION } from '../root.ts'
 import type { Job } from './job.ts'
 import { nodeOf, type Platform } from './node-binaries.ts'
 import { ENTRY, stageProgram } from './portable-program.ts'
-import { ROOT, VERSION } from './project.ts'
 
 type Files = Readonly<Record<string, Uint8Array>>
 

@@ -1,18 +1,18 @@
 // `npm run dist`: writes everything that can be handed out to release/, with checksums and licences. It needs the build.
+
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { Command, Option } from 'commander'
-import { CHECKS } from '../../test/system/prove/checks.ts'
-import { unproven } from '../../test/system/prove/results.ts'
+import { built, ROOT } from '../root.ts'
 import { writeArchives } from './archives.ts'
 import { writeJars } from './jars.ts'
 import type { Job } from './job.ts'
 import { PLATFORMS, type Platform } from './node-binaries.ts'
 import { writeNpmPackages } from './npm.ts'
 import { stageProgram } from './portable-program.ts'
-import { ROOT } from './project.ts'
 import { writeWheel } from './wheel.ts'
 
 const PARTS = {
@@ -33,9 +33,8 @@ const command = new Command('npm run dist --')
 const options = command.parse().opts<{ only?: Part[]; platform?: Platform[]; out?: string; release?: boolean }>()
 const { only, platform, out } = options
 
-const unprovenCount = unproven(ROOT, CHECKS).length
-if (unprovenCount > 0) {
-  const text = `${unprovenCount} of ${CHECKS.length} checks are stale, have failed or have not run. See \`npm run prove -- --status\`.`
+if (spawnSync(process.execPath, [built('test/system/prove/run.js'), '--status']).status !== 0) {
+  const text = 'Some checks are stale, have failed or have not run. See `npm run prove -- --status`.'
   if (options.release) command.error(`error: ${text}`)
   process.stderr.write(`warning: ${text}\n`)
 }

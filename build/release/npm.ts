@@ -1,8 +1,8 @@
 // Runs npm, and packs the two npm packages.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
+import { ROOT } from '../root.ts'
 import type { Job } from './job.ts'
-import { ROOT } from './project.ts'
 
 /** Returns npm's output. */
 export function npm(args: readonly string[], cwd: string): string {

@@ -1,7 +1,7 @@
 // The command line as a folder that runs on every platform with nothing but Node. The wheel, the jars and the archives hold it.
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { ROOT, VERSION } from './project.ts'
+import { ROOT, VERSION } from '../root.ts'
 
 /** The file that Node runs, as seen from the staged folder. */
 export const ENTRY = 'dist/bin/ottla.js'

@@ -2,9 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
+import { ROOT } from '../root.ts'
 import type { Job } from './job.ts'
 import { stageProgram } from './portable-program.ts'
-import { ROOT } from './project.ts'
 
 export function writeWheel({ release, work }: Job): void {
   for (const path of ['pyproject.toml', 'README.md', 'src'])

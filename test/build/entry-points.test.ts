@@ -17,7 +17,7 @@ test('package.json names every entry point, its types and its test runner', () =
   else expect(Object.fromEntries(Object.keys(expected).map(key => [key, found[key]]))).toEqual(expected)
 })
 
-// The other two change the process that loads them. `npm run runners` tries them.
+// The other two change the process that loads them. `npm run prove -- runners` tries them.
 test.each(ENTRY_POINTS.filter(({ path, runner }) => runner === undefined && path !== './global-setup' && path !== './simulation'))(
   'import and require of $path give the same objects',
   async (entryPoint: EntryPoint) => {

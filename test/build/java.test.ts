@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT, VERSION } from '../../build/release/project.ts'
+import { ROOT, VERSION } from '../../build/root.ts'
 
 const EXAMPLES = ['pom.xml', 'build.gradle', 'src/test/java/shop/BillingTest.java', 'src/test/java/shop/ShopApplicationTest.java']
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')

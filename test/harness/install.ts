@@ -145,7 +145,8 @@ export async function kafkaJars(cache: string, version: string, fetch: boolean):
   const have = () => existsSync(libs) && wanted.every(([artifact, v]) => readdirSync(libs).includes(`${artifact}-${v}.jar`))
   await needJava()
   if (have()) return libs
-  if (!fetch) throw new Error(`the jars of Apache Kafka ${version} are not installed: npm run compat fetches them, without --no-install`)
+  if (!fetch)
+    throw new Error(`the jars of Apache Kafka ${version} are not installed: npm run prove -- compat fetches them, without --no-install`)
   if (!(await works('mvn', ['-version']))) throw new Error("Maven (mvn), which fetches Apache Kafka's jars, is not installed")
   say(`fetching the jars of Apache Kafka ${version} from Maven`)
   mkdirSync(dirname(libs), { recursive: true })

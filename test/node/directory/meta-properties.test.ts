@@ -1,4 +1,4 @@
-// Kafka's own tools read this file; `npm run compat` checks that.
+// Kafka's own tools read this file; `npm run prove -- compat` checks that.
 import { expect, test } from 'vitest'
 import type { Env } from '../../../src/env/env.ts'
 import { memoryEnv } from '../../../src/env/memory/env.ts'

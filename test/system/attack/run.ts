@@ -1,4 +1,4 @@
-// npm run attack [-- --only PART-OF-A-NAME …]: runs attacks against real broker processes, a new one for each kind,
+// npm run prove -- attack [--only PART-OF-A-NAME …]: runs attacks against real broker processes, a new one for each kind,
 // while a normal client produces and consumes. None of the client's requests may fail and no record may be missing.
 // Kinds that begin with login: or TLS: use a listener where clients log in, and so does the normal client.
 // Memory: beyond its size after a warm-up, the node may use at most 64 MiB more (the kernel's high-water mark, reset before the attack),
@@ -13,11 +13,13 @@
 // The client sends one write at a time, so one long standstill would not show in its p99. No write may take half as long as the attack.
 // Attackers and the harmless client run with the lowest priority (nice 19).
 // With few cores they would otherwise take CPU time from the broker just by running. All connections are on the loopback interface.
+
 import { fork } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { reportCounts } from '../../../build/counts.ts'
 import { certify, makeAuthority } from '../../../src/env/real/tls/authority.ts'
 import { Kafka } from '../../../src/index.ts'
 import { freePorts } from '../../free-ports.ts'
@@ -246,6 +248,7 @@ async function judge(name: string, broker: Target): Promise<void> {
   const sent = `${Math.round(got.sentBytes / 2 ** 20)} MiB`
   const columns = [got.answers, got.closed, sent, before, `+${more}`, `+${left}`, ...times, rounds.length]
   print(name, ...columns)
+  reportCounts({ attacks: 1, retried: rounds.length > 1 ? 1 : 0 })
   if (more > mayTakeMib) failures.push(`${name}: the node took ${more} MiB more`)
   if (p99(latencies) > limitMs) failures.push(`${name}: the p99 of another client was above ${limitMs.toFixed(1)} ms`)
   if (longestMs > LONGEST_WRITE_MS) failures.push(`${name}: a write of another client took ${longestMs.toFixed(0)} ms`)

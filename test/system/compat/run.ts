@@ -1,9 +1,11 @@
-// npm run compat: tests many clients with one broker. By default this is Ottla, started by its command line with a new data directory.
+// npm run prove -- compat: tests many clients with one broker. By default this is Ottla, started by its command line with a new data directory.
 // --bootstrap runs the same checks with any other broker, such as Apache Kafka, to verify the checks themselves.
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../build/counts.ts'
 import { ROOT } from '../../../build/root.ts'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { realEnv } from '../../../src/env/real/env.ts'
@@ -29,7 +31,7 @@ import { OTTLA_CLIENT_CHECKS } from './ottla-client.ts'
 import { fetchOnce } from './probe.ts'
 import { EVERYTHING } from './records.ts'
 
-const HELP = `npm run compat [-- options]
+const HELP = `npm run prove -- compat [options]
   --bootstrap host:port   check this broker instead of starting our own
   --node-command COMMAND  with --bootstrap, for the checks of failover: COMMAND kill|stop|start ID does that to node 1, 2 or 3 of it
   --only a,b              these clients alone: kcat, java (or "java 3.9.2"), librdkafka, kafkajs, ottla-kafkajs, platformatic, ottla,
@@ -124,6 +126,7 @@ async function main(): Promise<number> {
     else rmSync(data, { recursive: true, force: true })
   }
   process.stdout.write(`${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped\n`)
+  reportCounts({ checks: tally.passed, skipped: tally.skipped })
   const lacksNamedClient = only !== undefined && tally.skipped > 0
   return tally.failed === 0 && tally.passed > 0 && !lacksNamedClient ? 0 : 1
 }

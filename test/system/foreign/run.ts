@@ -1,10 +1,12 @@
-// npm run foreign -- SUITE: downloads another project's tests, and runs them on Ottla. They use fixed ports, so the tests and the
+// npm run prove -- foreign SUITE: downloads another project's tests, and runs them on Ottla. They use fixed ports, so the tests and the
 // cluster get a network namespace that has only a loopback interface. See docs/internals/foreign-suites.md.
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
+import { reportCounts } from '../../../build/counts.ts'
 import { built, ROOT } from '../../../build/root.ts'
 import { CLI, startBroker } from '../../harness/broker.ts'
 import { cacheDirectory } from '../../harness/install.ts'
@@ -14,7 +16,7 @@ import { SUITES } from './suites.ts'
 /** With its own process ids, no process of a suite outlives the run. */
 const NAMESPACES = ['--map-root-user', '--net', '--pid', '--kill-child', '--mount-proc']
 
-const command = new Command('npm run foreign --')
+const command = new Command('npm run prove -- foreign')
   .addArgument(new Argument('<suite>').choices(SUITES.map(({ name }) => name)))
   .addOption(new Option('--in-namespace').hideHelp())
   .parse()
@@ -64,5 +66,6 @@ async function test(): Promise<number> {
   for (const name of leftOut) console.log(`left out ${name}: ${suite.mayFail?.[name] ?? 'it is skipped'}`)
   for (const name of failed) console.log(`FAILED ${name}`)
   console.log(`Output: ${log}\n${passed.length} passed, ${failed.length} failed, ${leftOut.length} left out`)
+  reportCounts({ tests: passed.length, 'left out': leftOut.length })
   return failed.length === 0 ? 0 : 1
 }

@@ -10,7 +10,7 @@ export interface Suite {
   readonly debian?: readonly string[]
   /** The name of the suite whose installation it shares. Missing: it has its own. */
   readonly partOf?: string
-  /** Clients of `npm run compat` that are installed first. */
+  /** Clients of `npm run prove -- compat` that are installed first. */
   readonly needs?: string
   /** A script that fills an empty folder. It may remove the code that starts containers, but changes no test. */
   readonly install: string

@@ -1,8 +1,10 @@
-// npm run kafka-tests: runs Apache Kafka's own integration tests, unchanged, on Ottla. See docs/internals/kafka-tests.md.
+// npm run prove -- kafka-tests: runs Apache Kafka's own integration tests, unchanged, on Ottla. See docs/internals/kafka-tests.md.
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
+import { reportCounts } from '../../../build/counts.ts'
 import { cacheDirectory } from '../../harness/install.ts'
 import { install } from './install.ts'
 import { type Entry, entryOf, fullName, readList } from './lists.ts'
@@ -20,7 +22,7 @@ interface Options extends Omit<WorkerOptions, 'classPath'> {
 }
 
 const classes = readList('classes')
-const command = new Command('npm run kafka-tests --')
+const command = new Command('npm run prove -- kafka-tests')
   .addOption(new Option('--on <brokers>', 'whose brokers the tests get').choices(['ottla', 'kafka']).default('ottla'))
   .addOption(new Option('--part <names...>', 'parts of classes.txt').choices([...new Set(classes.map(({ heading }) => heading))]))
   .option('--only <classes...>', 'CLASS or CLASS#METHODS; the package may be left out, and METHODS is a regular expression')
@@ -106,6 +108,12 @@ function report(tests: readonly Test[]): void {
   for (const test of tests) show('RETRIED', test, test.retriedAfter)
   for (const test of tests) show('FAILED', test, surpriseOf(test, notPassing))
   const expected = tests.filter(test => surpriseOf(test, notPassing) === undefined)
-  console.log(`${expected.filter(({ outcome }) => outcome === 'passed').length} passed, ${tests.length - expected.length} failed`)
+  const passed = expected.filter(({ outcome }) => outcome === 'passed')
+  reportCounts({
+    tests: passed.length,
+    'left out': expected.filter(({ outcome }) => outcome === 'failed').length,
+    retried: passed.filter(({ retriedAfter }) => retriedAfter !== undefined).length,
+  })
+  console.log(`${passed.length} passed, ${tests.length - expected.length} failed`)
   process.exitCode = expected.length < tests.length || isInterrupted ? 1 : 0
 }

@@ -1,5 +1,5 @@
 // Bugs that could happen. A check must find each of them, otherwise the checks are not good enough.
-// `npm run mutate` tries them one at a time in a copy of the repository.
+// `npm run prove -- mutate` tries them one at a time in a copy of the repository.
 // `text` must occur exactly once in `file` (mutants.test.ts); if you change that place, keep the bug in its new form.
 import { ARCHIVE_MUTANTS } from './planted/archive/slips.ts'
 import { BORDER } from './planted/border.ts'

@@ -1,16 +1,18 @@
-// npm run mutate: plants the bugs of mutants.ts one at a time in a copy of the repository, and prints which check found each of them.
+// npm run prove -- mutate: plants the bugs of mutants.ts one at a time in a copy of the repository, and prints which check found each of them.
 // The repository itself is not changed.
+
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../build/counts.ts'
 import { ROOT } from '../../../build/root.ts'
 import { MUTANTS, type Mutant } from './mutants.ts'
 import { KAFKA_CLASS } from './planted/kafka-tests.ts'
 import { SIMULATIONS } from './simulations.ts'
 
-const HELP = `npm run mutate [-- options]
+const HELP = `npm run prove -- mutate [options]
   --only WORD   the mutants whose name contains it
   --part I/N    every Nth mutant, beginning with the Ith
   --seeds N     at most N seeds of the simulation, where no test catches one (default 300)
@@ -177,4 +179,5 @@ try {
   copy.remove()
 }
 process.stdout.write(`${chosen.length - missed} caught, ${missed} missed\n`)
+reportCounts({ bugs: chosen.length - missed })
 process.exit(missed === 0 ? 0 : 1)

@@ -1,5 +1,6 @@
 // The checks that a release must pass beside CI. Each calls harnesses that also run alone (docs/internals/testing.md).
 import { SUITES } from '../foreign/suites.ts'
+import { type Harness, programOf } from './harnesses.ts'
 
 export interface Check {
   readonly name: string
@@ -9,8 +10,12 @@ export interface Check {
   readonly what: string
   /** Lines for `sh`, run in order in the project's root. `$SEED` is the first seed, which differs for each state of the source. */
   readonly commands: readonly string[]
-  /** By unit: a pattern of the output. Each match adds its first group, or else 1. The first count must not be 0. */
-  readonly counts: Readonly<Record<string, RegExp>>
+  /** The commands must report a count above 0 in this unit (build/counts.ts). */
+  readonly unit: string
+  /** The folders of src/products that the check never runs. A change there leaves its result current. */
+  readonly unused: readonly string[]
+  /** The check runs files of `npm test`, so it depends on them. */
+  readonly runsTests?: true
   /** Time limit. Missing: 45. */
   readonly minutes?: number
   /**
@@ -21,16 +26,27 @@ export interface Check {
 }
 
 const seeds = (count: number) => `--seeds $SEED..$((SEED + ${count - 1}))`
-const system = (name: string, args = '') => `node dist/test/system/${name}/run.js ${args}`.trim()
-const PASSED = /^(\d+) passed, /gm
-const INSTALL_CLIENTS = system('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
-const CHAOS_PROGRAMS = '.ci/with-tools node dist/test/products/chaos/mistakes/run.js'
+const harness = (name: Harness, args = '') => `node ${programOf(name)} ${args}`.trim()
+const INSTALL_CLIENTS = harness('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
+const CHAOS_PROGRAMS = `.ci/with-tools ${harness('mistakes:chaos')}`
+/** For checks that make faults. The faults and the history checker are part of the product `chaos`. */
+const UNUSED_BY_FAULTS = ['learn', 'simulation', 'kafkajs']
+/** For checks that only send requests to healthy brokers. */
+const UNUSED_BY_CLIENTS = [...UNUSED_BY_FAULTS, 'chaos']
 const MUTANT_PARTS = 5
 /** Classes at a time, by part of Kafka's tests. Those of Streams and MirrorMaker mostly wait. */
 const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
 function simulator(name: string, what: string, command: string): Check {
-  return { name: `sim-${name}`, page: 'reliability', lane: 'second', what, commands: [command], counts: { seeds: /^(\d+) seeds\b/gm } }
+  return {
+    name: `sim-${name}`,
+    page: 'reliability',
+    lane: 'second',
+    what,
+    commands: [command],
+    unit: 'seeds',
+    unused: ['learn', 'kafkajs'],
+  }
 }
 
 const nodes = (args: string) => `node dist/test/fuzz/run.js ${args} --jobs 2 --twice 25`
@@ -52,48 +68,54 @@ export const CHECKS: readonly Check[] = [
     what: 'SIGKILL of real processes under load, also with groups and full disks',
     commands: [
       INSTALL_CLIENTS,
-      ...['--rounds 20', '--groups --rounds 5', '--disk --rounds 2 --seed $SEED'].map(args => system('crash', args)),
+      ...['--rounds 20', '--groups --rounds 5', '--disk --rounds 2 --seed $SEED'].map(args => harness('crash', args)),
     ],
-    counts: { rounds: PASSED },
+    unit: 'rounds',
+    unused: UNUSED_BY_FAULTS,
   },
   {
     name: 'chaos',
     lane: 'alone',
     page: 'reliability',
     what: 'real clusters: nodes are killed, paused, cut off, added and removed',
-    commands: [INSTALL_CLIENTS, ...['--controllers 0', '--controllers 3', '--operations'].map(args => system('chaos', args))],
-    counts: { records: /(\d+) acked, /g, rounds: /^(\d+) rounds, /gm },
+    commands: [INSTALL_CLIENTS, ...['--controllers 0', '--controllers 3', '--operations'].map(args => harness('chaos', args))],
+    unit: 'records',
+    unused: UNUSED_BY_FAULTS,
   },
   {
     name: 'hour',
     lane: 'alone',
     page: 'reliability',
     what: 'an hour under load with a fault every minute; memory, files, timers and latency must not grow',
-    commands: [INSTALL_CLIENTS, system('soak')],
-    counts: { records: /(\d+) acknowledged records/g, faults: /(\d+) faults/g },
+    commands: [INSTALL_CLIENTS, harness('soak')],
+    unit: 'records',
+    unused: UNUSED_BY_FAULTS,
     minutes: 75,
   },
   {
     name: 'upgrade',
     page: 'reliability',
     what: 'a rolling upgrade from the last release and back, under load',
-    commands: [INSTALL_CLIENTS, 'node dist/test/system/soak/upgrade.js'],
-    counts: { records: /(\d+) acknowledged records/g, restarts: /^restarted /gm },
+    commands: [INSTALL_CLIENTS, harness('upgrade')],
+    unit: 'records',
+    unused: UNUSED_BY_FAULTS,
   },
   {
     name: 'disasters',
     page: 'reliability',
     what: 'all disks are lost, and the cluster is restored from a folder, moto and gofakes3',
-    commands: [`.ci/with-tools ${system('disasters')}`],
-    counts: { restores: /(\d+) restores, no anomaly/g },
+    commands: [`.ci/with-tools ${harness('disasters')}`],
+    unit: 'restores',
+    unused: UNUSED_BY_FAULTS,
   },
   {
     name: 'attack',
     lane: 'alone',
     page: 'reliability',
     what: 'hostile requests beside a normal client',
-    commands: [system('attack')],
-    counts: { attacks: /^(\d+) attacks;/gm },
+    commands: [harness('attack')],
+    unit: 'attacks',
+    unused: UNUSED_BY_CLIENTS,
   },
   ...Array.from(
     { length: MUTANT_PARTS },
@@ -102,8 +124,10 @@ export const CHECKS: readonly Check[] = [
       lane: 'second',
       page: 'reliability',
       what: 'bugs planted in Ottla, which its tests must catch',
-      commands: [system('mutation', `--part ${i + 1}/${MUTANT_PARTS}`)],
-      counts: { bugs: /^(\d+) caught, /gm },
+      commands: [harness('mutate', `--part ${i + 1}/${MUTANT_PARTS}`)],
+      unit: 'bugs',
+      unused: ['learn', 'kafkajs'],
+      runsTests: true,
     }),
   ),
   {
@@ -111,8 +135,9 @@ export const CHECKS: readonly Check[] = [
     lane: 'second',
     page: 'reliability',
     what: '`ottla/simulation` finds the bugs of example programs, and passes their fixed versions',
-    commands: ['node dist/test/products/simulation/mistakes/run.js --pass 50'],
-    counts: { bugs: /: found by seed /g },
+    commands: [harness('mistakes', '--pass 50')],
+    unit: 'bugs',
+    unused: ['learn', 'console'],
   },
   ...['Python', 'Node', 'Go', 'Java'].map(
     (language): Check => ({
@@ -120,7 +145,8 @@ export const CHECKS: readonly Check[] = [
       page: 'reliability',
       what: `\`ottla chaos run\` does the same with programs in ${language}`,
       commands: [`env CI_ALL_SERVERS=1 ${CHAOS_PROGRAMS} --only ${language.toLowerCase()}/ --jobs 4`],
-      counts: { verdicts: /^right /gm },
+      unit: 'verdicts',
+      unused: UNUSED_BY_FAULTS,
     }),
   ),
   {
@@ -128,42 +154,48 @@ export const CHECKS: readonly Check[] = [
     page: 'reliability',
     what: 'programs that follow the advice of a chaos run pass it',
     commands: [`${CHAOS_PROGRAMS} --advice --jobs 4`],
-    counts: { verdicts: /^right /gm },
+    unit: 'verdicts',
+    unused: UNUSED_BY_FAULTS,
   },
   {
     name: 'differential',
     page: 'conformance',
     what: 'the same requests go to Apache Kafka and to Ottla',
-    commands: [system('compat/differential')],
-    counts: { responses: /^(\d+) \w+ compared/gm },
+    commands: [harness('differential')],
+    unit: 'responses',
+    unused: UNUSED_BY_CLIENTS,
   },
   {
     name: 'compat',
     page: 'conformance',
     what: "our checks with other people's clients, and with Kafka's tools",
-    commands: [system('compat', '--nodes 1')],
-    counts: { checks: PASSED },
+    commands: [harness('compat', '--nodes 1')],
+    unit: 'checks',
+    unused: ['learn', 'simulation'],
   },
   {
     name: 'compat-cluster',
     page: 'conformance',
     what: 'the same clients and tools with three nodes, and during failovers',
-    commands: [system('compat', '--nodes 3')],
-    counts: { checks: PASSED },
+    commands: [harness('compat', '--nodes 3')],
+    unit: 'checks',
+    unused: ['learn', 'simulation'],
   },
   {
     name: 'libraries',
     page: 'conformance',
     what: 'libraries that import kafkajs, and clients of the schema registry',
-    commands: [system('compat/migration'), system('compat/registry')],
-    counts: { checks: / passed$/gm },
+    commands: [harness('migration'), harness('registry')],
+    unit: 'checks',
+    unused: ['learn', 'simulation', 'chaos'],
   },
   {
     name: 'runners',
     page: 'conformance',
     what: 'the packed package in Jest, Vitest and node:test',
-    commands: [system('runners', '--node 26')],
-    counts: { tests: /^(\d+) of \d+ passed$/gm },
+    commands: [harness('runners', '--node 26')],
+    unit: 'tests',
+    unused: ['learn'],
   },
   ...Object.entries(KAFKA_JOBS).map(
     ([name, jobs]): Check => ({
@@ -171,8 +203,9 @@ export const CHECKS: readonly Check[] = [
       lane: 'second',
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
-      commands: [system('kafka-tests', `--part ${name} --jobs ${jobs}`)],
-      counts: { tests: PASSED },
+      commands: [harness('kafka-tests', `--part ${name} --jobs ${jobs}`)],
+      unit: 'tests',
+      unused: UNUSED_BY_CLIENTS,
     }),
   ),
   ...SUITES.map(
@@ -180,8 +213,9 @@ export const CHECKS: readonly Check[] = [
       name: `suite-${name}`,
       page: 'conformance',
       what: `the tests of ${partOf ?? name} ${version}`,
-      commands: [system('foreign', name)],
-      counts: { tests: PASSED, 'left out': /, (\d+) left out$/gm },
+      commands: [harness('foreign', name)],
+      unit: 'tests',
+      unused: UNUSED_BY_CLIENTS,
     }),
   ),
 ]

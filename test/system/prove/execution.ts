@@ -1,15 +1,14 @@
 // Runs checks. For one to pass, its commands must exit with 0, count something, and skip nothing.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs'
+import { appendFileSync, closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { COUNTS_VARIABLE, type Counts } from '../../../build/counts.ts'
 import type { Check } from './checks.ts'
 import type { Result } from './results.ts'
 
 const LIMIT_MINUTES = 45
 /** Time for a harness to remove its namespaces and mounts after SIGTERM. */
 const GRACE_MS = 20_000
-/** The lines with which harnesses say that a tool or a client is missing. */
-const SKIPPED = /^.*(: skipped, because|: not run, it|: left out, because|not at hand, | failed, [1-9]\d* skipped$).*$/m
 
 export interface Execution {
   readonly root: string
@@ -31,14 +30,21 @@ export async function inLanes(checks: readonly Check[], run: (check: Check) => P
 
 export async function execute(check: Check, o: Execution): Promise<Pick<Result, 'outcome' | 'counts' | 'seconds' | 'reason'>> {
   const beganMs = performance.now()
+  writeFileSync(countsFileOf(o), '')
   const failure = await runCommands(check, o)
-  const output = readFileSync(o.log, 'utf8')
-  const countOf = (pattern: RegExp) => [...output.matchAll(pattern)].reduce((sum, [, count = 1]) => sum + Number(count), 0)
-  const counts = Object.entries(check.counts).map(([unit, pattern]) => [unit, countOf(pattern)] as const)
-  const [unit, count] = counts[0]!
-  const reason = failure ?? (SKIPPED.test(output) ? 'a part was skipped' : count === 0 ? `it counted no ${unit}` : undefined)
-  const measured = { counts: Object.fromEntries(counts), seconds: Math.round((performance.now() - beganMs) / 1000) }
+  const counts = readCounts(countsFileOf(o))
+  const reason = failure ?? (counts.skipped ? 'a part was skipped' : counts[check.unit] ? undefined : `it counted no ${check.unit}`)
+  const measured = { counts, seconds: Math.round((performance.now() - beganMs) / 1000) }
   return reason === undefined ? { outcome: 'passed', ...measured } : { outcome: 'failed', ...measured, reason }
+}
+
+const countsFileOf = ({ log }: Execution): string => `${log}.counts`
+
+function readCounts(file: string): Counts {
+  const sums: Record<string, number> = {}
+  for (const line of readFileSync(file, 'utf8').split('\n').slice(0, -1))
+    for (const [unit, count] of Object.entries(JSON.parse(line) as Counts)) sums[unit] = (sums[unit] ?? 0) + count
+  return sums
 }
 
 /** @returns the cause of the first failure */
@@ -59,8 +65,9 @@ async function runCommands({ commands, minutes = LIMIT_MINUTES }: Check, o: Exec
 }
 
 /** The command gets its own process group, so that none of its processes disturbs the next check. @returns its exit code or signal */
-async function runCommand(command: string, log: number, { root, seed, signal }: Execution): Promise<number | string> {
-  const env = { ...process.env, SEED: String(seed), NO_COLOR: '1' }
+async function runCommand(command: string, log: number, o: Execution): Promise<number | string> {
+  const { root, seed, signal } = o
+  const env = { ...process.env, SEED: String(seed), NO_COLOR: '1', [COUNTS_VARIABLE]: countsFileOf(o) }
   const child = spawn('sh', ['-c', `exec ${command}`], { cwd: root, env, detached: true, stdio: ['ignore', log, log] })
   let grace: NodeJS.Timeout | undefined
   const stop = () => {

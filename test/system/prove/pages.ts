@@ -4,10 +4,10 @@ import type { Check } from './checks.ts'
 import { countsText, type Results } from './results.ts'
 
 const COMMAND = 'npm run prove'
-/** The README's sums: the beginning of the checks' names, the unit, and the text after the number. */
+/** The README's sums: the beginning of the checks' names, the unit, and the text after the figure. */
 const SUMS = [
   ['sim-', 'seeds', 'simulated runs with crashes, power cuts or bad disks'],
-  ['kafka-', 'tests', "of Apache Kafka's own tests"],
+  ['kafka-', 'tests', 'tests from Apache Kafka itself'],
   ['suite-', 'tests', 'tests of client libraries'],
   ['differential', 'responses', "responses compared with Kafka's"],
 ] as const
@@ -40,11 +40,12 @@ function table(checks: readonly Check[], results: Results): string {
 export function summaryOf(checks: readonly Check[], results: Results): string {
   const latest = Object.values(results).at(-1)
   if (latest === undefined) return `None of its ${checks.length} checks has a result yet.`
-  const current = checks.flatMap(({ name }) => (results[name]?.fingerprint === latest.fingerprint ? [{ name, ...results[name] }] : []))
+  const current = checks.flatMap(({ name }) => (results[name] === undefined || results[name].wasStale ? [] : [{ name, ...results[name] }]))
   const passed = current.filter(({ outcome }) => outcome === 'passed')
   const sums = SUMS.flatMap(([prefix, unit, text]) => {
-    const sum = passed.filter(({ name }) => name.startsWith(prefix)).reduce((all, { counts }) => all + (counts[unit] ?? 0), 0)
-    return sum === 0 ? [] : [`- ${sum.toLocaleString('en-US')} ${text}`]
+    const sumOf = (key: string) => passed.reduce((sum, { name, counts }) => sum + (name.startsWith(prefix) ? (counts[key] ?? 0) : 0), 0)
+    const figures = new Set([sumOf(unit), sumOf(unit) + sumOf('left out')])
+    return sumOf(unit) === 0 ? [] : [`- ${[...figures].map(figure => figure.toLocaleString('en-US')).join(' of ')} ${text}`]
   })
   const tally = countsText({ passed: passed.length, failed: current.length - passed.length, 'not run': checks.length - current.length })
   return [`Its checks at commit ${latest.commit}: ${tally}.`, ...sums].join('\n')

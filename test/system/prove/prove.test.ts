@@ -2,11 +2,13 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { ROOT } from '../../../build/root.ts'
+import { ROOT, VERSION } from '../../../build/root.ts'
 import { CHECKS, type Check } from './checks.ts'
 import { execute, inLanes } from './execution.ts'
+import { HARNESSES, programOf } from './harnesses.ts'
+import { fingerprintOf, readSource, usedBy } from './inputs.ts'
 import { pagesOf, summaryOf } from './pages.ts'
-import { fingerprintOf, RESULTS_FILE, type Result, readResults, saveResult, unproven } from './results.ts'
+import { RESULTS_FILE, type Result, readResults, saveResult } from './results.ts'
 
 let root: string
 const check = (name: string, ...commands: string[]): Check => ({
@@ -14,12 +16,13 @@ const check = (name: string, ...commands: string[]): Check => ({
   page: 'reliability',
   what: '',
   commands,
-  counts: { seeds: /^(\d+) seeds/gm },
+  unit: 'seeds',
+  unused: ['learn'],
 })
 const result = (more: Partial<Result> = {}): Result => ({
   outcome: 'passed',
   commit: 'c1',
-  fingerprint: fingerprintOf(root),
+  fingerprint: 'new',
   counts: { seeds: 1000 },
   seconds: 1,
   ...more,
@@ -38,15 +41,21 @@ beforeEach(() => {
 
 describe.skipIf(process.platform === 'win32')('a check, which needs a POSIX shell,', () => {
   const run = (chosen: Check) => execute(chosen, { root, log: join(root, 'log'), seed: 7, signal: new AbortController().signal })
+  const report = (fields: string) => `echo '{${fields}}' >>"$OTTLA_COUNTS_FILE"`
+  const three = report('"seeds":3')
 
   test('passes with the sum of its counts', async () => {
-    expect(await run(check('a', 'echo 3 seeds', 'echo $SEED seeds'))).toMatchObject({ outcome: 'passed', counts: { seeds: 10 } })
+    expect(await run(check('a', three, report(`"seeds":'$SEED',"retried":1,"skipped":0`)))).toMatchObject({
+      outcome: 'passed',
+      counts: { seeds: 10, retried: 1 },
+    })
   })
 
   test.each([
-    ['a command fails', ['echo 3 seeds', 'false', 'true'], '"false" ended with 1'],
+    ['a command fails', [three, 'false', 'true'], '"false" ended with 1'],
     ['it does nothing', ['true'], 'it counted no seeds'],
-    ['a client is missing', ['echo 3 seeds', 'echo 5 passed, 0 failed, $((1 + 1)) skipped'], 'a part was skipped'],
+    ['it only prints a count', ['echo 3 seeds'], 'it counted no seeds'],
+    ['a client is missing', [three, report('"skipped":2')], 'a part was skipped'],
   ])('fails if %s', async (_, commands, reason) => {
     expect(await run(check('a', ...commands))).toMatchObject({ outcome: 'failed', reason })
   })
@@ -56,33 +65,74 @@ describe.skipIf(process.platform === 'win32')('a check, which needs a POSIX shel
   })
 })
 
-test.each([
-  ['src/replication/leader.ts', 1],
-  ['src/new.ts', 1],
-  ['bin/ottla.ts', 1],
-  ['package-lock.json', 1],
-  ['README.md', 0],
-  ['src/.leader.ts.swp', 0],
-])('after a change of %s, %d result is stale', (path, count) => {
-  saveResult(root, 'a', result())
-  write(path, 'changed')
-  expect(unproven(root, [check('a')])).toHaveLength(count)
+describe('a result', () => {
+  const attack = check('a', `node ${programOf('attack')}`)
+  const fingerprint = (more: Partial<Check> = {}) => fingerprintOf({ ...attack, ...more }, readSource(root))
+  const isStaleAfterChangeOf = (path: string, more: Partial<Check> = {}) => {
+    write(HARNESSES.attack, "import './kinds.ts'")
+    write('test/system/attack/kinds.ts', "import '../../../fuzz/plan.ts'\nbuilt('test/system/compat/run.js')")
+    const before = fingerprint(more)
+    write(path, 'changed')
+    return fingerprint(more) !== before
+  }
+
+  test.each([
+    'src/replication/leader.ts',
+    'src/products/new/new.ts',
+    'bin/ottla.ts',
+    'build/program.ts',
+    'package-lock.json',
+    'test/harness/process.ts',
+    'test/system/prove/execution.ts',
+    'test/system/attack/list.txt',
+    'test/system/compat/agents/agent.py',
+    'fuzz/raft/checks.ts',
+  ])('is stale after a change of %s', path => expect(isStaleAfterChangeOf(path)).toBe(true))
+
+  test.each([
+    'src/products/learn/stories.ts',
+    'src/.leader.ts.swp',
+    'src/log/README.md',
+    'examples/one-broker.ts',
+    'test/log/log.test.ts',
+    `test/golden/releases/${VERSION}/index.d.ts`,
+    HARNESSES.differential,
+    RESULTS_FILE,
+  ])('stays current after a change of %s', path => expect(isStaleAfterChangeOf(path)).toBe(false))
+
+  test('depends on the tests if its check runs them', () => {
+    expect(isStaleAfterChangeOf('test/log/log.test.ts', { runsTests: true })).toBe(true)
+  })
+
+  test('is stale after a change of its command', () => {
+    expect(fingerprint({ commands: [`${attack.commands[0]} --only one`] })).not.toBe(fingerprint())
+  })
+
+  test('is stale after a file was renamed', () => {
+    const before = fingerprint()
+    renameSync(join(root, 'bin/ottla.ts'), join(root, 'bin/other.ts'))
+    expect(fingerprint()).not.toBe(before)
+  })
 })
 
-test('a renamed file makes a result stale', () => {
-  saveResult(root, 'a', result())
-  renameSync(join(root, 'bin/ottla.ts'), join(root, 'bin/other.ts'))
-  expect(unproven(root, [check('a')])).toHaveLength(1)
+test('each harness exists, and imports no product that its check names as unused', () => {
+  const source = readSource(ROOT)
+  expect(Object.values(HARNESSES).filter(path => !source.has(path))).toEqual([])
+  const wronglyUnused = (check: Check) =>
+    [...usedBy(check, source)].filter(path => check.unused.some(product => path.startsWith(`src/products/${product}/`)))
+  expect(CHECKS.flatMap(check => wronglyUnused(check).map(path => `${check.name}: ${path}`))).toEqual([])
 })
 
-test('only current passes count, for the next run and for the README', () => {
-  const checks = ['sim-a', 'sim-b', 'sim-stale', 'sim-failed', 'sim-new'].map(name => check(name))
-  for (const name of ['sim-a', 'sim-b', 'sim-failed', 'sim-stale']) saveResult(root, name, result({ commit: 'c0', fingerprint: 'old' }))
-  saveResult(root, 'sim-failed', result({ outcome: 'failed' }))
-  for (const name of ['sim-a', 'sim-b']) saveResult(root, name, result())
-  expect(unproven(root, checks)).toEqual(checks.slice(2))
+test('the README counts only current passes, with their denominator', () => {
+  const names = ['sim-a', 'sim-b', 'sim-stale', 'sim-failed', 'kafka-a', 'sim-new']
+  const save = (name: string, more: Partial<Result> = {}) => saveResult(root, name, result(more), new Map(names.map(each => [each, 'new'])))
+  for (const name of names.slice(0, -1)) save(name, { commit: 'c0', fingerprint: 'old' })
+  save('sim-failed', { outcome: 'failed' })
+  save('kafka-a', { counts: { tests: 7, 'left out': 2 } })
+  for (const name of ['sim-a', 'sim-b']) save(name)
+  const checks = names.map(name => check(name))
   expect(summaryOf(checks, readResults(root))).toMatch(
-    /^Its checks at commit c1: 2 passed, 1 failed, 2 not run.\n- 2,000 simulated [^\n]*$/,
+    /^Its checks at commit c1: 3 passed, 1 failed, 2 not run.\n- 2,000 simulated .*\n- 7 of 9 tests .*$/,
   )
 })
 

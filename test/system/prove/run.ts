@@ -1,54 +1,65 @@
 // npm run prove: runs the checks that have not passed on the current source, and saves each result at once. So a second call continues
 // where the first was interrupted. See docs/internals/testing.md.
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Command, Option } from 'commander'
+import { Argument, Command, Option } from 'commander'
 import { ROOT } from '../../../build/root.ts'
 import { cacheDirectory } from '../../harness/install.ts'
 import { CHECKS, type Check } from './checks.ts'
 import { execute, inLanes } from './execution.ts'
+import { HARNESSES, type Harness, programOf } from './harnesses.ts'
+import { fingerprintOf, ROOTS, readSource } from './inputs.ts'
 import { pagesOf } from './pages.ts'
-import { countsText, fingerprintOf, readResults, saveResult, statusOf, TESTED, unproven } from './results.ts'
+import { countsText, fingerprintsOf, RESULTS_FILE, readResults, saveResult, statusOf } from './results.ts'
 
 /** Above the seeds that CI and tests use. */
 const LEAST_SEED = 1_000_000
 const SOURCE_CHANGED = 'The source has changed, so the results of the running checks are dropped.'
 
 const command = new Command('npm run prove --')
+  .addArgument(new Argument('[harness]', 'run this harness alone, and save no result').choices(Object.keys(HARNESSES)))
+  .argument('[args...]', 'the options of that harness')
   .addOption(new Option('--only <checks...>', 'run these checks, even if they have passed').choices(CHECKS.map(({ name }) => name)))
   .option('--status', 'run nothing, and show which checks have passed on the current source')
   .option('--pages', 'run nothing, and write the saved results into the pages')
-const { only, status, pages } = command.parse().opts<{ only?: string[]; status?: boolean; pages?: boolean }>()
-const chosen = CHECKS.filter(({ name }) => only?.includes(name) ?? true)
-const fingerprint = fingerprintOf(ROOT)
+  .passThroughOptions()
+  .action(main)
+await command.parseAsync()
 
-if (pages) writePages()
-else {
-  if (!status) await runAll(only === undefined ? unproven(ROOT, chosen) : chosen)
-  for (const check of chosen) console.log(statusLine(check))
-  const open = unproven(ROOT, chosen).length
-  console.log(`${chosen.length - open} of ${chosen.length} checks have passed on the current source`)
-  process.exitCode = open === 0 ? 0 : 1
+async function main(harness: Harness | undefined, args: string[], o: { only?: string[]; status?: true; pages?: true }): Promise<void> {
+  if (harness !== undefined)
+    process.exit(spawnSync(process.execPath, [join(ROOT, programOf(harness)), ...args], { stdio: 'inherit' }).status ?? 1)
+  if (o.pages) return writePages()
+  const fingerprints = fingerprintsOf(ROOT, CHECKS)
+  const statusNow = ({ name }: Check) => statusOf(readResults(ROOT)[name], fingerprints.get(name)!)
+  const chosen = CHECKS.filter(({ name }) => o.only?.includes(name) ?? true)
+  const unproven = () => chosen.filter(check => statusNow(check) !== 'passed')
+  if (!o.status) await runAll(o.only === undefined ? unproven() : chosen, fingerprints)
+  for (const check of chosen) console.log(`${statusNow(check).padEnd(8)} ${check.name.padEnd(26)} ${detailOf(check)}`.trimEnd())
+  console.log(`${chosen.length - unproven().length} of ${chosen.length} checks have passed on the current source`)
+  process.exitCode = unproven().length === 0 ? 0 : 1
 }
 
-async function runAll(checks: readonly Check[]): Promise<void> {
+async function runAll(checks: readonly Check[], fingerprints: ReadonlyMap<string, string>): Promise<void> {
   const interruption = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
   const git = (...args: string[]) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim()
-  const commit = git('rev-parse', '--short=8', 'HEAD') + (git('status', '--porcelain', '--', ...TESTED) === '' ? '' : '-dirty')
-  // A failed check gets the same seeds again until the source changes.
-  const seed = LEAST_SEED + Number.parseInt(fingerprint.slice(0, 7), 16)
+  const isDirty = git('status', '--porcelain', '--', ...ROOTS, `:!${RESULTS_FILE}`) !== ''
+  const commit = git('rev-parse', '--short=8', 'HEAD') + (isDirty ? '-dirty' : '')
   const logs = join(cacheDirectory(), 'prove')
   mkdirSync(logs, { recursive: true })
   await inLanes(checks, async check => {
     if (interruption.signal.aborted) return
+    const fingerprint = fingerprints.get(check.name)!
+    // A failed check gets the same seeds again until its inputs change.
+    const seed = LEAST_SEED + Number.parseInt(fingerprint.slice(0, 7), 16)
     const log = join(logs, `${check.name}.log`)
     console.log(`${check.name} is running, and writes to ${log}`)
     const result = await execute(check, { root: ROOT, log, seed, signal: interruption.signal })
     if (interruption.signal.aborted) return
-    if (fingerprintOf(ROOT) !== fingerprint) return interruption.abort(SOURCE_CHANGED)
-    saveResult(ROOT, check.name, { commit, fingerprint, ...result })
+    if (fingerprintOf(check, readSource(ROOT)) !== fingerprint) return interruption.abort(SOURCE_CHANGED)
+    saveResult(ROOT, check.name, { commit, fingerprint, ...result }, fingerprints)
     writePages()
     console.log(`${check.name} ${result.outcome} after ${result.seconds} s`)
   })
@@ -56,10 +67,9 @@ async function runAll(checks: readonly Check[]): Promise<void> {
   if (interruption.signal.aborted) command.error('Interrupted. The results of finished checks are saved.', { exitCode: 130 })
 }
 
-function statusLine({ name }: Check): string {
+function detailOf({ name }: Check): string {
   const result = readResults(ROOT)[name]
-  const detail = result === undefined ? '' : `${result.commit}  ${result.reason ?? countsText(result.counts)}`
-  return `${statusOf(result, fingerprint).padEnd(8)} ${name.padEnd(26)} ${detail}`.trimEnd()
+  return result === undefined ? '' : `${result.commit}  ${result.reason ?? countsText(result.counts)}`
 }
 
 function writePages(): void {

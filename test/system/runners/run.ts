@@ -1,10 +1,12 @@
-// npm run runners: the packed package in a project outside of the checkout, with each test runner and each client.
+// npm run prove -- runners: the packed package in a project outside of the checkout, with each test runner and each client.
 // In every test of a client, the broker that leads the topic dies in the middle. Then come the situations of situations.ts.
 // Each client also runs in a simulation, under each runner.
 // A run is green if the right number of its tests pass and its process ends by itself.
+
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../build/counts.ts'
 import { ROOT } from '../../../build/root.ts'
 import { cacheDirectory } from '../../harness/install.ts'
 import { killLeftovers, lastLines, ProcessError, run } from '../../harness/process.ts'
@@ -31,7 +33,7 @@ const PARTS = ['clients', 'simulations', 'situations'] as const
 const INSTALL_MS = 600_000
 const TEST_MS = 60_000
 
-const HELP = `npm run runners [-- options]
+const HELP = `npm run prove -- runners [options]
   --node VERSION   a release of Node, such as 24, which is installed from npm. Default: this one, ${process.versions.node}
   --rounds N       tests, and seeds of a simulation, of each runner with each client (default 12)
   --runners a,b    ${Object.keys(RUNNERS).join(', ')} (default: all)
@@ -135,9 +137,10 @@ const project = await install(values.node)
 const version = (await run(project.node, ['-p', 'process.versions.node'])).stdout.toString().trim()
 const runs: (readonly [Runner, TestRun])[] = []
 for (const client of clients) {
-  if (client === 'platformatic' && Number(version.split('.')[0]) < PLATFORMATIC_NODE)
+  if (client === 'platformatic' && Number(version.split('.')[0]) < PLATFORMATIC_NODE) {
+    reportCounts({ skipped: 1 })
     process.stdout.write(`platformatic: left out, because it needs Node ${PLATFORMATIC_NODE}\n`)
-  else {
+  } else {
     for (const runner of parts.includes('clients') ? runners : []) runs.push([runner, clientRun(runner, client, rounds)])
     for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, simulationRun(runner, client, rounds)])
   }
@@ -156,4 +159,5 @@ for (const [runner, each] of runs) {
   process.stdout.write(`Node ${version}, ${runner}, ${each.title}: ${result.passed} of ${each.passed}, ${seconds} s${fault}\n`)
   if (result.fault !== undefined) process.exitCode = 1
 }
+reportCounts({ tests: passed })
 process.stdout.write(`${passed} of ${expected} passed\n`)

@@ -1,5 +1,5 @@
 // Every API answers a client without permissions, with DESCRIBE only, and with the permissions that it needs, as Apache Kafka 4.3.1 answers
-// with the same ACLs. answers-of-kafka.txt was measured: `UPDATE=1 npm run differential -- --permissions`.
+// with the same ACLs. answers-of-kafka.txt was measured: `UPDATE=1 npm run prove -- differential --permissions`.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { ADVERTISED } from '../../../../src/broker/advertised.ts'

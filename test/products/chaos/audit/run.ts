@@ -1,4 +1,4 @@
-// npm run audit:chaos: compares the verdicts of `ottla chaos run` on the bugs of shop.py with the harm that audit.py has found.
+// npm run prove -- audit:chaos: compares the verdicts of `ottla chaos run` on the bugs of shop.py with the harm that audit.py has found.
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -15,7 +15,7 @@ import { build } from '../mistakes/programs.ts'
 import { BUGS, CORRECT, type Variant } from './bugs.ts'
 import { type AuditedRun, didHarm, gradeOf, summaryOf } from './grades.ts'
 
-const HELP = `npm run audit:chaos [-- options]
+const HELP = `npm run prove -- audit:chaos [options]
   --only WORDS          the variants whose name contains one of these, such as correct,balance:swallowed,outside
   --experiments NAMES   in place of those that aim at the changed write
   --quick               only the first of those

@@ -1,6 +1,8 @@
-// npm run mistakes:chaos: `ottla chaos run` must find each mistake of examples/chaos with its cause, and pass its repaired twin.
+// npm run prove -- mistakes:chaos: `ottla chaos run` must find each mistake of examples/chaos with its cause, and pass its repaired twin.
 // With --advice, each program that follows the advice for a commit that comes too early must pass all experiments.
+
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../../build/counts.ts'
 import { built } from '../../../../build/root.ts'
 import type { ExperimentResult, RunResult } from '../../../../src/products/chaos/program-run/result.ts'
 import { tell } from '../../../../src/products/chaos/story/story.ts'
@@ -9,7 +11,7 @@ import { run } from '../../../harness/process.ts'
 import { ADVISED, type AdvisedProgram, build, type CommandOf, type Language, PROGRAMS, type Program, TOPICS } from './programs.ts'
 import { withServer } from './servers.ts'
 
-const HELP = `npm run mistakes:chaos [-- options]
+const HELP = `npm run prove -- mistakes:chaos [options]
   --only WORDS   the programs whose language or name contains one of these, such as go,auto_commit
   --advice       in place of the mistakes, runs the programs that follow the advice; --only then takes clients, such as Java,sarama
   --find N       runs of each mistake in its experiment (default 1)
@@ -73,6 +75,7 @@ async function main(): Promise<void> {
     const found = values.advice ? '' : `found in ${right(false)} of ${find} runs; repaired, `
     print(`${titleOf(program)}: ${found}it passes ${right(true)} of ${pass}`)
   }
+  reportCounts({ verdicts: attempts.filter(({ isRight }) => isRight).length })
   if (attempts.some(({ isRight }) => !isRight)) process.exitCode = 1
 }
 

@@ -1,4 +1,4 @@
-// Ties the advice for a commit that comes too early to the programs that follow it. `npm run mistakes:chaos -- --advice` runs them.
+// Ties the advice for a commit that comes too early to the programs that follow it. `npm run prove -- mistakes:chaos --advice` runs them.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { adviceOf, adviceSentence, COMMIT_LAST, REMEDIES } from '../../../../src/products/chaos/story/advice.ts'

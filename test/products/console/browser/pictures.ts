@@ -1,4 +1,4 @@
-// `npm run pictures`: draws the pictures of the console in docs/screens from a real run. It takes about two minutes,
+// `npm run prove -- pictures`: draws the pictures of the console in docs/screens from a real run. It takes about two minutes,
 // because the chart needs records to have flowed.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Page } from 'playwright-core'

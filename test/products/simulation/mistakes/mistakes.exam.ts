@@ -1,4 +1,4 @@
-// Some of the programs: one for each client, and those with Postgres or HTTP. `npm run mistakes` runs all.
+// Some of the programs: one for each client, and those with Postgres or HTTP. `npm run prove -- mistakes` runs all.
 import { expect, test } from 'vitest'
 import { ROOT } from '../../../../build/root.ts'
 import { run } from '../../../harness/process.ts'
@@ -23,7 +23,7 @@ test.each([
   expect(await attempt(program, { isRepaired: true, seeds: Math.max(seed, REPAIRED_SEEDS) })).toMatchObject({ hasPassed: true })
 })
 
-// `npm run runners` runs this file under Vitest and Jest too.
+// `npm run prove -- runners` runs this file under Vitest and Jest too.
 test('a helper takes seeds of the right test, and runs the `after` hooks', { timeout: TIMEOUT_MS }, async () => {
   const { stdout } = await run(process.execPath, ['--test-reporter=tap', 'test/system/runners/project/cores.test.cjs'], {
     cwd: ROOT,

@@ -1,9 +1,11 @@
-// npm run mistakes: each mistake of examples/mistakes must be found, and its repaired twin must pass.
+// npm run prove -- mistakes: each mistake of examples/mistakes must be found, and its repaired twin must pass.
+
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../../build/counts.ts'
 import { killLeftovers } from '../../../harness/process.ts'
 import { attempt, PROGRAMS } from './programs.ts'
 
-const HELP = `npm run mistakes [-- options]
+const HELP = `npm run prove -- mistakes [options]
   --only WORD    the programs whose names contain this, such as 03
   --find N       seeds within which each mistake must be found (default 100)
   --pass N       seeds that each repaired program must pass (default 300)
@@ -37,4 +39,5 @@ for (const program of PROGRAMS.filter(name => name.includes(values.only))) {
   if (values.stories || mistaken.seed === undefined) process.stdout.write(mistaken.output)
   if (!repaired.hasPassed) process.stdout.write(repaired.output)
   if (mistaken.seed === undefined || !repaired.hasPassed) process.exitCode = 1
+  else reportCounts({ bugs: 1 })
 }

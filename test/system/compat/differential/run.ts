@@ -1,12 +1,14 @@
-// npm run differential [-- KAFKA OTTLA]: sends the same raw requests to Apache Kafka and to Ottla, and lists every answer that differs.
+// npm run prove -- differential [KAFKA OTTLA]: sends the same raw requests to Apache Kafka and to Ottla, and lists every answer that differs.
 // With two addresses (host:port) it uses these brokers. Otherwise it starts both; Kafka needs Java 17 and Maven.
 // With --permissions it asks Kafka alone, as a client with few permissions (differential/permissions.ts); the address of a running one may
 // follow. Parts that always differ are removed (differential/normalise.ts).
 // Intended differences are listed in differential/allowed.ts with their reasons.
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../../build/counts.ts'
 import { realEnv } from '../../../../src/env/real/env.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
 import { ApiVersions } from '../../../../src/protocol/api/18-api-versions.ts'
@@ -174,6 +176,7 @@ function report({ compared, found, failures }: Outcome, { all, complete }: { all
   process.stdout.write('\nDifferent on purpose:\n')
   for (const [reason, count] of byReason) process.stdout.write(`  ${String(count).padStart(5)}  ${reason}\n`)
   process.stdout.write(`\n${compared} answers compared, ${unexpected.length} differences, ${failures.length} scenarios broken off\n`)
+  reportCounts({ responses: compared })
   return unexpected.length === 0 && failures.length === 0 && !(complete && unused.length > 0) ? 0 : 1
 }
 

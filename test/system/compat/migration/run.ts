@@ -1,8 +1,10 @@
-// npm run migration: programs with public libraries that import kafkajs run unchanged with the package `ottla-kafkajs` in its place.
+// npm run prove -- migration: programs with public libraries that import kafkajs run unchanged with the package `ottla-kafkajs` in its place.
 // Each program runs first with kafkajs and then with the package, which is installed from its tarball, and has to print the same.
+
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { reportCounts } from '../../../../build/counts.ts'
 import { ROOT } from '../../../../build/root.ts'
 import { startBroker } from '../../../harness/broker.ts'
 import { cacheDirectory } from '../../../harness/install.ts'
@@ -78,6 +80,7 @@ async function main(): Promise<number> {
     process.stdout.write(`${program.padEnd(10)} ${isSame ? 'passed' : 'FAILED'}${difference}\n`)
   }
   process.stdout.write(`${PROGRAMS.length - failed} passed, ${failed} failed with ${installed}\n`)
+  reportCounts({ checks: PROGRAMS.length - failed })
   return failed
 }
 

@@ -1,8 +1,10 @@
-// npm run registry: clients of Confluent's Schema Registry with ours. Values go through a topic of a broker that is started here.
+// npm run prove -- registry: clients of Confluent's Schema Registry with ours. Values go through a topic of a broker that is started here.
 // --registry URL and --bootstrap HOST:PORT run the same checks with another registry, to verify the checks themselves.
+
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reportCounts } from '../../../../build/counts.ts'
 import { ROOT } from '../../../../build/root.ts'
 import { Kafka } from '../../../../src/client/kafka.ts'
 import { realEnv } from '../../../../src/env/real/env.ts'
@@ -121,6 +123,7 @@ async function main(): Promise<number> {
           (error: Error) => error.message,
         )
         if (failure !== undefined) failed++
+        else reportCounts({ checks: 1 })
         process.stdout.write(`${name.padEnd(36)} ${check.padEnd(42)} ${failure === undefined ? 'passed' : `FAILED ${failure}`}\n`)
       }
     }

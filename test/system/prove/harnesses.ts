@@ -1,0 +1,27 @@
+// The programs that test Ottla beyond `npm test`. `npm run prove -- NAME ARGS` runs one alone (docs/internals/testing.md).
+
+/** The program of each harness, from the project's root. */
+export const HARNESSES = {
+  attack: 'test/system/attack/run.ts',
+  'audit:chaos': 'test/products/chaos/audit/run.ts',
+  chaos: 'test/system/chaos/run.ts',
+  compat: 'test/system/compat/run.ts',
+  crash: 'test/system/crash/run.ts',
+  differential: 'test/system/compat/differential/run.ts',
+  disasters: 'test/system/disasters/run.ts',
+  foreign: 'test/system/foreign/run.ts',
+  'kafka-tests': 'test/system/kafka-tests/run.ts',
+  migration: 'test/system/compat/migration/run.ts',
+  mistakes: 'test/products/simulation/mistakes/run.ts',
+  'mistakes:chaos': 'test/products/chaos/mistakes/run.ts',
+  mutate: 'test/system/mutation/run.ts',
+  pictures: 'test/products/console/browser/pictures.ts',
+  registry: 'test/system/compat/registry/run.ts',
+  runners: 'test/system/runners/run.ts',
+  soak: 'test/system/soak/run.ts',
+  upgrade: 'test/system/soak/upgrade.ts',
+} as const
+export type Harness = keyof typeof HARNESSES
+
+/** The path of the harness after the build. */
+export const programOf = (name: Harness): string => `dist/${HARNESSES[name].replace(/\.ts$/, '.js')}`
